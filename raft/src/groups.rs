@@ -67,6 +67,8 @@ pub enum StartError {
 const LOOK: Duration = Duration::from_secs(1);
 /// A snapshot may take this long.
 const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
+/// Entries that are purged at once at least.
+const PURGED_AT_ONCE: u64 = 256;
 /// How long peers may take to say what they know of a node that starts.
 const WITNESS_DEADLINE: Duration = Duration::from_millis(500);
 
@@ -97,10 +99,9 @@ impl Groups {
             heartbeat_interval: timings.heartbeat_ms,
             election_timeout_min: timings.election_min_ms,
             election_timeout_max: timings.election_max_ms,
-            // Snapshots are triggered by us; the log is purged only up to the newest one.
+            // Snapshots and purges are triggered by us (`keep_snapshots`).
             snapshot_policy: SnapshotPolicy::Never,
-            max_in_snapshot_log_to_keep: timings.keep_entries,
-            purge_batch_size: 256,
+            max_in_snapshot_log_to_keep: u64::MAX,
             max_payload_entries: 256,
             enable_pre_vote: Some(true),
             // A leader that lost what it had not synced must not go on in its old term: followers may hold the lost entries
@@ -251,27 +252,29 @@ async fn refuse_log_that_went_back(
     Ok(())
 }
 
-/// Takes a snapshot whenever enough entries have been applied since the last one.
+/// Takes a snapshot whenever enough entries have been applied since the last one, and purges the log behind it.
 async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationToken) {
     let mut tick = tokio::time::interval(LOOK);
-    loop {
-        tokio::select! {
-            () = stopping.cancelled() => return,
-            _ = tick.tick() => {}
+    let kept = async {
+        loop {
+            tick.tick().await;
+            let status = group.status();
+            if status.applied.saturating_sub(status.snapshot) >= timings.snapshot_entries {
+                match group.snapshot(SNAPSHOT_DEADLINE).await {
+                    Ok(index) => tracing::info!(group = %group.id(), index, "snapshot taken"),
+                    Err(error) => tracing::warn!(group = %group.id(), %error, "no snapshot was taken"),
+                }
+            }
+            let status = group.status();
+            let upto = status.snapshot.saturating_sub(timings.keep_entries);
+            if upto >= status.purged + PURGED_AT_ONCE
+                && let Err(error) = group.purge(upto).await
+            {
+                tracing::warn!(group = %group.id(), %error, "the log was not purged");
+            }
         }
-        let status = group.status();
-        if status.applied.saturating_sub(status.snapshot) < timings.snapshot_entries {
-            continue;
-        }
-        let taken = tokio::select! {
-            () = stopping.cancelled() => return,
-            taken = group.snapshot(SNAPSHOT_DEADLINE) => taken,
-        };
-        match taken {
-            Ok(index) => tracing::info!(group = %group.id(), index, "snapshot taken"),
-            Err(error) => tracing::warn!(group = %group.id(), %error, "no snapshot was taken"),
-        }
-    }
+    };
+    stopping.run_until_cancelled(kept).await;
 }
 
 /// Keeps the group's metrics, what its members have acknowledged, and half-done changes of members.

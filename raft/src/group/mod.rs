@@ -3,6 +3,7 @@
 mod age;
 mod company;
 mod members;
+mod purge;
 mod roots;
 mod status;
 
@@ -66,6 +67,7 @@ struct Inner {
     transfer: Arc<Mutex<()>>,
     changes: Mutex<()>,
     heard: std::sync::Mutex<age::Heard>,
+    catching_up: std::sync::Mutex<purge::CatchingUp>,
     /// What the others were seen to have of the committed log while this replica led.
     acknowledged: std::sync::Mutex<BTreeMap<NodeId, u64>>,
 }
@@ -88,6 +90,7 @@ impl Group {
             transfer: Arc::default(),
             changes: Mutex::default(),
             heard: std::sync::Mutex::default(),
+            catching_up: std::sync::Mutex::default(),
             acknowledged: std::sync::Mutex::default(),
         }));
         if matches!(id, GroupId::Audit(_)) {
@@ -286,7 +289,7 @@ impl Group {
         index.await.unwrap_or_else(|_| Err(self.unavailable("the replica has stopped")))
     }
 
-    /// Takes a snapshot now; the log is purged up to it, but for a tail. Returns its index.
+    /// Takes a snapshot now, up to which the log may be purged. Returns its index.
     pub async fn snapshot(&self, deadline: Duration) -> Result<u64, GroupError> {
         let wanted = self.status().applied;
         let mut metrics = self.0.raft.metrics();
@@ -311,11 +314,6 @@ impl Group {
         };
         let late = |_| self.unavailable("the snapshot was not taken in time");
         tokio::time::timeout(deadline, taken).await.map_err(late)?
-    }
-
-    /// Purges the log up to an index that a snapshot covers.
-    pub async fn purge(&self, upto: u64) -> Result<(), GroupError> {
-        self.0.raft.trigger().purge_log(upto).await.map_err(|error| self.unavailable(error.to_string()))
     }
 
     /// Stops: ends the replica and makes its state durable, so that nothing is left to replay. Whoever leads steps down

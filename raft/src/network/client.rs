@@ -87,6 +87,58 @@ impl GroupNetwork {
         }
     }
 
+    async fn send_snapshot(
+        &self,
+        vote: Vote,
+        snapshot: Snapshot,
+        cancel: impl Future<Output = ReplicationClosed>,
+    ) -> Result<SnapshotResponse<Config>, StreamingError<Config>> {
+        let failed = |error: &dyn std::fmt::Display| {
+            StreamingError::Unreachable(Unreachable::new(&io::Error::other(error.to_string())))
+        };
+        let SnapshotFiles::Checkpoint(name) = &snapshot.snapshot else {
+            return Err(failed(&"a received snapshot is not sent on"));
+        };
+        let _kept = self.machine.sending(name);
+        let manifest = self.machine.store().manifest(name).await.map_err(|error| failed(&error))?;
+        let meta = model::codec::encode(&Position::of_meta(&snapshot.meta)).map_err(|error| failed(&error))?;
+        let request = peer::InstallRequest {
+            route: self.route(),
+            vote: Some(vote_to(&vote)),
+            meta: meta.into(),
+            snapshot: name.as_bytes().to_vec().into(),
+            files: manifest
+                .files
+                .iter()
+                .map(|file| peer::File {
+                    name: file.name.clone(),
+                    length: file.length,
+                    sha256: file.sha256.to_vec().into(),
+                })
+                .collect(),
+            address: self.router.address().to_string(),
+        };
+        tracing::info!(group = %self.id(), to = %self.target, files = manifest.files.len(), "sending a snapshot");
+        let call =
+            self.router.call("install", (&self.address, Some(self.target)), INSTALL_DEADLINE, async |mut peer| {
+                peer.install(request).await
+            });
+        let reply = tokio::select! {
+            reply = call => match reply {
+                Ok(reply) => reply,
+                Err(error) => {
+                    if error.code() == tonic::Code::DataLoss {
+                        self.inspect(name, &error);
+                    }
+                    return Err(failed(&error));
+                }
+            },
+            closed = cancel => return Err(StreamingError::Closed(closed)),
+        };
+        let vote = vote_from(reply.vote).ok_or_else(|| failed(&"the peer's answer has no vote"))?;
+        Ok(SnapshotResponse::new(vote))
+    }
+
     async fn ask_vote(
         &self,
         rpc: VoteRequest<Config>,
@@ -181,50 +233,14 @@ impl RaftNetworkV2<Config> for GroupNetwork {
         cancel: impl Future<Output = ReplicationClosed> + Send + 'static,
         _option: RPCOption,
     ) -> Result<SnapshotResponse<Config>, StreamingError<Config>> {
-        let failed = |error: &dyn std::fmt::Display| {
-            StreamingError::Unreachable(Unreachable::new(&io::Error::other(error.to_string())))
-        };
-        let SnapshotFiles::Checkpoint(name) = &snapshot.snapshot else {
-            return Err(failed(&"a received snapshot is not sent on"));
-        };
-        let _kept = self.machine.sending(name);
-        let manifest = self.machine.store().manifest(name).await.map_err(|error| failed(&error))?;
-        let meta = model::codec::encode(&Position::of_meta(&snapshot.meta)).map_err(|error| failed(&error))?;
-        let request = peer::InstallRequest {
-            route: self.route(),
-            vote: Some(vote_to(&vote)),
-            meta: meta.into(),
-            snapshot: name.as_bytes().to_vec().into(),
-            files: manifest
-                .files
-                .iter()
-                .map(|file| peer::File {
-                    name: file.name.clone(),
-                    length: file.length,
-                    sha256: file.sha256.to_vec().into(),
-                })
-                .collect(),
-            address: self.router.address().to_string(),
-        };
-        tracing::info!(group = %self.id(), to = %self.target, files = manifest.files.len(), "sending a snapshot");
-        let call =
-            self.router.call("install", (&self.address, Some(self.target)), INSTALL_DEADLINE, async |mut peer| {
-                peer.install(request).await
-            });
-        let reply = tokio::select! {
-            reply = call => match reply {
-                Ok(reply) => reply,
-                Err(error) => {
-                    if error.code() == tonic::Code::DataLoss {
-                        self.inspect(name, &error);
-                    }
-                    return Err(failed(&error));
-                }
-            },
-            closed = cancel => return Err(StreamingError::Closed(closed)),
-        };
-        let vote = vote_from(reply.vote).ok_or_else(|| failed(&"the peer's answer has no vote"))?;
-        Ok(SnapshotResponse::new(vote))
+        let group = || self.group.get().and_then(WeakGroup::upgrade);
+        let index = snapshot.meta.last_log_id.map_or(0, |id| id.index);
+        group().inspect(|group| group.keep_log_for(self.target, index));
+        let sent = self.send_snapshot(vote, snapshot, cancel).await;
+        if sent.is_err() {
+            group().inspect(|group| group.keep_no_log_for(self.target));
+        }
+        sent
     }
 
     async fn transfer_leader(

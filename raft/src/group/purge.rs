@@ -1,0 +1,100 @@
+//! How far the log is purged: up to a snapshot, but not what a member needs who was sent an older one.
+//!
+//! openraft would purge behind every snapshot. Where a transfer takes longer than the group needs for its next snapshot, the
+//! receiver would then find the entries gone that it must go on with, and be sent one snapshot after the other for ever.
+
+use std::collections::BTreeMap;
+use std::sync::{MutexGuard, PoisonError};
+use std::time::Duration;
+
+use model::ids::NodeId;
+use tokio::time::Instant;
+
+use super::Group;
+use crate::error::GroupError;
+
+/// The log is kept for a member no longer than this from the start of a transfer: as long as that may take, and as long again
+/// for the entries. It bounds what a member that stalls can cost its leader's disk.
+const KEPT_FOR: Duration = Duration::from_secs(1_200);
+
+/// Members that are being sent a snapshot or catch up behind one: its index, and since when.
+#[derive(Default)]
+pub(super) struct CatchingUp(BTreeMap<NodeId, (u64, Instant)>);
+
+impl CatchingUp {
+    /// How much of `wanted` may be purged, given what each member has. Forgets who has caught up, has had his time, or is not
+    /// led from here any more.
+    fn allows(&mut self, wanted: u64, matched: &BTreeMap<NodeId, u64>, now: Instant) -> u64 {
+        let mut allowed = wanted;
+        self.0.retain(|node, (snapshot, since)| match matched.get(node) {
+            Some(has) if *has < wanted && now.duration_since(*since) < KEPT_FOR => {
+                allowed = allowed.min(*has.max(snapshot));
+                true
+            }
+            _ => false,
+        });
+        allowed
+    }
+}
+
+impl Group {
+    fn catching_up(&self) -> MutexGuard<'_, CatchingUp> {
+        self.0.catching_up.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A member is sent the snapshot of this index and will need the entries after it.
+    pub(crate) fn keep_log_for(&self, member: NodeId, snapshot: u64) {
+        self.catching_up().0.insert(member, (snapshot, Instant::now()));
+    }
+
+    /// The transfer to a member has failed; the next one is of the newest snapshot.
+    pub(crate) fn keep_no_log_for(&self, member: NodeId) {
+        self.catching_up().0.remove(&member);
+    }
+
+    /// Purges the log up to an index that a snapshot covers, or as far as members allow that catch up.
+    pub async fn purge(&self, upto: u64) -> Result<(), GroupError> {
+        let status = self.status();
+        if upto <= status.purged {
+            return Ok(());
+        }
+        let upto = self.catching_up().allows(upto, &status.matched, Instant::now());
+        if upto <= status.purged {
+            return Ok(());
+        }
+        self.0.raft.trigger().purge_log(upto).await.map_err(|error| self.unavailable(error.to_string()))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    const LATE: NodeId = NodeId(3);
+
+    fn sent(snapshot: u64, now: Instant) -> CatchingUp {
+        CatchingUp(BTreeMap::from([(LATE, (snapshot, now))]))
+    }
+
+    fn has(index: u64) -> BTreeMap<NodeId, u64> {
+        BTreeMap::from([(NodeId(2), 0), (LATE, index)])
+    }
+
+    #[test]
+    fn the_entries_behind_a_snapshot_that_is_sent_are_kept_until_its_receiver_has_them() {
+        let now = Instant::now();
+        let mut members = sent(1_000, now);
+        assert_eq!(members.allows(900, &has(7), now), 900, "what the snapshot covers may go");
+        assert_eq!(members.allows(2_000, &has(7), now), 1_000, "while it is on its way");
+        assert_eq!(members.allows(2_000, &has(1_500), now), 1_500, "while the entries follow");
+        assert_eq!(members.allows(2_000, &has(2_000), now), 2_000);
+        assert_eq!(members.allows(3_000, &has(2_000), now), 3_000, "it has caught up and is a member like any other");
+    }
+
+    #[test]
+    fn nothing_is_kept_for_ever_nor_for_whom_another_leads() {
+        let now = Instant::now();
+        assert_eq!(sent(1_000, now).allows(2_000, &has(7), now + KEPT_FOR), 2_000);
+        assert_eq!(sent(1_000, now).allows(2_000, &BTreeMap::new(), now), 2_000);
+    }
+}

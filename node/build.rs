@@ -19,6 +19,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "portcullis/v1/inquiries.proto",
             "portcullis/v1/loads.proto",
             "portcullis/v1/images.proto",
+            "portcullis/v1/islands.proto",
+            "portcullis/v1/placement.proto",
+            "portcullis/v1/upgrades.proto",
         ],
         ["../proto"],
     )?;

@@ -19,6 +19,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "portcullis/v1/inquiries.proto",
             "portcullis/v1/loads.proto",
             "portcullis/v1/images.proto",
+            "portcullis/v1/islands.proto",
+            "portcullis/v1/placement.proto",
+            "portcullis/v1/upgrades.proto",
         ],
         ["."],
     )?;
@@ -53,8 +56,36 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     let secret = ["Factors", "SetPasswordRequest", "SetPasswordResponse"].map(|name| format!(".portcullis.v1.{name}"));
     let secret = secret.into_iter().chain([".portcullis.v1.SetPasswordRequest.by".to_string()]);
     let public_code = tonic_prost_build::configure().build_server(false).build_transport(false).skip_debug(secret);
-    public_code.compile_fds(public)?;
     let peer = protox::compile(["portcullis/peer/v1/peer.proto"], ["."])?;
+    let mut protocol = Vec::new();
+    for file in public.file.iter().chain(&peer.file) {
+        let mut messages: Vec<_> = file.message_type.iter().map(|it| (file.package().to_string(), it)).collect();
+        while let Some((within, message)) = messages.pop() {
+            let name = format!("{within}.{}", message.name());
+            for field in &message.field {
+                let kind = if field.type_name().is_empty() { field.r#type().as_str_name() } else { field.type_name() };
+                protocol.push(format!(
+                    "{name} {} {} {} {kind}\n",
+                    field.number(),
+                    field.name(),
+                    field.label().as_str_name()
+                ));
+            }
+            for (of, value) in message.enum_type.iter().flat_map(|of| of.value.iter().map(move |value| (of, value))) {
+                protocol.push(format!("{name}.{} {} {}\n", of.name(), value.number(), value.name()));
+            }
+            messages.extend(message.nested_type.iter().map(|nested| (name.clone(), nested)));
+        }
+        for (service, call) in file.service.iter().flat_map(|of| of.method.iter().map(move |call| (of, call))) {
+            let stream = |is: bool| if is { "stream " } else { "" };
+            let (takes, gives) = (stream(call.client_streaming()), stream(call.server_streaming()));
+            let name = format!("{}.{}/{}", file.package(), service.name(), call.name());
+            protocol.push(format!("{name} {takes}{} {gives}{}\n", call.input_type(), call.output_type()));
+        }
+    }
+    protocol.sort();
+    std::fs::write(out.join("protocol.txt"), protocol.concat().replace("LABEL_", "").replace("TYPE_", ""))?;
+    public_code.compile_fds(public)?;
     tonic_prost_build::configure().build_transport(false).bytes(".").compile_fds(peer)?;
     let key_service = protox::compile(["kms/v2/api.proto"], ["."])?;
     // Both print as nothing what a key is in.

@@ -36,6 +36,8 @@ use model::ids::{
     SlotId, SourceList, Token, UserId,
 };
 use model::image::StoredImage;
+use model::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use model::level::Level;
 use model::life::Mailbox;
 use model::lookout::SubjectKind;
 use model::outbox::{Lane, Message, Posted};
@@ -44,6 +46,7 @@ use model::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Epochs, Memorandum, Party, PeopleView, Profile, Role,
     Scores, Signatures, SigningKey,
 };
+use model::placement::Applied;
 use model::policy::Policies;
 use model::record::{AccessLevel, Dataset, Draft, RecordKind, StoredRecord};
 use model::reference::{Table, TableName};
@@ -326,6 +329,15 @@ impl Stock {
             | Write::PutDataKey(_)
             | Write::PutRootRegister(_) => unreachable!("no directory"),
             Write::PutTable(_) => unreachable!("no reference tables"),
+            Write::PutAuthorisation(..)
+            | Write::PutDrill(..)
+            | Write::PutChain(..)
+            | Write::PutEpisode(..)
+            | Write::PutReceipt(..)
+            | Write::PutUnjudged(..)
+            | Write::DeleteUnjudged(..) => unreachable!("no islands"),
+            Write::PutLevel(_) => unreachable!("there is one version"),
+            Write::PutPlacement(..) => unreachable!("nothing is placed"),
             Write::PutAgency(_)
             | Write::PutAgreement(_)
             | Write::PutMemorandum(_)
@@ -518,6 +530,30 @@ impl View for Stock {
         Ok(RootRegister::default())
     }
     fn table(&self, _: TableName) -> Read<Option<Table>> {
+        Ok(None)
+    }
+    fn authorisation(&self, _: &PortId) -> Read<Option<Authorisation>> {
+        Ok(None)
+    }
+    fn drill(&self) -> Read<Option<Drill>> {
+        Ok(None)
+    }
+    fn chain(&self, _: NodeId) -> Read<Option<Chain>> {
+        Ok(None)
+    }
+    fn episode(&self, _: NodeId, _: u64) -> Read<Option<Episode>> {
+        Ok(None)
+    }
+    fn has_receipt(&self, _: &merkle::Hash) -> Read<bool> {
+        Ok(false)
+    }
+    fn unjudged(&self, _: u64) -> Read<Option<Unjudged>> {
+        Ok(None)
+    }
+    fn level(&self) -> Read<Level> {
+        Ok(Level::NEWEST)
+    }
+    fn placement(&self) -> Read<Option<Applied>> {
         Ok(None)
     }
 }

@@ -78,6 +78,13 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::LinkEndedAtOneEnd => &["Links"],
         Bug::DeadlineByOwnClock => &["Deadlines", "NoMissedLookout"],
         Bug::NoticePutInAgain => &["Notices"],
+        Bug::SpoolsNotSynced | Bug::SpoolForgottenUntaken => &["NoUnauditedAnswer", "Islands"],
+        Bug::SpoolTakenTwice => &["Islands", "NoUnauditedAnswer"],
+        Bug::IslandShowsWhole => &["NoUnauthorisedByte"],
+        Bug::IslandLooksFresh => &["Dated"],
+        Bug::JudgedSinceTheReturn => &["Islands"],
+        Bug::RaisedWithoutAsking | Bug::NewCommandBeforeItsLevel => &["Running"],
+        Bug::NewRowsBeforeTheirLevel => &["SameState"],
     }
 }
 

@@ -62,12 +62,14 @@ struct Control {
     /// After so many received pieces of a snapshot the driver is told.
     pieces_until_cut: Option<u64>,
     cut: bool,
+    spools: [MemoryEngine; 2],
 }
 
 impl Disk {
     /// An empty disk.
     pub fn new(node: u64, rng: Rng, sync_us: (u64, u64), sight: Sight) -> Self {
-        let control = Control { rng, sync_us, full: false, pieces_until_cut: None, cut: false };
+        let control =
+            Control { rng, sync_us, full: false, pieces_until_cut: None, cut: false, spools: Default::default() };
         let (memory, control) = (MemoryEngine::default(), Arc::new(Mutex::new(control)));
         Self { node, memory, control, sight, brink: Brink::default() }
     }
@@ -104,7 +106,20 @@ impl Disk {
     /// The node is gone; `left` of what was not synced stays.
     pub fn crash(&self, left: Left, rng: &mut Rng) {
         self.memory.crash_with(&mut Drawn { left, rng });
+        self.control().spools.iter().for_each(|spool| spool.crash_with(&mut Drawn { left, rng }));
         self.sight.lost(self.node);
+    }
+
+    /// Two further devices, which are as slow and as full as this one, and lose power with it.
+    pub fn spools(&self) -> Vec<Arc<dyn Engine>> {
+        let device =
+            |memory: &MemoryEngine| Arc::new(Spool { disk: self.clone(), memory: memory.clone() }) as Arc<dyn Engine>;
+        self.control().spools.iter().map(device).collect()
+    }
+
+    /// Puts an empty device in the place of one of them.
+    pub fn replace_spool(&self, device: usize) {
+        self.control().spools[device % 2] = MemoryEngine::default();
     }
 
     /// Turns over a bit of something that is stored; returns what.
@@ -215,6 +230,63 @@ impl Engine for Disk {
     }
     fn place(&self) -> String {
         format!("the simulated disk of node {}", self.node)
+    }
+}
+
+/// A device for a spool. The oracles see what comes of it in the audit log.
+struct Spool {
+    disk: Disk,
+    memory: MemoryEngine,
+}
+
+impl Engine for Spool {
+    fn log(&self) -> Result<Arc<dyn Store>> {
+        Ok(Arc::new(Spooled { disk: self.disk.clone(), store: self.memory.log()? }))
+    }
+    fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>> {
+        self.memory.state(group)
+    }
+    fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {
+        self.memory.read_file(name)
+    }
+    fn write_file(&self, name: &str, bytes: &[u8]) -> Result<()> {
+        self.memory.write_file(name, bytes)
+    }
+    fn has_data(&self) -> Result<bool> {
+        self.memory.has_data()
+    }
+    fn place(&self) -> String {
+        format!("a simulated spool of node {}", self.disk.node)
+    }
+}
+
+struct Spooled {
+    disk: Disk,
+    store: Arc<dyn Store>,
+}
+
+impl Before for Spooled {
+    type Behind = dyn Store;
+    fn behind(&self) -> &dyn Store {
+        &*self.store
+    }
+}
+
+impl Store for Spooled {
+    fn write(&self, batch: Batch) -> Result<()> {
+        self.disk.room()?;
+        self.store.write(batch)
+    }
+    fn sync(&self) -> BoxFuture<'_, Result<()>> {
+        let sync = self.store.sync();
+        Box::pin(async move {
+            self.disk.synced().await;
+            self.disk.room()?;
+            sync.await
+        })
+    }
+    fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
+        self.store.view(read)
     }
 }
 

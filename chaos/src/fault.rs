@@ -3,6 +3,7 @@
 
 use std::fmt;
 
+use model::level::Level;
 use raft::storage::memory::Which;
 use serde::{Deserialize, Serialize};
 
@@ -10,7 +11,7 @@ use crate::brink::Step;
 use crate::disk::Left;
 use crate::process::Standstill;
 use crate::rng::Rng;
-use crate::world::World;
+use crate::world::{Port, World};
 
 /// A fault and when it begins.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -164,6 +165,22 @@ pub enum Kind {
     RemoveNode {
         node: u64,
     },
+    /// The machine loses power, and comes back with a new device in the place of one of its spools.
+    LoseSpool {
+        node: u64,
+        device: usize,
+    },
+    /// A node is stopped in order, and starts with a program of this feature level from now on.
+    Program {
+        node: u64,
+        level: u16,
+    },
+    /// An operator raises the feature level, if he may.
+    RaiseLevel,
+    /// An operator applies a placement with so many voters.
+    Place {
+        voters: u32,
+    },
 }
 
 impl Kind {
@@ -204,6 +221,10 @@ impl Kind {
             Self::AddNode { learner: true, .. } => "learner added",
             Self::AddNode { learner: false, .. } => "node added",
             Self::RemoveNode { .. } => "node removed",
+            Self::LoseSpool { .. } => "spool lost",
+            Self::Program { .. } => "another program",
+            Self::RaiseLevel => "level to be raised",
+            Self::Place { .. } => "placement applied",
         }
     }
 
@@ -223,6 +244,8 @@ impl Kind {
             | Self::Forge { node }
             | Self::Snapshot { node }
             | Self::AddNode { node, .. }
+            | Self::LoseSpool { node, .. }
+            | Self::Program { node, .. }
             | Self::RemoveNode { node } => *node >= number,
             Self::Partition { a, b, .. } | Self::Delay { a, b, .. } | Self::Hold { a, b, .. } => (*a).max(*b) >= number,
             Self::OneWay { from, to, .. } | Self::Drop { from, to } | Self::HalfOpen { from, to } => {
@@ -230,7 +253,32 @@ impl Kind {
             }
             Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
             Self::HalfOpenClients { to } | Self::Transfer { to, .. } => *to >= number,
-            Self::CrashAll { .. } | Self::Night { .. } | Self::RotateKeys => false,
+            Self::CrashAll { .. } | Self::Night { .. } | Self::RotateKeys | Self::RaiseLevel | Self::Place { .. } => {
+                false
+            }
+        }
+    }
+
+    /// Whether a node leaves the cluster by it.
+    pub fn ends(&self, number: u64) -> bool {
+        matches!(self, Self::Rot { node, .. } | Self::RemoveNode { node } if *node == number)
+    }
+
+    /// Whether it befalls a node itself, or the way of clients to it.
+    fn befalls(&self, number: u64) -> bool {
+        match self {
+            Self::Crash { node, .. }
+            | Self::KillAt { node, .. }
+            | Self::Bounce { node }
+            | Self::Pause { node, .. }
+            | Self::SlowDisk { node, .. }
+            | Self::FullDisk { node, .. }
+            | Self::ClockJump { node, .. }
+            | Self::CutTransfer { node, .. } => *node == number,
+            Self::Isolate { nodes, .. } => nodes.contains(&number),
+            Self::HalfOpenClients { to } => [0, number].contains(to),
+            Self::CrashAll { .. } => true,
+            _ => false,
         }
     }
 
@@ -259,6 +307,43 @@ pub fn deaf_to_the_directory(world: &World, rng: &mut Rng) -> Vec<Fault> {
         faults.push(Fault { at_ms: at_ms + 1_500, kind });
     }
     faults
+}
+
+/// The faults of a world, with the port cut off from all other nodes once or twice. Unless it is spared, it loses power meanwhile
+/// and while it hands over.
+pub fn around_the_port(world: &World, rng: &mut Rng) -> Vec<Fault> {
+    let mut faults = world.faults.clone();
+    let Some(Port { node, spared }) = world.port else { return faults };
+    faults.retain(|fault| !(fault.kind.ends(node) || spared && fault.kind.befalls(node)));
+    for cut in 0..rng.between(1, 2) {
+        let at_ms = world.settle_ms + cut * world.faulty_ms / 2 + rng.between(3_000, 6_000);
+        let for_ms = rng.between(4_000, 9_000);
+        faults.push(Fault { at_ms, kind: Kind::Split { nodes: vec![node], for_ms } });
+        if spared {
+            continue;
+        }
+        let mut crash = |after_ms: (u64, u64)| {
+            let left = *rng.pick(&[Left::Nothing, Left::Nothing, Left::Part, Left::Torn]).unwrap_or(&Left::Nothing);
+            let kind = Kind::Crash { node, left, down_ms: rng.between(50, 800), silent: true };
+            Fault { at_ms: at_ms + rng.between(after_ms.0, after_ms.1), kind }
+        };
+        faults.extend([crash((2_000, for_ms - 1_500)), crash((for_ms + 300, for_ms + 2_000))]);
+        if cut == 0 && rng.percent(40) {
+            faults.push(Fault {
+                at_ms: at_ms + for_ms - 500,
+                kind: Kind::LoseSpool { node, device: rng.below(2) as usize },
+            });
+        }
+    }
+    faults
+}
+
+/// Fewer nodes are to vote than all, in some worlds whose members stay what they are.
+pub fn placement(world: &World, rng: &mut Rng) -> Option<Fault> {
+    let voters = if world.nodes > 5 && rng.percent(50) { 5 } else { 3 };
+    let at_ms = rng.between(world.settle_ms, world.settle_ms + world.faulty_ms / 2);
+    let may = world.nodes > 3 && !changes_members(world);
+    (may && rng.percent(50)).then_some(Fault { at_ms, kind: Kind::Place { voters } })
 }
 
 /// Keys of data and the root key are replaced, and everything is sealed anew while the rest goes on.
@@ -430,4 +515,28 @@ pub fn draw(world: &World, rng: &mut Rng) -> Vec<Fault> {
     }
     faults.sort_by_key(|fault| fault.at_ms);
     faults
+}
+fn changes_members(world: &World) -> bool {
+    world
+        .faults
+        .iter()
+        .any(|fault| matches!(fault.kind, Kind::Rot { .. } | Kind::AddNode { .. } | Kind::RemoveNode { .. }))
+}
+
+/// A rolling upgrade by a hasty operator: he tries what is new and raises the level before the last node is done, and takes the first one
+/// back for a while.
+pub fn upgrade(world: &World, rng: &mut Rng) -> Vec<Fault> {
+    if !world.upgraded {
+        return Vec::new();
+    }
+    let program = |node, level: Level| Kind::Program { node, level: level.0 };
+    let mut kinds: Vec<Kind> = (1..world.nodes).map(|node| program(node, Level::NEWEST)).collect();
+    kinds.extend((!changes_members(world)).then_some(Kind::Place { voters: 3 }));
+    kinds.push(Kind::RaiseLevel);
+    if rng.percent(50) {
+        kinds.splice(1..1, [program(1, Level::FIRST), program(1, Level::NEWEST)]);
+    }
+    kinds.extend([program(world.nodes, Level::NEWEST), Kind::RaiseLevel, Kind::RaiseLevel]);
+    let apart_ms = world.faulty_ms / kinds.len() as u64;
+    (0..).zip(kinds).map(|(at, kind)| Fault { at_ms: world.settle_ms + at * apart_ms + rng.below(300), kind }).collect()
 }

@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use model::ids::{GroupId, NodeId};
+use model::level::Level;
 use model::people::Ceremony;
 use model::root_key::RootKeys;
 use model::seal::Keyring;
@@ -116,7 +117,10 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
         start,
         keyring: keyring(),
         region: format!("region-{}", world.region(node)),
-        port: format!("port-{node}"),
+        zone: format!("zone-{}", node % 2),
+        port: if world.port.is_some_and(|port| port.node == node) { people::STATION } else { "none" }.to_string(),
+        island: Default::default(),
+        level: Level::NEWEST,
         timings: world.timings(),
         searches: 2,
         // Its people ask less than anybody may: rates are not what is sought here.
@@ -147,6 +151,7 @@ pub fn env(
         entropy,
         steps: disk.brink().steps(),
         storage: Arc::new(disk),
+        spools: Vec::new(),
         tables: tables(),
         policies: policies(),
         indexes: Indexes::Memory,

@@ -5,6 +5,13 @@ use crate::totals::Totals;
 /// Marks that 500 seeds must reach; a fault or a workload that does not is dead.
 pub const MUST_REACH: &[&str] = &[
     "a deadline took effect",
+    "a late hit",
+    "the level was raised",
+    "a command above the level was refused",
+    "answered by an island",
+    "released by the spools",
+    "fault: placement applied",
+    "fault: spool lost",
     "a link to a record of another group",
     "a lookout was overdue when it was asked for",
     "answered no-record-available",

@@ -53,6 +53,8 @@ pub const LIAISON: &str = "control-2";
 pub const SHARED_CLASS: &str = "CBP/shared";
 /// Who works at a terminal, by a password and codes.
 pub const CLERK: &str = "clerk-0";
+/// The supervisor of the port that is cut off at times.
+pub const PORT_CHIEF: &str = "port-0";
 
 /// What strangers are given by forgeries alone.
 pub const FORGED: Function = Function::LookoutRemove;
@@ -78,7 +80,7 @@ const MAKING: &[Function] =
     &[AgencyAdministration, AgreementDraft, AgreementReview, StandingRecord, UserApprove, AccessPolicies, UserView];
 
 /// Roles with what they carry.
-const ROLES: [(&str, &[&[Function]]); 12] = [
+const ROLES: [(&str, &[&[Function]]); 13] = [
     ("officer", &[ASKING, DECIDING]),
     ("agency", &[ASKING, WRITING, LINKING]),
     (IMPORTER, &[IMPORTING]),
@@ -92,6 +94,7 @@ const ROLES: [(&str, &[&[Function]]); 12] = [
     ("liaison", &[KEEPING, &OUTSIDERS, &[MemorandumAccept]]),
     ("outsider", &[&OUTSIDERS]),
     ("clerk", &[&[SubjectQuery]]),
+    ("port", &[&[PrimaryQuery, RecordView, IslandAuthorise, ClusterStatus]]),
 ];
 
 /// What control officers may assign.
@@ -111,6 +114,7 @@ pub fn accounts(world: &World) -> Vec<(String, &'static str)> {
     all.extend(POLICY.map(|user| (user.to_string(), "policy")));
     all.extend(world.outside.then(|| (LIAISON.to_string(), "liaison")));
     all.extend(world.passwords.then(|| (CLERK.to_string(), "clerk")));
+    all.extend(world.port.map(|_| (PORT_CHIEF.to_string(), "port")));
     all
 }
 
@@ -126,7 +130,8 @@ pub fn agency_of(user: &str) -> &'static str {
 /// Who may be suspended: all but those without whom nobody is reinstated, no
 /// policies are put, and no node is looked after, and who is locked out by his password.
 pub fn suspended_at_times(world: &World) -> Vec<String> {
-    let kept = |role: &str| matches!(role, "control" | "liaison" | "supervisor" | "policy" | "clerk" | MAINTENANCE);
+    let kept =
+        |role: &str| matches!(role, "control" | "liaison" | "supervisor" | "policy" | "clerk" | "port" | MAINTENANCE);
     accounts(world).into_iter().filter(|(_, role)| !kept(role)).map(|(user, _)| user).collect()
 }
 
@@ -199,7 +204,7 @@ pub fn founding(world: &World) -> v1::FoundRequest {
         let control = role == "control";
         let category = match role {
             "control" | "liaison" => "control-officer",
-            "supervisor" => "supervisor",
+            "supervisor" | "port" => "supervisor",
             "auditor" => "security-administrator",
             MAINTENANCE => "maintenance",
             _ => "general",

@@ -46,6 +46,12 @@ pub struct World {
     /// Whether somebody logs on by a password and codes.
     #[serde(default)]
     pub passwords: bool,
+    /// The port that is cut off at times, in a world with islands.
+    #[serde(default)]
+    pub port: Option<Port>,
+    /// Whether nodes begin with the oldest program, and are upgraded.
+    #[serde(default)]
+    pub upgraded: bool,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -54,6 +60,14 @@ pub struct World {
     pub faulty_ms: u64,
     pub calm_ms: u64,
     pub faults: Vec<Fault>,
+}
+
+/// A port with a node of its own.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Port {
+    pub node: u64,
+    /// Nothing befalls that node itself, nor the way of its officers to it: they must be answered all the time.
+    pub spared: bool,
 }
 
 /// Who works with the cluster. Each number is of clients that work at the same time.
@@ -84,9 +98,14 @@ const HARVESTED_PERCENT: u64 = 40;
 const OUTSIDE_PERCENT: u64 = 50;
 /// In so many somebody logs on by a password: few, since its hash is slow by intent.
 const PASSWORDS_PERCENT: u64 = 30;
+/// In so many there are islands, and in so many of these the port is spared.
+const ISLANDS_PERCENT: u64 = 50;
+const SPARED_PERCENT: u64 = 50;
 /// Of a hundred worlds without a gate, in so many there is a night. Where there is one, sessions and budgets would end with
 /// it.
 const NIGHT_PERCENT: u64 = 60;
+/// Of a hundred worlds without islands, so many begin with the oldest program.
+const UPGRADED_PERCENT: u64 = 25;
 /// The evening before it.
 const EVENING_MS: u64 = 5_000;
 /// Founders of a gated world beside its officers, agencies, strangers and auditors.
@@ -116,6 +135,8 @@ impl World {
             budget: 0,
             outside: false,
             passwords: false,
+            port: None,
+            upgraded: false,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
@@ -151,7 +172,11 @@ impl World {
             clients.agencies = clients.agencies.min(2);
             let mut others = Rng::new(seed, 9);
             (world.outside, world.passwords) = (others.percent(OUTSIDE_PERCENT), others.percent(PASSWORDS_PERCENT));
-            let beside = OTHER_FOUNDERS + u64::from(world.outside) + u64::from(world.passwords);
+            let mut islands = Rng::new(seed, 13);
+            let port = Port { node: islands.between(1, nodes), spared: islands.percent(SPARED_PERCENT) };
+            world.port = islands.percent(ISLANDS_PERCENT).then_some(port);
+            let beside = [world.outside, world.passwords, world.port.is_some()].map(u64::from);
+            let beside = OTHER_FOUNDERS + beside.iter().sum::<u64>();
             let founders = beside + clients.agencies + clients.strangers + clients.auditors;
             clients.officers = clients.officers.min(4).min((FOUNDERS_MAX as u64).saturating_sub(founders));
             let mut harvest = Rng::new(seed, 7);
@@ -172,8 +197,17 @@ impl World {
         }
         world.faults.extend(fault::rotations(&world, &mut Rng::new(seed, 4)));
         world.faults.extend(fault::at_steps(&world, &mut Rng::new(seed, 7)));
+        world.faults = fault::around_the_port(&world, &mut Rng::new(seed, 14));
+        world.faults.extend(fault::placement(&world, &mut Rng::new(seed, 15)));
+        world.upgraded = world.port.is_none() && Rng::new(seed, 16).percent(UPGRADED_PERCENT);
+        world.faults.extend(fault::upgrade(&world, &mut Rng::new(seed, 17)));
         world.faults.sort_by_key(|fault| fault.at_ms);
         world
+    }
+
+    /// Whether a node has spools: one that is to be removed or replaced would take its evidence with it.
+    pub fn has_spools(&self, node: u64) -> bool {
+        self.port.is_some() && node <= self.nodes && !self.faults.iter().any(|fault| fault.kind.ends(node))
     }
 
     /// The group of a place in the order directory, records, audit, as a number.
@@ -256,6 +290,12 @@ impl fmt::Display for World {
             self.subjects,
             clients.pause_ms
         )?;
+        if let Some(Port { node, spared }) = self.port {
+            writeln!(f, "  islands; the port's node is {node}, and is spared: {spared}")?;
+        }
+        if self.upgraded {
+            writeln!(f, "  its nodes begin with the oldest program")?;
+        }
         if self.outside || self.passwords {
             writeln!(
                 f,

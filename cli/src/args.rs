@@ -6,8 +6,8 @@ use clap::{Parser, Subcommand};
 
 use crate::commands::{
     audit, batch, cluster, completion, crossing, disclosure, document, explain, factors, find, founding, generate,
-    image, import, lane, link, lookout, matcher, notice, overrides, people, pki, playground, primary, query, replay,
-    root_key, screen, sign_on, signing_key, subject, table, witness,
+    image, import, island, lane, link, lookout, matcher, notice, overrides, people, pki, placement, playground,
+    primary, query, replay, root_key, screen, sign_on, signing_key, subject, table, upgrade, witness,
 };
 use crate::output::Form;
 
@@ -130,6 +130,18 @@ pub enum Command {
     /// Look after the cluster.
     #[command(subcommand)]
     Cluster(cluster::Command),
+    /// Choose which nodes vote, add nodes and replace dead ones, one safe step at a time.
+    #[command(subcommand)]
+    Placement(placement::Command),
+    /// Go to a new version node by node, and let the cluster use it then.
+    #[command(subcommand)]
+    Upgrade(upgrade::Command),
+    /// Let a port go on answering when it is cut off, and see whom it let pass.
+    #[command(subcommand)]
+    Island(island::Command),
+    /// Cut a port or region off on purpose, and see how it did.
+    #[command(subcommand)]
+    Drill(island::DrillCommand),
     /// Decide from which score on records are hits, and see first what that would change.
     #[command(subcommand)]
     Matcher(matcher::Command),

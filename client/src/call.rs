@@ -6,7 +6,7 @@ use std::time::Duration;
 use model::ids::RequestId;
 use model::limits::MESSAGE_BYTES_MAX;
 use model::signed::Signature;
-use proto::{Answer, metadata};
+use proto::{Answer, metadata, v1};
 use tokio::time::Instant;
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
@@ -23,6 +23,30 @@ pub(crate) const ANSWER_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
 /// Endpoints that are asked after one that answered, but not with all that it should know. Few, so that a part of the cluster
 /// that nobody reaches does not multiply the questions to the rest.
 const ELSEWHERE_MAX: usize = 2;
+
+/// How long a connected node is looked for once an island has answered: its officer waits.
+const ISLAND_PATIENCE: Duration = Duration::from_millis(300);
+
+/// What an answer is worth.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Worth {
+    Whole,
+    /// Of a node without a quorum. Where the client is cut off with it there is no better one, and none is waited for.
+    Island,
+    /// It lacks what a group has.
+    Part,
+}
+
+impl Worth {
+    /// Of an answer at primary.
+    pub(crate) fn of(partial: bool, as_of: &Option<v1::AsOf>) -> Self {
+        match as_of {
+            _ if partial => Self::Part,
+            Some(as_of) if as_of.mode == metadata::ISLAND => Self::Island,
+            _ => Self::Whole,
+        }
+    }
+}
 
 /// How a call is carried out.
 #[derive(Debug, Clone, Copy)]
@@ -100,6 +124,11 @@ impl Client {
         Plan { attempt: config.attempt, deadline: config.deadline, effect, kind, session: true, signature: None }
     }
 
+    /// The plan of a look at the cluster, without a session: how it stands must be seen when none could begin.
+    pub(crate) fn look(&self) -> Plan {
+        Plan { session: false, kind: Kind::Control, ..self.read() }
+    }
+
     /// The plan of a question about somebody.
     pub(crate) fn question(&self) -> Plan {
         Plan { kind: if self.gives_way { Kind::Batch } else { Kind::Question }, ..self.read() }
@@ -145,17 +174,18 @@ impl Client {
         F: Fn(Channel, Request<M>) -> Sent,
         Sent: Future<Output = Result<Response<R>, Status>>,
     {
-        self.unary_whole(plan, message, send, |_| true).await
+        self.unary_whole(plan, message, send, |_| Worth::Whole).await
     }
 
     /// As [`Self::unary`]; an answer that is not whole is given only when, within the time of one more attempt, no other
-    /// endpoint has a whole one: a node that just started, or that is slow, lacks what its neighbours have.
+    /// endpoint has a whole one: a node that just started, or that is slow, lacks what its neighbours have. An island's is given
+    /// when no connected node is found at once.
     pub(crate) async fn unary_whole<M, R, F, Sent>(
         &self,
         plan: Plan,
         message: M,
         send: F,
-        whole: impl Fn(&R) -> bool,
+        worth: impl Fn(&R) -> Worth,
     ) -> Result<R, ClientError>
     where
         M: Clone,
@@ -163,7 +193,7 @@ impl Client {
         F: Fn(Channel, Request<M>) -> Sent,
         Sent: Future<Output = Result<Response<R>, Status>>,
     {
-        let answer = self.answered(plan, message, send, whole).await?;
+        let answer = self.answered(plan, message, send, worth).await?;
         self.keep_receipt(&answer);
         Ok(answer)
     }
@@ -174,14 +204,15 @@ impl Client {
         plan: Plan,
         message: M,
         send: F,
-        whole: impl Fn(&R) -> bool,
+        worth: impl Fn(&R) -> Worth,
     ) -> Result<R, ClientError>
     where
         M: Clone,
         F: Fn(Channel, Request<M>) -> Sent,
         Sent: Future<Output = Result<Response<R>, Status>>,
     {
-        let mut until = Instant::now() + plan.deadline;
+        let end = Instant::now() + plan.deadline;
+        let mut until = end;
         if plan.session {
             self.signed_on(until).await?;
         }
@@ -195,11 +226,15 @@ impl Client {
         // The first answer that was not whole, and how many endpoints were asked since.
         let mut part: Option<R> = None;
         let mut elsewhere = 0;
-        let (mut renewed, mut proved) = (false, false);
+        // The endpoint of that answer, if it is an island's.
+        let mut island: Option<usize> = None;
+        // The endpoints for which a session was begun: one of an island is good there alone.
+        let (mut renewed, mut proved) = (Vec::new(), false);
         let mut told_to_wait = 0;
         loop {
             let asked_enough = elsewhere > ELSEWHERE_MAX.min(endpoints.len() - 1) || Instant::now() >= until;
             if let Some(part) = part.take_if(|_| asked_enough) {
+                island.into_iter().for_each(|at| endpoints.stay_with_island(at));
                 return Ok(part);
             }
             let turn = match endpoints.turn(at, kind, until).await {
@@ -222,17 +257,26 @@ impl Client {
             if let Some(signature) = plan.signature.and_then(|signature| signature.to_string().parse().ok()) {
                 request.metadata_mut().insert(metadata::SIGNATURE, signature);
             }
+            if island.is_some() {
+                request.metadata_mut().insert(metadata::MODE, MetadataValue::from_static(metadata::CONNECTED));
+            }
             let session = request.metadata().get(metadata::SESSION).cloned();
             let margin = timeout / 10;
             let failure = match tokio::time::timeout(timeout + margin, send(channel, request)).await {
                 Ok(Ok(response)) => {
                     let answer = response.into_inner();
                     turn.found_room();
-                    if whole(&answer) {
+                    let worth = worth(&answer);
+                    if worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island()) {
                         endpoints.worked(at);
                         return Ok(answer);
                     }
-                    if part.is_none() {
+                    if worth == Worth::Island {
+                        until = until.min(Instant::now() + ISLAND_PATIENCE);
+                        (part, island) = (Some(answer), Some(at));
+                        // Not always the next one first: it may be the one that never answers.
+                        at += usize::from(self.shared.entropy.sixteen()[0]) % (endpoints.len() - 1).max(1);
+                    } else if part.is_none() {
                         until = until.min(Instant::now() + plan.attempt);
                         part = Some(answer);
                     }
@@ -253,9 +297,18 @@ impl Client {
             }
             let again = again(told_to_wait);
             // What an earlier attempt may have done stays so, whatever comes of the session.
-            if failure.error.code == SESSION_NEEDED && plan.session && !renewed {
-                renewed = true;
-                self.renew(session, failure.error, until).await.map_err(|error| course.finish(error, false))?;
+            if failure.error.code == SESSION_NEEDED && plan.session && !renewed.contains(&at) {
+                renewed.push(at);
+                endpoints.worked(at);
+                if island.is_some() {
+                    // A connected node is worth a log-on.
+                    until = end.min(Instant::now() + plan.attempt);
+                }
+                match self.renew(session, failure.error, until).await {
+                    Err(error) if part.is_none() => return Err(course.finish(error, false)),
+                    Err(_) => until = Instant::now(),
+                    Ok(()) => at = endpoints.current(),
+                }
                 continue;
             }
             if failure.error.code == STEP_UP_NEEDED && plan.session && !proved {

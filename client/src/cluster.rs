@@ -4,8 +4,7 @@ use proto::v1;
 use proto::v1::cluster_client::ClusterClient;
 use tonic::transport::Channel;
 
-use crate::call::{ANSWER_BYTES_MAX, Plan};
-use crate::endpoints::Kind;
+use crate::call::ANSWER_BYTES_MAX;
 use crate::{Client, ClientError};
 
 fn stub(channel: Channel) -> ClusterClient<Channel> {
@@ -16,8 +15,7 @@ impl Client {
     /// Groups and nodes as one node sees them.
     pub async fn status(&self) -> Result<v1::StatusResponse, ClientError> {
         let message = v1::StatusRequest {};
-        // Asked without a session: how the cluster stands must be seen when none could begin.
-        let plan = Plan { session: false, kind: Kind::Control, ..self.read() };
+        let plan = self.look();
         self.unary(plan, message, |channel, request| async move { stub(channel).status(request).await }).await
     }
 
@@ -55,7 +53,7 @@ impl Client {
     /// The keys of data.
     pub async fn list_keys(&self) -> Result<v1::KeysResponse, ClientError> {
         let message = v1::ListKeysRequest {};
-        let plan = Plan { session: false, kind: Kind::Control, ..self.read() };
+        let plan = self.look();
         self.unary(plan, message, |channel, request| async move { stub(channel).list_keys(request).await }).await
     }
 

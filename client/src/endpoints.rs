@@ -13,6 +13,9 @@ use tonic::transport::Channel;
 
 use crate::config::{Config, ConfigError};
 
+/// How long a client that found no connected node does not look for one.
+const STAY_WITH_ISLAND: Duration = Duration::from_secs(5);
+
 /// How long a call alone asks a node that was busy, before another one tries in its stead: it may hang.
 const ASKED_BY_ONE: Duration = Duration::from_millis(250);
 /// Where more calls than so many may ask a node that was busy, and not all do, nobody is held up any longer.
@@ -26,6 +29,8 @@ pub(crate) struct Endpoints {
     busy: Mutex<BTreeMap<(usize, Kind), Hold>>,
     /// Refusals so far: each begins a hold of its own, and calls of an earlier one say nothing about it.
     refusals: AtomicU64,
+    /// Since when an island's answers are taken as they come: no connected node was found then.
+    stays: Mutex<Option<Instant>>,
     /// A call of a kind ended that had been held up.
     ended: [Notify; Kind::COUNT],
 }
@@ -91,7 +96,14 @@ impl Endpoints {
             })
             .collect::<Result<Vec<_>, ConfigError>>()?;
         let current = AtomicUsize::new(start % channels.len());
-        Ok(Self { channels, current, busy: Mutex::default(), refusals: AtomicU64::new(0), ended: Default::default() })
+        Ok(Self {
+            channels,
+            current,
+            busy: Mutex::default(),
+            refusals: AtomicU64::new(0),
+            stays: Mutex::default(),
+            ended: Default::default(),
+        })
     }
 
     /// Each endpoint by itself, over the same connections.
@@ -101,6 +113,7 @@ impl Endpoints {
             current: AtomicUsize::new(0),
             busy: Mutex::default(),
             refusals: AtomicU64::new(0),
+            stays: Mutex::default(),
             ended: Default::default(),
         })
     }
@@ -129,6 +142,20 @@ impl Endpoints {
     /// An endpoint worked: later calls begin there.
     pub(crate) fn worked(&self, at: usize) {
         self.current.store(at, Ordering::Relaxed);
+    }
+
+    /// Goes on with an island, since no connected node was found.
+    pub(crate) fn stay_with_island(&self, at: usize) {
+        self.worked(at);
+        *self.stays.lock().unwrap_or_else(PoisonError::into_inner) = Some(Instant::now());
+    }
+
+    /// Whether that was so lately that none is looked for again.
+    pub(crate) fn stays_with_island(&self) -> bool {
+        self.stays
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .is_some_and(|since| since.elapsed() < STAY_WITH_ISLAND)
     }
 
     /// A turn at the first endpoint from this one on that may be asked, as soon as there is one. Error: when there would be one, where

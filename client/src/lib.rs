@@ -19,6 +19,7 @@ mod fake;
 mod images;
 mod import;
 mod inquiries;
+mod islands;
 mod links;
 mod lookouts;
 mod matching;

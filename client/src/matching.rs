@@ -4,7 +4,7 @@ use proto::v1;
 use proto::v1::matching_client::MatchingClient;
 use tonic::transport::Channel;
 
-use crate::call::ANSWER_BYTES_MAX;
+use crate::call::{ANSWER_BYTES_MAX, Worth};
 use crate::{Client, ClientError};
 
 fn stub(channel: Channel) -> MatchingClient<Channel> {
@@ -27,6 +27,6 @@ impl Client {
     /// Asks one question by two sets of policies. An answer is partial only if two more nodes had no whole one.
     pub async fn compare(&self, message: v1::CompareRequest) -> Result<v1::CompareResponse, ClientError> {
         let send = |channel, request| async move { stub(channel).compare(request).await };
-        self.unary_whole(self.read(), message, send, |answer| !answer.partial).await
+        self.unary_whole(self.read(), message, send, |answer| Worth::of(answer.partial, &answer.as_of)).await
     }
 }

@@ -4,7 +4,7 @@ use proto::v1;
 use proto::v1::primary_client::PrimaryClient;
 use tonic::transport::Channel;
 
-use crate::call::ANSWER_BYTES_MAX;
+use crate::call::{ANSWER_BYTES_MAX, Worth};
 use crate::lookouts::settle;
 use crate::{Client, ClientError};
 
@@ -17,7 +17,7 @@ impl Client {
     /// some as well.
     pub async fn inspect(&self, message: v1::InspectRequest) -> Result<v1::InspectResponse, ClientError> {
         let send = |channel, request| async move { stub(channel).inspect(request).await };
-        self.unary_whole(self.question(), message, send, |answer| !answer.partial).await
+        self.unary_whole(self.question(), message, send, |answer| Worth::of(answer.partial, &answer.as_of)).await
     }
 
     /// Records what the officer decided of them; an empty request id is filled in.

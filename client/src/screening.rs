@@ -3,7 +3,7 @@
 use proto::v1;
 use proto::v1::screening_client::ScreeningClient;
 
-use crate::call::ANSWER_BYTES_MAX;
+use crate::call::{ANSWER_BYTES_MAX, Worth};
 use crate::{Client, ClientError};
 
 impl Client {
@@ -13,7 +13,7 @@ impl Client {
         let send = |channel, request| async move {
             ScreeningClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX).screen(request).await
         };
-        self.unary_whole(self.question(), message, send, |answer| !answer.partial).await
+        self.unary_whole(self.question(), message, send, |answer| Worth::of(answer.partial, &answer.as_of)).await
     }
 
     /// Asks why a record comes up for a question, or does not.

@@ -20,7 +20,7 @@ use proto::v1::sessions_client::SessionsClient;
 use tokio::time::Instant;
 use tonic::metadata::{Ascii, MetadataValue};
 
-use crate::call::{ANSWER_BYTES_MAX, Plan};
+use crate::call::{ANSWER_BYTES_MAX, Plan, Worth};
 use crate::endpoints::Kind;
 use crate::{Client, ClientError, ErrorKind};
 
@@ -222,7 +222,8 @@ impl Client {
         let banner_sha256 = banner_sha256.to_string();
         let message = v1::LogOnRequest { request_id: id.to_string(), banner_sha256, factors };
         let send = |channel, request| async move { SessionsClient::new(channel).log_on(request).await };
-        let begun = self.unary(Plan { session: false, deadline, ..self.write(id) }, message, send).await?;
+        let worth = |begun: &v1::LogOnResponse| if begun.island { Worth::Island } else { Worth::Whole };
+        let begun = self.unary_whole(Plan { session: false, deadline, ..self.write(id) }, message, send, worth).await?;
         self.shared.keeper.set(header(Some(begun.session.clone())));
         self.shared.keeper.store.save(Some(&begun.session)).map_err(|error| unusable(&error))?;
         Ok(begun)

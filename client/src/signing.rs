@@ -5,8 +5,9 @@ use model::audit::note::SignerKey;
 use model::budget::Budgets;
 use model::certificate::CertificateName;
 use model::error::Invalid;
-use model::ids::{AgencyId, ClusterId, RequestId, Token, UserId};
+use model::ids::{AgencyId, ClusterId, PortId, RequestId, Token, UserId};
 use model::signed::{Act, Signature, Statement};
+use model::time::UnixMillis;
 use proto::convert::disclosure::{basis_from, id};
 use proto::convert::people::{
     account_from, agency, agency_from, agreement, agreement_step, agreement_terms_from, change_from, functions,
@@ -67,6 +68,10 @@ signable! {
         Act::change_user(&user("user", &it.user)?, &change_from(it.change.clone())?, it.expected_version)
     };
     SetPersonalRequest(_it) => None;
+    AuthoriseIslandRequest(it) => match it.until.as_str() {
+        "" => None,
+        until => Some(Act::authorise_island(&PortId::new(&it.port)?, UnixMillis::read("until", until)?)),
+    };
     PutAgencyRequest(it) => Some(Act::put_agency(&agency_from(it.agency.clone())?, it.expected_version));
     PutRoleRequest(it) => {
         Some(Act::put_role(&role("role", &it.role)?, &functions("functions", &it.functions)?, it.expected_version))

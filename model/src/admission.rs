@@ -68,6 +68,7 @@ impl Priority {
             | F::LookoutUpdate
             | F::LookoutRemove
             | F::LookoutApprove
+            | F::IslandAuthorise
             | F::OverrideRecord
             | F::OverrideEnd
             | F::RecordCreate

@@ -108,6 +108,24 @@ pub fn check(bytes: &[u8]) -> Result<(), CodecError> {
     if found == expected { Ok(()) } else { Err(CodecError::Checksum { found, expected }) }
 }
 
+/// The values of a type among fixtures: lines that end with a stored form in hexadecimal digits (`formats/README.md`). Each must read,
+/// one at least must be of this program's layout, and those must be written again as they are.
+pub fn fixtures<T: Stored>(lines: &str) -> Result<Vec<T>, String> {
+    let frames = lines.lines().filter_map(|line| crate::ids::from_hex(line.rsplit(' ').next()?));
+    let (mut values, mut is_current, name) = (Vec::new(), false, std::any::type_name::<T>());
+    for frame in frames.filter(|frame| frame.starts_with(&T::TAG.to_le_bytes())) {
+        let value = decode::<T>(&frame).map_err(|error| format!("a fixture of {name} does not read: {error}"))?;
+        if frame.get(2) == Some(&T::VERSION) {
+            is_current = true;
+            if encode(&value).as_ref() != Ok(&frame) {
+                return Err(format!("{name} is written otherwise than its fixture of the same version"));
+            }
+        }
+        values.push(value);
+    }
+    if is_current { Ok(values) } else { Err(format!("version {} of {name} has no fixture", T::VERSION)) }
+}
+
 fn checksum(frame: &[u8]) -> u32 {
     crc32c::crc32c_append(crc32c::crc32c(&frame[..3]), &frame[HEAD_BYTES..])
 }

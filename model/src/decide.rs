@@ -2,8 +2,8 @@
 
 use crate::command::{
     Command, Outcome, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure,
-    end_link, end_override, hold, import, load, make_key, notices, people, publish, put_table, record_crossings,
-    record_override, removal, remove, reseal, root_key, sweep, update,
+    end_link, end_override, hold, import, island, load, make_key, notices, people, place, publish, put_table,
+    record_crossings, record_override, removal, remove, reseal, root_key, sweep, update,
 };
 use crate::envelope::Envelope;
 use crate::error::{Refusal, RefusalCode};
@@ -11,9 +11,9 @@ use crate::ids::GroupId;
 use crate::known_bugs::{KnownBug, planted};
 use crate::limits::DECISION_VALID_MS;
 use crate::people::floor::asked_of;
-use crate::policy;
 use crate::time::UnixMillis;
 use crate::view::{Effects, Read, View};
+use crate::{level, policy};
 
 /// Where and when a command is applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -73,6 +73,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
             | Command::CreateLink(_)
             | Command::EndLink(_)
             | Command::AttachImage(_)
+            | Command::AuthoriseIsland(_)
     );
     if !by_request && let Some(refusal) = outdated(view, context, envelope)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
@@ -98,6 +99,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::HoldRootKeys(command) => root_key::hold(view, command),
         Command::ReplaceRootKey(command) => root_key::replace(view, context, command),
         Command::ClearRootKeys(command) => root_key::clear(view, command),
+        Command::RaiseLevel(to) => level::raise(view, *to),
         Command::AppendEvents(command) => append::decide(view, context, command),
         Command::Publish(command) => publish::decide(view, context, command),
         Command::InitialiseCeremony(ceremony) => people::founding::initialise(view, context, envelope, ceremony),
@@ -141,6 +143,13 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::AttachImage(command) => attach_image::decide(view, context, envelope, command),
         Command::CreateLink(command) => create_link::decide(view, context, envelope, command),
         Command::EndLink(command) => end_link::decide(view, context, envelope, command),
+        Command::AuthoriseIsland(command) => island::authorise::decide(view, context, envelope, command),
+        Command::StartDrill(command) => island::drill::start(view, context, command),
+        Command::StopDrill(id) => island::drill::stop(view, context, *id),
+        Command::HandOver(command) => island::hand_over::decide(view, context, command),
+        Command::JudgeAnswers(command) => island::judge::decide(view, context, command),
+        Command::PutPlacement(command) => place::put(view, command),
+        Command::PlacementReached(id) => place::reached(view, *id),
     }
 }
 

@@ -163,6 +163,24 @@ bugs! {
     "deadline-by-own-clock" => DeadlineByOwnClock,
     /// A notice that is told again is put into its box again.
     "notice-put-in-again" => NoticePutInAgain,
+    /// An island answers before its spools are synced.
+    "spools-not-synced" => SpoolsNotSynced,
+    /// The audit group takes what an island hands over again.
+    "spool-taken-twice" => SpoolTakenTwice,
+    /// An island forgets what it has sent, whether the audit group took it or not.
+    "spool-forgotten-untaken" => SpoolForgottenUntaken,
+    /// An island shows records whole, though it cannot know whose access was taken away.
+    "island-shows-whole" => IslandShowsWhole,
+    /// An island calls its copy fresh.
+    "island-looks-fresh" => IslandLooksFresh,
+    /// An island's answers are held against what changed since they were handed over, and not since its copy.
+    "judged-since-the-return" => JudgedSinceTheReturn,
+    /// The feature level is raised though a node does not know it.
+    "raised-without-asking" => RaisedWithoutAsking,
+    /// A command is proposed before the feature level allows it.
+    "new-command-before-its-level" => NewCommandBeforeItsLevel,
+    /// A replica writes what its program can, and not what the level of its group says.
+    "new-rows-before-their-level" => NewRowsBeforeTheirLevel,
 }
 
 impl std::fmt::Display for KnownBug {

@@ -328,3 +328,14 @@ const _: () = assert!(
     RECEIPTS_MAX * (AUDIT_LEAF_BYTES_MAX + 64 * 40) < MESSAGE_BYTES_MAX,
     "leaves with their paths fit a message"
 );
+
+/// Hours that an island's copy may be old, and that its authorisation may last, at most (DESIGN.md, Reads).
+pub const ISLAND_HOURS_MAX: u64 = 72;
+/// Places of a node's chain that are remembered as lost; an older one that turns up is a fork.
+pub const ISLAND_GAPS_MAX: usize = 64;
+/// Sessions that an island keeps beside those of its copy.
+pub const ISLAND_SESSIONS_MAX: usize = 4_096;
+/// From the word that a drill starts to its cut: its nodes hand over what they lead.
+pub const DRILL_LEAD_IN_MS: u64 = 2_000;
+/// A drill lasts so long at most.
+pub const DRILL_MAX_MS: u64 = 4 * 60 * 60 * 1_000;

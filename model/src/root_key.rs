@@ -308,6 +308,11 @@ mod tests {
     }
 
     #[test]
+    fn the_fixture_of_what_a_file_holds_beside_its_key_is_read() {
+        crate::codec::fixtures::<Beside>(include_str!("../../formats/stored.txt")).expect("reads");
+    }
+
+    #[test]
     fn what_cannot_be_made_anew_is_the_same_with_every_root_key_that_follows() {
         let first = RootKeys::first(FIRST);
         assert_eq!(first.beside().expect("writes"), None, "its file is that of before there were others");

@@ -17,8 +17,10 @@ use crate::command::{Outcome, Remembered};
 use crate::data_key::DataKey;
 use crate::disclosure::{Accounting, DisclosureCase};
 use crate::feed::Change;
-use crate::ids::{ImportId, NodeId, OverrideId, RecordId, RequestId, SlotId, SourceList, Token, UserId};
+use crate::ids::{ImportId, NodeId, OverrideId, PortId, RecordId, RequestId, SlotId, SourceList, Token, UserId};
 use crate::image::StoredImage;
+use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::level::Level;
 use crate::life::Mailbox;
 use crate::outbox::{Lane, Posted};
 use crate::overrides::StoredOverride;
@@ -26,6 +28,7 @@ use crate::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, PeopleView, Profile, Role, Scores,
     Signatures, SigningKey,
 };
+use crate::placement::Applied;
 use crate::policy::Policies;
 use crate::record::{Dataset, StoredRecord};
 use crate::reference::{Table, TableName};
@@ -103,6 +106,22 @@ pub trait View: PeopleView {
     fn root_register(&self) -> Read<RootRegister>;
     /// The newest version of a reference table; None: nobody has put it.
     fn table(&self, name: TableName) -> Read<Option<Table>>;
+    /// What a supervisor last said of a port's island.
+    fn authorisation(&self, port: &PortId) -> Read<Option<Authorisation>>;
+    /// The newest drill.
+    fn drill(&self) -> Read<Option<Drill>>;
+    /// How far the chain of a node's spools was taken.
+    fn chain(&self, node: NodeId) -> Read<Option<Chain>>;
+    /// One time that a node was an island.
+    fn episode(&self, node: NodeId, number: u64) -> Read<Option<Episode>>;
+    /// Whether a leaf is found by a receipt.
+    fn has_receipt(&self, receipt: &Hash) -> Read<bool>;
+    /// The island's answer of a leaf, if it is still to be judged.
+    fn unjudged(&self, index: u64) -> Read<Option<Unjudged>>;
+    /// The placement that was applied last.
+    fn placement(&self) -> Read<Option<Applied>>;
+    /// The group's feature level.
+    fn level(&self) -> Read<Level>;
 }
 
 /// The place of a record among those that are found newest first.
@@ -211,6 +230,16 @@ pub enum Write {
     /// Nothing left is stored as nothing.
     PutShown(Shown),
     PutBudgets(Box<BudgetsInForce>),
+    PutAuthorisation(Authorisation),
+    PutDrill(Drill),
+    PutChain(Chain),
+    PutEpisode(Episode),
+    /// A leaf is found by this beside its hash.
+    PutReceipt(Hash, u64),
+    PutUnjudged(u64, Unjudged),
+    DeleteUnjudged(u64),
+    PutPlacement(Applied),
+    PutLevel(Level),
 }
 
 /// What a command does: writes for the store, outcome for the caller.

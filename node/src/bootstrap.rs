@@ -48,6 +48,10 @@ async fn once(
     if directory.leads() {
         let (known, map) = directory.read(|state| Ok((state.cluster()?, state.slot_map()?)))?;
         if known.is_none() {
+            // A new cluster has no older members to wait for.
+            if directory.read(|state| state.level())? < groups.router().level() {
+                directory.propose(&of_the_cluster(Command::RaiseLevel(groups.router().level())), DEADLINE).await?;
+            }
             directory.propose(&of_the_cluster(Command::InitialiseCluster(info.clone())), DEADLINE).await?;
         }
         if map.is_none() {

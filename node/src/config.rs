@@ -7,7 +7,10 @@ use std::time::Duration;
 use clap::Parser;
 use model::audit::trust::Trust;
 use model::ids::{ClusterId, GroupId, NodeId, from_hex};
+use model::level::Level;
+use model::limits::ISLAND_HOURS_MAX;
 use model::people::Ceremony;
+use model::placement::Site;
 use model::root_key::RootKeys;
 use model::seal::Keyring;
 use raft::groups::Timings;
@@ -15,6 +18,15 @@ use raft::groups::Timings;
 use crate::audit::Witnesses;
 use crate::cut::Cuts;
 pub use crate::gate::Capacity;
+pub use crate::island::Limits as IslandLimits;
+
+/// The port of a node that stands at none.
+const NO_PORT: &str = "none";
+
+/// Where a node with these labels stands.
+pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
+    Site { region: region.to_string(), zone: zone.to_string(), port: (port != NO_PORT).then(|| port.to_string()) }
+}
 
 /// One node of a Portcullis cluster.
 ///
@@ -65,9 +77,28 @@ pub struct Arguments {
     /// Region that the node stands in
     #[arg(long, default_value = "local")]
     pub region: String,
-    /// Port of entry that the node stands at
-    #[arg(long, default_value = "none")]
+    /// What fails together within the region, such as a building or a rack; voters are placed in as many as there are
+    #[arg(long, default_value = "default")]
+    pub zone: String,
+    /// Port of entry that the node stands at; such a node is made a voter only where too few others can be
+    #[arg(long, default_value = NO_PORT)]
     pub port_code: String,
+    /// A directory for the events of primary queries that are answered without a quorum. Give it twice, on two devices, and the
+    /// node can be an island for the ports that are authorised (`portcullis island authorise`)
+    #[arg(long, value_name = "DIR", conflicts_with = "plain_text")]
+    pub spool_dir: Vec<PathBuf>,
+    /// An island closes when its copy is so many hours old
+    #[arg(long, value_name = "HOURS", default_value_t = IslandLimits::default().copy_age_max.as_secs() / 3_600)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=ISLAND_HOURS_MAX))]
+    pub island_hours: u64,
+    /// An island closes when so many events wait in its spools; each takes about a kilobyte on both devices
+    #[arg(long, value_name = "N", default_value_t = IslandLimits::default().spooled_max)]
+    #[arg(value_parser = clap::value_parser!(u64).range(10..=100_000_000))]
+    pub spool_events: u64,
+    /// Know no feature level above this one, as an older program would not. A new cluster is founded at it
+    #[arg(long, value_name = "LEVEL", default_value_t = Level::NEWEST.0)]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=i64::from(Level::NEWEST.0)))]
+    pub feature_level: u16,
     /// Log entries of a group after which a snapshot is taken
     #[arg(long, default_value_t = Timings::default().snapshot_entries)]
     pub snapshot_entries: u64,
@@ -158,7 +189,11 @@ pub struct Config {
     pub start: Start,
     pub keyring: Keyring,
     pub region: String,
+    pub zone: String,
     pub port: String,
+    pub island: IslandLimits,
+    /// The highest feature level that it knows.
+    pub level: Level,
     pub timings: Timings,
     /// Questions that search at a time.
     pub searches: usize,
@@ -234,8 +269,12 @@ impl Arguments {
             let reason = format!("`{policy}` is no object identifier, such as 2.16.840.1.101.3.2.1.3.13");
             return Err(flag("card-policy", reason));
         }
-        for (name, code) in [("region", &self.region), ("port-code", &self.port_code)] {
+        for (name, code) in [("region", &self.region), ("zone", &self.zone), ("port-code", &self.port_code)] {
             model::ids::check_code(name, code).map_err(|error| flag(name, error.reason))?;
+        }
+        let dirs: BTreeSet<&PathBuf> = self.spool_dir.iter().chain([&self.data_dir]).collect();
+        if !self.spool_dir.is_empty() && (self.spool_dir.len(), dirs.len()) != (2, 3) {
+            return Err(flag("spool-dir", "give two directories, neither of them the other or --data-dir".into()));
         }
         Ok(Config {
             node,
@@ -244,6 +283,12 @@ impl Arguments {
             start,
             keyring: Keyring::of(roots),
             region: self.region.clone(),
+            zone: self.zone.clone(),
+            level: Level(self.feature_level),
+            island: IslandLimits {
+                copy_age_max: Duration::from_secs(self.island_hours * 3_600),
+                spooled_max: self.spool_events,
+            },
             port: self.port_code.clone(),
             timings: Timings {
                 snapshot_entries: self.snapshot_entries.max(1),

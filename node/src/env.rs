@@ -25,6 +25,8 @@ pub struct Env {
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
     pub storage: Arc<dyn Engine>,
+    /// The two devices of its spools, each a log of its own; none: the node is never an island.
+    pub spools: Vec<Arc<dyn Engine>>,
     /// What names are matched by; the same on every node.
     pub tables: Arc<Tables>,
     /// The access policies that were read so far.
@@ -90,21 +92,29 @@ impl Entropy for SystemEntropy {
     }
 }
 
+/// Of each spool: it is written once and read once.
+#[cfg(feature = "rocksdb")]
+const SPOOL_MEMORY_MIB: u32 = 16;
+
 impl Env {
     /// The machine that the process runs on, with its data below a directory, over this network.
     #[cfg(feature = "rocksdb")]
     pub fn production(
-        data_dir: &Path,
+        (data_dir, spool_dirs): (&Path, &[PathBuf]),
         storage_mib: u32,
         network: Arc<dyn Network>,
     ) -> Result<Self, raft::storage::StorageError> {
         use raft::storage::rocks::{Limits, RocksEngine};
+        let spool =
+            |dir: &Path| RocksEngine::new(dir, Limits::of(SPOOL_MEMORY_MIB)).map(|it| Arc::new(it) as Arc<dyn Engine>);
+        let unusable = |error: &raft::storage::StorageError| tracing::error!(%error, "a spool cannot be used");
         Ok(Self {
             network,
             open_network: Arc::new(Tcp),
             clock: Arc::new(SystemClock),
             entropy: Arc::new(SystemEntropy),
             storage: Arc::new(RocksEngine::new(data_dir, Limits::of(storage_mib))?),
+            spools: spool_dirs.iter().filter_map(|dir| spool(dir).inspect_err(unusable).ok()).collect(),
             tables: Arc::new(Tables::standard()),
             policies: Arc::default(),
             indexes: Indexes::Directory(data_dir.join("indexes")),
@@ -121,6 +131,7 @@ impl Env {
             clock: Arc::new(SystemClock),
             entropy: Arc::new(SystemEntropy),
             storage,
+            spools: Vec::new(),
             tables: Arc::new(Tables::standard()),
             policies: Arc::default(),
             indexes: Indexes::Memory,

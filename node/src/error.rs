@@ -124,6 +124,7 @@ impl ApiError {
             Self::Group(GroupError::Refused { .. }) => "invalid",
             Self::Group(GroupError::NoReplica { .. }) => "unknown-group",
             Self::Group(_) => "unavailable",
+            Self::Audit(AuditError::Closed(_)) => "island-closed",
             Self::Audit(_) => "audit-unavailable",
             Self::Deadline => "deadline",
             Self::Gone => "gone",

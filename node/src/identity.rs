@@ -1,6 +1,7 @@
-//! Who a data directory belongs to: written once, checked at every start, so that a node never runs on another's data.
+//! Who a data directory belongs to: checked at every start, so that a node never runs on another's data.
 
 use model::ids::{ClusterId, GroupId, NodeId, Token};
+use model::level::Level;
 use raft::storage::{Engine, StorageError};
 use serde::{Deserialize, Serialize};
 
@@ -11,8 +12,8 @@ const FILE: &str = "NODE.json";
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Identity {
-    /// The layout of the data directory.
-    pub format: u32,
+    /// The feature level of what the directory holds.
+    pub format: Level,
     pub cluster: ClusterId,
     pub node: NodeId,
     /// A token made with the cluster's key, so that a wrong key is found at once.
@@ -42,9 +43,6 @@ pub enum IdentityError {
     Storage(#[from] StorageError),
 }
 
-/// The layout that this program writes.
-pub const FORMAT: u32 = 1;
-
 impl Identity {
     /// Reads the identity of a data directory, if it has one, and checks that it is this node's.
     pub fn read(engine: &dyn Engine, node: NodeId) -> Result<Option<Self>, IdentityError> {
@@ -55,9 +53,9 @@ impl Identity {
         };
         let identity: Self = serde_json::from_slice(&bytes)
             .map_err(|error| IdentityError::Damaged { place: place.clone(), reason: error.to_string() })?;
-        if identity.format != FORMAT {
-            let reason = format!("it has format {}, this program knows {FORMAT}", identity.format);
-            return Err(IdentityError::Damaged { place, reason });
+        if identity.format > Level::NEWEST {
+            let reason = format!("it needs feature level {}, and this node knows {}", identity.format, Level::NEWEST);
+            return Err(StorageError::Newer { place, reason }.into());
         }
         if identity.node != node {
             return Err(IdentityError::OtherNode { place, found: identity.node, expected: node });
@@ -87,7 +85,7 @@ impl Identity {
         if self.key_check == key { Ok(()) } else { Err(IdentityError::OtherKey { place: engine.place() }) }
     }
 
-    /// Writes the identity of a new data directory.
+    /// Writes the identity of a data directory.
     pub fn write(&self, engine: &dyn Engine) -> Result<(), IdentityError> {
         let bytes = serde_json::to_vec_pretty(self)
             .map_err(|error| IdentityError::Damaged { place: engine.place(), reason: error.to_string() })?;

@@ -13,11 +13,14 @@ mod http;
 mod identity;
 #[cfg(feature = "rocksdb")]
 pub mod inspect;
+mod island;
 mod keys;
+mod level;
 mod metrics;
 mod near;
 mod notices;
 mod passwords;
+mod placement;
 mod question;
 mod records;
 mod replica;
@@ -36,6 +39,7 @@ use model::command::root_key::HoldRootKeys;
 use model::envelope::Caller;
 use model::error::Invalid;
 use model::ids::{AgencyId, ClusterId, GroupId, NodeId, PortId, Purpose, RequestId, UserId};
+use model::level::Level;
 use model::limits::{CONNECTION_REQUESTS_MAX, MESSAGE_BYTES_MAX};
 use model::root_register::RootFault;
 use model::time::Clock;
@@ -49,11 +53,12 @@ use services::v1::{
     access_policies_server::AccessPoliciesServer, agencies_server::AgenciesServer, agreements_server::AgreementsServer,
     audit_server::AuditServer, cluster_server::ClusterServer, disclosures_server::DisclosuresServer,
     documents_server::DocumentsServer, founding_server::FoundingServer, images_server::ImagesServer,
-    imports_server::ImportsServer, inquiries_server::InquiriesServer, links_server::LinksServer,
-    loads_server::LoadsServer, lookouts_server::LookoutsServer, matching_server::MatchingServer,
-    memoranda_server::MemorandaServer, notices_server::NoticesServer, overrides_server::OverridesServer,
-    primary_server::PrimaryServer, reference_server::ReferenceServer, roles_server::RolesServer,
-    screening_server::ScreeningServer, sessions_server::SessionsServer, subjects_server::SubjectsServer,
+    imports_server::ImportsServer, inquiries_server::InquiriesServer, islands_server::IslandsServer,
+    links_server::LinksServer, loads_server::LoadsServer, lookouts_server::LookoutsServer,
+    matching_server::MatchingServer, memoranda_server::MemorandaServer, notices_server::NoticesServer,
+    overrides_server::OverridesServer, placement_server::PlacementServer, primary_server::PrimaryServer,
+    reference_server::ReferenceServer, roles_server::RolesServer, screening_server::ScreeningServer,
+    sessions_server::SessionsServer, subjects_server::SubjectsServer, upgrades_server::UpgradesServer,
     users_server::UsersServer,
 };
 use tokio_util::sync::CancellationToken;
@@ -71,12 +76,14 @@ use crate::config::{Config, Start, groups_of};
 use crate::deadlines::Sweeper;
 use crate::env::{BoxFuture, Env, Indexes, Listener, Network};
 use crate::gate::{Admission, Authority, Denials, Gate, Spending, Summaries, Teller};
-use crate::identity::{FORMAT, Identity, IdentityError};
+use crate::identity::{Identity, IdentityError};
+use crate::island::Island;
 use crate::keys::Keys;
 use crate::metrics::Metrics;
 use crate::near::Colleagues;
 use crate::notices::Notices;
 use crate::passwords::Passwords;
+use crate::placement::Reconciler;
 use crate::records::Records;
 use crate::replica::Replica;
 use crate::services::{Api, Parts};
@@ -177,6 +184,8 @@ impl Node {
         let address = listener.address().unwrap_or_else(|_| config.listen.clone());
         let ground = ground(&env, &metrics);
         let router = Router::new(identity.cluster, config.node, config.keyring.check(), config.listen.clone(), ground);
+        let site = config::site(&config.region, &config.zone, &config.port);
+        router.present(|presence| (presence.site, presence.level) = (site, Some(config.level)));
         let group_metrics = (metrics.log.clone(), metrics.groups.clone());
         let members = match &config.start {
             Start::First { members, .. } => members.values().cloned().collect(),
@@ -244,6 +253,28 @@ impl Node {
             settings: format!("{config:?}"),
         };
         tasks.spawn(started.keep(stopping.clone()));
+        let (clock, entropy, caller) = (env.clock.clone(), env.entropy.clone(), teller.caller.clone());
+        let reconciler = Reconciler { groups: groups.clone(), pipeline: pipeline.clone(), clock, entropy, caller };
+        let (node_caller, mut island) = (teller.caller.clone(), None);
+        // Without a gate nobody could authorise one.
+        if config.gated && !env.spools.is_empty() {
+            let ground = island::Ground {
+                groups: groups.clone(),
+                pipeline: pipeline.clone(),
+                clock: env.clock.clone(),
+                entropy: env.entropy.clone(),
+                caller: teller.caller.clone(),
+                limits: config.island,
+                metrics: metrics.island.clone(),
+            };
+            let (own, waiting) = Island::open(ground, &env.spools).await;
+            keepers.spawn(own.clone().keep_spooling(waiting, served.clone()));
+            tasks.spawn(own.clone().keep_handing_over(stopping.clone()));
+            tasks.spawn(own.clone().keep_watch(stopping.clone()));
+            tasks.spawn(own.clone().keep_drilling(stopping.clone()));
+            island = Some(own);
+        }
+        tasks.spawn(reconciler.keep(stopping.clone()));
         let admission = Admission::new(config.capacity, metrics.admission.clone());
         let summaries = Summaries {
             pipeline: pipeline.clone(),
@@ -275,6 +306,7 @@ impl Node {
             groups: groups.clone(),
             replicas,
             pipeline,
+            island,
             passwords: Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone()),
             records,
             metrics: metrics.clone(),
@@ -290,6 +322,8 @@ impl Node {
             keepers: keepers.clone(),
         });
         tasks.spawn(api.clone().keep_looking_back(written));
+        tasks.spawn(api.clone().keep_judging(node_caller));
+        tasks.spawn(api.clone().keep_ending_sessions());
         if let Start::First { members, .. } = &config.start {
             groups.initialise(members).await.map_err(NodeError::Groups)?;
         }
@@ -306,6 +340,7 @@ impl Node {
         };
         let held = HoldRootKeys { node: config.node, keys: config.keyring.root_marks() };
         tasks.spawn(bootstrap::run(groups.clone(), info, (me, held), config.ceremony.clone(), stopping.clone()));
+        tasks.spawn(level::keep(groups.clone(), (identity.clone(), env.storage.clone()), stopping.clone()));
         let unserved = Arc::new(OnceLock::new());
         let clock = env.clock.clone();
         tasks.spawn(serve(listener, groups.clone(), api.clone(), clock, stopping.clone(), unserved.clone()));
@@ -424,7 +459,7 @@ async fn identify(config: &Config, env: &Env, metrics: &Metrics) -> Result<Ident
         (None, Start::Known) => return Err(IdentityError::New { place: engine.place() }.into()),
         (None, Start::First { cluster, records_groups, .. }) => {
             let (key_check, groups) = (config.keyring.check(), groups_of(*records_groups));
-            Identity { format: FORMAT, cluster: *cluster, node: config.node, key_check, groups }
+            Identity { format: Level::FIRST, cluster: *cluster, node: config.node, key_check, groups }
         }
         (None, Start::Join(address)) => join(config, env, metrics, address).await?,
     };
@@ -452,7 +487,7 @@ async fn join(config: &Config, env: &Env, metrics: &Metrics, address: &str) -> R
     let cluster = <[u8; 16]>::try_from(reply.cluster.as_ref()).map_err(|_| failed("it names no cluster".into()))?;
     let groups: Option<Vec<GroupId>> = reply.groups.iter().map(|number| GroupId::from_number(*number)).collect();
     let groups = groups.ok_or_else(|| failed("it has groups that this program does not know".into()))?;
-    Ok(Identity { format: FORMAT, cluster: ClusterId(cluster), node: config.node, key_check, groups })
+    Ok(Identity { format: Level::FIRST, cluster: ClusterId(cluster), node: config.node, key_check, groups })
 }
 
 async fn listen(network: &dyn Network, address: &str) -> Result<Box<dyn Listener>, NodeError> {
@@ -470,12 +505,19 @@ fn open_index(env: &Env, group: GroupId) -> Result<Arc<Compartments>, NodeError>
     Ok(Arc::new(index))
 }
 
-/// Keeps the standard health service as `/readyz` is: for the node as a whole, and for screening by its name.
+/// Keeps the standard health service: for the node as a whole as `/readyz` is, and for screening by its name, which a node that
+/// can be an island serves without a quorum.
 async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationToken) {
     loop {
-        let status = if api.ready() { ServingStatus::Serving } else { ServingStatus::NotServing };
-        for service in ["", <ScreeningServer<Api> as tonic::server::NamedService>::NAME] {
-            reporter.set_service_status(service, status).await;
+        let ready = api.ready();
+        let alone =
+            || !stopping.is_cancelled() && api.0.island.as_ref().is_some_and(|island| island.closed().is_none());
+        for (service, serves) in
+            [("", ready), (<ScreeningServer<Api> as tonic::server::NamedService>::NAME, ready || alone())]
+        {
+            reporter
+                .set_service_status(service, if serves { ServingStatus::Serving } else { ServingStatus::NotServing })
+                .await;
         }
         if stopping.is_cancelled() {
             return;
@@ -574,6 +616,9 @@ async fn serve(
         .add_service(bounded!(DisclosuresServer))
         .add_service(bounded!(DocumentsServer))
         .add_service(bounded!(ClusterServer))
+        .add_service(bounded!(IslandsServer))
+        .add_service(bounded!(PlacementServer))
+        .add_service(bounded!(UpgradesServer))
         .add_service(bounded!(SessionsServer))
         .add_service(bounded!(FoundingServer))
         .add_service(health)

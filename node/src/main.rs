@@ -112,7 +112,7 @@ async fn run(arguments: Arguments, mut config: Config) -> Result<(), NodeError> 
             Arc::new(secured)
         }
     };
-    let env = Env::production(&arguments.data_dir, arguments.storage_memory, network)?;
+    let env = Env::production((&arguments.data_dir, &arguments.spool_dir), arguments.storage_memory, network)?;
     let node = Node::start(config, env).await?;
     tokio::select! {
         () = asked_to_stop(arguments.exit_with_stdin) => node.stop().await,

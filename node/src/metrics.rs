@@ -10,6 +10,7 @@ use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, SECONDS};
 
 use crate::audit::{AuditMetrics, PublishMetrics};
 use crate::gate::{AccessMetrics, AdmissionMetrics, DenialMetrics, Seen, SpendingMetrics};
+use crate::island::IslandMetrics;
 use crate::keys::KeyMetrics;
 use crate::notices;
 use crate::passwords::Hashing;
@@ -23,6 +24,7 @@ pub struct Metrics {
     pub groups: GroupMetrics,
     pub peers: PeerMetrics,
     pub audit: AuditMetrics,
+    pub island: IslandMetrics,
     pub publish: PublishMetrics,
     pub search: SearchMetrics,
     pub searches: Searches,
@@ -52,6 +54,7 @@ impl Metrics {
             groups: GroupMetrics::new(&registry)?,
             peers: PeerMetrics::new(&registry)?,
             audit: AuditMetrics::new(&registry)?,
+            island: IslandMetrics::new(&registry)?,
             publish: PublishMetrics::new(&registry)?,
             search: SearchMetrics::new(&registry)?,
             searches: Searches::new(searches, &registry)?,

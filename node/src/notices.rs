@@ -50,9 +50,9 @@ pub fn lost(registry: &Registry) -> Result<IntCounter, prometheus::Error> {
     Ok(lost)
 }
 
-/// Those of an answer's hits whose owners wish to hear of it.
+/// Those of an answer's hits whose owners wish to hear of it. Of an island's they hear when it is judged.
 pub fn wished(admitted: &Admitted, hits: &[Hit], at_the_lane: bool) -> Vec<Met> {
-    let wished = hits.iter().filter(|hit| hit.wishes.hold_of(at_the_lane));
+    let wished = hits.iter().filter(|hit| hit.wishes.hold_of(at_the_lane) && !admitted.on_island);
     let met = |hit: &Hit| Met {
         dataset: DATASET,
         id: hit.id,

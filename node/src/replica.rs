@@ -1,6 +1,6 @@
 //! The search side of one records group replica: answers from its indexes and its state. `indexing.rs` feeds the indexes from the
 //! feed in the state, `hits.rs` judges what they find, `marks.rs` marks the hits that an override is about, `denied.rs` looks for what the
-//! audit is told that the asker may not see, `again.rs` builds hits once more that were answered before.
+//! audit is told that the asker may not see, `again.rs` builds hits once more that were answered before, `late.rs` those that an island missed.
 //!
 //! NoMissedLookout rests on one order: first the view of both indexes, which cover the log up to `C`; then a view of the state,
 //! applied up to `A >= C`, with the feed of `C..A`. A record is either in the index as of `C` or in that feed. The feed is
@@ -11,6 +11,7 @@ mod again;
 mod denied;
 mod hits;
 mod indexing;
+mod late;
 mod marks;
 
 use std::sync::Arc;
@@ -36,6 +37,7 @@ use crate::records::{DATASET, Records};
 pub use again::Again;
 pub use denied::denied_record;
 pub use hits::{Judge, Kept};
+pub use late::Lasted;
 
 /// Attempts of a question to find index and feed without a gap.
 const VIEW_ATTEMPTS: usize = 5;

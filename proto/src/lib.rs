@@ -5,6 +5,9 @@ pub mod convert;
 mod secret;
 pub mod transport;
 
+/// Every call and field of the public API and between nodes, one a line: what must stay as it is (`formats/README.md`).
+pub const PROTOCOL: &str = include_str!(concat!(env!("OUT_DIR"), "/protocol.txt"));
+
 /// The public API: messages and clients. Its server is generated in `node/`.
 #[allow(clippy::all, clippy::unwrap_used, missing_docs)]
 pub mod v1 {
@@ -54,9 +57,15 @@ pub mod metadata {
     pub const FIELD: &str = "portcullis-field";
     /// `unknown` where a write may or may not have taken place.
     pub const OUTCOME: &str = "portcullis-outcome";
-    /// Milliseconds after which a refused request is worth repeating.
+    /// [`CONNECTED`] where whoever asks has an island's answer already, and wants no other.
+    pub const MODE: &str = "portcullis-mode";
+    /// The mode of an answer whose event a quorum holds.
+    pub const CONNECTED: &str = "connected";
+    /// The mode of an answer whose event stands in the spools of a node.
+    pub const ISLAND: &str = "island";
     /// `batch` where whoever asks can wait: the request comes after all others.
     pub const PRIORITY: &str = "portcullis-priority";
     pub const BATCH: &str = "batch";
+    /// Milliseconds after which a refused request is worth repeating.
     pub const RETRY_MS: &str = "portcullis-retry-ms";
 }

@@ -18,9 +18,9 @@ use crate::log_store::{LogStore, Logs};
 use crate::machine::Machine;
 use crate::metrics::{GroupMetrics, LogMetrics};
 use crate::network::{GroupNetworks, Router};
-use crate::outbox;
 use crate::storage::{Engine, StorageError};
 use crate::types::{Member, Raft};
+use crate::{outbox, succession};
 
 /// Timings of all groups of a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -113,7 +113,7 @@ impl Groups {
         let logs = Logs::start(engine.log()?, log_metrics);
         let (mut groups, mut opened, mut members) = (BTreeMap::new(), Vec::new(), members);
         for id in ids {
-            let machine = Machine::open(*id, engine.clone(), metrics.clone())?;
+            let machine = Machine::open(*id, engine.clone(), metrics.clone())?.knowing(router.level())?;
             let mut log = logs.group(*id);
             refuse_lost_log(*id, &machine, &mut log).await?;
             members.extend(machine.addresses().await);
@@ -138,6 +138,8 @@ impl Groups {
             groups.0.tasks.spawn(keep_snapshots(group.clone(), timings, stopping.clone()));
             groups.0.tasks.spawn(watch(group.clone(), stopping, metrics.clone()));
         }
+        let succession = succession::keep(groups.clone(), Duration::from_millis(timings.heartbeat_ms));
+        groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(succession));
         Ok(groups)
     }
 

@@ -14,6 +14,7 @@ pub mod metrics;
 pub mod network;
 pub mod outbox;
 pub mod storage;
+mod succession;
 mod types;
 
 pub use log_store::FLUSH_QUEUE_MAX;

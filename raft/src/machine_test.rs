@@ -6,6 +6,7 @@ use model::codec;
 use model::command::sweep::Due;
 use model::feed::Change;
 use model::ids::{AgencyId, OverrideId, RecordId, Token, UserId};
+use model::level::Level;
 use model::life::Mailbox;
 use model::overrides::{OverrideHeader, StoredOverride};
 use model::record::{Dataset, Stamp};
@@ -97,7 +98,7 @@ fn write(machine: &Machine, writes: &[Write]) {
     let mut batch = Vec::new();
     let viewed = machine.store().view(&mut |reader| {
         let mut overlay = Overlay::new(reader);
-        overlay.write(1, writes.to_vec()).expect("writes");
+        overlay.write((1, Level::NEWEST), writes.to_vec()).expect("writes");
         batch = overlay.into_batch();
         Ok(())
     });
@@ -133,7 +134,7 @@ async fn overrides_are_read_with_their_lookout_and_come_with_a_snapshot() {
         from.store()
             .view(&mut |reader| {
                 let mut overlay = Overlay::new(reader);
-                overlay.write(1, writes.clone()).expect("writes");
+                overlay.write((1, Level::NEWEST), writes.clone()).expect("writes");
                 let seen = model::view::View::overrides(&overlay, Dataset::Tecs, lookout).expect("reads");
                 assert!(seen.iter().all(|one| one.header.lookout == lookout));
                 batch = overlay.into_batch();
@@ -321,7 +322,7 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
         Write::PutPolicyBundle(Box::new(proposed(2).draft.approved(user("a"), user("b")))),
         Write::PutProposedBundle(Box::new(proposed(3))),
     ];
-    overlay.write(1, agencies.into_iter().chain(writes).collect()).expect("writes");
+    overlay.write((1, Level::NEWEST), agencies.into_iter().chain(writes).collect()).expect("writes");
     // What is not committed yet is read by the next entry of the batch.
     assert_eq!(overlay.agency(&code("CBP")).expect("reads"), Some(agency("CBP")));
     assert_eq!(overlay.memoranda_count(&Party::User(user("a")), 9).expect("reads"), 1);
@@ -363,7 +364,7 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
     machine.inspect().expect("each row is as it was written");
 
     let mut overlay = Overlay::new(&**machine.store());
-    overlay.write(2, vec![Write::PutScores(Scores::none(user("a")))]).expect("writes");
+    overlay.write((2, Level::NEWEST), vec![Write::PutScores(Scores::none(user("a")))]).expect("writes");
     machine.store().write(overlay.into_batch()).expect("commits");
     let left = machine.read(|state| state.scores(&user("a"))).expect("reads");
     assert!(left.entries.is_empty());
@@ -375,8 +376,8 @@ async fn links_are_found_from_their_ends_one_after_another() {
     let id = |number| RecordId([number; 16]);
     let mut overlay = Overlay::new(&**machine.store());
     let writes = [(7, 3), (7, 1), (7, 2), (8, 1)].map(|(record, link)| Write::PutLinked(id(record), id(link)));
-    overlay.write(1, writes.into()).expect("writes");
-    overlay.write(2, vec![Write::DeleteLinked(id(7), id(2))]).expect("writes");
+    overlay.write((1, Level::NEWEST), writes.into()).expect("writes");
+    overlay.write((2, Level::NEWEST), vec![Write::DeleteLinked(id(7), id(2))]).expect("writes");
     assert_eq!(model::view::View::linked(&overlay, id(7), 9), Ok(vec![id(1), id(3)]));
     machine.store().write(overlay.into_batch()).expect("commits");
     let next = |record, after: Option<u8>| {
@@ -408,7 +409,7 @@ async fn cases_of_disclosure_come_back_in_order_and_are_checked_when_a_state_is_
         Write::PutAccounting(accounting.clone()),
     ];
     let mut overlay = Overlay::new(&**machine.store());
-    overlay.write(1, writes).expect("writes");
+    overlay.write((1, Level::NEWEST), writes).expect("writes");
     assert_eq!(model::people::PeopleView::accounting(&overlay).expect("reads"), Some(accounting.clone()));
     machine.store().write(overlay.into_batch()).expect("commits");
     let read = machine.read(|state| {
@@ -427,7 +428,9 @@ async fn a_reference_table_is_read_by_version_and_checked_when_a_state_is_read()
     let machine = machine();
     let table = |version, code: &str| Table::new(TableName::Ports, version, None, vec![Entry::new(code, "a port")]);
     let mut overlay = Overlay::new(&**machine.store());
-    overlay.write(1, vec![Write::PutTable(table(1, "2504")), Write::PutTable(table(2, "2304"))]).expect("writes");
+    overlay
+        .write((1, Level::NEWEST), vec![Write::PutTable(table(1, "2504")), Write::PutTable(table(2, "2304"))])
+        .expect("writes");
     machine.store().write(overlay.into_batch()).expect("commits");
     let read = machine.read(|state| {
         assert_eq!(state.table_version(TableName::Ports, 1)?, Some(table(1, "2504")));
@@ -462,7 +465,7 @@ async fn sealed_bodies_are_walked_through_row_by_row_and_none_is_passed_over() {
         Write::PutDataKey(key(16, 1)),
     ];
     let mut overlay = Overlay::new(&**machine.store());
-    overlay.write(1, writes).expect("writes");
+    overlay.write((1, Level::NEWEST), writes).expect("writes");
     assert_eq!(model::view::View::data_key(&overlay, 17).expect("reads"), Some(key(17, 2)));
     machine.store().write(overlay.into_batch()).expect("commits");
     let expected = [

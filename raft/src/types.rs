@@ -268,6 +268,17 @@ mod tests {
     use openraft::EntryPayload;
 
     #[test]
+    fn the_fixtures_of_what_a_log_stores_are_read() {
+        use model::codec::fixtures;
+        let lines =
+            std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../formats/stored.txt")).expect("is there");
+        fixtures::<StoredLogId>(&lines).expect("reads");
+        fixtures::<StoredVote>(&lines).expect("reads");
+        fixtures::<StoredEntry>(&lines).expect("reads");
+        fixtures::<Position>(&lines).expect("reads");
+    }
+
+    #[test]
     fn entries_come_back_as_they_were() {
         let id = LogId::new(LeaderId { term: 3, node_id: 2 }, 17);
         let members: BTreeMap<u64, Member> = (1..=3).map(|n| (n, Member { address: format!("host-{n}:1") })).collect();

@@ -1,4 +1,4 @@
-//! `failover`: the leader of records-0 is killed by kill -9 while clients write, again and again.
+//! `failover`: the leader of records-0 is killed by kill -9 while clients write, again and again; and as often it is asked to hand over.
 
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -43,6 +43,8 @@ pub struct Failover {
     pub first_max_seconds: f64,
     pub all_median_seconds: f64,
     pub all_max_seconds: f64,
+    /// Of each planned hand-over, the longest that one write took meanwhile.
+    pub hand_over_seconds: Vec<f64>,
     pub errors: u64,
     /// Text of the first error, if there was one.
     pub error: Option<String>,
@@ -56,11 +58,12 @@ pub async fn measure(
     records_groups: u16,
 ) -> Result<Failover, BenchError> {
     let slots = Arc::new(SlotMap::even(records_groups));
-    let (mut done, mut error) = (Vec::new(), None);
+    let (mut done, mut hand_over_seconds, mut error) = (Vec::new(), Vec::new(), None);
     let clients = cluster.nodes().len();
     for number in 1..=kills {
         settle(cluster).await?;
-        let leader = leader(cluster).await?;
+        let leader = leader(cluster).await? % clients as u64 + 1;
+        hand_over_seconds.push(hand_over(cluster, supply, &slots, leader).await?.as_secs_f64());
         let kill = one(cluster, supply, &slots, leader, &mut error).await?;
         note(format!("kill {number} of {kills}: node {leader}, first write after {:.2} s", kill.first_seconds));
         done.push(kill);
@@ -74,6 +77,7 @@ pub async fn measure(
         first_max_seconds: first.1,
         all_median_seconds: all.0,
         all_max_seconds: all.1,
+        hand_over_seconds,
         errors: done.iter().map(|kill| kill.errors).sum(),
         error,
         kills: done,
@@ -103,6 +107,31 @@ async fn leader(cluster: &Cluster) -> Result<u64, BenchError> {
         }
         tokio::time::sleep(Duration::from_millis(100)).await;
     }
+}
+
+/// Has the lead handed to a node while a client writes, and says how long his slowest write took.
+async fn hand_over(cluster: &Cluster, supply: &Supply, slots: &SlotMap, to: u64) -> Result<Duration, BenchError> {
+    let (writer, operator, handed) = (client(cluster, 0)?, administrator(cluster)?, OnceLock::new());
+    // Their connections and sessions are no part of it.
+    writer.create_lookout(to_group(&writer, supply, slots)).await?;
+    operator.status().await?;
+    let transfer = async {
+        let transferred = operator.transfer_leader(v1::TransferLeaderRequest { group: GROUP.to_string(), to }).await;
+        handed.get_or_init(Instant::now);
+        transferred
+    };
+    let write = async {
+        let mut longest = Duration::ZERO;
+        loop {
+            let (request, begun) = (to_group(&writer, supply, slots), Instant::now());
+            writer.create_lookout(request).await?;
+            longest = longest.max(begun.elapsed());
+            if handed.get().is_some_and(|handed| begun >= *handed) {
+                return Ok(longest);
+            }
+        }
+    };
+    Ok(tokio::try_join!(transfer, write)?.1)
 }
 
 async fn one(
@@ -193,6 +222,12 @@ pub fn to_text(failover: &Failover) -> String {
     });
     let head = ["acknowledged again", "kills", "median s", "max s", "errors"];
     let text = table("kill -9 of the leader of records-0, until a later write is acknowledged", head, &rows);
+    let (median, max) = median_and_max(failover.hand_over_seconds.clone());
+    let text = format!(
+        "{text}\n  slowest write during a planned hand-over: median {} s, max {} s",
+        figure(median),
+        figure(max)
+    );
     match &failover.error {
         Some(error) => format!("{text}\n  first error: {error}"),
         None => text,

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::ids::{GroupId, UserId};
+use model::level::Level;
 use model::outbox::Destination;
 use model::time::UnixMillis;
 
@@ -192,6 +193,7 @@ impl Driver {
             | Kind::Rot { node, .. }
             | Kind::CutTransfer { node, .. }
             | Kind::Forge { node }
+            | Kind::LoseSpool { node, .. }
             | Kind::Redeliver { node } => self.lives(*node),
             Kind::Pause { node, .. } => {
                 self.nodes.get(node).is_some_and(|it| it.process.lives() && !it.process.stands())
@@ -339,6 +341,16 @@ impl Driver {
                 self.orders.give(Order::Transfer { group, to });
             }
             Kind::Snapshot { node } => self.orders.give(Order::Snapshot { node }),
+            Kind::LoseSpool { node, device } => {
+                self.crash(sim, node, Left::Nothing, true, now + 200);
+                self.nodes.get(&node).into_iter().for_each(|host| host.disk.replace_spool(device));
+            }
+            Kind::Program { node, level } => {
+                self.nodes.get_mut(&node).into_iter().for_each(|host| host.level = Level(level));
+                return self.lives(node) && self.harm(sim, Kind::Bounce { node }, now);
+            }
+            Kind::RaiseLevel => self.orders.give(Order::RaiseLevel),
+            Kind::Place { voters } => self.orders.give(Order::Place { voters }),
             Kind::RotateKeys => self.orders.give(Order::RotateKeys),
             Kind::AddNode { node, learner } => {
                 self.disturb(&[], now);

@@ -10,6 +10,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
+use model::level::Level;
+
 use crate::clock::{DAY_MS, EPOCH_MS, SeededEntropy, WallClock};
 use crate::disk::{Disk, Holds, Left};
 use crate::event;
@@ -48,6 +50,8 @@ struct NodeHost {
     /// Not a first member: it joins through a member.
     joins: bool,
     stopping: bool,
+    /// Of the program that it starts with.
+    level: Level,
     /// Its disk was full lately.
     was_full: bool,
     /// What cuts off the snapshot that it receives.
@@ -307,6 +311,7 @@ impl Driver {
             incarnation: 0,
             joins,
             stopping: false,
+            level: if self.world.upgraded && id <= self.world.nodes { Level::FIRST } else { Level::NEWEST },
             was_full: false,
             cut_by_crash: false,
             disturbed_ms: 0,
@@ -348,12 +353,16 @@ impl Driver {
         let known = node.incarnation > 1 && raft::storage::Engine::has_data(&node.disk).unwrap_or(false);
         let join = if node.joins && !known { join } else { None };
         let mut config = host::config(&self.world, id, join);
+        config.level = node.level;
         if node.joins && known {
             config.start = node::config::Start::Known;
         }
         let domain = mix(id, node.incarnation);
         let entropy = SeededEntropy::new(self.world.seed, domain);
-        let env = host::env(network, node.process.clock.clone(), entropy, node.disk.clone(), self.world.work_ms);
+        let mut env = host::env(network, node.process.clock.clone(), entropy, node.disk.clone(), self.world.work_ms);
+        if self.world.has_spools(id) {
+            env.spools = node.disk.spools();
+        }
         let queues = std::mem::take(&mut node.slot.inside().queues);
         node.slot = Slot::default();
         node.slot.inside().queues = queues;

@@ -1,5 +1,5 @@
-//! Available: primary queries are answered within their deadline. Until islands are built this is judged while a quorum of
-//! every group is well and has been for a while, however the other nodes fare.
+//! Available: primary queries are answered within their deadline while a quorum of every group is well and has been for a
+//! while, however the other nodes fare. That a port is answered without one is judged in [`super::islands`].
 
 use std::collections::BTreeSet;
 
@@ -59,14 +59,15 @@ fn told(answer: &Answer) -> Option<(bool, &v1::AuditRef)> {
 }
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
-    let mut found = Vec::new();
+    let mut found = super::islands::available(case);
     for (number, operation) in case.operations.iter().enumerate() {
         let is_judged = match &operation.call {
             Call::Screen { message } => message.freshness != "linearizable",
             Call::Inspect { .. } => true,
             _ => false,
         };
-        if !is_judged {
+        // The port asks one node alone, whether it is there or not.
+        if !is_judged || operation.user == crate::people::PORT_CHIEF {
             continue;
         }
         let Some(steady) = steady_time(case, operation) else { continue };

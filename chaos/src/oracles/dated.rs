@@ -7,6 +7,7 @@ use model::ids::{GroupId, RecordId};
 use model::time::UnixMillis;
 
 use super::{Case, Findings};
+use crate::fault::Kind;
 use crate::history::Answer;
 use crate::sight::CLOCKS_DIFFER_MS;
 
@@ -37,6 +38,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let ended_ms = operation.ended.as_ref().map_or(operation.begun_ms, |(_, at, _)| *at);
         let mut stood = case.run.stood.get(&header.node).into_iter().flatten();
         if stood.any(|(from, to)| *from <= ended_ms && operation.begun_ms < to + BLIND_MS) {
+            continue;
+        }
+        // An island that started alone knows the age of its copy by its clock.
+        let was_set = |kind: &Kind| matches!(kind, Kind::ClockJump { node, .. } if *node == header.node);
+        if event.is_decided_alone() && case.run.world.faults.iter().any(|fault| was_set(&fault.kind)) {
             continue;
         }
         // Both by the answering node's own clock, rounded down to the second.

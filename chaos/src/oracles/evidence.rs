@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use client::v1;
 use model::audit::event::EventPayload;
-use model::audit::leaf::Leaf;
+use model::audit::leaf::{Leaf, receipt_of};
 use model::audit::merkle::Hash;
 use model::ids::{GroupId, from_hex};
 use model::seal::{Keyring, Scope};
@@ -23,6 +23,11 @@ pub struct Event {
 }
 
 impl Event {
+    /// Whether an island decided on it, by a copy of any age.
+    pub fn is_decided_alone(&self) -> bool {
+        self.payload.epoch.is_some()
+    }
+
     /// How far each group was applied where the answer was made.
     pub fn positions(&self) -> BTreeMap<GroupId, u64> {
         let positions = self.payload.as_of.iter();
@@ -66,7 +71,9 @@ impl Evidence {
             let payload = payload.unwrap_or_default();
             let hash = stored.hash();
             let applied_ms = seen.leaf_at.get(&hash).map_or(u64::MAX, |(_, at)| *at);
-            events.insert(hash, Event { leaf, payload, applied_ms });
+            if events.insert(receipt_of(&stored.bytes), Event { leaf, payload, applied_ms }).is_some() {
+                unreadable.push(format!("{group}: leaf {index} has the receipt of another"));
+            }
         }
         let mut held = Vec::new();
         for (operation, told) in operations.iter().enumerate() {
@@ -87,6 +94,20 @@ impl Evidence {
     /// The event behind a screening.
     pub fn of_screen(&self, answer: &v1::ScreenResponse) -> Option<&Event> {
         self.event(&answer.audit.as_ref()?.receipt)
+    }
+
+    /// The event behind an answer to a question or an inspection.
+    pub fn of_primary(&self, operation: &Operation) -> Option<&Event> {
+        match operation.answer()? {
+            Answer::Screened(answer) => self.of_screen(answer),
+            Answer::Inspected(answer) => self.event(&answer.audit.as_ref()?.receipt),
+            _ => None,
+        }
+    }
+
+    /// Whether an island decided on a call.
+    pub fn is_decided_alone(&self, operation: &Operation) -> bool {
+        self.of_primary(operation).is_some_and(Event::is_decided_alone)
     }
 
     /// All events.

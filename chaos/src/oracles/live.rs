@@ -5,6 +5,7 @@ use client::ErrorKind;
 
 use super::available::steady_time;
 use super::{Case, Findings};
+use crate::fault::Kind;
 use crate::history::Call;
 use crate::people;
 
@@ -47,6 +48,17 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 format!("{} {number} was told nothing by {latest} ms", operation.call.name()),
             ));
         }
+    }
+    // Those before the level was raised are refused, and a later one takes the place of an earlier one.
+    let errors = case.operations.iter().filter_map(|operation| operation.error());
+    let refused = errors.filter(|error| case.run.world.upgraded && error.text.contains("needs feature level")).count();
+    let placements = case.run.world.faults.iter().filter(|fault| matches!(fault.kind, Kind::Place { .. }));
+    if let Some(fault) = placements.skip(refused).last().filter(|_| case.run.closed)
+        && let Kind::Place { voters } = fault.kind
+        && let Some(stand) = case.run.stands.iter().find(|stand| stand.status.voters.len() != voters as usize)
+    {
+        found
+            .push((fault.at_ms, format!("{voters} were to vote in {}, and {:?} do", stand.group, stand.status.voters)));
     }
     // The run must have come to such a time at all.
     if !case.run.closed {

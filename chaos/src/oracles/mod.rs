@@ -13,6 +13,7 @@ mod encounters;
 mod evidence;
 mod exactly_once;
 mod harvested;
+mod islands;
 mod linearizable;
 mod links;
 mod live;
@@ -109,7 +110,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         evidence: &evidence,
         powers: &powers,
     };
-    let oracles: [(&'static str, Judge); 25] = [
+    let oracles: [(&'static str, Judge); 26] = [
         ("SameState", same_state::judge),
         ("Durable", durable::judge),
         ("Sealed", sealed::judge),
@@ -129,6 +130,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("ExactlyOnce", exactly_once::judge),
         ("Encounters", encounters::judge),
         ("OutboxOnce", outbox_once::judge),
+        ("Islands", islands::judge),
         ("Links", links::judge),
         ("Notices", notices::judge),
         ("Dated", dated::judge),
@@ -138,7 +140,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
     ];
     for (promise, judge) in oracles {
         // A run that did not come right has not come to rest either: Live says so.
-        if !run.closed && matches!(promise, "SameState" | "OutboxOnce" | "Links" | "Notices") {
+        if !run.closed && matches!(promise, "SameState" | "OutboxOnce" | "Links" | "Notices" | "Islands") {
             continue;
         }
         let found = judge(&case).into_iter().take(5);

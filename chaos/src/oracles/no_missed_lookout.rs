@@ -256,7 +256,7 @@ fn is_meant(asked: &v1::ScreenRequest, lookout: &Lookout) -> bool {
 }
 
 /// The question with what is weighed alone; read here once more for the same reason.
-fn weighed(query: &Query, weighing: Weighing) -> Query {
+pub(super) fn weighed(query: &Query, weighing: Weighing) -> Query {
     let mut query = query.clone();
     if !weighing.birth_date {
         query.birth_date = None;

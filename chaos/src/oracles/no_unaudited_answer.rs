@@ -1,6 +1,6 @@
 //! NoUnauditedAnswer: each answer with record data that a client received has its event in the log, durable before the answer
 //! came, with the digest of exactly those bytes; each change that was acknowledged has its event too. Events stand in the order in
-//! which their answers were given, and one that stands there twice is the same event.
+//! which their answers were given, but for an island's, and one that stands there twice is the same event.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -22,7 +22,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let number = held.operation;
         match case.evidence.event(&held.receipt) {
             None => found.push((*ended_ms, format!("answer {number} has no event; receipt `{}`", held.receipt))),
-            Some(event) if event.applied_ms > *ended_ms => {
+            // That an island's was durable before shows when it loses power.
+            Some(event) if event.applied_ms > *ended_ms && event.leaf.spooled.is_none() => {
                 let what =
                     format!("answer {number} came at {ended_ms} ms, its event was durable at {} ms", event.applied_ms);
                 found.push((*ended_ms, what));
@@ -77,7 +78,7 @@ fn out_of_order(case: &Case<'_>) -> Findings {
     let told = |held: &Held| {
         let operation = case.operations.get(held.operation)?;
         let (ended, ended_ms, _) = operation.ended.as_ref()?;
-        let index = case.evidence.event(&held.receipt)?.leaf.index;
+        let index = case.evidence.event(&held.receipt).filter(|event| event.leaf.spooled.is_none())?.leaf.index;
         Some(Told { begun: operation.begun, ended: *ended, ended_ms: *ended_ms, index, number: held.operation })
     };
     let mut by_begin: Vec<Told> = case.evidence.held.iter().filter_map(told).collect();

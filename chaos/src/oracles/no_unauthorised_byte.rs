@@ -47,7 +47,9 @@ fn allowed(case: &Case<'_>, operation: &Operation) -> Option<String> {
     let at = decided_at(case, operation);
     let moments = case.powers.of_call(case, operation);
     let open = |moment: &&super::powers::Moment| moment.shuts(&operation.user, function, at).is_empty();
-    if moments.iter().filter(open).any(|moment| moment.has_session(&user)) {
+    // The sessions of an island are its own.
+    if moments.iter().filter(open).any(|moment| moment.has_session(&user) || case.evidence.is_decided_alone(operation))
+    {
         return None;
     }
     let why: Vec<String> = match moments.iter().find(open) {

@@ -32,11 +32,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         mailboxes.extend(stand.holds.mailboxes.iter().map(|mailbox| ((stand.group, &mailbox.owner), mailbox)));
     }
     for ((group, owner), mailbox) in &mailboxes {
-        let mut told: BTreeSet<([u8; 16], RecordId, bool)> = BTreeSet::new();
+        let mut told: BTreeSet<([u8; 16], RecordId, [bool; 2])> = BTreeSet::new();
         for notice in &mailbox.notices {
             let Notice { number, kind, cause, record, .. } = notice;
             case.run.trace.mark(&format!("notice: {kind}"));
-            if !told.insert((cause.0, *record, *kind == NoticeKind::MetBefore)) {
+            if !told.insert((cause.0, *record, [NoticeKind::MetBefore, NoticeKind::LateHit].map(|it| it == *kind))) {
                 found.push((now, format!("{group}: notice {number} tells {owner} of {record} and {cause} once more")));
             }
             if !events.get(&cause.0).into_iter().flatten().any(|event| tells_of(notice, event, owner)) {
@@ -60,6 +60,7 @@ fn tells_of(notice: &Notice, event: &Event, owner: &UserId) -> bool {
             is_met && header.at_ms == notice.at.0 && header.user != owner.as_str()
         }
         NoticeKind::MetBefore => header.kind() == Some(EventKind::Inspect),
+        NoticeKind::LateHit => event.leaf.spooled.is_some() && header.at_ms == notice.at.0,
         // No term ends soon within a run.
         NoticeKind::Changed | NoticeKind::ExpiresSoon | NoticeKind::ApprovalMissing | NoticeKind::Expired => {
             header.changes.iter().any(|changed| (changed.id, changed.version) == at)

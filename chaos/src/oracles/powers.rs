@@ -14,7 +14,7 @@ use model::access::policy_bundle::PolicyBundle;
 use model::access::principal::Principal;
 use model::access::standing::{function_denials, standing_denials};
 use model::codec;
-use model::ids::UserId;
+use model::ids::{AgencyId, UserId};
 use model::limits::DECISION_VALID_MS;
 use model::people::principal::{grants_by, principal};
 use model::people::{Agency, Agreement, Memorandum, Profile, Role};
@@ -129,6 +129,12 @@ impl Powers {
     /// What a call may have been decided on.
     pub fn of_call(&self, case: &Case<'_>, operation: &Operation) -> &[Moment] {
         let ended = operation.ended.as_ref().map_or(u64::MAX, |(_, at, _)| *at);
+        let is_refused_at_a_lane =
+            operation.error().is_some() && people::purpose_of(&operation.user) == crate::workload::PURPOSE;
+        // An island decides on a copy of any age, and nothing tells whether it was one that refused.
+        if case.evidence.is_decided_alone(operation) || (case.run.world.port.is_some() && is_refused_at_a_lane) {
+            return self.between(0, ended);
+        }
         // A machine that stood still does not know how old its copy is before it has heard something.
         let stood = case
             .run
@@ -268,6 +274,10 @@ pub fn sights(case: &Case<'_>, operation: &Operation) -> Rc<[Grants]> {
 
 fn seen_by(case: &Case<'_>, operation: &Operation) -> Vec<Grants> {
     let Some(function) = function_of(operation) else { return Vec::new() };
+    if case.evidence.is_decided_alone(operation) {
+        let (user, agency) = (UserId::new(&operation.user), AgencyId::new(people::agency_of(&operation.user)));
+        return user.into_iter().zip(agency).map(|(user, agency)| Grants::none(user, agency)).collect();
+    }
     let at = decided_at(case, operation);
     let (mut sights, mut last): (Vec<Grants>, Option<&Moment>) = (Vec::new(), None);
     for moment in case.powers.of_call(case, operation) {

@@ -24,7 +24,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut refused: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
     for event in case.evidence.events() {
         let header = &event.leaf.header;
-        if header.verdict == Verdict::Refused.number() && header.code.as_deref() == Some(Denial::Function.code()) {
+        // The directory may never hear of what an island refused.
+        if event.leaf.spooled.is_none()
+            && header.verdict == Verdict::Refused.number()
+            && header.code.as_deref() == Some(Denial::Function.code())
+        {
             refused.entry(header.user.as_str()).or_default().push(event.applied_ms);
         }
     }

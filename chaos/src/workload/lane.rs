@@ -31,7 +31,7 @@ pub(super) async fn encounter(desk: &mut Desk) {
 }
 
 /// A traveller, now and then a family; whoever is looked for by his plate comes with it.
-fn inspection(desk: &mut Desk) -> v1::InspectRequest {
+pub(super) fn inspection(desk: &mut Desk) -> v1::InspectRequest {
     let count = if desk.rng.percent(20) { desk.rng.between(2, 4) } else { 1 };
     let mut message = v1::InspectRequest { lane: "4".into(), ..Default::default() };
     for _ in 0..count {

@@ -12,6 +12,7 @@ mod links;
 mod officer;
 pub mod operator;
 mod personnel;
+pub mod port;
 mod stranger;
 mod supervisor;
 
@@ -174,6 +175,8 @@ pub enum Role {
     Outsider,
     /// At a terminal.
     Clerk,
+    /// At the port that is cut off at times.
+    Port,
 }
 
 impl Role {
@@ -209,6 +212,7 @@ pub fn staff(world: &World) -> Vec<(String, Vec<(Role, u64)>)> {
         desk.push((Role::Personnel, 0));
         desk.extend(world.outside.then_some((Role::Outsider, 0)));
         desk.extend(world.passwords.then_some((Role::Clerk, 0)));
+        desk.extend(world.port.map(|_| (Role::Port, 0)));
     }
     processes.push(("headquarters".to_string(), desk));
     processes
@@ -288,6 +292,7 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
             Role::Personnel => tokio::spawn(personnel::work(desk, means.clone())),
             Role::Outsider => tokio::spawn(stranger::of_another_agency(desk)),
             Role::Clerk => tokio::spawn(clerk::work(desk, means.clone())),
+            Role::Port => tokio::spawn(port::work(desk, office.world.port.map_or(1, |port| port.node))),
         });
     }
     std::future::pending::<()>().await;

@@ -7,6 +7,7 @@ use std::time::Duration;
 
 use client::{Client, ClientError, v1};
 use model::ids::GroupId;
+use model::level::Level;
 use model::limits::DECISION_VALID_MS;
 
 use super::{Means, Office, client_of};
@@ -22,12 +23,14 @@ pub enum Order {
     RotateKeys,
     Add { node: u64, learner: bool },
     Remove { node: u64 },
+    Place { voters: u32 },
+    RaiseLevel,
 }
 
 impl Order {
     /// Whether it changes who votes or leads.
     pub fn changes(&self) -> bool {
-        !matches!(self, Self::Snapshot { .. } | Self::RotateKeys)
+        !matches!(self, Self::Snapshot { .. } | Self::RotateKeys | Self::RaiseLevel)
     }
 }
 
@@ -127,17 +130,22 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
 const ATTEMPTS: u64 = 40;
 
 async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
-    let attempts = if matches!(order, Order::Add { .. } | Order::Remove { .. }) { ATTEMPTS } else { 1 };
+    let attempts =
+        if matches!(order, Order::Add { .. } | Order::Remove { .. } | Order::Place { .. }) { ATTEMPTS } else { 1 };
     for _ in 0..attempts {
         let number = office.history.begin(people::MAINTENANCE, 60_000, Call::Operate { what: format!("{order:?}") });
         let patience = if attempts > 1 { 15 } else { 3 };
         let told = tokio::time::timeout(Duration::from_secs(patience), attempt(client, order)).await;
         let done = matches!(told, Ok(Ok(())));
+        let is_too_new = matches!(&told, Ok(Err(error)) if error.to_string().contains("needs feature level"));
+        if is_too_new || (done && *order == Order::RaiseLevel) {
+            office.trace.mark(if done { "the level was raised" } else { "a command above the level was refused" });
+        }
         if let Ok(told) = told {
             office.history.end(number, told.map(|()| Answer::Done));
         }
-        if done {
-            return true;
+        if done || is_too_new {
+            return done;
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
     }
@@ -167,5 +175,17 @@ async fn attempt(client: &Client, order: &Order) -> Result<(), ClientError> {
             client.add_node(message).await.map(drop)
         }
         Order::Remove { node } => client.remove_node(v1::RemoveNodeRequest { node: *node }).await.map(drop),
+        Order::RaiseLevel => {
+            client.raise_level(v1::RaiseLevelRequest { level: Level::NEWEST.0.into() }).await.map(drop)
+        }
+        Order::Place { voters } => {
+            let applied =
+                client.apply_placement(v1::PlacementRequest { voters: *voters, ..Default::default() }).await?;
+            let is_reached = |now: v1::PlacementResponse| now.id == applied.id && now.state == "reached";
+            while !client.placement_status().await.is_ok_and(is_reached) {
+                tokio::time::sleep(Duration::from_millis(500)).await;
+            }
+            Ok(())
+        }
     }
 }

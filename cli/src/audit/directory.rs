@@ -16,6 +16,7 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 
 use model::audit::checkpoint::Checkpoint;
+use model::audit::leaf::receipt_of;
 use model::audit::merkle::Hash;
 use model::audit::note::Note;
 use model::audit::shard::split;
@@ -182,10 +183,22 @@ pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Resul
 pub fn leaf(dir: &Path, manifest: &Manifest, place: u64) -> Result<Option<RawLeaf>, CliError> {
     let holds = |bundle: &Tile| (bundle.first()..bundle.first() + bundle.width).contains(&place);
     let Some(bundle) = tiles::bundles(manifest.size).find(holds) else { return Ok(None) };
+    Ok(bundled(dir, manifest, &bundle)?.into_iter().find(|leaf| leaf.index == manifest.first + place))
+}
+
+fn bundled(dir: &Path, manifest: &Manifest, bundle: &Tile) -> Result<Vec<RawLeaf>, CliError> {
     let (entries, payloads) =
-        (read(dir, &bundle.path(), FILE_BYTES_MAX)?, read(dir, &payload_path(&bundle), FILE_BYTES_MAX)?);
-    let leaves = leaves_of(&bundle, manifest.first, &entries, &payloads)?;
-    Ok(leaves.into_iter().find(|leaf| leaf.index == manifest.first + place))
+        (read(dir, &bundle.path(), FILE_BYTES_MAX)?, read(dir, &payload_path(bundle), FILE_BYTES_MAX)?);
+    leaves_of(bundle, manifest.first, &entries, &payloads)
+}
+
+/// The receipts of the events of an export that was verified before, in their order. An island's is not its leaf's hash.
+pub fn receipts(dir: &Path, manifest: &Manifest) -> Result<Vec<Hash>, CliError> {
+    let mut receipts = Vec::new();
+    for bundle in tiles::bundles(manifest.size) {
+        receipts.extend(bundled(dir, manifest, &bundle)?.iter().map(|raw| receipt_of(&raw.leaf)));
+    }
+    Ok(receipts)
 }
 
 /// The hashes of the leaves, from the tiles of the lowest level of an export that was verified before.

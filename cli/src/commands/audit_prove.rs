@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use client::v1;
 use model::access::function::Function;
 use model::audit::checkpoint::Checkpoint;
+use model::audit::leaf::receipt_of;
 use model::audit::merkle::{Hash, check_inclusion, inclusion_proof, leaf_hash};
 use model::audit::note::Note;
 use model::audit::proof::Proof;
@@ -66,7 +67,9 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     };
     check_leaf(&raw, SystemClock.now()).map_err(|error| CliError::Verification(error.to_string()))?;
     let asked_for = match (&args.receipt, args.index) {
-        (Some(receipt), _) => hash(receipt) == Some(leaf_hash(&raw.leaf)),
+        (Some(receipt), _) => {
+            hash(receipt).is_some_and(|it| [receipt_of(&raw.leaf), leaf_hash(&raw.leaf)].contains(&it))
+        }
         (None, index) => index == Some(raw.index),
     };
     // A place in the tree counts the events of its year, an index those of all years.
@@ -133,7 +136,7 @@ fn offline(dir: &Path, args: &Args) -> Result<(RawLeaf, Proof), CliError> {
     let place = match (&args.receipt, args.index) {
         (Some(receipt), _) => {
             let receipt = hash(receipt).ok_or_else(|| CliError::flag("--receipt", "expected 64 hexadecimal digits"))?;
-            hashes.iter().position(|leaf| *leaf == receipt).map(|place| place as u64)
+            directory::receipts(dir, &verified.manifest)?.iter().position(|it| *it == receipt).map(|place| place as u64)
         }
         (None, index) => index.and_then(|index| index.checked_sub(verified.manifest.first)),
     };

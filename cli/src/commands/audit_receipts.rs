@@ -4,6 +4,7 @@ use std::path::Path;
 
 use client::{Client, v1};
 use model::access::function::Function;
+use model::audit::leaf::receipt_of;
 use model::audit::merkle::{Hash, check_inclusion, leaf_hash};
 use model::audit::trust::Trust;
 use model::limits::RECEIPTS_MAX;
@@ -139,9 +140,8 @@ async fn prove(
         let wrong = |reason: String| CliError::Verification(format!("event {index} of {}: {reason}", log.name()));
         let path = path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
         let path = path.map_err(|_| wrong("its proof is none".into()))?;
-        let leaf = leaf_hash(&leaf);
-        check_inclusion(leaf, place, size, &path, root).map_err(|error| wrong(error.to_string()))?;
-        stands(&leaf, place);
+        check_inclusion(leaf_hash(&leaf), place, size, &path, root).map_err(|error| wrong(error.to_string()))?;
+        stands(&receipt_of(&leaf), place);
     }
     Ok(())
 }

@@ -6,8 +6,7 @@ use std::time::{Duration, Instant};
 
 use client::{Client, v1};
 use model::access::function::Function;
-use model::audit::leaf::Leaf;
-use model::audit::merkle::leaf_hash;
+use model::audit::leaf::{Leaf, receipt_of};
 use model::audit::note::Note;
 use model::audit::proof::Proof;
 use model::audit::shard::{YearEnd, named};
@@ -400,8 +399,8 @@ pub(super) fn offline(
     let now = read_offline(&chain, (&manifest.cluster_id, &manifest.group), remembered.as_ref())?;
     if let Some(sought) = sought {
         sought.of_log(&manifest.cluster_id, &manifest.group);
-        let hashes = directory::leaf_hashes(dir, chain.size())?;
-        (0..).zip(&hashes).for_each(|(place, leaf)| sought.meet(leaf, place, chain.size()));
+        let receipts = directory::receipts(dir, &manifest)?;
+        (0..).zip(&receipts).for_each(|(place, leaf)| sought.meet(leaf, place, chain.size()));
         sought.settle(chain.span(), chain.first() > 0);
     }
     Ok(Verified { signed, ..verified(manifest.group, now, earlier, memory) })
@@ -436,7 +435,7 @@ pub(super) fn stopped_node(
     };
     let read = stopped::verify(dir, log, watch, |raw| {
         if let Some(sought) = &sought {
-            let leaf = leaf_hash(&raw.leaf);
+            let leaf = receipt_of(&raw.leaf);
             met.extend(sought.seeks(&leaf).then_some((raw.index, leaf)));
         }
     })?;

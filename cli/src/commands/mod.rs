@@ -27,6 +27,7 @@ pub mod generate;
 pub mod identifying;
 pub mod image;
 pub mod import;
+pub mod island;
 pub mod lane;
 pub mod link;
 pub mod load;
@@ -42,6 +43,7 @@ pub mod notice_forward;
 pub mod overrides;
 pub mod people;
 pub mod pki;
+pub mod placement;
 pub mod playground;
 pub mod primary;
 pub mod query;
@@ -58,6 +60,7 @@ pub mod subject_notes;
 pub mod subject_read;
 pub mod table;
 pub mod table_file;
+pub mod upgrade;
 pub mod witness;
 pub mod zone;
 
@@ -99,6 +102,10 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Disclosure(command) => disclosure::run(&globals, *command).await,
         Command::Document(command) => document::run(&globals, command).await,
         Command::Cluster(command) => cluster::run(&globals, command).await,
+        Command::Upgrade(command) => upgrade::run(&globals, command).await,
+        Command::Placement(command) => placement::run(&globals, command).await,
+        Command::Island(command) => island::run(&globals, command).await,
+        Command::Drill(command) => island::drill(&globals, command).await,
         Command::Matcher(command) => matcher::run(&globals, command).await,
         Command::Table(command) => table::run(&globals, command).await,
         Command::Generate(command) => generate::run(&globals, command).await,

@@ -11,7 +11,7 @@ use crate::context::{Context, Globals};
 use crate::error::CliError;
 use crate::output::note;
 use crate::playground::control::{self, Reply, Request};
-use crate::playground::layout::{Dir, Layout};
+use crate::playground::layout::{Dir, Layout, Site};
 use crate::playground::node;
 use crate::playground::supervisor::{self, Settings};
 use crate::system::{SystemClock, SystemEntropy};
@@ -62,12 +62,16 @@ Examples:
   portcullis --context /tmp/demo/context.json playground restart-node 2"#;
 
 /// What can be asked of a playground that runs.
-#[derive(Debug, Clone, Copy, clap::Subcommand)]
+#[derive(Debug, Clone, clap::Subcommand)]
 pub enum Command {
     /// Start a node again whose process ended; prints {"id","pid"}.
     RestartNode { id: u64 },
-    /// Start a further node; `cluster add-node` then takes it in.
-    AddNode { id: u64 },
+    /// Start a further node; `cluster add-node` or `placement apply --add` then takes it in.
+    AddNode {
+        id: u64,
+        #[command(flatten)]
+        site: Site,
+    },
 }
 
 #[derive(Serialize)]
@@ -98,9 +102,9 @@ async fn ask(globals: &Globals, command: Command) -> Result<(), CliError> {
     let control = playground
         .ok_or_else(|| CliError::Usage(format!("{}: is not the context of a playground", path.display())))?
         .control;
-    let request = match command {
+    let request = match command.clone() {
         Command::RestartNode { id } => Request::RestartNode { id },
-        Command::AddNode { id } => Request::AddNode { id },
+        Command::AddNode { id, site } => Request::AddNode { id, site },
     };
     match (control::ask(&control, &request).await?, command) {
         (Reply::Started { id, pid, .. }, Command::RestartNode { .. }) => {

@@ -56,7 +56,7 @@ L898902C36UTO7408122F1204159ZE184226B<<<<<10'
 JSON: {"hits":[{"id","source","source_ref","name","score","action","reason","explanation":[{"field","asked","found",
 "agreement","weight","note",
 "words":[{"asked","found","how","edits","bits","swapped"}]}],"version","sentence","overridden"?,"document_state"?}],
-"as_of":{"token","time"},"audit":{"receipt","released_by"},"partial","policy_version",
+"as_of":{"token","time","mode"},"audit":{"receipt","released_by"},"partial","policy_version",
 "document_checks":[{"field","value","result","note"}]?,"warnings":[{"field","text"}]?}; with a ? only where there is some.
 Numbers meet whatever their blanks and signs; from five characters on also what reads alike (O for 0, I for 1, S for 5, B
 for 8, Z for 2, G for 6), and plates with and without their state, at a lower score that the explanation names.

@@ -7,6 +7,7 @@ use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
 use tokio::sync::{mpsc, oneshot};
 
+use super::layout::Site;
 use super::ready::ReadyNode;
 use crate::error::CliError;
 
@@ -20,7 +21,11 @@ pub enum Request {
     /// Start a node that is down.
     RestartNode { id: u64 },
     /// Start a further node, which waits to be taken into the cluster.
-    AddNode { id: u64 },
+    AddNode {
+        id: u64,
+        #[serde(default)]
+        site: Site,
+    },
 }
 
 /// What is answered.
@@ -122,7 +127,10 @@ mod tests {
         assert!(is_running(&path).await);
         let reply = ask(&path, &Request::RestartNode { id: 2 }).await.expect("answers");
         assert!(matches!(reply, Reply::Started { id: 2, pid: 7, .. }));
-        assert_eq!(ask(&path, &Request::AddNode { id: 2 }).await.expect("answers"), Reply::Error("no".into()));
+        assert_eq!(
+            ask(&path, &Request::AddNode { id: 2, site: Site::default() }).await.expect("answers"),
+            Reply::Error("no".into())
+        );
         let mut raw = UnixStream::connect(&path).await.expect("connects");
         raw.write_all(b"{\"command\":\"explode\"}\n").await.expect("writes");
         let mut line = String::new();

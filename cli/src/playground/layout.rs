@@ -72,6 +72,21 @@ pub struct NodeLayout {
     pub http: String,
     /// Added later: it is not among the members that the cluster began with.
     pub joined: bool,
+    #[serde(default)]
+    pub site: Site,
+}
+
+/// Where a node is said to stand.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, clap::Args)]
+#[serde(deny_unknown_fields)]
+pub struct Site {
+    /// Its region; `local` if left out.
+    #[arg(long)]
+    pub region: Option<String>,
+    /// The port of entry that it stands at; it has spools then, and a context of its own, DIR/context-port-CODE.json. The
+    /// playground's people work at 2404.
+    #[arg(long, value_name = "CODE")]
+    pub port: Option<String>,
 }
 
 /// Paths in a playground's directory.
@@ -111,6 +126,10 @@ impl Dir {
     pub fn node(&self, id: u64) -> PathBuf {
         self.0.join(format!("node-{id}"))
     }
+    /// Beside the node's directory, as two further devices would be.
+    pub fn spools(&self, id: u64) -> [PathBuf; 2] {
+        ["a", "b"].map(|device| self.0.join(format!("spool-{id}{device}")))
+    }
     pub fn log(&self, id: u64) -> PathBuf {
         self.node(id).join("log")
     }
@@ -129,7 +148,13 @@ impl Layout {
         let witnesses = witnesses.iter().map(|port| local(*port)).collect();
         let nodes = (1..=nodes)
             .zip(ports.chunks_exact(2))
-            .map(|(id, ports)| NodeLayout { id, grpc: local(ports[0]), http: local(ports[1]), joined: false })
+            .map(|(id, ports)| NodeLayout {
+                id,
+                grpc: local(ports[0]),
+                http: local(ports[1]),
+                joined: false,
+                site: Site::default(),
+            })
             .collect();
         let (cluster_id, plain_text) = (ClusterId(entropy.sixteen()), false);
         let rate_factor = RATE_FACTOR;
@@ -210,9 +235,9 @@ impl Layout {
     }
 
     /// Takes in a node that will join.
-    pub fn add(&mut self, id: u64, entropy: &dyn Entropy) -> Result<NodeLayout, CliError> {
+    pub fn add(&mut self, id: u64, site: Site, entropy: &dyn Entropy) -> Result<NodeLayout, CliError> {
         let ports = ports::choose(2, entropy).map_err(|error| CliError::io("free ports", error))?;
-        let node = NodeLayout { id, grpc: local(ports[0]), http: local(ports[1]), joined: true };
+        let node = NodeLayout { id, grpc: local(ports[0]), http: local(ports[1]), joined: true, site };
         self.nodes.push(node.clone());
         Ok(node)
     }
@@ -251,8 +276,15 @@ impl Layout {
             identities.push(Identity { user: person.user.to_string(), purpose, tls, signing_key, duties });
         }
         let first = (&PEOPLE[0], identities[0].tls.clone());
-        let text = self.context(dir, first, identities, control).to_text()?;
-        write_atomically(&dir.context(), text.as_bytes())
+        let context = self.context(dir, first, identities, control);
+        // A lane asks the nodes of its own port: every other one may be out of reach.
+        for port in self.nodes.iter().filter_map(|node| node.site.port.as_ref()) {
+            let own = self.nodes.iter().filter(|node| node.site.port.as_ref() == Some(port));
+            let text =
+                Context { endpoints: own.map(|node| node.grpc.clone()).collect(), ..context.clone() }.to_text()?;
+            write_atomically(&dir.0.join(format!("context-port-{port}.json")), text.as_bytes())?;
+        }
+        write_atomically(&dir.context(), context.to_text()?.as_bytes())
     }
 
     fn context(
@@ -299,7 +331,7 @@ mod tests {
         let mut layout = Layout::create(&dir, 3, 2, &entropy).expect("creates");
         assert_eq!(Layout::read(&dir).expect("reads").as_ref(), Some(&layout));
         assert_eq!(layout.initial_members().split(',').count(), 3);
-        layout.add(4, &entropy).expect("adds");
+        layout.add(4, Site::default(), &entropy).expect("adds");
         assert_eq!((layout.initial().count(), layout.nodes.len()), (3, 4));
         let now = crate::system::SystemClock.now();
         let authority = layout.authority(&dir, now, &entropy).expect("makes");

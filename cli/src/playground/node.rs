@@ -61,10 +61,13 @@ pub fn arguments(dir: &Dir, layout: &Layout, node: &NodeLayout, join: Option<&st
         ("--http", node.http.clone()),
         ("--data-dir", text(dir.node(node.id))),
         ("--key-file", text(dir.key())),
-        ("--region", "local".to_string()),
-        ("--port-code", format!("PLAY-{}", node.id)),
+        ("--region", node.site.region.clone().unwrap_or_else(|| "local".to_string())),
         ("--rate-factor", layout.rate_factor.to_string()),
     ];
+    arguments.extend(node.site.port.clone().map(|port| ("--port-code", port)));
+    if node.site.port.is_some() && !layout.plain_text {
+        arguments.extend(dir.spools(node.id).map(|spool| ("--spool-dir", text(spool))));
+    }
     if !layout.plain_text {
         arguments.extend([
             ("--tls-certificate", text(dir.pki().join(format!("node-{}.pem", node.id)))),

@@ -3,6 +3,7 @@
 use model::access::function::Function;
 use model::certificate::CertificateName;
 use model::ids::{ClusterId, UserId};
+use model::level::Level;
 use model::time::UnixMillis;
 
 use crate::error::CliError;
@@ -37,7 +38,7 @@ const WRITING: &[Function] = &[LookoutCreate, LookoutUpdate, LookoutRemove, Over
 /// Subject records, links, documents, and what happened at the lane.
 const RECORDING: &[Function] = &[RecordCreate, RecordUpdate, RecordRemove, CrossingRecord];
 const IMPORTING: &[Function] = &[ListImport, DocumentFeed];
-const APPROVING: &[Function] = &[LookoutApprove, UserReinstate, UserView];
+const APPROVING: &[Function] = &[LookoutApprove, UserReinstate, UserView, IslandAuthorise];
 /// Disclosures by word, letter and case.
 const DISCLOSING: &[Function] = &[DisclosureCase, Export];
 /// The accounts of others.
@@ -115,7 +116,7 @@ fn yesterday(now: UnixMillis) -> String {
 /// What the ceremony is held with; `key` gives the public signing key of a person.
 pub fn founding(
     cluster: ClusterId,
-    now: UnixMillis,
+    (now, level): (UnixMillis, Level),
     key: impl Fn(&str) -> Result<String, CliError>,
 ) -> Result<Founding, CliError> {
     let day = yesterday(now);
@@ -142,7 +143,10 @@ pub fn founding(
             ..Founder::default()
         })
     };
-    let role = |person: &Person| Role { id: person.user.to_string(), functions: person.duties() };
+    let role = |person: &Person| {
+        let functions = person.duties().into_iter().filter(|function| Level::of_function(*function) <= level);
+        Role { id: person.user.to_string(), functions: functions.collect() }
+    };
     Ok(Founding {
         agency: Agency {
             id: AGENCY.to_string(),

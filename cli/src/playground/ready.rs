@@ -59,7 +59,13 @@ mod tests {
 
     #[test]
     fn the_file_is_the_contract() {
-        let node = NodeLayout { id: 1, grpc: "127.0.0.1:1".into(), http: "127.0.0.1:2".into(), joined: false };
+        let node = NodeLayout {
+            id: 1,
+            grpc: "127.0.0.1:1".into(),
+            http: "127.0.0.1:2".into(),
+            joined: false,
+            site: Default::default(),
+        };
         let ready = Ready { context: "/c".into(), nodes: vec![ReadyNode::new(&node, Some(7))] };
         assert_eq!(
             crate::output::json(&ready).expect("encodes"),

@@ -7,13 +7,14 @@ use std::time::{Duration, Instant};
 
 use client::ErrorKind;
 use model::error::RefusalCode;
+use model::level::Level;
 use model::time::Clock;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
 
 use super::control::{Asked, Reply, Request};
-use super::layout::{Dir, Layout, NodeLayout};
+use super::layout::{Dir, Layout, NodeLayout, Site};
 use super::node::{Exited, Running, arguments, log_tail};
 use super::people::founding;
 use super::probe::is_ready;
@@ -234,7 +235,7 @@ impl Supervisor {
     fn answer(&mut self, request: Request) -> Reply {
         let done = match request {
             Request::RestartNode { id } => self.restart(id),
-            Request::AddNode { id } => self.add(id),
+            Request::AddNode { id, site } => self.add(id, site),
         };
         done.unwrap_or_else(|error| Reply::Error(error.to_string()))
     }
@@ -252,12 +253,15 @@ impl Supervisor {
         Ok(Reply::started(ReadyNode::new(&node, Some(pid)), pid))
     }
 
-    fn add(&mut self, id: u64) -> Result<Reply, CliError> {
+    fn add(&mut self, id: u64, site: Site) -> Result<Reply, CliError> {
         if id == 0 || self.settings.layout.node(id).is_some() {
             return Err(CliError::Failed(format!("node {id} exists or is no number of a node; give a new one")));
         }
+        for (field, code) in [("region", &site.region), ("port", &site.port)] {
+            code.as_ref().map_or(Ok(()), |code| model::ids::check_code(field, code))?;
+        }
         let entropy = self.settings.entropy;
-        let node = self.settings.layout.add(id, &entropy)?;
+        let node = self.settings.layout.add(id, site, &entropy)?;
         self.settings.layout.save(&self.settings.dir)?;
         let Settings { dir, layout, control, .. } = &self.settings;
         let authority = layout.authority(dir, SystemClock.now(), &entropy)?;
@@ -300,13 +304,18 @@ impl Supervisor {
         let secret = std::fs::read_to_string(dir.founding_secret())
             .map_err(|error| CliError::path(&dir.founding_secret(), error))?;
         let key = |user: &str| Ok(signing_key::read(&dir.signing_key(user))?.verifier().to_string());
-        let founding = founding(layout.cluster_id, SystemClock.now(), key)?.to_message()?;
         let client = Context::read(&dir.context())?.client(&dir.context())?;
-        match client.found(founding, secret.trim().as_bytes()).await {
-            Ok(_) => Ok(true),
-            Err(error) if error.code == RefusalCode::AlreadyInitialised.code() => Ok(true),
-            Err(error) if matches!(error.kind, ErrorKind::Unavailable) => Ok(false),
-            Err(error) => Err(error.into()),
+        // Its nodes may be older than this program.
+        let mut level = Level::NEWEST;
+        loop {
+            let founding = founding(layout.cluster_id, (SystemClock.now(), level), key)?.to_message()?;
+            match client.found(founding, secret.trim().as_bytes()).await {
+                Ok(_) => return Ok(true),
+                Err(error) if error.code == RefusalCode::AlreadyInitialised.code() => return Ok(true),
+                Err(error) if matches!(error.kind, ErrorKind::Unavailable) => return Ok(false),
+                Err(_) if level > Level::FIRST => level = Level(level.0 - 1),
+                Err(error) => return Err(error.into()),
+            }
         }
     }
 

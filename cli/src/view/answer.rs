@@ -2,9 +2,10 @@
 
 use std::fmt::Write;
 
-use client::v1;
+use client::{metadata, v1};
 use serde::Serialize;
 
+use super::island::span;
 use super::overrides::Overridden;
 use super::{AuditRef, Warning, optional, percent, weight};
 
@@ -38,6 +39,25 @@ pub struct DocumentCheck {
 pub struct AsOf {
     pub token: String,
     pub time: String,
+    /// `connected`, or `island`: the node had no quorum in reach.
+    pub mode: String,
+    /// Of an island's copy; only there then.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub age_seconds: Option<u64>,
+}
+
+impl From<v1::AsOf> for AsOf {
+    fn from(v1::AsOf { token, time, mode, age_seconds }: v1::AsOf) -> Self {
+        Self { age_seconds: (mode == metadata::ISLAND).then_some(age_seconds), token, time, mode }
+    }
+}
+
+impl AsOf {
+    /// What an officer must know of an island's answer, as a line; nothing of another.
+    pub fn warning(as_of: &Option<Self>) -> String {
+        let age = as_of.as_ref().and_then(|as_of| as_of.age_seconds).map(span);
+        age.map(|age| format!("ISLAND: cut off; lookouts of the last {age} are not known here.\n")).unwrap_or_default()
+    }
 }
 
 /// A record that may be the one asked for.
@@ -116,7 +136,7 @@ impl From<v1::ScreenResponse> for Answer {
         let v1::ScreenResponse { hits, as_of, audit, partial, document_checks, warnings, policy_version } = message;
         Self {
             hits: hits.into_iter().map(Hit::from).collect(),
-            as_of: as_of.map(|v1::AsOf { token, time }| AsOf { token, time }),
+            as_of: as_of.map(AsOf::from),
             audit: audit.map(AuditRef::from),
             partial,
             policy_version,
@@ -186,6 +206,7 @@ impl Answer {
             let _ = write!(text, " Of these overridden: {overridden}.");
         }
         text.push('\n');
+        text.push_str(&AsOf::warning(&self.as_of));
         for (at, check) in self.document_checks.iter().enumerate() {
             let label = if at == 0 { "Document" } else { "" };
             let (field, note) = (check.field.replace('_', " "), &check.note);
@@ -291,7 +312,12 @@ mod tests {
         };
         Answer::from(v1::ScreenResponse {
             hits: vec![hit; hits],
-            as_of: Some(v1::AsOf { token: "t".into(), time: "2026-01-02T03:04:05Z".into() }),
+            as_of: Some(v1::AsOf {
+                token: "t".into(),
+                time: "2026-01-02T03:04:05Z".into(),
+                mode: "connected".into(),
+                age_seconds: 0,
+            }),
             audit: Some(v1::AuditRef { receipt: "r".into(), released_by: "quorum".into() }),
             partial,
             policy_version: 3,
@@ -304,7 +330,7 @@ mod tests {
         let json = crate::output::json(&answer(1, false)).expect("encodes");
         assert_eq!(
             json,
-            r#"{"hits":[{"id":"0a","source":"ofac-sdn","source_ref":"306","name":"Ivan PETROV","score":0.934,"action":"armed-and-dangerous","reason":"SDGT","explanation":[{"field":"birth_date","asked":"1970","found":"1970-01-02","agreement":1.0,"weight":0.2,"note":"same year"}],"version":2,"sentence":"Same year of birth."}],"as_of":{"token":"t","time":"2026-01-02T03:04:05Z"},"audit":{"receipt":"r","released_by":"quorum"},"partial":false,"policy_version":3}"#
+            r#"{"hits":[{"id":"0a","source":"ofac-sdn","source_ref":"306","name":"Ivan PETROV","score":0.934,"action":"armed-and-dangerous","reason":"SDGT","explanation":[{"field":"birth_date","asked":"1970","found":"1970-01-02","agreement":1.0,"weight":0.2,"note":"same year"}],"version":2,"sentence":"Same year of birth."}],"as_of":{"token":"t","time":"2026-01-02T03:04:05Z","mode":"connected"},"audit":{"receipt":"r","released_by":"quorum"},"partial":false,"policy_version":3}"#
         );
     }
 

@@ -96,7 +96,8 @@ impl From<v1::GroupStatus> for Group {
     }
 }
 
-fn list(ids: &[u64]) -> String {
+/// Numbers of nodes in a column.
+pub(super) fn list(ids: &[u64]) -> String {
     if ids.is_empty() { "-".to_string() } else { ids.iter().map(u64::to_string).collect::<Vec<_>>().join(",") }
 }
 

@@ -89,7 +89,7 @@ impl From<v1::ExplainResponse> for Explanation {
             words: message.words.into_iter().map(found).collect(),
             supposed: message.supposed.into_iter().map(supposed).collect(),
             indexed: message.indexed,
-            as_of: message.as_of.map(|v1::AsOf { token, time }| AsOf { token, time }),
+            as_of: message.as_of.map(AsOf::from),
             audit: message.audit.map(AuditRef::from),
             policy_version: message.policy_version,
             overridden: message.overridden.map(Overridden::from),
@@ -233,7 +233,12 @@ mod tests {
             }],
             rank: 0,
             indexed: true,
-            as_of: Some(v1::AsOf { token: "t".into(), time: "2026-01-02T03:04:05Z".into() }),
+            as_of: Some(v1::AsOf {
+                token: "t".into(),
+                time: "2026-01-02T03:04:05Z".into(),
+                mode: "connected".into(),
+                age_seconds: 0,
+            }),
             audit: Some(v1::AuditRef { receipt: "r".into(), released_by: "quorum".into() }),
             policy_version: 0,
             overridden: None,
@@ -244,7 +249,7 @@ mod tests {
     fn json_is_the_contract() {
         let message = v1::ExplainResponse { explanation: Vec::new(), ..response() };
         let json = crate::output::json(&Explanation::from(message)).expect("encodes");
-        let expected = r#"{"record":"0a","version":2,"name":"Ivan PETROV","outcome":"below-threshold","reason":"it scores 0.58, 0.12 below the threshold 0.70","threshold":0.7,"bound":0.8,"score":0.58,"rank":null,"explanation":[],"sentence":"Name sounding alike (Petrow~Petrov).","words":[{"asked":"Petrow","found":"Petrov","bits":412}],"supposed":[{"fields":[{"field":"birth_date","value":"1970"}],"score":0.96,"found":true}],"indexed":true,"as_of":{"token":"t","time":"2026-01-02T03:04:05Z"},"audit":{"receipt":"r","released_by":"quorum"},"policy_version":0}"#;
+        let expected = r#"{"record":"0a","version":2,"name":"Ivan PETROV","outcome":"below-threshold","reason":"it scores 0.58, 0.12 below the threshold 0.70","threshold":0.7,"bound":0.8,"score":0.58,"rank":null,"explanation":[],"sentence":"Name sounding alike (Petrow~Petrov).","words":[{"asked":"Petrow","found":"Petrov","bits":412}],"supposed":[{"fields":[{"field":"birth_date","value":"1970"}],"score":0.96,"found":true}],"indexed":true,"as_of":{"token":"t","time":"2026-01-02T03:04:05Z","mode":"connected"},"audit":{"receipt":"r","released_by":"quorum"},"policy_version":0}"#;
         assert_eq!(json, expected);
         let json = crate::output::json(&Explanation::from(response())).expect("encodes");
         let word = r#"{"asked":null,"found":"Sergeevich","how":"extra","edits":0,"bits":-180,"swapped":false}"#;

@@ -107,7 +107,7 @@ impl Inspection {
             unchecked: message.unchecked,
             partial: message.partial,
             policy_version: message.policy_version,
-            as_of: message.as_of.map(|v1::AsOf { token, time }| AsOf { token, time }),
+            as_of: message.as_of.map(AsOf::from),
             audit: message.audit.map(AuditRef::from),
         }
     }
@@ -132,6 +132,7 @@ impl Inspection {
             let safety: Vec<String> = self.safety.iter().map(|code| code.replace('-', " ").to_uppercase()).collect();
             text.push_str(&wrapped(0, &format!("SAFETY: {}", safety.join(", "))));
         }
+        text.push_str(&AsOf::warning(&self.as_of));
         self.unchecked.iter().for_each(|what| text.push_str(&wrapped(0, &format!("Not checked: {what}"))));
         for (place, traveller) in self.travellers.iter().enumerate() {
             text.push('\n');

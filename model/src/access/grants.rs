@@ -45,6 +45,11 @@ impl Grants {
         }
     }
 
+    /// Of somebody who sees no record whole: of a lookout on primary he is shown what every lane is.
+    pub fn none(user: UserId, agency: AgencyId) -> Self {
+        Self { user, agency, datasets: BTreeSet::new(), agreed: None, level_one: false, classes: BTreeSet::new() }
+    }
+
     /// The dataset labels of which a record must have one.
     pub fn datasets(&self) -> Vec<Label> {
         self.datasets.iter().copied().filter(|dataset| self.agreed(*dataset)).map(Label::Dataset).collect()

@@ -15,6 +15,7 @@ use crate::codec::Stored;
 use crate::disclosure::Disclosure;
 use crate::envelope::Caller;
 use crate::ids::{RecordId, RequestId, Token, to_hex};
+use crate::island::Late;
 use crate::limits::AUDIT_CHANGES_MAX;
 use crate::seal::Sealed;
 use crate::time::UnixMillis;
@@ -141,6 +142,16 @@ crate::coded! {
         143 "image-write" => ImageWrite,
         /// Reading of the images of a record.
         144 "image-view" => ImageView,
+        /// A supervisor let his port be an island, or withdrew that.
+        150 "island-authorise" => IslandAuthorise,
+        /// A node began to keep events in its spools.
+        151 "island-open" => IslandOpen,
+        /// It ended that; the code says why.
+        152 "island-close" => IslandClose,
+        /// An island's answer lacked a lookout that its copy had missed, or its officer's access was narrowed meanwhile.
+        153 "late-hit" => LateHit,
+        /// Reading of the late hits of a port.
+        154 "late-hit-list" => LateHitList,
     }
 }
 
@@ -405,6 +416,12 @@ pub struct EventPayload {
     /// Of an inspection: each traveller, then the vehicle. No reader is shown it.
     #[n(11)]
     pub inspected: Option<Vec<Inspected>>,
+    /// Of what an island decided: the epochs of the caller and of his agency in its copy, added up.
+    #[n(12)]
+    pub epoch: Option<u64>,
+    /// Of a late hit. A reader is told it only with what was missed.
+    #[n(13)]
+    pub late: Option<Late>,
 }
 
 /// A time from inclusive, to exclusive.

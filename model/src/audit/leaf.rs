@@ -11,6 +11,7 @@ use crate::audit::event::{EventDraft, EventHeader};
 use crate::audit::merkle::{self, Hash};
 use crate::audit::shard::YearEnd;
 use crate::codec::{self, CodecError, Stored};
+use crate::island::Spooled;
 use crate::seal::Sealed;
 use crate::time::UnixMillis;
 
@@ -41,6 +42,9 @@ pub struct Leaf {
     /// Of the first event of a year: how the year before ended.
     #[n(7)]
     pub follows: Option<YearEnd>,
+    /// Of an event that an island handed over: where it stood in its chain.
+    #[n(8)]
+    pub spooled: Option<Spooled>,
 }
 
 impl Leaf {
@@ -48,6 +52,42 @@ impl Leaf {
     pub fn read(bytes: &[u8]) -> Result<Self, minicbor::decode::Error> {
         minicbor::decode(bytes)
     }
+
+    /// When it took place, in milliseconds: by the log's time, and by an island's own where the log came to have it later.
+    pub fn time_ms(&self) -> u64 {
+        if self.spooled.is_some() { self.header.at_ms } else { self.recorded_ms }
+    }
+
+    /// Whether that was at one time or later, and before another.
+    pub fn is_within(&self, since: Option<UnixMillis>, until: Option<UnixMillis>) -> bool {
+        since.is_none_or(|since| since.0 <= self.time_ms()) && until.is_none_or(|until| self.time_ms() < until.0)
+    }
+
+    /// What its event is known by, wherever it stands and however often.
+    pub fn event_digest(&self) -> Hash {
+        digest_of_event(&self.header, &self.payload)
+    }
+}
+
+/// The version of a leaf whose event came from a spool.
+const OF_A_SPOOL: u16 = 4;
+
+/// The same of an event before the log.
+pub fn event_digest(event: &EventDraft) -> Result<Hash, CodecError> {
+    Ok(digest_of_event(&event.header, &digest(&event.payload)?))
+}
+
+fn digest_of_event(header: &EventHeader, payload: &[u8; 32]) -> Hash {
+    Sha256::new().chain_update(header.to_cbor()).chain_update(payload).finalize().into()
+}
+
+/// The receipt that was given for the event of a leaf: the leaf's hash; or, where an island answered before there was a leaf,
+/// the event's place in the chain of that node.
+pub fn receipt_of(leaf: &[u8]) -> Hash {
+    // The version is the first item of a short array, and a small number is one byte.
+    let read = (leaf.get(1).map(|version| u16::from(*version)) == Some(OF_A_SPOOL)).then(|| Leaf::read(leaf).ok());
+    let place = read.flatten().and_then(|read| Some(read.spooled?.before().after(&read.event_digest())));
+    place.map_or_else(|| merkle::leaf_hash(leaf), |place| place.head)
 }
 
 /// The numbers that the log gives an event.
@@ -98,8 +138,20 @@ impl StoredLeaf {
         numbers: Option<Numbers>,
         follows: Option<YearEnd>,
     ) -> Result<Self, CodecError> {
+        Self::record_from((draft, None), index, recorded, numbers, follows)
+    }
+
+    /// The same of an event that may come from a spool, and is of the fourth version then.
+    pub fn record_from(
+        (draft, spooled): (&EventDraft, Option<Spooled>),
+        index: u64,
+        recorded: UnixMillis,
+        numbers: Option<Numbers>,
+        follows: Option<YearEnd>,
+    ) -> Result<Self, CodecError> {
         let leaf = Leaf {
             version: match (follows, numbers) {
+                _ if spooled.is_some() => OF_A_SPOOL,
                 (Some(_), _) => 3,
                 (None, Some(_)) => 2,
                 (None, None) => 1,
@@ -111,6 +163,7 @@ impl StoredLeaf {
             session_sequence: numbers.and_then(|numbers| numbers.session),
             port_sequence: numbers.map(|numbers| numbers.port),
             follows,
+            spooled,
         };
         let bytes = minicbor::to_vec(&leaf).map_err(|error| CodecError::Encode(error.to_string()))?;
         Ok(Self { bytes, payload: Some(draft.payload.clone()) })

@@ -4,8 +4,6 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use sha2::{Digest, Sha256};
-
 use super::leaf::Leaf;
 use super::merkle::Hash;
 use crate::limits::{REPEATED_WITHIN_MS, REPEATS_KEPT_MAX};
@@ -28,7 +26,7 @@ impl Answer {
     /// left in several groups.
     pub fn of(leaf: &Leaf) -> Option<Self> {
         leaf.header.answer?;
-        let content = Sha256::new().chain_update(leaf.header.to_cbor()).chain_update(leaf.payload).finalize().into();
+        let content = leaf.event_digest();
         Some(Self { index: leaf.index, recorded: UnixMillis(leaf.recorded_ms), id: leaf.header.id, content })
     }
 }

@@ -82,7 +82,8 @@ impl Way {
             | F::RecordRemove
             | F::DocumentFeed
             | F::CrossingRecord
-            | F::ReferenceTables => None,
+            | F::ReferenceTables
+            | F::IslandAuthorise => None,
         }
     }
 }

@@ -13,6 +13,7 @@ use crate::command::{Appended, Outcome};
 use crate::decide::Context;
 use crate::error::RefusalCode;
 use crate::ids::GroupId;
+use crate::island::Spooled;
 use crate::known_bugs::{KnownBug, planted};
 use crate::view::{Effects, Read, View, ViewError, Write};
 
@@ -25,14 +26,19 @@ pub struct AppendEvents {
 }
 
 pub fn decide(view: &dyn View, context: Context, command: &AppendEvents) -> Read<Effects> {
-    if !matches!(context.group, GroupId::Audit(_)) {
-        return Ok(Effects::refused(RefusalCode::WrongGroup, format!("{} keeps no audit log", context.group)));
-    }
-    if let Some(refused) = refused_after_split(view, context)? {
+    if let Some(refused) = refused_elsewhere(view, context)? {
         return Ok(refused);
     }
     let (writes, appended) = append(view, context, &command.events)?;
     Ok(Effects { writes, outcome: Outcome::Appended(appended) })
+}
+
+/// The refusal of a group that keeps no audit log, or one that grows no more.
+pub fn refused_elsewhere(view: &dyn View, context: Context) -> Read<Option<Effects>> {
+    if !matches!(context.group, GroupId::Audit(_)) {
+        return Ok(Some(Effects::refused(RefusalCode::WrongGroup, format!("{} keeps no audit log", context.group))));
+    }
+    refused_after_split(view, context)
 }
 
 /// Whose log it would be that grows nobody could say, once the replicas of the group have no common one.
@@ -61,6 +67,15 @@ fn next(view: &dyn View, context: Context, counted: &mut BTreeMap<Scope, Last>, 
 
 /// The writes that append events, and where they stand then.
 pub fn append(view: &dyn View, context: Context, events: &[EventDraft]) -> Read<(Vec<Write>, Appended)> {
+    append_from(view, context, &events.iter().map(|event| (event, None)).collect::<Vec<_>>())
+}
+
+/// The same of events that may come from a spool.
+pub fn append_from(
+    view: &dyn View,
+    context: Context,
+    events: &[(&EventDraft, Option<Spooled>)],
+) -> Read<(Vec<Write>, Appended)> {
     let (mut frontier, shards) = (view.frontier()?, view.shards()?);
     let (first, mut shard, mut follows) = (shards.size(), shards.newest(), None);
     let (mut writes, mut leaves, mut counted) = (Vec::new(), Vec::new(), BTreeMap::new());
@@ -73,7 +88,7 @@ pub fn append(view: &dyn View, context: Context, events: &[EventDraft]) -> Read<
         (shard, frontier) = (begun, Frontier::default());
         follows = begun.follows.filter(|_| !planted(KnownBug::YearFollowsNothing));
     }
-    for (index, event) in (shard.first + frontier.size()..).zip(events) {
+    for (index, &(event, spooled)) in (shard.first + frontier.size()..).zip(events) {
         // What a leaf is made of follows from its event: replicas that apply it by another version of the program make the same.
         let numbered = event.header.version >= WITH_CIRCUMSTANCES;
         let session = event.header.circumstances.as_ref().and_then(|it| it.session);
@@ -89,7 +104,7 @@ pub fn append(view: &dyn View, context: Context, events: &[EventDraft]) -> Read<
         if let (Some(session), Some(Numbers { session: Some(1), .. })) = (session, numbers) {
             writes.push(Write::PutSessionBegun(context.time, session));
         }
-        let leaf = StoredLeaf::record(event, index, context.time, numbers, follows.take());
+        let leaf = StoredLeaf::record_from((event, spooled), index, context.time, numbers, follows.take());
         let leaf = leaf.map_err(|error| ViewError(error.to_string()))?;
         leaves.push(leaf.hash());
         writes.push(Write::PutLeaf(index, leaf));

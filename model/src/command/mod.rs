@@ -13,10 +13,12 @@ pub mod end_link;
 pub mod end_override;
 pub mod hold;
 pub mod import;
+pub mod island;
 pub mod load;
 pub mod make_key;
 pub mod notices;
 pub mod people;
+pub mod place;
 pub mod publish;
 pub mod put_table;
 pub mod record_crossings;
@@ -40,7 +42,8 @@ use crate::audit::event::ChangeKind;
 use crate::audit::merkle::Hash;
 use crate::codec::Stored;
 use crate::error::Refusal;
-use crate::ids::{RecordId, Token};
+use crate::ids::{RecordId, RequestId, Token};
+use crate::level::Level;
 use crate::outbox::Lane;
 use crate::people::Ceremony;
 use crate::policy::Policies;
@@ -71,6 +74,7 @@ crate::numbered! {
         25 => HoldRootKeys(root_key::HoldRootKeys),
         26 => ReplaceRootKey(root_key::ReplaceRootKey),
         27 => ClearRootKeys(root_key::ClearRootKeys),
+        28 => RaiseLevel(Level),
         30 => AppendEvents(append::AppendEvents),
         31 => Publish(publish::Publish),
         40 => InitialiseCeremony(Ceremony),
@@ -115,6 +119,13 @@ crate::numbered! {
         120 => CreateLink(create_link::CreateLink),
         121 => EndLink(end_link::EndLink),
         125 => AttachImage(attach_image::AttachImage),
+        130 => AuthoriseIsland(island::authorise::AuthoriseIsland),
+        131 => StartDrill(island::drill::StartDrill),
+        132 => StopDrill(RequestId),
+        133 => HandOver(island::hand_over::HandOver),
+        134 => JudgeAnswers(island::judge::JudgeAnswers),
+        140 => PutPlacement(place::PutPlacement),
+        141 => PlacementReached(RequestId),
     }
 }
 
@@ -130,6 +141,7 @@ crate::numbered! {
         6 => Done(()),
         /// Of each answer that was told.
         7 => Counted(Vec<Counted>),
+        8 => HandedOver(island::hand_over::HandedOver),
     }
 }
 

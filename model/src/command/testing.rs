@@ -28,11 +28,14 @@ use crate::envelope::{Caller, Decision, Envelope};
 use crate::error::RefusalCode;
 use crate::ids::*;
 use crate::image::StoredImage;
+use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::level::Level;
 use crate::life::{Mailbox, Step};
 use crate::lookout::SubjectKind;
 use crate::outbox::{Destination, Lane, Message, Posted};
 use crate::overrides::{OverrideDraft, StoredOverride};
 use crate::people::{Epochs, Floor};
+use crate::placement::Applied;
 use crate::policy::Policies;
 use crate::record::{AccessLevel, Dataset, Draft, RecordKind, Source, StoredRecord};
 use crate::reference::{Table, TableName};
@@ -73,8 +76,21 @@ pub struct World {
     data_keys: BTreeMap<u32, DataKey>,
     root_register: RootRegister,
     tables: BTreeMap<TableName, Table>,
+    islands: Islands,
+    placement: Option<Applied>,
+    level: Level,
     pub cluster: Option<ClusterInfo>,
     pub people: People,
+}
+
+#[derive(Default)]
+struct Islands {
+    authorisations: BTreeMap<PortId, Authorisation>,
+    drill: Option<Drill>,
+    chains: BTreeMap<NodeId, Chain>,
+    episodes: BTreeMap<(u64, u64), Episode>,
+    receipts: BTreeSet<Hash>,
+    unjudged: BTreeMap<u64, Unjudged>,
 }
 
 impl Default for World {
@@ -110,6 +126,9 @@ impl Default for World {
             data_keys: BTreeMap::new(),
             root_register: RootRegister::default(),
             tables: BTreeMap::new(),
+            islands: Islands::default(),
+            placement: None,
+            level: Level::NEWEST,
             cluster: None,
             people: People::default(),
         }
@@ -209,6 +228,30 @@ impl View for World {
     fn table(&self, name: TableName) -> Read<Option<Table>> {
         Ok(self.tables.get(&name).cloned())
     }
+    fn authorisation(&self, port: &PortId) -> Read<Option<Authorisation>> {
+        Ok(self.islands.authorisations.get(port).cloned())
+    }
+    fn drill(&self) -> Read<Option<Drill>> {
+        Ok(self.islands.drill.clone())
+    }
+    fn chain(&self, node: NodeId) -> Read<Option<Chain>> {
+        Ok(self.islands.chains.get(&node).cloned())
+    }
+    fn episode(&self, node: NodeId, number: u64) -> Read<Option<Episode>> {
+        Ok(self.islands.episodes.get(&(node.0, number)).cloned())
+    }
+    fn has_receipt(&self, receipt: &Hash) -> Read<bool> {
+        Ok(self.islands.receipts.contains(receipt))
+    }
+    fn unjudged(&self, index: u64) -> Read<Option<Unjudged>> {
+        Ok(self.islands.unjudged.get(&index).copied())
+    }
+    fn level(&self) -> Read<Level> {
+        Ok(self.level)
+    }
+    fn placement(&self) -> Read<Option<Applied>> {
+        Ok(self.placement.clone())
+    }
 }
 
 impl World {
@@ -287,6 +330,15 @@ impl World {
                 Write::PutRootRegister(register) => self.root_register = register,
                 Write::PutPolicies(policies) => self.policies = Some(policies),
                 Write::PutLeafRow(way, index) => drop(self.rows.insert((way, index))),
+                Write::PutAuthorisation(it) => drop(self.islands.authorisations.insert(it.port.clone(), it)),
+                Write::PutDrill(drill) => self.islands.drill = Some(drill),
+                Write::PutChain(chain) => drop(self.islands.chains.insert(chain.node, chain)),
+                Write::PutEpisode(it) => drop(self.islands.episodes.insert((it.node, it.number), it)),
+                Write::PutReceipt(receipt, _) => drop(self.islands.receipts.insert(receipt)),
+                Write::PutUnjudged(index, unjudged) => drop(self.islands.unjudged.insert(index, unjudged)),
+                Write::DeleteUnjudged(index) => drop(self.islands.unjudged.remove(&index)),
+                Write::PutLevel(level) => self.level = level,
+                Write::PutPlacement(applied) => self.placement = Some(applied),
                 Write::PutCluster(_) | Write::PutNode(..) => {}
                 people @ (Write::PutAgency(_)
                 | Write::PutAgreement(_)

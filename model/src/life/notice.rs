@@ -28,6 +28,8 @@ crate::coded! {
         6 "expired" => Expired,
         /// Somebody like its subject stood at a lane in the days before it was there.
         7 "met-before" => MetBefore,
+        /// Somebody like its subject was let pass by a port that was cut off and had not heard of it.
+        8 "late-hit" => LateHit,
     }
 }
 
@@ -90,10 +92,11 @@ impl Mailbox {
 
     /// Puts a notice in, unless it is there already. Of too many the oldest goes that is least missed.
     pub fn put(&mut self, notice: Notice) {
-        // Each version looks back anew, at the same days.
+        // Each version looks back anew, at the same days; and an island's answer may be judged by two.
         let same = |there: &Notice| {
             (there.cause, there.record, there.kind) == (notice.cause, notice.record, notice.kind)
-                && (there.version == notice.version || notice.kind == NoticeKind::MetBefore)
+                && (there.version == notice.version
+                    || matches!(notice.kind, NoticeKind::MetBefore | NoticeKind::LateHit))
         };
         if self.notices.iter().any(same) && !planted(KnownBug::NoticePutInAgain) {
             return;

@@ -59,11 +59,9 @@ type Subjects = [BTreeSet<String>; 2];
 /// The last number that was asked for of each form, and how many before it were its neighbours.
 type Runs = BTreeMap<(String, usize), (u64, u32)>;
 
-/// Looks at one person's events.
-#[derive(Debug)]
-pub struct Watch<'a> {
-    rules: &'a Rules,
-    near: &'a [Near],
+/// What is counted of events that come in the order of their times.
+#[derive(Debug, Default)]
+struct Counts {
     subjects: Piece<Subjects>,
     runs: Piece<Runs>,
     closed_told: Piece<bool>,
@@ -71,6 +69,15 @@ pub struct Watch<'a> {
     /// When and where he was seen last.
     seen: Option<(u64, String)>,
     records: Piece<BTreeMap<RecordId, u32>>,
+}
+
+/// Looks at one person's events.
+#[derive(Debug)]
+pub struct Watch<'a> {
+    rules: &'a Rules,
+    near: &'a [Near],
+    /// Of what was recorded at once, and of what an island handed over: a whole shift in a minute.
+    counts: [Counts; 2],
     answers: Repeats,
 }
 
@@ -89,17 +96,7 @@ struct Met {
 impl<'a> Watch<'a> {
     /// Begins with nothing in mind.
     pub fn new(rules: &'a Rules, near: &'a [Near]) -> Self {
-        Self {
-            rules,
-            near,
-            subjects: Piece::default(),
-            runs: Piece::default(),
-            closed_told: Piece::default(),
-            apart_told: Piece::default(),
-            seen: None,
-            records: Piece::default(),
-            answers: Repeats::default(),
-        }
+        Self { rules, near, counts: Default::default(), answers: Repeats::default() }
     }
 
     /// Whether an event is an answer that was met before: its leaf is the second one.
@@ -196,7 +193,8 @@ impl<'a> Watch<'a> {
 
     /// What is said for how much and when.
     fn counted(&mut self, event: &Event<'_>, asked: &Asked) -> Vec<Said> {
-        let (header, now) = (&event.leaf.header, event.leaf.recorded_ms);
+        let (header, now) = (&event.leaf.header, event.leaf.time_ms());
+        let counts = &mut self.counts[usize::from(event.leaf.spooled.is_some())];
         let mut said: Vec<Said> = Vec::new();
         if deed(header.kind()).is_none() {
             return said;
@@ -206,7 +204,7 @@ impl<'a> Watch<'a> {
         let by_hand = header.kind() != Some(EventKind::BatchRow);
         if let (Some(rule), Some(subject), true) = (&self.rules.fishing, asked.subject(), by_hand) {
             let most = if lane { rule.at_the_lane } else { rule.at_the_desk };
-            let held = &mut self.subjects.at(now, rule.length_ms())[usize::from(lane)];
+            let held = &mut counts.subjects.at(now, rule.length_ms())[usize::from(lane)];
             if held.len() < most as usize && held.insert(subject) && held.len() == most as usize {
                 let place = if lane { "lane" } else { "desk" };
                 said.push((
@@ -216,7 +214,7 @@ impl<'a> Watch<'a> {
             }
         }
         if let (Some(rule), true) = (&self.rules.sequence, by_hand) {
-            let runs = self.runs.at(now, rule.length_ms());
+            let runs = counts.runs.at(now, rule.length_ms());
             let longest = asked.numbers.iter().filter_map(|number| follows(runs, number)).max();
             if longest == Some(rule.numbers) {
                 said.push((Rule::Sequence, format!("asked for {} numbers that follow each other", rule.numbers)));
@@ -224,13 +222,13 @@ impl<'a> Watch<'a> {
         }
         if let Some(opening) = self.rules.hours.as_ref().and_then(|rule| rule.stations.get(&header.port))
             && let Some(local) = opening.closed_at(UnixMillis(header.at_ms))
-            && !std::mem::replace(self.closed_told.at(now, DAY_MS), true)
+            && !std::mem::replace(counts.closed_told.at(now, DAY_MS), true)
         {
             let (port, from, to) = (&header.port, opening.from, opening.to);
             said.push((Rule::Hours, format!("worked at {port} at {local}, which is open from {from} to {to}")));
         }
         if let (Some(rule), false) = (&self.rules.returning, lane) {
-            let records = self.records.at(now, rule.length_ms());
+            let records = counts.records.at(now, rule.length_ms());
             for record in event.of_others {
                 if records.len() >= MISUSE_COUNT_MAX && !records.contains_key(record) {
                     continue;
@@ -249,17 +247,18 @@ impl<'a> Watch<'a> {
 
     /// What is said for the station.
     fn elsewhere(&mut self, event: &Event<'_>) -> Option<Said> {
-        let (header, now) = (&event.leaf.header, event.leaf.recorded_ms);
+        let (header, now) = (&event.leaf.header, event.leaf.time_ms());
+        let counts = &mut self.counts[usize::from(event.leaf.spooled.is_some())];
         let rule = self.rules.station.as_ref()?;
         if header.code.as_deref() == Some(Denial::Station.code()) {
             return Some((Rule::Station, format!("tried to work at {}, which is no station of his", header.port)));
         }
         // What is told of him without a session, he may not have done himself.
         header.circumstances.as_ref()?.session?;
-        let before = self.seen.replace((now, header.port.clone()));
+        let before = counts.seen.replace((now, header.port.clone()));
         let (at, port) = before
             .filter(|(at, port)| now.saturating_sub(*at) < rule.apart_ms() && !rule.are_near(port, &header.port))?;
-        if std::mem::replace(self.apart_told.at(now, DAY_MS), true) {
+        if std::mem::replace(counts.apart_told.at(now, DAY_MS), true) {
             return None;
         }
         let minutes = now.saturating_sub(at) / 60_000;

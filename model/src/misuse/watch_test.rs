@@ -8,6 +8,7 @@ use crate::audit::event::{EventHeader, EventKind, EventPayload, Term};
 use crate::audit::leaf::Leaf;
 use crate::envelope::Caller;
 use crate::ids::{AgencyId, NodeId, PortId, Purpose, RecordId, RequestId, UserId};
+use crate::island::Spooled;
 use crate::misuse::near::own;
 use crate::misuse::rules::{Colleagues, DAY_MS, Fishing, Hours, Protected, Returning, Sequence, Stations};
 use crate::misuse::*;
@@ -58,6 +59,7 @@ fn at(minute: u64, function: &str, port: &str, terms: &[(&str, &str)]) -> Made {
             index: minute,
             recorded_ms: time.0,
             payload: [0; 32],
+            spooled: None,
             header,
             session_sequence: None,
             port_sequence: None,
@@ -189,6 +191,22 @@ fn many_subjects_are_told_once_in_their_time_and_one_asked_for_often_is_not_many
     let mut rows = events.to_vec();
     rows.iter_mut().for_each(|made| made.leaf.header.kind = EventKind::BatchRow.number());
     assert_eq!(found(&rules, &rows), [], "files are made to ask about many");
+}
+
+#[test]
+fn a_shift_that_an_island_hands_over_in_a_minute_is_counted_by_when_it_was_worked() {
+    let rules = Rules { fishing: Some(Fishing { minutes: 60, at_the_lane: 3, at_the_desk: 3 }), ..Rules::default() };
+    let handed_over = |minutes: [u64; 3]| {
+        let late = minutes.map(|minute| {
+            let mut made = at(minute, "primary-query", "2404", &[("name", &format!("p{minute}"))]);
+            made.leaf.recorded_ms = BEGIN + 601 * MINUTE_MS;
+            made.leaf.spooled = Some(Spooled { after: minute, head: [0; 32], incident: false });
+            made
+        });
+        found(&rules, &[&[at(600, "primary-query", "2501", &[])], &late[..]].concat())
+    };
+    assert_eq!(handed_over([10, 100, 200]), [], "nor was he at two stations at once");
+    assert_eq!(handed_over([10, 11, 12]), [(Rule::Fishing, 12)]);
 }
 
 #[test]

@@ -10,7 +10,7 @@ use Function::*;
 
 /// Functions that change people and powers, or disclose records: each command of `command/people/` and `command/disclosure/` asks for
 /// one of them.
-const ADMINISTRATION: [Function; 17] = [
+const ADMINISTRATION: [Function; 18] = [
     UserRequest,
     UserApprove,
     StandingRecord,
@@ -28,6 +28,7 @@ const ADMINISTRATION: [Function; 17] = [
     DisclosureCase,
     DisclosureApprove,
     Export,
+    IslandAuthorise,
 ];
 
 /// Whether a category may hold a function at all (R09). Control officers may hold any, since they assign only what they
@@ -49,7 +50,7 @@ fn keeps_accounts(function: Function) -> bool {
 
 /// A supervisor's, and in part a control officer's.
 fn needs_rank(function: Function) -> bool {
-    matches!(function, UserRequest | UserReinstate | LookoutApprove)
+    matches!(function, UserRequest | UserReinstate | LookoutApprove | IslandAuthorise)
 }
 
 /// Whether a category may change people and powers, or end a session, by a function (R09). Control officers keep accounts; they approve

@@ -13,7 +13,7 @@ use crate::command::people::policy_bundle::PolicyStep;
 use crate::command::people::request::AccountDraft;
 use crate::command::people::user::{Assignment, Grant, Nationality, StandingFact, Superiors, UserChange};
 use crate::disclosure::{Basis, Condition};
-use crate::ids::{AgencyId, AgreementId, MemorandumId, RecordId, RoleId, UserId, to_hex};
+use crate::ids::{AgencyId, AgreementId, MemorandumId, PortId, RecordId, RoleId, UserId, to_hex};
 use crate::people::agreement::AgreementTerms;
 use crate::people::memorandum::{Grantee, MemorandumSubject, MemorandumTerms};
 use crate::people::profile::{AssignRight, Background, Profile, Standing};
@@ -59,6 +59,8 @@ impl Act {
             // What leaves the department, and whether it is accounted for.
             Command::DecideDisclosure(it) => Some(Self::decide_disclosure(it.case, it.basis.as_ref())),
             Command::SetAccounting(it) => Some(Self::set_accounting(it.everybody, it.expected_version)),
+            // That officers are answered by a node that cannot know whose access was taken away.
+            Command::AuthoriseIsland(it) => it.until.map(|until| Self::authorise_island(&it.port, until)),
 
             // By the one-time secret of the cluster (`command/people/founding.rs`).
             Command::Found(_) | Command::Bootstrap(_) | Command::InitialiseCeremony(_) => None,
@@ -111,6 +113,13 @@ impl Act {
             | Command::RecordDenials(_)
             | Command::SeenSessions(_)
             | Command::SweepDeadlines(_)
+            | Command::StartDrill(_)
+            | Command::RaiseLevel(_)
+            | Command::StopDrill(_)
+            | Command::HandOver(_)
+            | Command::JudgeAnswers(_)
+            | Command::PutPlacement(_)
+            | Command::PlacementReached(_)
             | Command::TellOwners(_) => None,
         }
     }
@@ -130,6 +139,7 @@ impl Act {
             Command::PutBudgets(it) => Some(&mut it.event),
             Command::DecideDisclosure(it) => Some(&mut it.event),
             Command::SetAccounting(it) => Some(&mut it.event),
+            Command::AuthoriseIsland(it) => Some(&mut it.event),
             _ => None,
         }
     }
@@ -175,6 +185,11 @@ impl Act {
 
     fn window(self, function: Function, from: UnixMillis, to: UnixMillis) -> Self {
         self.with("function", function).with("from", from).with("to", to)
+    }
+
+    /// Lets a port be an island until a time.
+    pub fn authorise_island(port: &PortId, until: UnixMillis) -> Self {
+        Self::new("authorise an island").with("port", port).with("until", until)
     }
 
     /// Asks for an account.

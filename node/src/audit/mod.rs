@@ -7,6 +7,7 @@ mod released;
 mod steps;
 mod witness;
 
+pub(crate) use pipeline::Keeping;
 pub use pipeline::{AuditError, AuditMetrics, Pipeline, Receipt, digest_of};
 pub use publish::{PublishMetrics, Publisher, Witnesses};
 pub use released::{Answer, NoRecordData, Released, Unreleased};

@@ -11,7 +11,8 @@ use model::codec;
 use model::command::append::AppendEvents;
 use model::command::{Command, Outcome};
 use model::disclosure::ledger::ways;
-use model::ids::{GroupId, to_hex};
+use model::ids::{GroupId, PortId, to_hex};
+use model::island::{Closed, Mode};
 use model::known_bugs::{KnownBug, planted};
 use model::limits::{AUDIT_BATCH_MAX, AUDIT_LINGER_MS, AUDIT_QUEUE_MAX, COMMAND_BYTES_MAX};
 use model::time::{Entropy, UnixMillis};
@@ -27,6 +28,7 @@ use tokio::time::Instant;
 
 use super::released::{Answer, Released, Unreleased};
 use super::steps::{Step, Steps};
+use crate::island::Island;
 use crate::keys::Keys;
 
 /// The longest wait of a busy node for company.
@@ -36,7 +38,7 @@ const APPEND_DEADLINE: Duration = Duration::from_secs(8);
 /// An entry that takes longer holds up no other one: it may hang at a leader that is gone.
 const ALONE_MAX: Duration = Duration::from_millis(500);
 
-/// Where an event stands: its leaf's hash, opaque and of fixed length.
+/// Where an event stands: its leaf's hash, or its place in the chain of an island; opaque and of fixed length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Receipt(pub Hash);
 
@@ -57,6 +59,18 @@ pub enum AuditError {
     Late,
     #[error("the event cannot be sealed: {0}")]
     Seal(String),
+    #[error("this node is cut off, and its island is closed: {}", .0.text())]
+    Closed(Closed),
+}
+
+/// What is to make an event durable.
+#[derive(Clone, Copy)]
+pub(crate) enum Keeping<'a> {
+    Quorum,
+    Spools(&'a Island),
+    /// The quorum; and the spools as well where it takes longer than this and the port's island may open. So the questions that are
+    /// under way when a line is cut are answered, and those over a line that carries one way alone.
+    Either(&'a Island, &'a PortId, Duration),
 }
 
 /// Metrics of the pipeline.
@@ -126,10 +140,42 @@ impl Pipeline {
         Ok(EventDraft { header, payload: sealed.map_err(|error| AuditError::Seal(error.to_string()))?, tokens })
     }
 
-    /// Makes an event durable.
+    /// Makes an event durable by the quorum.
     pub async fn record(&self, header: EventHeader, payload: &EventPayload) -> Result<Receipt, AuditError> {
+        self.by_quorum(self.draft(header, payload)?).await
+    }
+
+    /// Makes an event durable, and says by what.
+    pub(crate) async fn keep(
+        &self,
+        keeping: Keeping<'_>,
+        mut header: EventHeader,
+        payload: &EventPayload,
+    ) -> Result<(Receipt, ReleasedBy), AuditError> {
+        match keeping {
+            Keeping::Quorum => Ok((self.record(header, payload).await?, ReleasedBy::Quorum)),
+            Keeping::Spools(island) => {
+                header.released_by = ReleasedBy::Spool.number();
+                Ok((island.record(self.draft(header, payload)?).await?, ReleasedBy::Spool))
+            }
+            Keeping::Either(island, port, patience) => {
+                // The very same event both ways: should it come to stand in two leaves, it is one.
+                let draft = self.draft(header, payload)?;
+                let mut by_quorum = std::pin::pin!(self.by_quorum(draft.clone()));
+                match tokio::time::timeout(patience, &mut by_quorum).await {
+                    Ok(receipt) => Ok((receipt?, ReleasedBy::Quorum)),
+                    Err(_) if island.mode_alone(port) == Mode::Island => match island.record(draft).await {
+                        Ok(receipt) => Ok((receipt, ReleasedBy::Spool)),
+                        Err(_) => Ok((by_quorum.await?, ReleasedBy::Quorum)),
+                    },
+                    Err(_) => Ok((by_quorum.await?, ReleasedBy::Quorum)),
+                }
+            }
+        }
+    }
+
+    async fn by_quorum(&self, draft: EventDraft) -> Result<Receipt, AuditError> {
         let begun = Instant::now();
-        let draft = self.draft(header, payload)?;
         let bytes = codec::encode(&draft).map_err(|error| AuditError::Seal(error.to_string()))?.len();
         let (done, receipt) = oneshot::channel();
         self.steps.reached(Step::Drafted);
@@ -142,7 +188,11 @@ impl Pipeline {
     }
 
     /// Makes an answer's event durable and releases the answer.
-    pub async fn release<T: Answer>(&self, mut answer: Unreleased<T>) -> Result<Released<T>, AuditError> {
+    pub(crate) async fn release<T: Answer>(
+        &self,
+        keeping: Keeping<'_>,
+        mut answer: Unreleased<T>,
+    ) -> Result<Released<T>, AuditError> {
         let nonce = self.entropy.sixteen();
         let body = answer.body.encode_to_vec();
         let digest = digest_of(nonce, &body);
@@ -159,9 +209,9 @@ impl Pipeline {
             tokio::spawn(async move { pipeline.record(header, &payload).await });
             return Ok(answer.release(&Receipt(digest), ReleasedBy::Quorum));
         }
-        let receipt = self.record(answer.header.clone(), &answer.payload).await?;
+        let (receipt, by) = self.keep(keeping, answer.header.clone(), &answer.payload).await?;
         self.steps.reached(Step::Released);
-        Ok(answer.release(&receipt, ReleasedBy::Quorum))
+        Ok(answer.release(&receipt, by))
     }
 }
 

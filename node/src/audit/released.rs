@@ -1,10 +1,10 @@
 //! The two states of an answer. `Released` has no public constructor: this folder alone makes it.
 
-use model::audit::event::{EventHeader, EventPayload, ReleasedBy};
+use model::audit::event::{ChangeKind, EventHeader, EventPayload, ReleasedBy};
 use model::command::Changed;
 use model::disclosure::Disclosure;
 use prost::Message;
-use proto::v1;
+use proto::{metadata, v1};
 
 use super::pipeline::Receipt;
 use crate::error::ApiError;
@@ -76,7 +76,11 @@ impl<T: Answer> Unreleased<T> {
 
     pub(super) fn release(mut self, receipt: &Receipt, by: ReleasedBy) -> Released<T> {
         let audit = v1::AuditRef { receipt: receipt.to_string(), released_by: by.to_string() };
-        self.body.attach(self.as_of, audit);
+        let as_of = self.as_of.map(|as_of| match by {
+            ReleasedBy::Spool => v1::AsOf { mode: metadata::ISLAND.into(), ..as_of },
+            _ => v1::AsOf { mode: metadata::CONNECTED.into(), age_seconds: 0, ..as_of },
+        });
+        self.body.attach(as_of, audit);
         Released(self.body)
     }
 }
@@ -108,6 +112,10 @@ impl NoRecordDataHere for v1::PoliciesResponse {}
 impl NoRecordDataHere for v1::BannerResponse {}
 impl NoRecordDataHere for v1::ListTablesResponse {}
 impl NoRecordDataHere for v1::ReferenceTable {}
+impl NoRecordDataHere for v1::IslandStatusResponse {}
+impl NoRecordDataHere for v1::Drill {}
+impl NoRecordDataHere for v1::PlacementResponse {}
+impl NoRecordDataHere for v1::UpgradeResponse {}
 
 impl<T> Released<T> {
     /// An answer about the cluster or its work, without record data.
@@ -134,12 +142,22 @@ impl Released<v1::ChangeResponse> {
             warnings,
         })
     }
+
+    /// That a session has ended on an island: its event stands in the spools.
+    pub(crate) fn logged_off_alone(_: &Receipt) -> Self {
+        Self(v1::ChangeResponse { change: ChangeKind::Removed.to_string(), ..Default::default() })
+    }
 }
 
 impl Released<v1::LogOnResponse> {
     /// A session that has begun: its event stands in the outbox of the committed entry that began it.
     pub(crate) fn session(_: &Changed, body: v1::LogOnResponse) -> Self {
         Self(body)
+    }
+
+    /// One that has begun on an island: its event stands in the spools.
+    pub(crate) fn session_alone(_: &Receipt, body: v1::LogOnResponse) -> Self {
+        Self(v1::LogOnResponse { island: true, ..body })
     }
 }
 
@@ -219,6 +237,7 @@ audited!(
     SearchAuditResponse,
     FindingsResponse,
     LinksResponse,
+    LateHitsResponse,
     ImportProgress,
     UserRecord,
     ListUsersResponse,

@@ -8,19 +8,25 @@ use std::time::Duration;
 use access::{Act, Bundle, BundleError, Library, Object, Recipient, Request, Verdict};
 use model::access::denial::Denial;
 use model::access::function::Function;
+use model::access::principal::Category;
 use model::access::standing::standing;
 use model::audit::circumstances::{Circumstances, session_name};
+use model::audit::merkle::Hash;
 use model::envelope::{Caller, Decision};
+use model::error::{Refusal, RefusalCode};
 use model::ids::{AgencyId, PortId, UserId};
 use model::known_bugs::{KnownBug, planted};
 use model::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
-use model::session::{Handle, STEP_UP_FUNCTIONS, Session, SessionFault, digest_of};
+use model::session::{
+    Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
+};
 use model::time::UnixMillis;
 use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
 use raft::error::GroupError;
 use raft::group::Group;
 use tokio::time::Instant;
 
+use super::alone::Alone;
 use super::known::{Callers, Known, Unknown};
 use super::need::Need;
 use super::second::{Second, SecondLooks};
@@ -92,6 +98,7 @@ pub struct Authority {
     built_in: Arc<Bundle>,
     in_force: Mutex<InForce>,
     seen: Seen,
+    alone: Alone,
     metrics: AccessMetrics,
 }
 
@@ -105,7 +112,16 @@ impl Authority {
     ) -> Result<Self, BundleError> {
         let built_in = library.built_in()?;
         let in_force = Mutex::new(InForce { powers: None, version: 0, bundle: Some(built_in.clone()) });
-        Ok(Self { directory, callers: Callers::default(), library, built_in, in_force, seen, metrics })
+        Ok(Self {
+            directory,
+            callers: Callers::default(),
+            library,
+            built_in,
+            in_force,
+            seen,
+            alone: Alone::default(),
+            metrics,
+        })
     }
 
     /// The policies in force. A node that cannot read them, since they were written for another version of the program,
@@ -146,7 +162,9 @@ impl Authority {
         if decides || self.directory.staleness().is_some_and(|age| age <= FRESH) {
             return Ok(());
         }
-        let reason = "this node has not heard for 2 seconds whose access was taken away".to_string();
+        let reason = "this node has not heard for 2 seconds whose access was taken away: it is cut off, and \
+                      answers nothing but the primary queries of ports whose island is open"
+            .to_string();
         Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
     }
 
@@ -157,11 +175,11 @@ impl Authority {
     }
 
     /// Lets a request in, or says which rule refuses it. `circumstances` are those of its event, be it let in or not, as soon as it is
-    /// known who asks.
+    /// known who asks. An island decides by its copy, however old, and by the sessions that it keeps itself.
     pub async fn authorise(
         &self,
         caller: &Caller,
-        (proof, handle): (&Proof, Option<&Handle>),
+        (proof, handle, on_island): (&Proof, Option<&Handle>, bool),
         need: Need,
         (now, left): (UnixMillis, Duration),
         circumstances: &mut Option<Circumstances>,
@@ -170,7 +188,7 @@ impl Authority {
             return Ok(None);
         }
         let (function, policies) = (need.function(&caller.purpose), self.policies()?);
-        if need != Need::Status {
+        if need != Need::Status && !on_island {
             self.fresh()?;
         }
         let (known, session) = match proof {
@@ -180,11 +198,14 @@ impl Authority {
             Proof::Person { .. } if need == Need::Status && self.is_unfounded()? => return Ok(None),
             Proof::Person { .. } if need == Need::Status => (self.person((&caller.agency, &caller.user), now)?, None),
             Proof::Person { certificate } | Proof::Terminal { certificate, .. } => {
-                let session = self.session(caller, handle, left).await?;
+                let session = self.session(caller, handle, (on_island, left)).await?;
                 let known = self.person((&caller.agency, &caller.user), now)?;
                 self.good(&session, &known, *certificate, now)?;
                 if session.station != caller.port {
                     return Err(self.denied(vec![Denial::Station]));
+                }
+                if on_island {
+                    self.alone.seen(session.handle, now);
                 }
                 if session.is_stale(now) {
                     self.seen.tell(session.handle, now);
@@ -325,16 +346,63 @@ impl Authority {
     }
 
     /// The session of a handle. One that this replica does not know may have begun a moment ago on another node.
-    async fn session(&self, caller: &Caller, handle: Option<&Handle>, left: Duration) -> Result<Session, ApiError> {
+    async fn session(
+        &self,
+        caller: &Caller,
+        handle: Option<&Handle>,
+        (on_island, left): (bool, Duration),
+    ) -> Result<Session, ApiError> {
         let digest = digest_of(handle.ok_or(ApiError::NoSession)?);
         let mut found = self.directory.read(|state| state.session(&digest))?;
-        if found.is_none() {
+        if on_island {
+            found = self.alone.session(&digest, found);
+        } else if self.alone.was_ended(&digest) {
+            found = None;
+        } else if found.is_none() {
             self.directory.linearize(left).await?;
             found = self.directory.read(|state| state.session(&digest))?;
         }
         // Somebody else's is as good as none.
         let own = found.filter(|session| session.user == caller.user && session.agency == caller.agency);
         own.ok_or(ApiError::NoSession)
+    }
+
+    /// A session that may begin on an island, by the rules of the directory and on what its copy knows.
+    pub fn session_alone(
+        &self,
+        caller: &Caller,
+        (handle, certificate, banner): (Hash, Hash, Hash),
+        now: UnixMillis,
+    ) -> Result<(Session, Category), ApiError> {
+        let known = self.person((&caller.agency, &caller.user), now)?;
+        let refused = |denial| self.denied(vec![denial]);
+        standing(&known.principal, now).map_err(refused)?;
+        may_begin(&known.principal, &caller.port, Some(banner), banner_digest()).map_err(refused)?;
+        if self.directory.read(|state| state.profile(&caller.user))?.is_none_or(|profile| profile.is_inactive(now)) {
+            return Err(Refusal::new(RefusalCode::Inactive, "the account was not used for 35 days").into());
+        }
+        let Caller { user, agency, port: station, .. } = caller.clone();
+        let (path, certificate, epoch) = (LogOnPath::Certificate, Some(certificate), known.epochs.user);
+        let session = Session {
+            handle,
+            user,
+            agency,
+            station,
+            path,
+            certificate,
+            banner,
+            epoch,
+            begun: now,
+            seen: now,
+            locked: false,
+            factor: now,
+        };
+        Ok((session, known.principal.category))
+    }
+
+    /// The sessions that this node keeps as an island.
+    pub fn alone(&self) -> &Alone {
+        &self.alone
     }
 
     fn good(

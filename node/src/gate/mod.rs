@@ -3,6 +3,7 @@
 //! on loopback alone, nobody can say who asks: there is no gate then, and a request is taken at its word.
 
 mod admission;
+mod alone;
 mod authority;
 mod brake;
 mod denials;
@@ -19,6 +20,7 @@ use std::time::Duration;
 
 use model::access::denial::Denial;
 use model::access::function::Function;
+use model::access::grants::Grants;
 use model::access::standing::standing_denials;
 use model::admission::Priority;
 use model::audit::circumstances::Circumstances;
@@ -27,6 +29,7 @@ use model::certificate::{Bearer, CertificateName};
 use model::envelope::{Caller, Decision};
 use model::error::Invalid;
 use model::ids::{AgencyId, ClusterId, NodeId, PortId, Purpose, RequestId, SourceList, UserId, from_hex};
+use model::known_bugs::{KnownBug, planted};
 use model::limits::{DEADLINE_DEFAULT_MS, DEADLINE_MAX_MS};
 use model::session::{Handle, Session};
 use model::signed::Signature;
@@ -86,6 +89,10 @@ pub struct Admitted {
     handle: Option<Handle>,
     /// Whoever asks says that he can wait.
     gives_way: bool,
+    /// Whoever asks has an island's answer already, and wants no other.
+    connected_only: bool,
+    /// It is decided on a copy of any age, and its event goes to the spools.
+    pub on_island: bool,
     /// What the caller sees of the records.
     pub cut: Cut,
     /// Those of its event, once it is known who asks.
@@ -182,6 +189,8 @@ impl Gate {
             proof,
             handle,
             gives_way: metadata.get(metadata::PRIORITY).is_some_and(|value| value == metadata::BATCH),
+            connected_only: metadata.get(metadata::MODE).is_some_and(|value| value == metadata::CONNECTED),
+            on_island: false,
             circumstances: None,
             remote: remote.cloned(),
             told: Arc::default(),
@@ -262,7 +271,7 @@ impl Gate {
         }
         let Some(authority) = &self.authority else { return Ok(()) };
         let (at, left) = (admitted.at, admitted.left()?);
-        let who = (&admitted.proof, admitted.handle.as_ref());
+        let who = (&admitted.proof, admitted.handle.as_ref(), admitted.on_island);
         let mut circumstances = None;
         let authorised = authority.authorise(&admitted.caller, who, need, (at, left), &mut circumstances).await;
         admitted.circumstances = circumstances;
@@ -337,10 +346,21 @@ impl Admitted {
         if let Some(on) = &self.authorised
             && let Some(function) = on.function
         {
+            if self.on_island && !planted(KnownBug::IslandShowsWhole) {
+                // It cannot know what was taken from him, so it shows what is shown to every lane (SECURITY.md 3.7).
+                let grants = Arc::new(Grants::none(self.caller.user.clone(), self.caller.agency.clone()));
+                self.cut = Cut::Gated { grants, function, second: None };
+                return;
+            }
             let second = authority.second(on, &self.caller, function, self.at);
             let grants = on.known.grants(function, self.at);
             self.cut = Cut::Gated { grants, function, second: Some(Arc::new(second)) };
         }
+    }
+
+    /// Whether an island may answer: it does a port's own officers, who have not said otherwise.
+    pub fn takes_an_island(&self) -> bool {
+        !self.connected_only && !matches!(self.proof, Proof::System { .. })
     }
 
     /// SHA-256 of the certificate of a person's connection.
@@ -412,6 +432,11 @@ impl Admitted {
             terms: self.terms.clone(),
             address: self.remote.as_ref().map(|remote| remote.address.clone()),
             transaction: self.transaction(),
+            epoch: self
+                .authorised
+                .as_ref()
+                .filter(|_| self.on_island)
+                .map(|on| on.known.epochs.user + on.known.epochs.agency),
             ..EventPayload::default()
         }
     }

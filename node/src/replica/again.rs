@@ -27,12 +27,17 @@ use crate::records::DATASET;
 const JUST_THEN_MS: u64 = 2_000;
 
 /// What a group held of an answer's records when it was given.
-struct Then {
+pub(super) struct Then {
     records: BTreeMap<RecordId, StoredRecord>,
     overrides: BTreeMap<RecordId, Vec<StoredOverride>>,
 }
 
 impl Then {
+    /// These versions, without overrides.
+    pub(super) fn of(records: BTreeMap<RecordId, StoredRecord>) -> Self {
+        Self { records, overrides: BTreeMap::new() }
+    }
+
     /// Of the records that the question's asker may see: whoever does not see the newest version of one sees no earlier one.
     fn read(state: &State<'_>, question: &Question, results: &[ResultRef]) -> storage::Result<Self> {
         let (mut records, mut overrides) = (BTreeMap::new(), BTreeMap::new());

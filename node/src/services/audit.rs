@@ -5,12 +5,13 @@ use model::audit::beside::Beside;
 use model::audit::checkpoint::origin;
 use model::audit::denied::{Denied, DeniedRecord};
 use model::audit::event::{ChangeKind, EventKind, EventPayload, ReleasedBy, Term, Window};
-use model::audit::leaf::{Leaf, StoredLeaf};
+use model::audit::leaf::{Leaf, StoredLeaf, receipt_of};
 use model::audit::merkle::{Hash, empty_root};
 use model::audit::published::Published;
 use model::audit::shard::FIRST_YEAR;
 use model::error::Invalid;
 use model::ids::{GroupId, from_hex, to_hex};
+use model::island::Late;
 use model::time::UnixMillis;
 use proto::v1 as message;
 use raft::group::Group;
@@ -100,8 +101,14 @@ impl Api {
         let (leaf, payload) = self.opened(index, stored)?;
         let payload_destroyed = payload.is_none();
         let mut payload = payload.unwrap_or_default();
-        let Leaf { recorded_ms, header, session_sequence, port_sequence, .. } = leaf;
+        let Leaf { recorded_ms, header, session_sequence, port_sequence, spooled, .. } = leaf;
         sights.cut(&header, &mut payload)?;
+        // Which answer lacked a lookout would tell of the lookout.
+        let is_told = |late: &Late| !payload.results.is_empty() || !late.documents.is_empty() || header.code.is_some();
+        if let Some(late) = payload.late.take().filter(is_told) {
+            payload.terms.push(Term { field: "event".into(), value: late.answer.to_string() });
+        }
+        let released_by = if spooled.is_some() { ReleasedBy::Spool.number() } else { header.released_by };
         let circumstances = header.circumstances.clone().unwrap_or_default();
         let decided_on = circumstances.policies.map(|_| message::DecidedOn {
             directory_index: circumstances.directory_index,
@@ -133,10 +140,9 @@ impl Api {
                         .map_or(changed.change.to_string(), |change| change.to_string()),
                 })
                 .collect(),
-            released_by: ReleasedBy::from_number(header.released_by)
-                .map_or(header.released_by.to_string(), |by| by.to_string()),
+            released_by: ReleasedBy::from_number(released_by).map_or(released_by.to_string(), |by| by.to_string()),
             source: header.source.unwrap_or_default(),
-            receipt: Receipt(stored.hash()).to_string(),
+            receipt: Receipt(receipt_of(&stored.bytes)).to_string(),
             terms: payload
                 .terms
                 .into_iter()
@@ -301,7 +307,9 @@ pub(super) fn leaf_of(
 ) -> Result<Option<(u64, StoredLeaf)>, StorageError> {
     let Some(index) = state.leaf_of(receipt)? else { return Ok(None) };
     match state.leaves(index, 1)?.rows.pop() {
-        Some((at, leaf)) if at == index && leaf.hash() == *receipt => Ok(Some((at, leaf))),
+        Some((at, leaf)) if at == index && [leaf.hash(), receipt_of(&leaf.bytes)].contains(receipt) => {
+            Ok(Some((at, leaf)))
+        }
         _ => {
             let reason = format!("the leaf at {index} is not the one of its receipt");
             Err(StorageError::Damaged { place: group.id().to_string(), reason })

@@ -137,7 +137,7 @@ impl Wanted {
             None => from,
         };
         let end = match self.until {
-            Some(until) => state.first_leaf_at(until)?,
+            Some(until) => state.end_of_leaves_before(until)?,
             None => size,
         };
         let (mut leaves, mut looked_at, mut bytes) = (Vec::new(), 0, 0);
@@ -190,9 +190,11 @@ impl Wanted {
     }
 
     fn is(&self, state: State<'_>, index: u64, leaf: &StoredLeaf, sights: &mut Sights<'_>) -> Result<bool, ApiError> {
-        let header = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?.header;
+        let opened = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
+        let (in_time, header) = (opened.is_within(self.since, self.until), opened.header);
         let session = header.circumstances.as_ref().and_then(|it| it.session);
-        let says = self.user.as_ref().is_none_or(|user| header.user == *user)
+        let says = in_time
+            && self.user.as_ref().is_none_or(|user| header.user == *user)
             && self.port.as_ref().is_none_or(|port| header.port == *port)
             && self.session.is_none_or(|wanted| session == Some(wanted))
             && (self.kinds.is_empty() || self.kinds.contains(&header.kind))

@@ -6,12 +6,15 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
+use model::command::{Command, Outcome};
 use model::data_key::{DataKey, KeySet, newest};
-use model::error::Invalid;
+use model::error::{Invalid, Refusal, RefusalCode};
 use model::ids::{GroupId, NodeId};
+use model::level::Level;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::{Group, Step};
+use raft::outbox::of_the_cluster;
 use tonic::{Request, Response, Status};
 
 use super::screening::LOCAL_AGE_MAX;
@@ -181,18 +184,13 @@ impl Api {
         request: message::AddNodeRequest,
     ) -> Result<Released<message::MembershipResponse>, ApiError> {
         let node = node_id("node", request.node)?;
-        let description = self.describe(&request.address).await?;
-        if description.node != node.0 {
-            let text = format!("node {} answers there, not node {node}", description.node);
-            return Err(Invalid::new("address", text).into());
-        }
-        if description.cluster != self.0.groups.router().cluster().0.as_slice() {
-            return Err(Invalid::new("address", "the node there belongs to another cluster".into()).into());
-        }
+        let there = self.joining("address", &request.address).await;
         if self.was_removed(node)? {
-            let text =
-                format!("node {node} was a member and was removed; a number is never used again: join under another");
-            return Err(Invalid::new("node", text).into());
+            return Err(used_before("node", node));
+        }
+        let there = there?;
+        if there != node {
+            return Err(Invalid::new("address", format!("node {there} answers there, not node {node}")).into());
         }
         let votes = |group: &Group| group.status().voters.contains(&node);
         if request.learner && self.0.groups.iter().any(votes) {
@@ -240,12 +238,54 @@ impl Api {
         Ok(!self.is_member(node) && known.iter().any(|known| known.node == node))
     }
 
-    async fn describe(&self, address: &str) -> Result<proto::peer::DescribeReply, ApiError> {
-        let described = self.0.groups.router().describe(address, Duration::from_secs(2)).await;
-        described.map_err(|status| {
+    /// The node at an address, which is to be a member.
+    pub(super) async fn joining(&self, field: &str, address: &str) -> Result<NodeId, ApiError> {
+        let router = self.0.groups.router();
+        let said = router.describe(address, Duration::from_secs(2)).await.map_err(|status| {
             let text = format!("no node answers at `{address}` ({}); start it with --join first", status.message());
-            Invalid::new("address", text).into()
-        })
+            Invalid::new(field, text)
+        })?;
+        if said.cluster != router.cluster().0.as_slice() {
+            return Err(Invalid::new(field, "the node there belongs to another cluster".into()).into());
+        }
+        let (node, known, (_, level)) = (NodeId(said.node), Level::told(said.level), self.levels()?);
+        if known < level {
+            let text =
+                format!("the node there knows feature level {known}, and the cluster is at {level}; upgrade it first");
+            return Err(Invalid::new(field, text).into());
+        }
+        if self.was_removed(node)? { Err(used_before(field, node)) } else { Ok(node) }
+    }
+
+    /// One that was removed already is removed; one that never was a member is a mistake.
+    pub(super) fn refuse_stranger(&self, field: &str, node: NodeId) -> Result<(), ApiError> {
+        if self.is_member(node) || self.was_removed(node)? {
+            return Ok(());
+        }
+        Err(Invalid::new(field, format!("node {node} is no member of any group, and never was")).into())
+    }
+
+    /// Whoever removes a node stops it next, and with it the hand-over of what it answered as an island.
+    async fn refuse_spooling(&self, node: NodeId) -> Result<(), ApiError> {
+        let Some(address) = self.0.groups.get(GroupId::Audit(0))?.status().addresses.remove(&node) else {
+            return Ok(());
+        };
+        match self.0.groups.router().describe(&address, PROBE).await.map(|said| said.spooled) {
+            Ok(spooled @ 1..) => {
+                let text =
+                    format!("node {node} has {spooled} events in its spools that the audit log lacks; wait for them");
+                Err(Refusal::new(RefusalCode::WrongState, text).into())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// Has the directory do something to the cluster, of which its caller's event tells.
+    pub(super) async fn order(&self, admitted: &Admitted, command: Command) -> Result<(), ApiError> {
+        match self.0.groups.get(GroupId::Directory)?.propose(&of_the_cluster(command), admitted.left()?).await? {
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            _ => Ok(()),
+        }
     }
 
     async fn remove_node(
@@ -254,11 +294,12 @@ impl Api {
         request: message::RemoveNodeRequest,
     ) -> Result<Released<message::MembershipResponse>, ApiError> {
         let node = node_id("node", request.node)?;
-        // One that was removed already is removed; one that never was is a mistake.
-        if !self.is_member(node) && !self.was_removed(node)? {
-            return Err(Invalid::new("node", format!("node {node} is no member of any group, and never was")).into());
-        }
-        self.administer(REMOVE, admitted, self.change_every_group(admitted, &[Step::Remove(node)])).await?;
+        self.refuse_stranger("node", node)?;
+        let remove = async {
+            self.refuse_spooling(node).await?;
+            self.change_every_group(admitted, &[Step::Remove(node)]).await
+        };
+        self.administer(REMOVE, admitted, remove).await?;
         Ok(Released::without_record_data(self.members()))
     }
 
@@ -369,6 +410,11 @@ impl Api {
         self.note(LIST_KEYS, admitted, (Verdict::Answered, None)).await?;
         Ok(keys)
     }
+}
+
+fn used_before(field: &str, node: NodeId) -> ApiError {
+    let text = format!("node {node} was a member and was removed; a number is never used again: join under another");
+    Invalid::new(field, text).into()
 }
 
 fn node_id(field: &str, node: u64) -> Result<NodeId, ApiError> {

@@ -11,7 +11,7 @@ use model::command::Command;
 use model::command::create::CreateRecord;
 use model::command::update::UpdateRecord;
 use model::error::Invalid;
-use model::ids::{AgencyId, GroupId, RecordId, Token};
+use model::ids::{AgencyId, RecordId, Token};
 use model::limits::{NAME_CHARS_MAX, PAGE_BYTES_MAX, PAGE_MAX};
 use model::lookout::{SubjectKind, text};
 use model::mrz::{self, Mrz};
@@ -24,13 +24,14 @@ use proto::convert::documents::{travel_document_from, travel_document_to};
 use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;
 use raft::error::GroupError;
+use raft::group::Group;
 use raft::machine::State;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::imports::{Progress, Step};
 use super::lookouts::{change_answer, codes, sighted_as};
 use super::reading::result_of;
-use super::screening::{LOCAL_AGE_MAX, check_message};
+use super::screening::check_message;
 use super::v1::documents_server::Documents;
 use super::{Api, Call, request_id};
 use crate::audit::{Released, Unreleased};
@@ -155,12 +156,35 @@ impl Api {
         admitted: &Admitted,
         shown: &ShownDocument,
     ) -> Result<message::DocumentStanding, ApiError> {
+        let opens = |header: &RecordHeader| self.0.gate.would_open(admitted, Object::of(header));
+        self.standing_among(shown, admitted.at, |group, token| {
+            self.copy_age(admitted, group)?;
+            self.documents_held(&admitted.cut, opens, group, token)
+        })
+    }
+
+    /// The same for an answer that was given at a time, by what is known now.
+    pub(super) fn document_standing_now(
+        &self,
+        (cut, with_enhanced): (&Cut, bool),
+        shown: &ShownDocument,
+        at: UnixMillis,
+    ) -> Result<message::DocumentStanding, ApiError> {
+        self.standing_among(shown, at, |group, token| self.documents_held(cut, |_| with_enhanced, group, token))
+    }
+
+    fn standing_among(
+        &self,
+        shown: &ShownDocument,
+        at: UnixMillis,
+        held_in: impl Fn(&Group, Token) -> Result<Vec<Held>, ApiError>,
+    ) -> Result<message::DocumentStanding, ApiError> {
         let (mut held, mut silent) = (Vec::new(), None);
         // What cannot be read is the number of no document.
         if let Ok(key) = key_of(&shown.number) {
             let token = self.0.records.keys().ring().token(&key);
             for group in self.slot_map()?.groups() {
-                match self.documents_held(admitted, group, token) {
+                match self.0.groups.get(group).map_err(ApiError::from).and_then(|group| held_in(group, token)) {
                     Ok(found) => held.extend(found),
                     Err(error @ ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
                         silent = Some(error);
@@ -171,7 +195,7 @@ impl Api {
         }
         let documents: Vec<&TravelDocument> = held.iter().map(|held| &held.document).collect();
         let found = meant(&documents, shown).map(|at| &held[at]);
-        let stands = standing(found.map(|held| &held.document), shown, admitted.at);
+        let stands = standing(found.map(|held| &held.document), shown, at);
         if let Some(error) = silent.filter(|_| !stands.state.is_reported()) {
             return Err(error);
         }
@@ -186,20 +210,21 @@ impl Api {
     }
 
     /// The documents with a number that the caller may be told of, as this node's replica of a group has them.
-    fn documents_held(&self, admitted: &Admitted, group: GroupId, token: Token) -> Result<Vec<Held>, ApiError> {
-        let group = self.0.groups.get(group)?;
-        if group.staleness().is_none_or(|age| age > LOCAL_AGE_MAX) {
-            let reason = "this replica has heard nothing of what its group has committed lately".into();
-            return Err(GroupError::Unavailable { group: group.id(), reason }.into());
-        }
+    fn documents_held(
+        &self,
+        cut: &Cut,
+        opens: impl Fn(&RecordHeader) -> bool,
+        group: &Group,
+        token: Token,
+    ) -> Result<Vec<Held>, ApiError> {
         let mut held = Vec::new();
         for record in group.read(|state| of_number(state, token))? {
             let RecordHeader { id, kind, .. } = record.header;
             let enhanced = kind == RecordKind::EnhancedDocument;
-            if enhanced && !self.0.gate.would_open(admitted, Object::of(&record.header)) {
+            if enhanced && !opens(&record.header) {
                 continue;
             }
-            match admitted.cut.show(Hidden::new(record), true) {
+            match cut.show(Hidden::new(record), true) {
                 Seen::Full(record) => {
                     let document = self.0.records.open_as(record.get())?;
                     held.push(Held { id: Some(id).filter(|_| !enhanced), document });

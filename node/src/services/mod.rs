@@ -16,6 +16,7 @@ mod founding;
 mod images;
 mod imports;
 mod inquiries;
+mod islands;
 mod life;
 mod links;
 mod loads;
@@ -25,6 +26,7 @@ mod notices;
 pub mod other_world;
 mod overrides;
 mod people;
+mod placement;
 mod primary;
 mod reading;
 mod reference;
@@ -32,6 +34,7 @@ mod screening;
 mod sessions;
 mod shown;
 mod subjects;
+mod upgrades;
 
 /// The generated server: its answers are `Released`.
 #[allow(clippy::all, clippy::unwrap_used, missing_docs)]
@@ -49,6 +52,7 @@ use model::command::{Command, Outcome};
 use model::envelope::{Caller, Decision, Envelope};
 use model::error::{Invalid, RefusalCode};
 use model::ids::{GroupId, RequestId, SlotId};
+use model::island::Mode;
 use model::limits::{PAGE_DEFAULT, PAGE_MAX};
 use model::people::floor::Epochs;
 use model::people::scores::DenialKind;
@@ -67,10 +71,11 @@ use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Response, Status};
 
-use crate::audit::{Answer, AuditError, Pipeline, Released, Unreleased};
+use crate::audit::{Answer, AuditError, Keeping, Pipeline, Released, Unreleased};
 use crate::env::Work;
 use crate::error::ApiError;
 use crate::gate::{Admission, Admitted, Denials, Gate, Need, OpenStream, Spending, counts_as};
+use crate::island::{ALONE, Island};
 use crate::metrics::Metrics;
 use crate::near::Colleagues;
 use crate::notices::Notices;
@@ -87,8 +92,15 @@ const DECISIONS_MAX: usize = 3;
 const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are no events: roots, sizes and hashes of the audit log, how the cluster stands, and the banner.
 /// They tell nothing of anybody, and monitors ask for them every second. Who is refused them is an event all the same.
-const WITHOUT_EVENT: [&str; 4] =
-    [audit::CHECKPOINT.name, audit::PUBLISHED.name, cluster::STATUS.name, sessions::BANNER_READ.name];
+const WITHOUT_EVENT: [&str; 7] = [
+    audit::CHECKPOINT.name,
+    audit::PUBLISHED.name,
+    cluster::STATUS.name,
+    islands::STATUS.name,
+    placement::STATUS.name,
+    upgrades::STATUS.name,
+    sessions::BANNER_READ.name,
+];
 /// A stream on which nothing came for this long is ended.
 const STREAM_IDLE_MAX: Duration = Duration::from_secs(60);
 
@@ -105,6 +117,8 @@ pub struct Parts {
     pub groups: Groups,
     pub replicas: Vec<Replica>,
     pub pipeline: Pipeline,
+    /// None: the node has no spools, or no gate.
+    pub island: Option<Island>,
     pub records: Records,
     pub passwords: Passwords,
     pub metrics: Metrics,
@@ -127,6 +141,21 @@ pub struct Call {
     pub name: &'static str,
     pub kind: EventKind,
     pub need: Need,
+}
+
+impl Call {
+    /// Whether it asks about somebody at a lane.
+    fn is_primary(self, caller: &Caller) -> bool {
+        let asks = matches!(self.kind, EventKind::Query | EventKind::Inspect);
+        asks && self.need.function(&caller.purpose) == Some(Function::PrimaryQuery)
+    }
+
+    /// Whether an island serves it: primary queries, and the sessions that they are asked in. While the directory is in reach
+    /// these are its own, and good for everything: also for mending the group that is not.
+    fn is_for(self, island: &Island, caller: &Caller) -> bool {
+        let of_sessions = [sessions::LOG_ON.name, sessions::LOG_OFF.name].contains(&self.name);
+        self.is_primary(caller) || (of_sessions && island.lacks_the_directory())
+    }
 }
 
 impl Api {
@@ -216,10 +245,24 @@ impl Api {
 
     /// Who asks is whom his certificate names, and may do what the call needs.
     async fn authorise(&self, call: Call, admitted: &mut Admitted) -> Result<(), ApiError> {
+        let island =
+            self.0.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.takes_an_island());
+        let mode = island.map_or(Mode::Connected, |island| island.mode(&admitted.caller.port));
+        admitted.on_island = mode == Mode::Island;
         if let Some(claimed) = &admitted.claimed {
             return Err(ApiError::OtherIdentity { claimed: claimed.to_string() });
         }
-        self.0.gate.authorise(admitted, call.need).await
+        match (self.0.gate.authorise(admitted, call.need).await, mode) {
+            (Err(ApiError::Group(GroupError::Unavailable { .. })), Mode::Closed(why)) => {
+                Err(AuditError::Closed(why).into())
+            }
+            (authorised, _) => authorised,
+        }
+    }
+
+    /// What makes the event of a request durable.
+    fn keeping(&self, admitted: &Admitted) -> Keeping<'_> {
+        self.0.island.as_ref().filter(|_| admitted.on_island).map_or(Keeping::Quorum, Keeping::Spools)
     }
 
     /// Authorises and runs a request; its refusal is an event before it is an answer.
@@ -277,14 +320,14 @@ impl Api {
                 if let Some(circumstances) = header.circumstances.as_mut().filter(|_| missed) {
                     circumstances.micros = circumstances.micros.div_ceil(MISSED_MICROS).saturating_mul(MISSED_MICROS);
                 }
-                let recorded = self.0.pipeline.record(header, &payload);
+                let recorded = self.0.pipeline.keep(self.keeping(admitted), header, &payload);
                 match tokio::time::timeout(REFUSAL_DEADLINE, recorded).await.unwrap_or(Err(AuditError::Late)) {
                     Ok(_) => error,
                     Err(unrecorded) => unrecorded.into(),
                 }
             }
             Some(verdict) => {
-                self.record_aside(call, unanswered(call, admitted, verdict, &error));
+                self.record_aside(call, admitted, unanswered(call, admitted, verdict, &error));
                 error
             }
         }
@@ -292,15 +335,16 @@ impl Api {
 
     /// Records beside its call that a request failed: nothing that its caller is told depends on that, and he has
     /// waited long enough.
-    fn record_aside(&self, call: Call, (header, payload): (EventHeader, EventPayload)) {
+    fn record_aside(&self, call: Call, admitted: &Admitted, (header, payload): (EventHeader, EventPayload)) {
         // A runtime that is shut down drops calls as well.
         let Ok(runtime) = Handle::try_current() else { return };
         if WITHOUT_EVENT.contains(&call.name) {
             return;
         }
-        let pipeline = self.0.pipeline.clone();
+        let (pipeline, island) = (self.0.pipeline.clone(), self.0.island.clone().filter(|_| admitted.on_island));
         let recorded = async move {
-            let recorded = tokio::time::timeout(REFUSAL_DEADLINE, pipeline.record(header, &payload)).await;
+            let keeping = island.as_ref().map_or(Keeping::Quorum, Keeping::Spools);
+            let recorded = tokio::time::timeout(REFUSAL_DEADLINE, pipeline.keep(keeping, header, &payload)).await;
             if !matches!(recorded, Ok(Ok(_))) {
                 tracing::info!(call = call.name, "the audit log did not take in time that a call failed");
             }
@@ -314,7 +358,15 @@ impl Api {
         let disclosure = self.disclosed(admitted, answer.told())?;
         let answer = answer.accounted(disclosure);
         admitted.tell();
-        let released = tokio::time::timeout(admitted.left()?, self.0.pipeline.release(answer)).await;
+        let left = admitted.left()?;
+        let at_the_lane = admitted.cut.at_the_lane()
+            && matches!(answer.told().0.kind(), Some(EventKind::Query | EventKind::Inspect))
+            && admitted.takes_an_island();
+        let keeping = match self.0.island.as_ref().filter(|_| at_the_lane && !admitted.on_island) {
+            Some(island) => Keeping::Either(island, &admitted.caller.port, ALONE.min(left / 2)),
+            None => self.keeping(admitted),
+        };
+        let released = tokio::time::timeout(left, self.0.pipeline.release(keeping, answer)).await;
         Ok(released.unwrap_or(Err(AuditError::Late))?)
     }
 
@@ -497,7 +549,11 @@ struct Attempt<'a> {
 impl Drop for Attempt<'_> {
     fn drop(&mut self) {
         if !self.ended && !self.admitted.is_told() {
-            self.api.record_aside(self.call, unanswered(self.call, &self.admitted, Verdict::Failed, &ApiError::Gone));
+            self.api.record_aside(
+                self.call,
+                &self.admitted,
+                unanswered(self.call, &self.admitted, Verdict::Failed, &ApiError::Gone),
+            );
         }
     }
 }

@@ -22,6 +22,7 @@ use model::time::UnixMillis;
 use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;
 use raft::error::GroupError;
+use raft::group::Group;
 use search::{Tables, travel_document};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
@@ -39,8 +40,8 @@ use crate::replica::{GroupHits, Replica};
 
 /// Rows of a batch stream that are asked at a time.
 const BATCH_CONCURRENCY: usize = 8;
-/// A replica that has heard nothing of its group for longer gives no local answer: it may have been removed. (Islands, which
-/// go on answering with their age, come with their own rules.)
+/// A replica that has heard nothing of its group for longer gives no local answer: it may have been removed. An island
+/// has its own limit.
 pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
 /// A local answer waits no longer for a group: the officer reads that it is not whole.
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
@@ -198,7 +199,7 @@ impl Api {
         let share = if freshness == Freshness::Local { (left / 2).min(LOCAL_ANSWER_MAX) } else { left * 3 / 4 };
         let answers = groups.iter().map(|group| async {
             let replica = self.replica(*group)?;
-            self.ask_group(replica, asked, freshness, Instant::now() + share).await
+            self.ask_group((admitted, replica), asked, freshness, Instant::now() + share).await
         });
         let answers = join_all(answers).await;
         let answered = answers.iter().flatten().filter_map(|(found, _)| found.answered).max();
@@ -230,12 +231,23 @@ impl Api {
     /// Where an answer stands that is so old.
     pub(super) fn as_of(&self, admitted: &Admitted, positions: &[Position], age: Duration) -> message::AsOf {
         let time = admitted.at.before(age.as_millis() as u64).rfc3339_seconds();
-        message::AsOf { token: self.position_token(positions), time }
+        // Its mode is known when it is released.
+        message::AsOf { token: self.position_token(positions), time, mode: String::new(), age_seconds: age.as_secs() }
+    }
+
+    /// How old this node's copy of a group is, where a request may be answered from it.
+    pub(super) fn copy_age(&self, admitted: &Admitted, group: &Group) -> Result<Duration, GroupError> {
+        let age = match self.0.island.as_ref().filter(|_| admitted.on_island) {
+            Some(island) => island.age_of(group),
+            None => group.staleness().filter(|age| *age <= LOCAL_AGE_MAX),
+        };
+        let reason = || "this replica has heard nothing of what its group has committed lately".into();
+        age.ok_or_else(|| GroupError::Unavailable { group: group.id(), reason: reason() })
     }
 
     async fn ask_group(
         &self,
-        replica: &Replica,
+        (admitted, replica): (&Admitted, &Replica),
         asked: &Arc<Vec<Question>>,
         freshness: Freshness,
         until: Instant,
@@ -246,10 +258,7 @@ impl Api {
         if freshness == Freshness::Linearizable {
             group.linearize(left()).await?;
         } else {
-            age = group.staleness().filter(|age| *age <= LOCAL_AGE_MAX).ok_or_else(|| GroupError::Unavailable {
-                group: group.id(),
-                reason: "this replica has heard nothing of what its group has committed lately".into(),
-            })?;
+            age = self.copy_age(admitted, group)?;
         }
         // A replica that has just started may still replay what its index covers already.
         group.applied(replica.reaches(), left()).await?;

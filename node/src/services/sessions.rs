@@ -2,7 +2,7 @@
 
 use model::access::function::Function;
 use model::audit::circumstances::{Circumstances, session_name};
-use model::audit::event::{EventKind, EventPayload};
+use model::audit::event::{EventKind, EventPayload, Verdict};
 use model::command::people::session::{BeginSession, EndSession};
 use model::command::people::sign_on::{BeginPasswordSession, FailLogOn, LockSession, ProveSession, SetBy, SetPassword};
 use model::command::{Command, Outcome};
@@ -21,8 +21,8 @@ use tonic::{Request, Response, Status};
 use super::lookouts::change_answer;
 use super::v1::sessions_server::Sessions;
 use super::{Api, Call, request_id};
-use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
+use crate::audit::{Receipt, Released, Unreleased};
+use crate::error::{ApiError, BUSY};
 use crate::gate::{Admitted, Need};
 use crate::passwords::NewPassword;
 
@@ -30,11 +30,11 @@ use crate::passwords::NewPassword;
 const ISSUER: &str = "Portcullis";
 
 pub(super) const BANNER_READ: Call = Call { name: "session_banner", kind: EventKind::LogOn, need: Need::Identity };
-const LOG_ON: Call = Call { name: "session_log_on", kind: EventKind::LogOn, need: Need::Identity };
+pub(super) const LOG_ON: Call = Call { name: "session_log_on", kind: EventKind::LogOn, need: Need::Identity };
 const SET_PASSWORD: Call = Call { name: "session_set_password", kind: EventKind::PasswordSet, need: Need::Identity };
 const LOCK: Call = Call { name: "session_lock", kind: EventKind::SessionLock, need: Need::Session };
 const PROVE: Call = Call { name: "session_prove", kind: EventKind::SessionProve, need: Need::Identity };
-const LOG_OFF: Call = Call { name: "session_log_off", kind: EventKind::LogOff, need: Need::Session };
+pub(super) const LOG_OFF: Call = Call { name: "session_log_off", kind: EventKind::LogOff, need: Need::Session };
 const WHO_AM_I: Call = Call { name: "session_who_am_i", kind: EventKind::WhoAmI, need: Need::Session };
 const END: Call = Call { name: "session_end", kind: EventKind::LogOff, need: Need::Function(Function::SessionEnd) };
 const LIST: Call = Call { name: "session_list", kind: EventKind::SessionList, need: Need::Session };
@@ -60,6 +60,22 @@ impl Api {
         };
         let mut handle: Handle = [0; 32];
         self.0.gate.fill(&mut handle);
+        let body = message::LogOnResponse {
+            session: to_hex(&handle),
+            ends_at: admitted.at.after(TOTAL_MAX_MS).rfc3339_seconds(),
+            idle_seconds: (IDLE_MAX_MS / 1_000) as u32,
+            island: false,
+        };
+        // A password was just held against the directory, which so is in reach.
+        if let Some(authority) = self.0.gate.authority().filter(|_| admitted.on_island && proven.is_none()) {
+            let shown = (digest_of(&handle), certificate, banner);
+            let (session, category) = authority.session_alone(&admitted.caller, shown, admitted.at)?;
+            let receipt = self.record_alone(admitted, LOG_ON, &session).await?;
+            if !authority.alone().begin(session, category) {
+                return Err(ApiError::Overloaded { again: BUSY });
+            }
+            return Ok(Released::session_alone(&receipt, body));
+        }
         let mut event = self.change_event(admitted, LOG_ON.kind, id)?;
         // The first event of the session that begins by it.
         let session = Some(session_name(&digest_of(&handle)));
@@ -72,17 +88,19 @@ impl Api {
             Some(proven) => Command::BeginPasswordSession(BeginPasswordSession { session, proven }),
         };
         match self.propose(GroupId::Directory, admitted, id, command).await? {
-            Outcome::Changed(changed) => {
-                let body = message::LogOnResponse {
-                    session: to_hex(&handle),
-                    ends_at: admitted.at.after(TOTAL_MAX_MS).rfc3339_seconds(),
-                    idle_seconds: (IDLE_MAX_MS / 1_000) as u32,
-                };
-                Ok(Released::session(&changed, body))
-            }
+            Outcome::Changed(changed) => Ok(Released::session(&changed, body)),
             Outcome::Refused(refusal) => Err(refusal.into()),
             other => Err(ApiError::Internal(format!("a log-on was answered with {}", other.name()))),
         }
+    }
+
+    /// Records in the spools that a session begins or ends on an island.
+    async fn record_alone(&self, admitted: &Admitted, call: Call, session: &Session) -> Result<Receipt, ApiError> {
+        let mut header = admitted.event(call.kind);
+        header.verdict = Verdict::Changed.number();
+        header.circumstances.get_or_insert_default().session = Some(session_name(&session.handle));
+        admitted.tell();
+        Ok(self.0.pipeline.keep(self.keeping(admitted), header, &admitted.payload()).await?.0)
     }
 
     /// What somebody proves by a password and a code. Whatever is wrong is recorded, counted and refused alike: whether he has an
@@ -194,6 +212,15 @@ impl Api {
         request: message::LogOffRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let id = request_id(&request.request_id)?;
+        if let Some((authority, session)) =
+            self.0.gate.authority().zip(admitted.session()).filter(|_| admitted.on_island)
+        {
+            if request.all {
+                return Err(Invalid::new("all", "this node is cut off, and ends one session alone".into()).into());
+            }
+            authority.alone().end(session.handle, admitted.at);
+            return Ok(Released::logged_off_alone(&self.record_alone(admitted, LOG_OFF, session).await?));
+        }
         let own = admitted.session().map(|session| session.handle);
         let handle = if request.all { None } else { Some(own.ok_or(ApiError::NoSession)?) };
         self.end_sessions(admitted, (LOG_OFF, id), admitted.caller.user.clone(), handle).await

@@ -27,6 +27,8 @@ const HEARD_LATELY: Duration = Duration::from_secs(1);
 pub enum Step {
     AddLearner(NodeId, String),
     Promote(NodeId),
+    /// A voter becomes a learner.
+    Demote(NodeId),
     Remove(NodeId),
     Transfer(NodeId),
 }
@@ -41,6 +43,7 @@ impl Group {
                 let (wire, subject, subject_address) = match step {
                     Step::AddLearner(node, address) => (Wire::AddLearner, node, address.clone()),
                     Step::Promote(node) => (Wire::Promote, node, String::new()),
+                    Step::Demote(node) => (Wire::Demote, node, String::new()),
                     Step::Remove(node) => (Wire::Remove, node, String::new()),
                     Step::Transfer(node) => (Wire::Transfer, node, String::new()),
                 };
@@ -94,10 +97,12 @@ impl Group {
                 self.change_voters(ChangeMembers::AddVoterIds(BTreeSet::from([node.0])), true).await
             }
             Step::Remove(node) if !status.addresses.contains_key(node) => return Ok(()),
-            Step::Remove(node) if *node == self.0.router.me() => {
+            Step::Demote(node) if !status.voters.contains(node) => return Ok(()),
+            Step::Remove(node) | Step::Demote(node) if *node == self.0.router.me() => {
                 self.step_down().await;
                 return Err(self.unavailable("the leader was to be removed and hands over first"));
             }
+            Step::Demote(node) => self.change_voters(ChangeMembers::RemoveVoters(BTreeSet::from([node.0])), true).await,
             Step::Remove(node) if status.voters.contains(node) => {
                 if status.voters.len() == 1 {
                     return Err(self.refused("the last voter of a group cannot be removed"));

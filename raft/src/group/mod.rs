@@ -19,8 +19,10 @@ use std::time::Duration;
 use model::codec;
 use model::command::{Command, Outcome};
 use model::envelope::Envelope;
+use model::error::{Refusal, RefusalCode};
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
+use model::level::Level;
 use model::limits::{CLOCK_AHEAD_MAX_MS, COMMAND_BYTES_MAX};
 use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver;
@@ -166,6 +168,20 @@ impl Group {
         }
     }
 
+    /// The refusal of a command that some member may not read. It is asked here and not by the leader, whose program may be older.
+    async fn above_its_level(&self, command: &Command, deadline: Duration) -> Result<Option<Refusal>, GroupError> {
+        let (needed, level) = (Level::of(command), || self.read(|state| state.level()));
+        if needed == Level::FIRST || needed <= level()? || planted(KnownBug::NewCommandBeforeItsLevel) {
+            return Ok(None);
+        }
+        // It may have been raised a moment ago.
+        self.linearize(deadline).await?;
+        let level = level()?;
+        let text =
+            format!("this needs feature level {needed}, and the cluster is at {level} (`portcullis upgrade status`)");
+        Ok((level < needed).then(|| Refusal::new(RefusalCode::WrongState, text)))
+    }
+
     /// Makes an entry of an envelope, which gets the time of this node's clock.
     async fn enter(&self, mut envelope: Envelope) -> Result<(Outcome, u64), GroupError> {
         let group = self.0.id;
@@ -221,6 +237,9 @@ impl Group {
     /// Proposes through whichever node leads, until the deadline. Attempts repeat the same request id, so the command takes
     /// place once; if the time ends after an attempt was sent, the outcome is unknown.
     pub async fn propose(&self, envelope: &Envelope, deadline: Duration) -> Result<Outcome, GroupError> {
+        if let Some(refusal) = self.above_its_level(&envelope.command, deadline).await? {
+            return Ok(Outcome::Refused(refusal));
+        }
         let bytes = codec::encode(envelope)
             .map_err(|error| GroupError::Refused { group: self.0.id, reason: error.to_string() })?;
         self.at_leader(deadline, ATTEMPT, true, async |leader, left| match leader {

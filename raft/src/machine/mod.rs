@@ -1,6 +1,7 @@
 //! The state machine of a group replica: `model::decide` on each entry, one batch with the data and the applied index,
 //! and only then the answers.
 
+mod islands;
 mod overlay;
 mod people;
 mod reached;
@@ -22,6 +23,8 @@ use model::envelope::Envelope;
 use model::error::RefusalCode;
 use model::ids::GroupId;
 use model::known_bugs::{KnownBug, planted};
+use model::level::Level;
+use model::view::View;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::{Mutex, watch};
@@ -68,6 +71,8 @@ struct Inner {
     sending: std::sync::Mutex<BTreeMap<String, usize>>,
     /// Damage that a read met. The node stops at it: what else is damaged nobody knows.
     damage: OnceLock<String>,
+    /// The highest feature level that it applies, where that is not the newest.
+    known: OnceLock<Level>,
 }
 
 impl Machine {
@@ -82,7 +87,36 @@ impl Machine {
         let reached = Reached::new(position.time, Instant::now());
         let (progress, _) = watch::channel(Progress { applied, installs: 0, powers: 0, reached });
         let (position, sending, damage) = (Mutex::new(position), std::sync::Mutex::default(), OnceLock::new());
-        Ok(Self(Arc::new(Inner { group, store, engine, metrics, position, progress, sending, damage })))
+        Ok(Self(Arc::new(Inner {
+            group,
+            store,
+            engine,
+            metrics,
+            position,
+            progress,
+            sending,
+            damage,
+            known: OnceLock::new(),
+        })))
+    }
+
+    /// Has it apply nothing above a level, as an older program would not. Its state must not be above that already.
+    pub fn knowing(self, known: Level) -> Result<Self> {
+        self.0.known.get_or_init(|| known);
+        self.must_know(State(&*self.0.store).level()?)?;
+        Ok(self)
+    }
+
+    fn known(&self) -> Level {
+        self.0.known.get().copied().unwrap_or(Level::NEWEST)
+    }
+
+    fn must_know(&self, level: Level) -> Result<()> {
+        if level <= self.known() {
+            return Ok(());
+        }
+        let reason = format!("it needs feature level {level}, and this node knows {}", self.known());
+        Err(StorageError::Newer { place: self.0.group.to_string(), reason })
     }
 
     /// The group.
@@ -155,7 +189,9 @@ impl Machine {
     /// digests of a transfer tell only that it is what the sender has.
     pub fn check_of(&self, meta: &SnapshotMeta) -> Check {
         let announced = meta.last_log_id.map(StoredLogId::from);
+        let machine = self.clone();
         Arc::new(move |reader| {
+            machine.must_know(State(reader).level()?)?;
             let found = State(reader).position()?.applied;
             if found != announced && !planted(KnownBug::SnapshotPositionBeforeData) {
                 return Err(StorageError::Snapshot(format!("it is at {found:?}, announced was {announced:?}")));
@@ -345,9 +381,14 @@ impl RaftStateMachine<Config> for Machine {
                         {
                             append.events.reverse();
                         }
+                        self.must_know(Level::to_apply(&envelope.command)).map_err(io::Error::other)?;
+                        let level = match planted(KnownBug::NewRowsBeforeTheirLevel) {
+                            true => self.known(),
+                            false => overlay.level().map_err(io::Error::other)?,
+                        };
                         let context = Context { group: self.0.group, index: entry.log_id.index, time: next.time };
                         let effects = decide(&overlay, context, &envelope).map_err(io::Error::other)?;
-                        overlay.write(entry.log_id.index, effects.writes).map_err(io::Error::other)?;
+                        overlay.write((entry.log_id.index, level), effects.writes).map_err(io::Error::other)?;
                         self.alarm(entry.log_id.index, &effects.outcome);
                         Some(effects.outcome)
                     }

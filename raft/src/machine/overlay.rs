@@ -16,9 +16,12 @@ use model::command::import::ImportState;
 use model::data_key::DataKey;
 use model::disclosure::{Accounting, DisclosureCase};
 use model::ids::{
-    AgencyId, AgreementId, ImportId, MemorandumId, RecordId, RequestId, RoleId, SlotId, SourceList, UserId,
+    AgencyId, AgreementId, ImportId, MemorandumId, NodeId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList,
+    UserId,
 };
 use model::image::StoredImage;
+use model::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use model::level::Level;
 use model::life::Mailbox;
 use model::limits::{AGREEMENTS_MAX, DATA_KEYS_MAX, OVERRIDES_MAX, SESSIONS_READ_MAX, YEARS_MAX};
 use model::outbox::Lane;
@@ -27,6 +30,7 @@ use model::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, PeopleView, Profile, Role, Scores,
     Signatures, SigningKey,
 };
+use model::placement::Applied;
 use model::policy::Policies;
 use model::record::{Dataset, StoredRecord};
 use model::reference::{Table, TableName};
@@ -82,7 +86,7 @@ impl<'a> Overlay<'a> {
     }
 
     /// Takes over the writes of the entry at a log index; `feed` numbers its changes for search.
-    pub fn write(&mut self, index: u64, writes: Vec<Write>) -> Read<()> {
+    pub fn write(&mut self, (index, level): (u64, Level), writes: Vec<Write>) -> Read<()> {
         let mut fed = 0;
         for write in writes {
             match write {
@@ -115,6 +119,9 @@ impl<'a> Overlay<'a> {
                 Write::DeleteLinked(id, other) => self.delete(keys::linked(id, other)),
                 Write::Feed(change) => {
                     self.put(keys::feed(index, fed), &change)?;
+                    if level >= Level::ISLANDS {
+                        self.put_raw(keys::lookout_change(index, change.id), change.version.to_be_bytes().to_vec());
+                    }
                     fed += 1;
                 }
                 Write::PutRequest(slot, id, remembered) => {
@@ -178,6 +185,17 @@ impl<'a> Overlay<'a> {
                     self.powers = true;
                     self.put(keys::ROOT_REGISTER.to_vec(), &register)?;
                 }
+                Write::PutAuthorisation(it) => self.put(keys::authorisation(&it.port), &it)?,
+                Write::PutDrill(drill) => self.put(keys::DRILL.to_vec(), &drill)?,
+                Write::PutChain(chain) => self.put(keys::chain(chain.node), &chain)?,
+                Write::PutEpisode(it) => self.put(keys::episode(NodeId(it.node), it.number), &it)?,
+                Write::PutReceipt(receipt, index) => {
+                    self.put_raw(keys::leaf_by_hash(&receipt), index.to_be_bytes().to_vec());
+                }
+                Write::PutUnjudged(index, unjudged) => self.put(keys::unjudged(index), &unjudged)?,
+                Write::DeleteUnjudged(index) => self.delete(keys::unjudged(index)),
+                Write::PutLevel(level) => self.put(keys::LEVEL.to_vec(), &level)?,
+                Write::PutPlacement(applied) => self.put(keys::PLACEMENT.to_vec(), &applied)?,
                 people @ (Write::PutAgency(_)
                 | Write::PutAgreement(_)
                 | Write::PutMemorandum(_)
@@ -570,5 +588,37 @@ impl View for Overlay<'_> {
 
     fn table(&self, name: TableName) -> Read<Option<Table>> {
         self.value(&keys::table(name))
+    }
+
+    fn authorisation(&self, port: &PortId) -> Read<Option<Authorisation>> {
+        self.value(&keys::authorisation(port))
+    }
+
+    fn drill(&self) -> Read<Option<Drill>> {
+        self.value(keys::DRILL)
+    }
+
+    fn chain(&self, node: NodeId) -> Read<Option<Chain>> {
+        self.value(&keys::chain(node))
+    }
+
+    fn episode(&self, node: NodeId, number: u64) -> Read<Option<Episode>> {
+        self.value(&keys::episode(node, number))
+    }
+
+    fn has_receipt(&self, receipt: &Hash) -> Read<bool> {
+        Ok(self.raw(&keys::leaf_by_hash(receipt))?.is_some())
+    }
+
+    fn unjudged(&self, index: u64) -> Read<Option<Unjudged>> {
+        self.value(&keys::unjudged(index))
+    }
+
+    fn level(&self) -> Read<Level> {
+        Ok(self.value(keys::LEVEL)?.unwrap_or_default())
+    }
+
+    fn placement(&self) -> Read<Option<Applied>> {
+        self.value(keys::PLACEMENT)
     }
 }

@@ -20,12 +20,14 @@ use model::disclosure::DisclosureCase;
 use model::feed::Change;
 use model::ids::{RecordId, RequestId, SlotId, SourceList, Token, UserId};
 use model::image::StoredImage;
+use model::level::Level;
 use model::life::Mailbox;
 use model::limits::{OVERRIDES_MAX, PAGE_BYTES_MAX};
 use model::outbox::{Lane, Posted};
 use model::overrides::StoredOverride;
 use model::people::credential::Factors;
 use model::people::{Credential, Profile};
+use model::placement::Applied;
 use model::policy::Policies;
 use model::record::{Dataset, StoredRecord};
 use model::reference::{Table, TableName};
@@ -539,6 +541,16 @@ impl State<'_> {
     /// What is known of root keys.
     pub fn root_register(&self) -> Result<RootRegister> {
         Ok(self.value(keys::ROOT_REGISTER)?.unwrap_or_default())
+    }
+
+    /// The group's feature level.
+    pub fn level(&self) -> Result<Level> {
+        Ok(self.value(keys::LEVEL)?.unwrap_or_default())
+    }
+
+    /// The placement that was applied last.
+    pub fn placement(&self) -> Result<Option<Applied>> {
+        self.value(keys::PLACEMENT)
     }
 
     /// The nodes that the directory knows.

@@ -12,13 +12,16 @@ pub use skew::Skew;
 use stamps::Stamps;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use crate::metrics::PeerMetrics;
 use model::certificate::CertificateName;
 use model::ids::{ClusterId, GroupId, NodeId, Token};
+use model::level::Level;
 use model::limits::MESSAGE_BYTES_MAX;
+use model::placement::Site;
 use model::time::Clock;
 use proto::peer::{self, peer_client::PeerClient};
 use proto::transport::{Network, channel};
@@ -28,6 +31,23 @@ use tonic::transport::Channel;
 const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
 /// Bytes of one message between nodes: a message and its frame.
 pub const PEER_MESSAGE_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
+
+/// How a refusal ends by which a node learns that it is no member any more.
+const REMOVED: &str = "was removed from the cluster";
+/// The call that asks who is there.
+const DESCRIBE: &str = "describe";
+
+/// What a node tells of itself to whoever asks who is there.
+#[derive(Debug, Clone, Default)]
+pub struct Presence {
+    pub site: Site,
+    /// Whether it can be an island.
+    pub has_spools: bool,
+    /// Events that it has not handed over.
+    pub spooled: u64,
+    /// The highest feature level that it knows, where that is not the newest.
+    pub level: Option<Level>,
+}
 
 #[derive(Default)]
 struct Channels {
@@ -51,6 +71,9 @@ struct Inner {
     /// By address, with a number that tells a connection from the one before.
     channels: Mutex<Channels>,
     skew: Mutex<Skew>,
+    presence: Mutex<Presence>,
+    cut_off: AtomicBool,
+    removed: AtomicBool,
 }
 
 /// What a router stands on.
@@ -68,7 +91,54 @@ impl Router {
         let Ground { network, clock, metrics, start } = ground;
         let (channels, skew, stamps) =
             (Mutex::default(), Mutex::default(), Stamps::new(start, tokio::time::Instant::now()));
-        Self(Arc::new(Inner { cluster, me, key_check, address, network, clock, metrics, stamps, channels, skew }))
+        let (presence, cut_off, removed) = Default::default();
+        Self(Arc::new(Inner {
+            cluster,
+            me,
+            key_check,
+            address,
+            network,
+            clock,
+            metrics,
+            stamps,
+            channels,
+            skew,
+            presence,
+            cut_off,
+            removed,
+        }))
+    }
+
+    /// What this node tells of itself.
+    pub fn presence(&self) -> Presence {
+        self.0.presence.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// The highest feature level that this node knows.
+    pub fn level(&self) -> Level {
+        self.presence().level.unwrap_or(Level::NEWEST)
+    }
+
+    /// Changes it.
+    pub fn present(&self, change: impl FnOnce(&mut Presence)) {
+        change(&mut self.0.presence.lock().unwrap_or_else(PoisonError::into_inner));
+    }
+
+    /// Cuts the node off for a drill, or ends that: nothing passes either way but the question who is there.
+    pub fn cut_off(&self, cut_off: bool) {
+        self.0.cut_off.store(cut_off, Ordering::Relaxed);
+    }
+
+    fn refuse_cut_off(&self) -> Result<(), tonic::Status> {
+        match self.0.cut_off.load(Ordering::Relaxed) {
+            true => Err(tonic::Status::unavailable(format!("node {} is cut off for a drill", self.0.me))),
+            false => Ok(()),
+        }
+    }
+
+    /// Whether a member has told this node, since it started, that it was removed from the cluster.
+    pub fn was_removed(&self) -> bool {
+        self.0.removed.load(Ordering::Relaxed)
     }
 
     /// The node that it speaks for.
@@ -123,8 +193,18 @@ impl Router {
 
     /// Whether a peer spoke to this node within a time.
     pub fn heard_within(&self, peer: NodeId, within: Duration) -> bool {
-        let skew = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner);
-        skew.seen_at(peer).is_some_and(|at| at.elapsed() <= within)
+        self.silent_for(peer).is_some_and(|silent| silent <= within)
+    }
+
+    /// How long ago a peer spoke to this node; None: not since it started.
+    pub(crate) fn silent_for(&self, peer: NodeId) -> Option<Duration> {
+        self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).seen_at(peer).map(|at| at.elapsed())
+    }
+
+    /// Whether the machine at an address says that nobody listens there.
+    pub(crate) async fn is_refused_at(&self, address: &str) -> bool {
+        let connected = tokio::time::timeout(CONNECT_TIMEOUT, self.0.network.connect(address)).await;
+        matches!(connected, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
     /// How far this node's clock is ahead of the median of these voters' clocks; None where a majority's are not known.
@@ -137,7 +217,7 @@ impl Router {
     pub async fn describe(&self, address: &str, deadline: Duration) -> Result<peer::DescribeReply, tonic::Status> {
         let request = peer::DescribeRequest { from: self.0.me.0, key_check: self.0.key_check.0.to_vec().into() };
         // Who is there is what is asked.
-        self.call("describe", (address, None), deadline, async |mut peer| peer.describe(request).await).await
+        self.call(DESCRIBE, (address, None), deadline, async |mut peer| peer.describe(request).await).await
     }
 
     /// A client of the peer at an address, and the number of its connection.
@@ -172,12 +252,19 @@ impl Router {
         deadline: Duration,
         call: impl AsyncFnOnce(PeerClient<Channel>) -> Result<tonic::Response<T>, tonic::Status>,
     ) -> Result<T, tonic::Status> {
+        if name != DESCRIBE {
+            self.refuse_cut_off()?;
+        }
         let (number, client) = self.peer(address, node)?;
         let answered = tokio::time::timeout(deadline, call(client)).await;
         self.0.metrics.called(name, matches!(answered, Ok(Ok(_))));
         match answered {
             Ok(Ok(answer)) => Ok(answer.into_inner()),
-            Ok(Err(status)) => Err(status),
+            Ok(Err(status)) => {
+                let removed = status.code() == tonic::Code::PermissionDenied && status.message().ends_with(REMOVED);
+                self.0.removed.fetch_or(removed, Ordering::Relaxed);
+                Err(status)
+            }
             Err(_) => {
                 let mut channels = self.channels();
                 // Another call may have made a new one meanwhile, which is not to blame.

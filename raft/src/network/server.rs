@@ -6,12 +6,15 @@ use tokio::time::Instant;
 
 use model::certificate::{Bearer, CertificateName};
 use model::codec;
+use model::command::Command;
+use model::envelope::Envelope;
 use model::ids::{ClusterId, GroupId, NodeId};
 use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest};
 use proto::peer::{self, fault, peer_server::Peer};
 use proto::transport::Remote;
 use tonic::{Request, Response, Status};
 
+use super::{Presence, REMOVED};
 use crate::error::GroupError;
 use crate::group::{Group, Role, Step};
 use crate::groups::Groups;
@@ -36,10 +39,11 @@ impl PeerService {
         Self { groups }
     }
 
-    /// The group that a message is for, if the message is for this cluster and node.
-    fn admit(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
+    /// The group that a message is for, and whose it is, if it is for this cluster and node.
+    fn addressed(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
         let route = route.ok_or_else(|| Status::invalid_argument("route: is missing"))?;
         let router = self.groups.router();
+        router.refuse_cut_off()?;
         let cluster = <[u8; 16]>::try_from(route.cluster.as_ref()).ok().map(ClusterId);
         if cluster != Some(router.cluster()) {
             let theirs = cluster.map_or("none".to_string(), |cluster| cluster.to_string());
@@ -62,11 +66,17 @@ impl PeerService {
             .ok_or_else(|| Status::invalid_argument(format!("group number {} is unknown", route.group)))?;
         let from = NodeId(route.from);
         let group = self.groups.get(group).map_err(|error| Status::not_found(error.to_string()))?;
-        if is_certified(remote) && !is_member(group, from) && self.was_removed(from) {
-            tracing::warn!(%from, group = %group.id(), "refused a node that was removed");
-            return Err(Status::permission_denied(format!("node {from} was removed from the cluster")));
-        }
         Ok((group.clone(), from))
+    }
+
+    /// The same, unless it is of a node that was removed.
+    fn admit(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
+        let (group, from) = self.addressed(remote, route)?;
+        if is_certified(remote) && !is_member(&group, from) && self.was_removed(from) {
+            tracing::warn!(%from, group = %group.id(), "refused a node that was removed");
+            return Err(Status::permission_denied(format!("node {from} {REMOVED}")));
+        }
+        Ok((group, from))
     }
 
     /// Whether a node was a member and is none any more, as far as is known here: the directory keeps every node that ever was
@@ -248,9 +258,13 @@ impl Peer for PeerService {
 
     async fn propose(&self, request: Request<peer::ProposeRequest>) -> Result<Response<peer::ProposeReply>, Status> {
         let (remote, request) = opened(request);
-        let (group, _) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
-        let envelope =
-            codec::decode(&request.envelope).map_err(|error| Status::invalid_argument(format!("envelope: {error}")))?;
+        let (group, from) = self.addressed(remote.as_ref(), request.route.as_ref())?;
+        let envelope = codec::decode::<Envelope>(&request.envelope);
+        // A node may have been removed while it was cut off: what it answered meanwhile is evidence all the same.
+        if !matches!(&envelope, Ok(Envelope { command: Command::HandOver(handed), .. }) if handed.is_all_of(from)) {
+            self.admit_member(remote.as_ref(), request.route.as_ref())?;
+        }
+        let envelope = envelope.map_err(|error| Status::invalid_argument(format!("envelope: {error}")))?;
         Ok(Response::new(match group.propose_here(envelope).await {
             Ok((outcome, index)) => {
                 let outcome = codec::encode(&outcome).map_err(|error| Status::internal(error.to_string()))?;
@@ -287,6 +301,7 @@ impl Peer for PeerService {
         let step = match request.step() {
             Wire::AddLearner => Step::AddLearner(node, request.address),
             Wire::Promote => Step::Promote(node),
+            Wire::Demote => Step::Demote(node),
             Wire::Remove => Step::Remove(node),
             Wire::Transfer => Step::Transfer(node),
             Wire::Unspecified => return Err(Status::invalid_argument("step: is missing")),
@@ -311,7 +326,18 @@ impl Peer for PeerService {
             .iter()
             .filter(|_| ours)
             .map(|group| peer::Acknowledged { group: group.id().number(), index: group.acknowledged_by(from) });
+        let Presence { site, has_spools, spooled, .. } = if ours { router.presence() } else { Presence::default() };
+        let drill = self.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.drill()));
         Ok(Response::new(peer::DescribeReply {
+            region: site.region,
+            zone: site.zone,
+            port: site.port.unwrap_or_default(),
+            has_spools,
+            spooled,
+            level: router.level().0.into(),
+            version: env!("CARGO_PKG_VERSION").to_string(),
+            cut_off: router.refuse_cut_off().is_err(),
+            drill: drill.ok().flatten().map_or(0, |drill| drill.version),
             cluster: router.cluster().0.to_vec().into(),
             node: router.me().0,
             groups: self.groups.ids().map(GroupId::number).collect(),

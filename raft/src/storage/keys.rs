@@ -7,6 +7,8 @@
 //! | 0x02 | log | group u32 | `StoredVote` |
 //! | 0x03 | log | group u32 | committed `StoredLogId` |
 //! | 0x04 | log | group u32 | purged `StoredLogId` |
+//! | 0x05 | spool | - | whose it is, and up to where it was handed over |
+//! | 0x06 | spool | sequence u64 | `SpooledEvent` |
 //! | 0x10 | state | - | `Applied`: last applied log id, membership, log time |
 //! | 0x11 | state | dataset u16, slot u16, record id | newest `StoredRecord` |
 //! | 0x12 | state | dataset u16, slot u16, record id, version u64 | `StoredRecord` |
@@ -22,6 +24,7 @@
 //! | 0x1c | state | token, `u64::MAX` less time u64, dataset u16, record id | empty |
 //! | 0x1d | state | slot u16, record id, link id; and slot u16, link id, id of an end | empty |
 //! | 0x1e | state | dataset u16, slot u16, image id | `StoredImage` |
+//! | 0x1f | state | log index u64, lookout id | the version u64 that the entry made; from feature level 2 on |
 //! | 0x20 | state | from slot u16, destination u32, sequence u64 | `Posted` |
 //! | 0x21 | state | from slot u16, destination u32 | last posted sequence u64 |
 //! | 0x22 | state | destination u32, from slot u16 | last received sequence u64 |
@@ -30,7 +33,7 @@
 //! | 0x40 | state | leaf index u64 | `StoredLeaf` |
 //! | 0x41 | state | level u8, index u64 | hash of a complete subtree of the audit log's first year |
 //! | 0x42 | state | - | `Frontier` of its newest year |
-//! | 0x43 | state | leaf hash | leaf index u64 |
+//! | 0x43 | state | leaf hash; and the receipt of an island's answer | leaf index u64 |
 //! | 0x44 | state | - | `Published` of the year that is published |
 //! | 0x45 | state | session | last number of its events u64, time of the first one u64 |
 //! | 0x46 | state | port, 0x00 | the same |
@@ -49,6 +52,13 @@
 //! | 0x53 | state | version u64 | `Policies` |
 //! | 0x54 | state | key id u32 | `DataKey` |
 //! | 0x55 | state | - | `RootRegister` |
+//! | 0x56 | state | port, 0x00 | `Authorisation` of its island |
+//! | 0x57 | state | - | newest `Drill` |
+//! | 0x58 | state | - | the placement that was `Applied` last |
+//! | 0x59 | state | node u64 | `Chain` of its spools |
+//! | 0x5a | state | node u64, number u64 | `Episode` |
+//! | 0x5b | state | leaf index u64 | `Unjudged` |
+//! | 0x5c | state | - | feature `Level`; there is none at the first |
 //! | 0x60 | state | agency, 0x00 | `Agency` |
 //! | 0x61 | state | agency, 0x00, agreement, 0x00 | `Agreement` |
 //! | 0x62 | state | memorandum, 0x00 | `Memorandum` |
@@ -83,8 +93,8 @@ use model::audit::shard::FIRST_YEAR;
 use model::budget::{Holder, Way};
 use model::command::sweep::Due;
 use model::ids::{
-    AgencyId, AgreementId, GroupId, MemorandumId, NodeId, OverrideId, RecordId, RequestId, RoleId, SlotId, SourceList,
-    Token, UserId,
+    AgencyId, AgreementId, GroupId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId,
+    SourceList, Token, UserId,
 };
 use model::outbox::{Destination, Lane};
 use model::people::{CertificateKey, Party};
@@ -123,7 +133,7 @@ pub fn is_framed(key: &[u8]) -> bool {
     matches!(
         key.first(),
         Some(0x10 | 0x11 | 0x12 | 0x14 | 0x16 | 0x17 | 0x19 | 0x1b | 0x1e | 0x20 | 0x30)
-            | Some(0x40 | 0x42 | 0x44 | 0x4e..=0x55)
+            | Some(0x40 | 0x42 | 0x44 | 0x4e..=0x5c)
             | Some(0x60..=0x62 | 0x64..=0x67 | 0x6a | 0x6d..=0x70 | 0x72 | 0x74 | 0x75 | 0x78..=0x7d)
     )
 }
@@ -159,6 +169,21 @@ pub const DATA_KEYS: &[u8] = &[0x54];
 pub const ROOT_REGISTER: &[u8] = &[0x55];
 /// Prefix of the nodes.
 pub const NODES: &[u8] = &[0x51];
+
+/// Prefix of what supervisors said of islands.
+pub const AUTHORISATIONS: &[u8] = &[0x56];
+/// The newest drill.
+pub const DRILL: &[u8] = &[0x57];
+/// The placement that was applied last.
+pub const PLACEMENT: &[u8] = &[0x58];
+/// Prefix of the chains of all spools.
+pub const CHAINS: &[u8] = &[0x59];
+/// Prefix of the answers of islands that are still to be judged.
+pub const UNJUDGED: &[u8] = &[0x5b];
+/// The group's feature level.
+pub const LEVEL: &[u8] = &[0x5c];
+/// Of a spool: whose it is, and up to where it was handed over.
+pub const SPOOL_HEAD: &[u8] = &[0x05];
 
 /// Prefix of the agencies.
 pub const AGENCIES: &[u8] = &[0x60];
@@ -390,6 +415,28 @@ pub fn begun_session(key: &[u8]) -> Option<(UnixMillis, SessionName)> {
 }
 pub fn node(node: NodeId) -> Vec<u8> {
     key(0x51, &[&node.0.to_be_bytes()])
+}
+pub fn spooled(sequence: u64) -> Vec<u8> {
+    key(0x06, &[&sequence.to_be_bytes()])
+}
+pub fn lookout_change(index: u64, id: RecordId) -> Vec<u8> {
+    key(0x1f, &[&index.to_be_bytes(), &id.0])
+}
+/// The log index and the lookout in such a key.
+pub fn changed_lookout(key: &[u8]) -> Option<(u64, RecordId)> {
+    feed_index(key).zip(tail(key, 25).map(RecordId))
+}
+pub fn authorisation(port: &PortId) -> Vec<u8> {
+    of_code(AUTHORISATIONS, port.as_str())
+}
+pub fn chain(node: NodeId) -> Vec<u8> {
+    key(0x59, &[&node.0.to_be_bytes()])
+}
+pub fn episode(node: NodeId, number: u64) -> Vec<u8> {
+    key(0x5a, &[&node.0.to_be_bytes(), &number.to_be_bytes()])
+}
+pub fn unjudged(index: u64) -> Vec<u8> {
+    key(0x5b, &[&index.to_be_bytes()])
 }
 /// The row of a code below a prefix: no code holds a zero byte, so none is the beginning of another.
 pub fn of_code(prefix: &[u8], code: &str) -> Vec<u8> {

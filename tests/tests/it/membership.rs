@@ -27,10 +27,7 @@ async fn writes_and_finds(playground: &Playground, number: usize, through: &[u64
 }
 
 fn add_fourth(playground: &Playground) -> Value {
-    let added = playground.cli().json(&["playground", "add-node", "4"]);
-    assert_eq!((&added["id"], &added["pid"]), (&json!(4), &json!(playground.node(4).pid)));
-    let address = added["grpc"].as_str().unwrap().to_string();
-    wait_for("the new node takes connections", Duration::from_secs(10), || std::net::TcpStream::connect(&address).ok());
+    let address = playground.add_node(4, &[]);
     playground.cli().json(&["cluster", "add-node", "4", &address])
 }
 

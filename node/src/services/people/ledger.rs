@@ -116,7 +116,7 @@ impl Api {
         if let Some(since) = wanted.since {
             next = next.max(state.first_leaf_at(since)?);
         }
-        let end = wanted.until.map(|until| state.first_leaf_at(until)).transpose()?.unwrap_or(u64::MAX);
+        let end = wanted.until.map(|until| state.end_of_leaves_before(until)).transpose()?.unwrap_or(u64::MAX);
         let (way, mut found, mut looked_at, mut entries) = ([self.way(&wanted.way)], Vec::new(), 0, 0);
         loop {
             let page = state.leaves_found(&way, next, ROWS)?;
@@ -130,7 +130,9 @@ impl Api {
                 }
                 looked_at += 1;
                 next = index + 1;
-                if let Some(one) = self.disclosure(state, index)? {
+                let in_time =
+                    |one: &Found| one.leaf.open(index).is_ok_and(|leaf| leaf.is_within(wanted.since, wanted.until));
+                if let Some(one) = self.disclosure(state, index)?.filter(in_time) {
                     entries +=
                         one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
                     found.push(one);

@@ -8,12 +8,14 @@ use model::audit::event::{EventPayload, ResultRef};
 use model::ids::{Purpose, RequestId};
 use model::screen::{Hit, rank};
 use model::time::UnixMillis;
+use model::travel_document::StandingState;
 use prost::Message;
 use proto::v1 as message;
 
 use super::answer::{LookedUp, answer_of};
 use super::lane::{Traveller, vehicle};
 use super::queries::record_of;
+use crate::cut::Cut;
 use crate::error::ApiError;
 use crate::gate::{Admitted, PRIMARY};
 use crate::question::Question;
@@ -80,6 +82,36 @@ impl Api {
         Ok(Built { inspection: Some(answer), policies: Some(policies), results, ..Built::new(compared) })
     }
 
+    /// The questions of an inspection: about each traveller, then about the vehicle.
+    pub(in crate::services) fn asked_at_the_lane(&self, given: &Given<'_>) -> Option<Vec<Asks>> {
+        let (travellers, vehicle) = self.stood_there(given)?;
+        Some(travellers.into_iter().map(|traveller| traveller.asks).chain(vehicle).collect())
+    }
+
+    /// The travellers of an inspection whose document is reported now, which the lane was not told, each with how it stands.
+    pub(in crate::services) fn reported_since(
+        &self,
+        given: &Given<'_>,
+        cut: &Cut,
+    ) -> Result<Vec<(u16, String)>, ApiError> {
+        let Some((kept, (travellers, _))) = given.payload.inspected.as_ref().zip(self.stood_there(given)) else {
+            return Ok(Vec::new());
+        };
+        let is_reported = |state: &str| StandingState::from_code(state).is_some_and(StandingState::is_reported);
+        let mut reported = Vec::new();
+        for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
+            let Some(shown) = traveller.document else { continue };
+            let then = standing_of(kept)?.unwrap_or_default();
+            // Of a document for the lane alone nobody is told more than that lane was (R19).
+            let was_on_record = !then.kind.is_empty();
+            let now = self.document_standing_now((cut, was_on_record), &shown, UnixMillis(given.header.at_ms))?;
+            if is_reported(&now.state) && !is_reported(&then.state) {
+                reported.push((place, now.state));
+            }
+        }
+        Ok(reported)
+    }
+
     /// Travellers and vehicle as they were read; None where a number was masked before it was written down.
     fn stood_there(&self, Given { header, payload }: &Given<'_>) -> Option<(Vec<Traveller>, Option<Asks>)> {
         let (message::QueryRecord { travellers, plate, .. }, at) =
@@ -99,9 +131,7 @@ impl Api {
         kept: &Inspected,
         hits: Vec<Hit>,
     ) -> Result<Option<LookedUp>, ApiError> {
-        let Inspected { standing, crossings: ids, .. } = kept;
-        let standing = standing.as_deref().map(message::DocumentStanding::decode).transpose();
-        let standing = standing.map_err(|error| ApiError::Internal(format!("an event's document: {error}")))?;
+        let (standing, ids) = (standing_of(kept)?, &kept.crossings);
         // The kind is told of a document that is on record.
         let is_seen =
             match standing.as_ref().filter(|standing| !standing.kind.is_empty()).map(|standing| standing.id.parse()) {
@@ -116,4 +146,9 @@ impl Api {
         }
         Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp { hits, standing, crossings }))
     }
+}
+
+fn standing_of(kept: &Inspected) -> Result<Option<message::DocumentStanding>, ApiError> {
+    let standing = kept.standing.as_deref().map(message::DocumentStanding::decode).transpose();
+    standing.map_err(|error| ApiError::Internal(format!("an event's document: {error}")))
 }

@@ -42,6 +42,8 @@ struct Wanted {
     lane: Option<String>,
     officer: Option<String>,
     lookout: Option<Subject>,
+    from: Option<UnixMillis>,
+    to: Option<UnixMillis>,
 }
 
 impl Wanted {
@@ -68,6 +70,8 @@ impl Wanted {
             lane,
             officer: officer.map(|officer| officer.to_string()),
             lookout: given(&request.lookout).map(str::parse).transpose()?.map(Subject::Record),
+            from: time("from", &request.from)?,
+            to: time("to", &request.to)?,
         })
     }
 
@@ -119,7 +123,6 @@ impl Api {
         request: message::QueriesRequest,
     ) -> Result<Released<message::QueriesResponse>, ApiError> {
         let (size, wanted) = (page_size(request.page_size)?, Wanted::of(&request, &admitted.caller.port)?);
-        let (from, to) = (time("from", &request.from)?, time("to", &request.to)?);
         let before = match request.page_token.as_str() {
             "" => None,
             token => {
@@ -138,8 +141,8 @@ impl Api {
         };
         let before = if is_hidden { Some(0) } else { before };
         let Page { queries, next } = group.read(|state| {
-            let first = from.map_or(Ok(0), |from| state.first_leaf_at(from))?;
-            let end = to.map_or_else(|| Ok(state.shards()?.size()), |to| state.first_leaf_at(to))?;
+            let first = wanted.from.map_or(Ok(0), |from| state.first_leaf_at(from))?;
+            let end = wanted.to.map_or_else(|| Ok(state.shards()?.size()), |to| state.end_of_leaves_before(to))?;
             let range = (first, before.map_or(end, |before| before.min(end)));
             Ok(self.queries_before(state, &wanted, range, size, &mut sights))
         })??;
@@ -212,8 +215,9 @@ impl Api {
         wanted: &Wanted,
         sights: &mut Sights<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
-        let header = stored.open(index).map_err(|error| ApiError::Internal(error.to_string()))?.header;
-        if !wanted.may_be(&header) {
+        let leaf = stored.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
+        let (in_time, header) = (leaf.is_within(wanted.from, wanted.to), leaf.header);
+        if !in_time || !wanted.may_be(&header) {
             return Ok(None);
         }
         // What is over its term is no history any more.

@@ -1,18 +1,24 @@
 //! Island mode: when a port that is cut off may answer, how its two spools keep the evidence, how the audit group takes
 //! it back, and what is judged then (DESIGN.md, Reads; SECURITY.md 3.7; decision 15).
 //!
-//! Pure, like all of this crate: what is read from devices, clocks and groups is handed in. Nothing calls this yet; it
-//! is checked by `chaos/models/island.rs`.
+//! Pure, like all of this crate: what is read from devices, clocks and groups is handed in. `node/src/island/` acts by
+//! it, and `chaos/models/island.rs` checks it in all orders.
 //!
 //! An event of an island is an entry of its node's chain and stands in two spools before its answer leaves. A place in
 //! the chain commits to everything before it, so two entries are the same exactly if their places are, and the receiver
 //! needs to know nothing of how often, in which pieces or in which order they come.
+
+mod books;
+mod orders;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+
+pub use books::{Chain, Episode, Late, Spooled, SpooledEvent, Unjudged, is_judged};
+pub use orders::{Authorisation, Drill};
 
 use crate::audit::merkle::Hash;
 use crate::ids::{NodeId, RecordId, to_hex};
@@ -92,10 +98,8 @@ impl Spool {
 
     /// Forgets the first entries that the audit group says it has.
     pub fn forget(&mut self, has: impl Fn(Place) -> bool) {
-        while let Some(place) = self.entries.first().map(SpoolEntry::place).filter(|place| has(*place)) {
-            self.base = place;
-            self.entries.remove(0);
-        }
+        let known = self.entries.iter().take_while(|entry| has(entry.place())).count();
+        self.base = self.entries.drain(..known).next_back().map_or(self.base, |entry| entry.place());
     }
 }
 
@@ -135,6 +139,34 @@ pub enum Closed {
     ByOperator,
 }
 
+impl Closed {
+    /// Its stable code.
+    pub fn code(self) -> &'static str {
+        match self {
+            Self::NotAuthorised => "not-authorised",
+            Self::CopyTooOld => "copy-too-old",
+            Self::OneSpool => "one-spool",
+            Self::NoSpool => "no-spool",
+            Self::Forked => "spools-forked",
+            Self::SpoolsFull => "spools-full",
+            Self::ByOperator => "removed",
+        }
+    }
+
+    /// What it means, for whoever is not answered.
+    pub fn text(self) -> &'static str {
+        match self {
+            Self::NotAuthorised => "no supervisor has authorised it (`portcullis island authorise`)",
+            Self::CopyTooOld => "its copy of the lookouts is too old, or of unknown age",
+            Self::OneSpool => "one of its two spools cannot be used",
+            Self::NoSpool => "it has no spools (--spool-dir), or new ones that have not met the cluster yet",
+            Self::Forked => "its two spools contradict each other",
+            Self::SpoolsFull => "its spools are full",
+            Self::ByOperator => "the node was removed from the cluster",
+        }
+    }
+}
+
 /// How the spools stand when a node starts, or when a device was replaced.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Start {
@@ -165,7 +197,9 @@ pub fn start(spools: [Option<&Spool>; 2]) -> Start {
         return Start::Closed(Closed::Forked);
     }
     for (number, spool) in [first, second].into_iter().enumerate() {
-        let lacks = |entry: &&SpoolEntry| entry.place().sequence > spool.base.sequence && !spool.holds(entry.place());
+        let held: BTreeSet<Place> = spool.entries.iter().map(SpoolEntry::place).collect();
+        let lacks =
+            |entry: &&SpoolEntry| entry.before.sequence >= spool.base.sequence && !held.contains(&entry.place());
         let entries: Vec<SpoolEntry> = all.iter().filter(lacks).copied().collect();
         if !entries.is_empty() {
             return Start::Complete { spool: number, entries };

@@ -1,0 +1,139 @@
+//! Islands: what a node answered alone comes into the log without a gap and once; whatever such an answer lacked is found, and
+//! nothing else; and a port whose own node is well is answered within two seconds, whatever becomes of all others and of its lines
+//! (Available). That each answer has its event is [`super::no_unaudited_answer`]'s.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::{Purpose, RecordId};
+use model::record::RecordState;
+use model::screen::Score;
+use search::{PreparedQuery, PreparedRecord, Scorer};
+
+use super::deadlines::is_on_primary;
+use super::evidence::Event;
+use super::no_missed_lookout::{query, weighed};
+use super::{Case, Findings};
+use crate::history::{Call, Operation};
+use crate::host::tables;
+use crate::people::PORT_CHIEF;
+use crate::workload::{PURPOSE, port};
+
+/// The longest gap at a port that is cut off.
+const GAP_MAX_MS: u64 = 2_000;
+
+pub(super) fn judge(case: &Case<'_>) -> Findings {
+    let mut found = chains(case);
+    let mut told: BTreeMap<u64, BTreeSet<(RecordId, u64)>> = BTreeMap::new();
+    for event in case.evidence.events() {
+        let Some(late) = &event.payload.late else { continue };
+        case.run.trace.mark(if event.payload.results.is_empty() {
+            "a revoked officer on an island"
+        } else {
+            "a late hit"
+        });
+        let results = event.payload.results.iter().map(|result| (RecordId(result.id), result.version));
+        if told.insert(late.answer, results.collect()).is_some() {
+            found.push((event.applied_ms, format!("event {} is judged twice", late.answer)));
+        }
+    }
+    for (number, operation) in case.operations.iter().enumerate() {
+        let Some(event) = case.evidence.of_primary(operation).filter(|event| event.leaf.spooled.is_some()) else {
+            continue;
+        };
+        case.run.trace.mark(if event.is_decided_alone() { "answered by an island" } else { "released by the spools" });
+        let told = told.remove(&event.leaf.index).unwrap_or_default();
+        let missed = missed(case, operation, event);
+        // What was written later may be told or not: nobody knows when the answer was given as exactly as we do.
+        let ended_ms = operation.ended.as_ref().map_or(0, |(_, at, _)| *at);
+        let is_told = |id: &RecordId| told.iter().any(|(told, _)| told == id);
+        if let Some(((id, version), _)) = missed.iter().find(|((id, _), at)| **at <= ended_ms && !is_told(id)) {
+            found.push((
+                operation.begun_ms,
+                format!("answer {number} lacked version {version} of {id}, and nobody was told"),
+            ));
+        }
+        if let Some((id, version)) = told.iter().find(|told| !missed.contains_key(told)) {
+            found.push((
+                operation.begun_ms,
+                format!("version {version} of {id} is told as a late hit of answer {number}"),
+            ));
+        }
+    }
+    found
+}
+
+/// One device of a node is always whole, so each chain stands in the log as it was written.
+fn chains(case: &Case<'_>) -> Findings {
+    let spooled = case.evidence.events().filter_map(|event| Some((event.leaf.index, (event, event.leaf.spooled?))));
+    let (mut taken, mut found) = (BTreeMap::<u64, u64>::new(), Vec::new());
+    for (index, (event, spooled)) in spooled.collect::<BTreeMap<_, _>>() {
+        let node = event.leaf.header.node;
+        let before = taken.insert(node, spooled.after + 1).unwrap_or(0);
+        if spooled.after != before || spooled.incident {
+            let what = format!(
+                "event {index} comes after entry {} of node {node}, of which {before} were taken",
+                spooled.after
+            );
+            found.push((event.applied_ms, what));
+        }
+    }
+    found
+}
+
+/// The versions on primary that an answer's copy lacked, that its questions meet, and that say something else than it showed; each
+/// with when it was first applied anywhere.
+fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(RecordId, u64), u64> {
+    let (tables, positions, mut missed) = (tables(), event.positions(), BTreeMap::new());
+    let policies =
+        event.payload.policies.and_then(|version| case.seen.policies.get(&version)).cloned().unwrap_or_default();
+    let Ok(purpose) = Purpose::new(PURPOSE) else { return missed };
+    let content = |id, version| case.seen.versions.get(&(id, version)).map(|seen| seen.record.header.content);
+    let shown: BTreeSet<_> =
+        event.payload.results.iter().map(|it| (it.id, content(RecordId(it.id), it.version))).collect();
+    let asked = operation.screenings();
+    for ((id, version), seen) in &case.seen.versions {
+        let header = &seen.record.header;
+        let copied = positions.get(&seen.group);
+        let is_news =
+            copied.is_none_or(|copied| seen.index > *copied) && !shown.contains(&(id.0, Some(header.content)));
+        let lookout = case.lookouts.get(&(*id, *version));
+        let Some(lookout) =
+            lookout.filter(|_| is_news && header.state == RecordState::Active && is_on_primary(&seen.record))
+        else {
+            continue;
+        };
+        let record = PreparedRecord::new(lookout, &tables);
+        let (weighing, threshold) = policies.hold(header.source.as_ref().map(|source| &source.list), &purpose);
+        let meets = |message: &client::v1::ScreenRequest| {
+            let Some(query) = query(message).map(|query| weighed(&query, weighing)) else { return false };
+            let score =
+                Scorer::new(&query, &PreparedQuery::new(&query, &tables), &tables).score(lookout, &record).score;
+            score >= message.threshold.map_or(threshold, Score::from_fraction) && score != Score::default()
+        };
+        if asked.iter().any(|(message, _)| meets(message)) {
+            // Of a group that the answer was without, and said so, what came and went is not looked for.
+            let at = copied.and(case.seen.applied_first(seen.group, seen.index));
+            missed.insert((*id, *version), at.unwrap_or(u64::MAX));
+        }
+    }
+    missed
+}
+
+/// Available, without a quorum.
+pub(super) fn available(case: &Case<'_>) -> Findings {
+    if !case.run.world.port.is_some_and(|port| port.spared) {
+        return Vec::new();
+    }
+    let own = case.operations.iter().enumerate().filter(|(_, operation)| operation.user == PORT_CHIEF);
+    let is_ready = |operation: &Operation| matches!(&operation.call, Call::Operate { what } if what == port::READY);
+    let late = |(number, operation): (usize, &Operation)| {
+        let (_, at, told) = operation.ended.as_ref()?;
+        let took = at - operation.begun_ms;
+        match told {
+            Err(error) => Some(format!("question {number} at the port failed after {took} ms: {} {error}", error.code)),
+            Ok(_) => (took > GAP_MAX_MS).then(|| format!("question {number} at the port was answered after {took} ms")),
+        }
+        .map(|what| (operation.begun_ms, what))
+    };
+    own.skip_while(|(_, operation)| !is_ready(operation)).filter_map(late).collect()
+}

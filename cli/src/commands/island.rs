@@ -1,0 +1,153 @@
+//! `island` and `drill`: ports that go on answering while they are cut off.
+
+use client::v1;
+use model::access::function::Function;
+use model::limits::{ISLAND_HOURS_MAX, PAGE_DEFAULT, PAGE_MAX};
+use model::time::Clock;
+use serde::Serialize;
+
+use crate::context::Globals;
+use crate::error::CliError;
+use crate::system::SystemClock;
+use crate::view::island::{Drill, LateHits, Report, Status};
+
+/// The commands about islands.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = HELP)]
+pub enum Command {
+    /// Let the officers of your port be answered should it be cut off; once a shift, by its supervisor.
+    Authorise {
+        /// For so long from now. It cannot be renewed while the port is cut off, so let it outlast the shift.
+        #[arg(long, default_value_t = 24, value_parser = clap::value_parser!(u64).range(1..=ISLAND_HOURS_MAX))]
+        hours: u64,
+    },
+    /// Take that back. A node that is cut off already does not hear of it.
+    Withdraw,
+    /// Whether the asked node could be an island, which ports are authorised, and what came of the last islands.
+    Status,
+    /// Whom your port let pass as an island, since it had not heard of a lookout; newest first.
+    LateHits {
+        /// So many answers at most.
+        #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
+        limit: u32,
+        /// Where the page before ended.
+        #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
+        page_token: String,
+    },
+}
+
+const HELP: &str = "A node with two spools (portcullis-node --spool-dir) that has had no quorum in reach for a second answers primary
+queries from its own copy, for officers of ports that are authorised. Such answers say ISLAND and how old the copy is, and
+show of a lookout its name and what to do. When the node is back, their events go to the audit log and each is held against
+what the node had missed: owners of the lookouts get a notice, and the port reads `island late-hits`.
+
+Example:
+  portcullis island authorise --hours 24
+  portcullis drill start --port 2404 --for 10m";
+
+/// The commands about drills.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = DRILL_HELP)]
+pub enum DrillCommand {
+    /// Cut the nodes of a port or region off from all others, in two seconds.
+    #[command(group = clap::ArgGroup::new("where").required(true))]
+    Start {
+        /// The nodes that were started with this --port-code.
+        #[arg(long, value_name = "CODE", group = "where")]
+        port: Option<String>,
+        /// The nodes that were started with this --region.
+        #[arg(long, group = "where")]
+        region: Option<String>,
+        /// For so long, such as 90s, 10m or 2h; 4 hours at most.
+        #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
+        seconds: u64,
+    },
+    /// End it before its time; ask a node outside it. Restarting a node ends its part as well.
+    Stop,
+    /// Time to switch, answers, late hits and hand-over of the newest drill; exit code 1 until all is in and well.
+    Report,
+}
+
+const DRILL_HELP: &str =
+    "The cut is in earnest: no message passes, so the nodes answer primary queries alone and miss what is written
+meanwhile. A drill is refused that would cost a group its quorum, or name a port or node that cannot be an island.";
+
+/// Reads a time with its unit.
+fn seconds(text: &str) -> Result<u64, String> {
+    let of_unit = |(unit, seconds): (char, u64)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(seconds);
+    [('s', 1), ('m', 60), ('h', 3_600)]
+        .into_iter()
+        .find_map(of_unit)
+        .ok_or_else(|| "expected a time such as 90s, 10m or 2h".into())
+}
+
+#[derive(Serialize)]
+struct Authorised {
+    port: String,
+    /// None: withdrawn.
+    until: Option<String>,
+}
+
+/// Runs one about islands.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    let hours = match command {
+        Command::Authorise { hours } => Some(hours),
+        Command::Withdraw => None,
+        Command::Status => return globals.output.show(&status(globals).await?, Status::to_text),
+        Command::LateHits { limit, page_token } => {
+            let client = globals.client_for(Function::IslandAuthorise)?;
+            let page = client.late_hits(v1::LateHitsRequest { page_size: limit, page_token }).await?;
+            return globals.output.show(&LateHits::from(page), LateHits::to_text);
+        }
+    };
+    let client = globals.client_for(Function::IslandAuthorise)?;
+    let port = client.config().port.clone();
+    let until = hours.map(|hours| SystemClock.now().after(hours * 3_600_000).rfc3339_seconds());
+    let message = v1::AuthoriseIslandRequest {
+        port: port.clone(),
+        until: until.clone().unwrap_or_default(),
+        ..Default::default()
+    };
+    client.authorise_island(message).await?;
+    globals.output.show(&Authorised { port, until }, |Authorised { port, until }| match until {
+        Some(until) => format!("Port {port} may be an island until {until}."),
+        None => format!("Port {port} is no longer answered when it is cut off."),
+    })
+}
+
+async fn status(globals: &Globals) -> Result<Status, CliError> {
+    Ok(globals.client_for(Function::ClusterStatus)?.island_status().await?.into())
+}
+
+/// Runs one about drills.
+pub async fn drill(globals: &Globals, command: DrillCommand) -> Result<(), CliError> {
+    let drill = match command {
+        DrillCommand::Start { port, region, seconds } => {
+            let (port, region) = (port.unwrap_or_default(), region.unwrap_or_default());
+            let client = globals.client_for(Function::ClusterAdministration)?;
+            client.start_drill(v1::StartDrillRequest { port, region, seconds }).await?
+        }
+        DrillCommand::Stop => globals.client_for(Function::ClusterAdministration)?.stop_drill().await?,
+        DrillCommand::Report => {
+            let report =
+                Report::of(status(globals).await?).ok_or_else(|| CliError::Failed("there has been no drill".into()))?;
+            globals.output.show(&report, Report::to_text)?;
+            return match report.open.as_slice() {
+                [] => Ok(()),
+                open => Err(CliError::Failed(open.join("; "))),
+            };
+        }
+    };
+    globals.output.show(&Drill::from(drill), Drill::to_line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_has_its_unit() {
+        assert_eq!(["90s", "10m", "2h"].map(seconds), [Ok(90), Ok(600), Ok(7_200)]);
+        assert!(["", "10", "m", "1.5h", "-1s", "1d"].into_iter().all(|text| seconds(text).is_err()));
+    }
+}

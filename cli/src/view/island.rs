@@ -1,0 +1,370 @@
+//! Islands: how a node stands, what came of a drill, and whom a port let pass.
+
+use std::fmt::Write;
+
+use client::v1;
+use model::time::UnixMillis;
+use serde::Serialize;
+
+use super::{AuditRef, optional, page_text, percent};
+
+/// A node as an island, and what it knows of all.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Status {
+    pub node: u64,
+    pub connected: bool,
+    /// `ready`, or what closes its island.
+    pub spools: String,
+    pub spooled: u64,
+    pub spooled_max: u64,
+    pub copy_age_ms: Option<u64>,
+    pub authorisations: Vec<Authorisation>,
+    pub drill: Option<Drill>,
+    pub episodes: Vec<Episode>,
+}
+
+/// A port that may be an island.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Authorisation {
+    pub port: String,
+    pub until: String,
+    pub by: String,
+}
+
+/// Nodes that are cut off on purpose.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Drill {
+    pub scope: String,
+    pub nodes: Vec<u64>,
+    pub from: String,
+    pub until: String,
+}
+
+/// One time that a node was an island.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct Episode {
+    pub node: u64,
+    pub opened: String,
+    pub closed: Option<String>,
+    pub closed_by: Option<String>,
+    pub handed_over: String,
+    pub answers: u64,
+    pub refusals: u64,
+    pub judged: u64,
+    pub unjudgeable: u64,
+    pub late_hits: u64,
+    pub revoked: u64,
+    pub incidents: u64,
+}
+
+impl From<v1::Drill> for Drill {
+    fn from(v1::Drill { scope, nodes, from, until }: v1::Drill) -> Self {
+        Self { scope, nodes, from, until }
+    }
+}
+
+impl From<v1::IslandEpisode> for Episode {
+    fn from(message: v1::IslandEpisode) -> Self {
+        let v1::IslandEpisode { node, answers, refusals, judged, unjudgeable, late_hits, revoked, incidents, .. } =
+            message;
+        let (opened, handed_over) = (message.opened, message.handed_over);
+        let (closed, closed_by) = (optional(message.closed), optional(message.closed_by));
+        Self {
+            node,
+            opened,
+            closed,
+            closed_by,
+            handed_over,
+            answers,
+            refusals,
+            judged,
+            unjudgeable,
+            late_hits,
+            revoked,
+            incidents,
+        }
+    }
+}
+
+impl From<v1::IslandStatusResponse> for Status {
+    fn from(message: v1::IslandStatusResponse) -> Self {
+        let v1::IslandStatusResponse { node, connected, spools, spooled, spooled_max, copy_age_ms, .. } = message;
+        let given = |v1::IslandAuthorisation { port, until, by }| Authorisation { port, until, by };
+        Self {
+            node,
+            connected,
+            spools,
+            spooled,
+            spooled_max,
+            copy_age_ms,
+            authorisations: message.authorisations.into_iter().map(given).collect(),
+            drill: message.drill.map(Drill::from),
+            episodes: message.episodes.into_iter().map(Episode::from).collect(),
+        }
+    }
+}
+
+impl Drill {
+    /// The drill on one line.
+    pub fn to_line(&self) -> String {
+        let nodes: Vec<String> = self.nodes.iter().map(u64::to_string).collect();
+        format!("Drill of {} (node {}) from {} until {}.", self.scope, nodes.join(", "), self.from, self.until)
+    }
+}
+
+impl Episode {
+    fn counts(&self) -> String {
+        let Self { answers, refusals, judged, late_hits, .. } = self;
+        let mut text = format!("{answers} answers, {judged} judged, {late_hits} late hits, {refusals} refusals");
+        for (count, what) in [
+            (self.revoked, "answers to officers whose access was narrowed"),
+            (self.unjudgeable, "answers that could not be asked again"),
+            (self.incidents, "GAPS OR FORKS"),
+        ] {
+            if count > 0 {
+                let _ = write!(text, ", {count} {what}");
+            }
+        }
+        text
+    }
+}
+
+impl Status {
+    /// The node first, then ports, drill and episodes.
+    pub fn to_text(&self) -> String {
+        let Self { node, spools, spooled, spooled_max, .. } = self;
+        let line = if self.connected { "is connected" } else { "is CUT OFF" };
+        let mut text = match spools.as_str() {
+            "ready" => format!("Node {node} {line}, and can be an island.\n"),
+            why => format!("Node {node} {line}, and CANNOT be an island: {why}.\n"),
+        };
+        if *spooled_max > 0 {
+            let age = self.copy_age_ms.map_or("of unknown age".to_string(), |ms| format!("{} old", span(ms / 1_000)));
+            let _ = writeln!(text, "Its copy is {age}; {spooled} events of {spooled_max} wait in its spools.");
+        }
+        if self.authorisations.is_empty() {
+            text.push_str("No port is authorised: `portcullis island authorise`.\n");
+        }
+        for Authorisation { port, until, by } in &self.authorisations {
+            let _ = writeln!(text, "Port {port} is authorised until {until} by {by}.");
+        }
+        self.drill.iter().for_each(|drill| text.push_str(&(drill.to_line() + "\n")));
+        for episode in &self.episodes {
+            let until = episode.closed.as_ref().map(|at| format!(" until {at}")).unwrap_or_default();
+            let _ = writeln!(
+                text,
+                "Node {} was an island from {}{until}: {}.",
+                episode.node,
+                episode.opened,
+                episode.counts()
+            );
+        }
+        text
+    }
+}
+
+/// Seconds as a person says them.
+pub fn span(seconds: u64) -> String {
+    match seconds {
+        ..120 => format!("{seconds} s"),
+        120..7_200 => format!("{} min", seconds / 60),
+        _ => format!("{} h {} min", seconds / 3_600, seconds % 3_600 / 60),
+    }
+}
+
+/// What came of a drill.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Report {
+    pub drill: Drill,
+    pub nodes: Vec<Drilled>,
+    /// What is not in yet, or went wrong.
+    pub open: Vec<String>,
+}
+
+/// One node in it. Times are between the clocks of two nodes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Drilled {
+    /// From the cut to the open island.
+    pub switch_ms: u64,
+    /// From the drill's end to the last event in the audit log.
+    pub hand_over_ms: u64,
+    #[serde(flatten)]
+    pub episode: Episode,
+}
+
+impl Report {
+    /// Of the newest drill, if there was one.
+    pub fn of(status: Status) -> Option<Self> {
+        let time = |text: &str| UnixMillis::read("time", text).unwrap_or_default();
+        let drill = status.drill?;
+        let (from, until) = (time(&drill.from), time(&drill.until));
+        let (mut nodes, mut open) = (Vec::new(), Vec::new());
+        for node in &drill.nodes {
+            let is_of_it =
+                |it: &&Episode| it.node == *node && time(&it.opened) <= until && time(&it.handed_over) >= until;
+            // Newest first; what came after the one that began with the cut are questions that were under way at its end.
+            let Some(episode) = status.episodes.iter().rfind(is_of_it).cloned() else {
+                open.push(format!("node {node} has handed nothing over yet"));
+                continue;
+            };
+            if episode.closed.is_none() || episode.judged < episode.answers {
+                open.push(format!("node {node} is not handed over and judged to its end yet"));
+            }
+            if episode.incidents > 0 {
+                open.push(format!("what node {node} handed over has gaps or forks"));
+            }
+            let (switch_ms, hand_over_ms) =
+                (time(&episode.opened).since(from), time(&episode.handed_over).since(until));
+            nodes.push(Drilled { switch_ms, hand_over_ms, episode });
+        }
+        Some(Self { drill, nodes, open })
+    }
+
+    /// The drill, and a line for each node.
+    pub fn to_text(&self) -> String {
+        let mut text = self.drill.to_line() + "\n";
+        for Drilled { switch_ms, hand_over_ms, episode } in &self.nodes {
+            let (node, counts) = (episode.node, episode.counts());
+            let _ = writeln!(
+                text,
+                "Node {node}: an island after {switch_ms} ms, handed over {hand_over_ms} ms after the end; {counts}."
+            );
+        }
+        text
+    }
+}
+
+/// A page of answers that would have been others.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct LateHits {
+    pub answers: Vec<LateAnswer>,
+    pub next_page_token: Option<String>,
+    pub audit: Option<AuditRef>,
+}
+
+/// One of them.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct LateAnswer {
+    pub encounter: String,
+    pub at: String,
+    pub officer: String,
+    pub lane: Option<String>,
+    pub hits: Vec<LateHit>,
+    pub documents: Vec<LateDocument>,
+    pub revoked: bool,
+}
+
+/// A report of a document that it lacked.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct LateDocument {
+    pub asked: Option<String>,
+    pub state: String,
+}
+
+/// A lookout that it lacked.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct LateHit {
+    pub asked: Option<String>,
+    pub id: String,
+    pub version: u64,
+    pub name: String,
+    pub action: String,
+    pub score: f64,
+    pub since: String,
+}
+
+impl From<v1::LateHitsResponse> for LateHits {
+    fn from(v1::LateHitsResponse { answers, next_page_token, audit }: v1::LateHitsResponse) -> Self {
+        let hit = |v1::LateHit { asked, id, version, name, action, score, since }| LateHit {
+            asked: optional(asked),
+            id,
+            version,
+            name,
+            action,
+            score,
+            since,
+        };
+        let document = |v1::LateDocument { asked, state }| LateDocument { asked: optional(asked), state };
+        let answer = |v1::LateAnswer { encounter, at, officer, lane, hits, documents, revoked }| LateAnswer {
+            encounter,
+            at,
+            officer,
+            lane: optional(lane),
+            hits: hits.into_iter().map(hit).collect(),
+            documents: documents.into_iter().map(document).collect(),
+            revoked,
+        };
+        let answers = answers.into_iter().map(answer).collect();
+        Self { answers, next_page_token: optional(next_page_token), audit: audit.map(AuditRef::from) }
+    }
+}
+
+impl LateHits {
+    /// Each answer, and below it what it lacked.
+    pub fn to_text(&self) -> String {
+        let write = |answer: &LateAnswer, text: &mut String| {
+            let lane = answer.lane.as_ref().map(|lane| format!(" at lane {lane}")).unwrap_or_default();
+            let _ = writeln!(text, "{}  {}{lane}, encounter {}", answer.at, answer.officer, answer.encounter);
+            for LateHit { asked, id, name, action, score, since, .. } in &answer.hits {
+                let (asked, action) = (asked.as_deref().unwrap_or("a number"), action.replace('-', " ").to_uppercase());
+                let _ = writeln!(
+                    text,
+                    "  {action}: {asked} is like {name} ({}), lookout {id} since {since}",
+                    percent(*score)
+                );
+            }
+            for LateDocument { asked, state } in &answer.documents {
+                let _ = writeln!(
+                    text,
+                    "  DOCUMENT {}: shown by {}",
+                    state.to_uppercase(),
+                    asked.as_deref().unwrap_or("somebody")
+                );
+            }
+            if answer.revoked {
+                text.push_str("  The officer's access was narrowed while the port was cut off.\n");
+            }
+        };
+        page_text(&self.answers, write, self.next_page_token.as_deref(), "No late hits.")
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn at(seconds: &str) -> String {
+        format!("2027-01-04T08:{seconds}Z")
+    }
+
+    #[test]
+    fn a_report_is_of_the_episode_that_began_with_the_cut_and_says_what_is_open() {
+        let episode = |opened, handed_over, judged| Episode {
+            node: 4,
+            opened: at(opened),
+            closed: Some(at(handed_over)),
+            handed_over: at(handed_over),
+            answers: 3,
+            judged,
+            ..Episode::default()
+        };
+        let status = |judged| Status {
+            drill: Some(Drill {
+                scope: "region west".into(),
+                nodes: vec![4, 5],
+                from: at("10:00"),
+                until: at("20:00"),
+            }),
+            episodes: vec![
+                episode("30:00", "30:01", 3),
+                episode("10:00.900", "20:00.250", judged),
+                episode("01:00", "01:02", 3),
+            ],
+            ..v1::IslandStatusResponse::default().into()
+        };
+        let report = Report::of(status(3)).expect("a drill");
+        assert_eq!(report.nodes.iter().map(|it| (it.switch_ms, it.hand_over_ms)).collect::<Vec<_>>(), [(900, 250)]);
+        assert_eq!(report.open, ["node 5 has handed nothing over yet"]);
+        assert_eq!(Report::of(status(2)).expect("a drill").open.len(), 2);
+    }
+}

@@ -1,0 +1,122 @@
+//! Where the nodes stand, who votes, and the steps that change it.
+
+use std::fmt::Write;
+
+use client::v1;
+use serde::Serialize;
+
+use super::cluster::list;
+use super::optional;
+
+/// A cluster on its way to a placement.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Placement {
+    /// `planned`, `under-way`, `reached`, or `none`.
+    pub state: String,
+    /// Of the placement that was applied.
+    pub id: Option<String>,
+    pub voters: Option<u32>,
+    pub audit_region: Option<String>,
+    pub nodes: Vec<Node>,
+    pub groups: Vec<Group>,
+    pub steps: Vec<Step>,
+    /// Why it goes no further after the steps.
+    pub waits: Option<String>,
+}
+
+/// A node and where it stands.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Node {
+    pub node: u64,
+    pub address: String,
+    pub region: String,
+    pub zone: Option<String>,
+    pub port: Option<String>,
+    pub alive: bool,
+}
+
+/// A group as it is, and the voters that it is to have.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Group {
+    pub group: String,
+    pub leader: Option<u64>,
+    pub voters: Vec<u64>,
+    pub learners: Vec<u64>,
+    pub wanted: Vec<u64>,
+}
+
+/// A step of one group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Step {
+    pub group: String,
+    pub step: String,
+}
+
+impl Step {
+    /// The step on one line.
+    pub fn to_line(&self) -> String {
+        format!("{}: {}", self.group, self.step)
+    }
+}
+
+impl From<v1::PlacementResponse> for Placement {
+    fn from(message: v1::PlacementResponse) -> Self {
+        let v1::PlacementResponse { state, id, voters, audit_region, nodes, groups, steps, waits } = message;
+        let node = |v1::PlacedNode { node, address, region, zone, port, alive }| Node {
+            node,
+            address,
+            region,
+            zone: optional(zone),
+            port: optional(port),
+            alive,
+        };
+        let group = |v1::PlacedGroup { group, leader, voters, learners, wanted }| Group {
+            group,
+            leader: (leader != 0).then_some(leader),
+            voters,
+            learners,
+            wanted,
+        };
+        Self {
+            state,
+            id: optional(id),
+            voters: (voters != 0).then_some(voters),
+            audit_region: optional(audit_region),
+            nodes: nodes.into_iter().map(node).collect(),
+            groups: groups.into_iter().map(group).collect(),
+            steps: steps.into_iter().map(|v1::PlacementStep { group, step }| Step { group, step }).collect(),
+            waits: optional(waits),
+        }
+    }
+}
+
+impl Placement {
+    /// Nodes, groups, steps.
+    pub fn to_text(&self) -> String {
+        let mut text = format!("{:<5} {:<22} {:<12} {:<10} port\n", "node", "address", "region", "zone");
+        for Node { node, address, region, zone, port, alive } in &self.nodes {
+            let (zone, port) = (zone.as_deref().unwrap_or("?"), port.as_deref().unwrap_or("-"));
+            let silent = if *alive { "" } else { "  DOES NOT ANSWER" };
+            let _ = writeln!(text, "{node:<5} {address:<22} {region:<12} {zone:<10} {port}{silent}");
+        }
+        let _ = writeln!(text, "\n{:<12} {:>6}  {:<14} {:<18} wanted", "group", "leader", "voters", "learners");
+        for Group { group, leader, voters, learners, wanted } in &self.groups {
+            let leader = leader.map_or("none".to_string(), |leader| leader.to_string());
+            let _ =
+                writeln!(text, "{group:<12} {leader:>6}  {:<14} {:<18} {}", list(voters), list(learners), list(wanted));
+        }
+        text.push('\n');
+        for (number, step) in (1..).zip(&self.steps) {
+            let _ = writeln!(text, "{number:>3}. {}", step.to_line());
+        }
+        self.waits.iter().for_each(|waits| text.push_str(&format!("Waits: {waits}.\n")));
+        text.push_str(match self.state.as_str() {
+            "planned" if self.steps.is_empty() && self.waits.is_none() => "The cluster stands so already.",
+            "planned" => "Nothing was changed: `portcullis placement apply` takes these steps.",
+            "under-way" => "The placement is under way.",
+            "reached" => "The placement was reached.",
+            _ => "No placement was ever applied: see `portcullis placement plan`.",
+        });
+        text
+    }
+}

@@ -1,0 +1,57 @@
+//! The cluster's feature level, and the programs of its nodes.
+
+use std::fmt::Write;
+
+use client::v1;
+use serde::Serialize;
+
+use super::optional;
+
+/// All of them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Programs {
+    pub level: u32,
+    pub nodes: Vec<Program>,
+}
+
+/// That of one node.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Program {
+    pub node: u64,
+    pub address: String,
+    /// None: it does not answer.
+    pub level: Option<u32>,
+    pub version: Option<String>,
+}
+
+impl From<v1::UpgradeResponse> for Programs {
+    fn from(v1::UpgradeResponse { level, nodes }: v1::UpgradeResponse) -> Self {
+        let program = |v1::NodeProgram { node, address, level, version }| Program {
+            node,
+            address,
+            level: (level > 0).then_some(level),
+            version: optional(version),
+        };
+        Self { level, nodes: nodes.into_iter().map(program).collect() }
+    }
+}
+
+impl Programs {
+    /// A line for each node, and what follows from them.
+    pub fn to_text(&self) -> String {
+        let mut text = format!("{:<5} {:<22} {:<10} knows level\n", "node", "address", "version");
+        for Program { node, address, level, version } in &self.nodes {
+            let level = level.map_or("DOES NOT ANSWER".to_string(), |level| level.to_string());
+            let _ = writeln!(text, "{node:<5} {address:<22} {:<10} {level}", version.as_deref().unwrap_or("?"));
+        }
+        let known = || self.nodes.iter().map(|node| node.level);
+        let next = match (known().min().flatten(), known().max().flatten()) {
+            (Some(all), _) if all > self.level => format!(" Every node knows {all}: `portcullis upgrade raise {all}`."),
+            (_, Some(some)) if some > self.level => {
+                format!(" It can be raised once every node answers and knows {some}.")
+            }
+            _ => String::new(),
+        };
+        format!("{text}\nThe cluster is at feature level {}.{next}", self.level)
+    }
+}

@@ -1,0 +1,47 @@
+//! Authorise a port's island in advance, or withdraw that (SECURITY.md 3.7).
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::function::Function;
+use crate::access::standing;
+use crate::audit::event::EventDraft;
+use crate::command::people::ground::{Done, actor, content, denied, directory};
+use crate::decide::Context;
+use crate::envelope::Envelope;
+use crate::error::{Invalid, RefusalCode};
+use crate::ids::{PortId, RecordId};
+use crate::island::Authorisation;
+use crate::limits::ISLAND_HOURS_MAX;
+use crate::time::UnixMillis;
+use crate::view::{Effects, Read, View, Write};
+
+/// Who asks says the end by his own clock, which may be so far ahead.
+const CLOCK_SLACK_MS: u64 = 5 * 60 * 1_000;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuthoriseIsland {
+    pub port: PortId,
+    /// None: it is withdrawn.
+    pub until: Option<UnixMillis>,
+    pub event: EventDraft,
+}
+
+pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &AuthoriseIsland) -> Read<Effects> {
+    let AuthoriseIsland { port, until, event } = command;
+    let (id, digest) = (RecordId::of_object("island", port.as_str()), content(until)?);
+    directory(view, context, envelope, (id, digest), event, || {
+        let actor = actor(view, context, envelope, Function::IslandAuthorise)?;
+        standing::station(&actor.principal, port).map_err(|denial| {
+            denied(RefusalCode::NotEntitled, denial, "an island is for the port's own supervisors")
+        })?;
+        let latest = context.time.after(ISLAND_HOURS_MAX * 60 * 60 * 1_000 + CLOCK_SLACK_MS);
+        if until.is_some_and(|until| until <= context.time || until > latest) {
+            return Err(Invalid::new("until", format!("must be within the next {ISLAND_HOURS_MAX} hours")).into());
+        }
+        let version = view.authorisation(port)?.map_or(0, |before| before.version) + 1;
+        // No clock, however far behind, finds one in force that was withdrawn.
+        let until = until.unwrap_or_default();
+        let after = Authorisation { port: port.clone(), until, given: actor.stamp(), version };
+        Ok(Done::new(Write::PutAuthorisation(after), id, version))
+    })
+}

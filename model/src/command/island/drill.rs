@@ -1,0 +1,49 @@
+//! Start a drill, in which some nodes are cut off on purpose, and stop it before its time. There is one at a time.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::command::Outcome;
+use crate::decide::Context;
+use crate::error::RefusalCode;
+use crate::ids::{NodeId, RequestId};
+use crate::island::Drill;
+use crate::limits::{DRILL_LEAD_IN_MS, DRILL_MAX_MS};
+use crate::view::{Effects, Read, View, Write};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StartDrill {
+    /// By it a proposal that is repeated starts one drill.
+    pub id: RequestId,
+    pub scope: String,
+    pub nodes: BTreeSet<NodeId>,
+    pub for_ms: u64,
+}
+
+pub fn start(view: &dyn View, context: Context, command: &StartDrill) -> Read<Effects> {
+    let StartDrill { id, scope, nodes, for_ms } = command.clone();
+    let before = view.drill()?;
+    match &before {
+        Some(before) if before.id == id => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) }),
+        Some(before) if before.until > context.time => {
+            let text = format!("the drill of {} lasts until {}", before.scope, before.until.rfc3339_seconds());
+            return Ok(Effects::refused(RefusalCode::WrongState, text));
+        }
+        _ => {}
+    }
+    if for_ms == 0 || for_ms > DRILL_MAX_MS {
+        let text = format!("for: must be more than nothing and {} minutes at most", DRILL_MAX_MS / 60_000);
+        return Ok(Effects::refused(RefusalCode::Invalid, text));
+    }
+    let (from, version) = (context.time.after(DRILL_LEAD_IN_MS), before.map_or(0, |before| before.version) + 1);
+    let drill = Drill { id, scope, nodes, from, until: from.after(for_ms), version };
+    Ok(Effects { writes: vec![Write::PutDrill(drill)], outcome: Outcome::Done(()) })
+}
+
+/// Ends the drill of this id now; one that is over stays as it was.
+pub fn stop(view: &dyn View, context: Context, id: RequestId) -> Read<Effects> {
+    let running = view.drill()?.filter(|drill| drill.id == id && drill.until > context.time);
+    let stopped = running.map(|drill| Drill { until: context.time, version: drill.version + 1, ..drill });
+    Ok(Effects { writes: stopped.map(Write::PutDrill).into_iter().collect(), outcome: Outcome::Done(()) })
+}

@@ -1,0 +1,127 @@
+//! Take the events of an island into the audit log: each once, whatever it says; a gap or a fork is marked in its leaf
+//! (decision 15).
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::event::EventKind;
+use crate::command::Outcome;
+use crate::command::append::{append_from, refused_elsewhere};
+use crate::decide::Context;
+use crate::ids::NodeId;
+use crate::island::{Chain, Episode, Place, ReadChain, Spooled, SpooledEvent, Taken, Unjudged, is_judged, take};
+use crate::known_bugs::{KnownBug, planted};
+use crate::limits::ISLAND_GAPS_MAX;
+use crate::time::UnixMillis;
+use crate::view::{Effects, Read, View, ViewError, Write};
+
+/// The oldest events that a node's spools hold, in the order of its chain. A node sends no later ones before these are taken,
+/// so what is missing before one of them is on none of its devices.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandOver {
+    pub node: NodeId,
+    pub events: Vec<SpooledEvent>,
+}
+
+impl HandOver {
+    /// Whether chain and events are all of one node.
+    pub fn is_all_of(&self, node: NodeId) -> bool {
+        self.node == node && self.events.iter().all(|spooled| spooled.event.header.node == node.0)
+    }
+}
+
+/// All of them stand in the log now.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HandedOver {
+    /// Those that did not before.
+    pub new: u64,
+    /// Of these, those after a gap or a fork.
+    pub incidents: u64,
+}
+
+/// A chain, with those of the places in question that were taken.
+struct Known {
+    chain: Chain,
+    taken: BTreeSet<Place>,
+}
+
+impl ReadChain for Known {
+    fn tip(&self) -> Place {
+        self.chain.tip
+    }
+
+    fn has(&self, place: Place) -> bool {
+        self.taken.contains(&place)
+    }
+
+    fn lacks(&self, place: Place) -> bool {
+        self.chain.lacks.contains(&place)
+    }
+}
+
+impl Known {
+    fn note(&mut self, (before, place): (Place, Place), taken: Taken) {
+        let Chain { tip, lacks, .. } = &mut self.chain;
+        self.taken.insert(place);
+        lacks.retain(|lacked| *lacked != place);
+        if taken == Taken::AfterGap {
+            lacks.push(before);
+            lacks.drain(..lacks.len().saturating_sub(ISLAND_GAPS_MAX));
+        }
+        if taken != Taken::FillsGap {
+            *tip = place;
+        }
+    }
+}
+
+pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Effects> {
+    if let Some(refused) = refused_elsewhere(view, context)? {
+        return Ok(refused);
+    }
+    let node = command.node;
+    let chain = view.chain(node)?.unwrap_or_else(|| Chain::begin(node));
+    let mut episode = view.episode(node, chain.episode)?;
+    let mut known = Known { chain, taken: BTreeSet::from([Place::begin(node)]) };
+    let (mut writes, mut events, mut handed) = (Vec::new(), Vec::new(), HandedOver::default());
+    let first = view.shards()?.size();
+    for spooled in &command.events {
+        let entry = spooled.entry().map_err(|error| ViewError(error.to_string()))?;
+        let place = entry.place();
+        for place in [entry.before, place] {
+            if view.has_receipt(&place.head)? && !planted(KnownBug::SpoolTakenTwice) {
+                known.taken.insert(place);
+            }
+        }
+        let taken = take(&known, &entry, true);
+        if !taken.is_new() {
+            continue;
+        }
+        known.note((entry.before, place), taken);
+        let (header, index) = (&spooled.event.header, first + handed.new);
+        if header.kind() == Some(EventKind::IslandOpen) {
+            writes.extend(episode.take().map(Write::PutEpisode));
+        }
+        let own = episode.get_or_insert_with(|| {
+            known.chain.episode += 1;
+            let (number, opened) = (known.chain.episode, UnixMillis(header.at_ms));
+            Episode { node: node.0, number, opened, ..Episode::default() }
+        });
+        own.take(header, context.time);
+        let incident = taken.is_incident();
+        own.incidents += u64::from(incident);
+        handed = HandedOver { new: handed.new + 1, incidents: handed.incidents + u64::from(incident) };
+        writes.push(Write::PutReceipt(place.head, index));
+        if is_judged(header) {
+            writes.push(Write::PutUnjudged(index, Unjudged { node, episode: own.number }));
+        }
+        let Place { sequence: after, head } = entry.before;
+        events.push((&spooled.event, Some(Spooled { after, head, incident })));
+    }
+    if !events.is_empty() {
+        writes.extend(append_from(view, context, &events)?.0);
+        writes.extend(episode.map(Write::PutEpisode));
+        writes.push(Write::PutChain(known.chain));
+    }
+    Ok(Effects { writes, outcome: Outcome::HandedOver(handed) })
+}

@@ -1,0 +1,141 @@
+//! Feature levels: what the members of a cluster may write, since all of them read it (decision 54).
+//!
+//! A program knows the levels up to its own, and writes what the level of a group allows. So programs of two versions run side by
+//! side, and a node can go back to the older one, until an operator raises the level. That is an entry of each log: from there on
+//! all replicas of the group do what is new, and one that does not know the level stops.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::function::Function;
+use crate::codec::Stored;
+use crate::command::people::policy_bundle::PolicyStep;
+use crate::command::people::user::{Grant, UserChange};
+use crate::command::{Command, Outcome};
+use crate::view::{Effects, Read, View, Write};
+
+/// A level; each has all of those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Level(pub u16);
+
+impl Stored for Level {
+    const TAG: u16 = 178;
+    const VERSION: u8 = 1;
+}
+
+impl Level {
+    /// Of a group that was never raised, and of a program that tells no level.
+    pub const FIRST: Self = Self(1);
+    /// Islands, drills, placement and the function `island-authorise`; records groups keep which entry changed which lookout.
+    pub const ISLANDS: Self = Self(2);
+    /// This program's.
+    pub const NEWEST: Self = Self::ISLANDS;
+
+    /// The level that a node has told.
+    pub fn told(number: u32) -> Self {
+        Self(u16::try_from(number).unwrap_or(u16::MAX)).max(Self::FIRST)
+    }
+
+    /// From which on somebody may be given a function.
+    pub fn of_function(function: Function) -> Self {
+        if function == Function::IslandAuthorise { Self::ISLANDS } else { Self::FIRST }
+    }
+
+    /// From which on a command may stand in a log.
+    pub fn of(command: &Command) -> Self {
+        match command {
+            Command::AuthoriseIsland(_)
+            | Command::StartDrill(_)
+            | Command::StopDrill(_)
+            | Command::HandOver(_)
+            | Command::JudgeAnswers(_)
+            | Command::PutPlacement(_)
+            | Command::PlacementReached(_) => Self::ISLANDS,
+            other => functions_in(other).into_iter().map(Self::of_function).max().unwrap_or(Self::FIRST),
+        }
+    }
+
+    /// What a program must know to apply a command.
+    pub fn to_apply(command: &Command) -> Self {
+        match command {
+            Command::RaiseLevel(level) => *level,
+            other => Self::of(other),
+        }
+    }
+}
+
+impl Default for Level {
+    fn default() -> Self {
+        Self::FIRST
+    }
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+/// The functions that a command names.
+fn functions_in(command: &Command) -> Vec<Function> {
+    match command {
+        Command::PutRole(put) => put.functions.iter().copied().collect(),
+        Command::DraftAgreement(draft) => draft.terms.functions.iter().copied().collect(),
+        Command::DraftMemorandum(draft) => draft.terms.verbs.iter().copied().collect(),
+        Command::Found(found) => {
+            let of_roles = found.founding.roles.iter().flat_map(|role| role.functions.iter().copied());
+            let of_founders = found.founding.founders.iter().flat_map(|founder| {
+                founder.functions.keys().copied().chain(founder.assign.iter().map(|right| right.function))
+            });
+            of_roles.chain(of_founders).collect()
+        }
+        Command::ChangeUser(change) => match &change.change {
+            UserChange::Grant(Grant::Function(function)) | UserChange::Revoke(Grant::Function(function)) => {
+                vec![*function]
+            }
+            UserChange::OpenTransaction(assigned) | UserChange::CloseTransaction(assigned) => vec![assigned.function],
+            UserChange::Assign(rights) => rights.iter().map(|right| right.function).collect(),
+            _ => Vec::new(),
+        },
+        // A node that cannot read the policies in force lets nobody in.
+        Command::PutPolicyBundle(put) => match &put.step {
+            PolicyStep::Propose(draft) => {
+                Function::ALL.iter().copied().filter(|it| draft.text.contains(it.code())).collect()
+            }
+            _ => Vec::new(),
+        },
+        _ => Vec::new(),
+    }
+}
+
+/// Raises a group to a level; nothing lowers it.
+pub fn raise(view: &dyn View, level: Level) -> Read<Effects> {
+    let writes = if level > view.level()? { vec![Write::PutLevel(level)] } else { Vec::new() };
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::people::role::PutRole;
+    use crate::command::testing::event;
+    use crate::ids::RoleId;
+
+    #[test]
+    fn a_command_of_before_needs_a_later_level_once_it_names_a_later_function() {
+        let role = |functions: &[Function]| {
+            let (role, functions) = (RoleId::new("chief").expect("a code"), functions.iter().copied().collect());
+            Command::PutRole(PutRole { role, functions, expected_version: 0, event: event() })
+        };
+        assert_eq!(Level::of(&role(&[Function::PrimaryQuery])), Level::FIRST);
+        assert_eq!(Level::of(&role(&[Function::PrimaryQuery, Function::IslandAuthorise])), Level::ISLANDS);
+    }
+
+    #[test]
+    fn a_level_is_raised_from_any_and_applied_by_who_knows_it() {
+        let raise = Command::RaiseLevel(Level(9));
+        assert_eq!((Level::of(&raise), Level::to_apply(&raise)), (Level::FIRST, Level(9)));
+        assert_eq!(Level::told(0), Level::FIRST);
+    }
+}

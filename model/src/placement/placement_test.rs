@@ -1,0 +1,119 @@
+//! Random clusters are led to their placement while nodes die and come back.
+
+use proptest::prelude::*;
+
+use super::*;
+
+const GROUPS: [GroupId; 3] = [GroupId::Directory, GroupId::Records(0), GroupId::Audit(0)];
+
+/// Of each node its region, its zone and whether it is a port's; the first ones vote everywhere, the others are to join.
+fn cluster(sites: &[(u8, u8, bool)], voters: u64) -> Cluster {
+    let found = |(node, (region, zone, port)): (u64, &(u8, u8, bool))| {
+        let site = Site { region: format!("r{region}"), zone: format!("z{zone}"), port: port.then(|| "2404".into()) };
+        (NodeId(node), Found { address: format!("node-{node}"), site, alive: true })
+    };
+    let members = Members { voters: (1..=voters).map(NodeId).collect(), leader: Some(NodeId(1)), ..Members::default() };
+    Cluster { nodes: (1..).zip(sites).map(found).collect(), groups: GROUPS.map(|it| (it, members.clone())).into() }
+}
+
+fn set_alive(cluster: &mut Cluster, node: NodeId, alive: bool) {
+    cluster.nodes.entry(node).and_modify(|found| found.alive = alive);
+    let living = cluster.clone();
+    for members in cluster.groups.values_mut() {
+        let serving: Vec<NodeId> = members.voters.iter().copied().filter(|voter| living.is_alive(*voter)).collect();
+        let leader = members.leader.filter(|leader| serving.contains(leader)).or(serving.first().copied());
+        members.leader = leader.filter(|_| serving.len() * 2 > members.voters.len());
+    }
+}
+
+fn zones<'a>(cluster: &'a Cluster, voters: &BTreeSet<NodeId>) -> BTreeSet<(&'a str, &'a str)> {
+    let living = voters.iter().map(|voter| &cluster.nodes[voter]).filter(|found| found.alive);
+    living.map(|found| (found.site.region.as_str(), found.site.zone.as_str())).collect()
+}
+
+fn sites() -> impl Strategy<Value = Vec<(u8, u8, bool)>> {
+    prop::collection::vec((0u8..3, 0u8..3, prop::bool::weighted(0.2)), 6..12)
+}
+
+proptest! {
+    #[test]
+    fn no_step_costs_a_quorum_or_a_zone_and_the_placement_is_reached_once_all_answer(
+        sites in sites(),
+        first in 1u64..6,
+        voters in prop::sample::select(vec![1, 3, 5]),
+        removed in prop::option::of(1u64..6),
+        faults in prop::collection::vec(prop::option::weighted(0.3, (1u64..12, any::<bool>())), 0..80),
+    ) {
+        let mut cluster = cluster(&sites, first);
+        let removed = removed.map(NodeId).into_iter().collect();
+        let placement = choose(&cluster, &Wish { voters, audit_region: None }, &removed).expect("enough nodes");
+        for fault in faults {
+            if let Some((node, alive)) = fault {
+                set_alive(&mut cluster, NodeId(node), alive);
+            }
+            let Next::Take(group, step) = next(&cluster, &placement) else { continue };
+            let before = cluster.groups[&group].clone();
+            let mut after = before.clone();
+            after.take(&step);
+            let living = after.voters.iter().filter(|voter| cluster.is_alive(**voter)).count();
+            prop_assert!(living * 2 > after.voters.len(), "{step} costs {group} its quorum");
+            prop_assert!(after.leader.is_some_and(|leader| after.voters.contains(&leader)), "{step} unseats the leader");
+            let (had, has) = (zones(&cluster, &before.voters), zones(&cluster, &after.voters));
+            let wanted = &placement.voters[&group.number()];
+            let is_wanted = |zone: &(&str, &str)| {
+                wanted.iter().map(|it| &cluster.nodes[it].site).any(|site| (&*site.region, &*site.zone) == *zone)
+            };
+            prop_assert!(!had.difference(&has).any(is_wanted), "{step} costs {group} a zone");
+            cluster.groups.insert(group, after);
+        }
+        (1..12).for_each(|node| set_alive(&mut cluster, NodeId(node), true));
+        let (steps, end) = foresee(&cluster, &placement);
+        prop_assert_eq!(end, Next::Reached);
+        steps.iter().for_each(|(group, step)| cluster.groups.entry(*group).or_default().take(step));
+        for (group, members) in &cluster.groups {
+            prop_assert_eq!(&members.voters, &placement.voters[&group.number()]);
+            let all: Vec<_> = members.voters.union(&members.learners).collect();
+            prop_assert_eq!(all, placement.members.keys().collect::<Vec<_>>());
+        }
+        let again = choose(&cluster, &placement.wish, &removed).expect("enough nodes");
+        prop_assert_eq!(again, placement, "what stands as it should is left alone");
+    }
+
+    #[test]
+    fn voters_are_in_as_many_regions_as_there_are_and_at_a_port_only_where_others_lack(sites in sites(), first in 1u64..6) {
+        let cluster = cluster(&sites, first);
+        let placement = choose(&cluster, &Wish::default(), &BTreeSet::new()).expect("enough nodes");
+        let inland = || cluster.nodes.values().filter(|found| found.site.port.is_none());
+        let regions: BTreeSet<_> = inland().map(|found| &found.site.region).collect();
+        for voters in placement.voters.values() {
+            let sites: Vec<&Site> = voters.iter().map(|voter| &cluster.nodes[voter].site).collect();
+            prop_assert_eq!(sites.iter().filter(|site| site.port.is_some()).count(), 3_usize.saturating_sub(inland().count()));
+            prop_assert!(regions.iter().all(|region| sites.iter().any(|site| site.region == **region)));
+        }
+    }
+}
+
+#[test]
+fn a_dead_voter_is_replaced_by_one_that_has_caught_up_before_it_is_let_go() {
+    let mut cluster = cluster(&[(0, 0, false), (1, 0, false), (2, 0, false), (2, 0, false)], 3);
+    set_alive(&mut cluster, NodeId(3), false);
+    let placement = choose(&cluster, &Wish::default(), &[NodeId(3)].into()).expect("enough nodes");
+    let (steps, _) = foresee(&cluster, &placement);
+    let of_directory = steps.iter().filter(|(group, _)| *group == GroupId::Directory);
+    let told: Vec<String> = of_directory.map(|(_, step)| step.to_string()).collect();
+    assert_eq!(told, ["add node 4 at node-4 as a learner", "promote node 4", "demote node 3", "remove node 3"]);
+    set_alive(&mut cluster, NodeId(4), false);
+    assert_eq!(next(&cluster, &placement), Next::Wait(GroupId::Directory, "node 4 does not answer".into()));
+    assert_eq!(cluster.lost_without(&[NodeId(1)].into()), Some(GroupId::Directory));
+}
+
+#[test]
+fn the_audit_votes_within_its_region_or_the_wish_is_refused() {
+    let cluster = cluster(&[(0, 0, false), (1, 0, false), (2, 0, false), (1, 1, false), (1, 2, false)], 3);
+    let wish = |region: &str| Wish { voters: 3, audit_region: Some(region.into()) };
+    let placement = choose(&cluster, &wish("r1"), &BTreeSet::new()).expect("enough nodes");
+    let voters = |group: GroupId| placement.voters[&group.number()].iter().map(|node| node.0).collect::<Vec<_>>();
+    assert_eq!((voters(GroupId::Audit(0)), voters(GroupId::Directory)), (vec![2, 4, 5], vec![1, 2, 3]));
+    let refused = choose(&cluster, &wish("r0"), &BTreeSet::new()).expect_err("one node is there");
+    assert_eq!(refused.to_string(), "audit_region: 3 nodes are to vote, and 1 answer in r0: add or start some");
+}

@@ -1,0 +1,150 @@
+//! Sessions on an island: the directory hears of no log-on, sign of life or log-off there, so the node keeps them itself, in memory.
+//! They count while it is alone, and never beyond this node.
+
+use std::collections::BTreeMap;
+use std::sync::Mutex;
+
+use model::access::principal::Category;
+use model::audit::merkle::Hash;
+use model::limits::ISLAND_SESSIONS_MAX;
+use model::session::{Session, TOTAL_MAX_MS, displaced};
+use model::time::UnixMillis;
+
+use super::admission::lock;
+
+/// What became of a session here.
+enum Kept {
+    Begun(Session),
+    /// One of the directory's was used at this time.
+    Seen(UnixMillis),
+    /// One of the directory's was ended at this time.
+    Ended(UnixMillis),
+}
+
+/// By the digests of their handles.
+#[derive(Default)]
+pub struct Alone(Mutex<BTreeMap<Hash, Kept>>);
+
+impl Alone {
+    /// A session as the island knows it; `copied` is what its copy of the directory has of it.
+    pub fn session(&self, handle: &Hash, copied: Option<Session>) -> Option<Session> {
+        match lock(&self.0).get(handle) {
+            None => copied,
+            Some(Kept::Begun(session)) => Some(session.clone()),
+            Some(Kept::Seen(at)) => copied.map(|session| Session { seen: session.seen.max(*at), ..session }),
+            Some(Kept::Ended(_)) => None,
+        }
+    }
+
+    /// Whether one of the directory's was ended here: that holds when the node is connected again.
+    pub fn was_ended(&self, handle: &Hash) -> bool {
+        matches!(lock(&self.0).get(handle), Some(Kept::Ended(_)))
+    }
+
+    /// The directory is in reach again. It cannot end the sessions that began here, so they end now.
+    pub fn rejoined(&self) {
+        lock(&self.0).retain(|_, kept| !matches!(kept, Kept::Begun(_)));
+    }
+
+    /// A request came in a session that is good.
+    pub fn seen(&self, handle: Hash, now: UnixMillis) {
+        let mut all = lock(&self.0);
+        let has_room = has_room(&mut all, now);
+        match all.get_mut(&handle) {
+            Some(Kept::Begun(Session { seen, .. }) | Kept::Seen(seen)) => *seen = now.max(*seen),
+            Some(Kept::Ended(_)) => {}
+            // Without room it ends when the copy says so, and its user logs on again.
+            None if has_room => drop(all.insert(handle, Kept::Seen(now))),
+            None => {}
+        }
+    }
+
+    /// Begins a session, which ends the oldest of its user's here beyond his number; false where there is no room.
+    pub fn begin(&self, session: Session, category: Category) -> bool {
+        let (mut all, now) = (lock(&self.0), session.begun);
+        let own = all.values().filter_map(|kept| match kept {
+            Kept::Begun(other) if other.user == session.user => Some(other.clone()),
+            _ => None,
+        });
+        for handle in displaced(own.collect(), category, now) {
+            all.remove(&handle);
+        }
+        has_room(&mut all, now) && all.insert(session.handle, Kept::Begun(session)).is_none()
+    }
+
+    /// Ends a session that is good. There is always room for that: each was seen or begun here, or is one of the copy's.
+    pub fn end(&self, handle: Hash, now: UnixMillis) {
+        let mut all = lock(&self.0);
+        if !matches!(all.remove(&handle), Some(Kept::Begun(_))) {
+            all.insert(handle, Kept::Ended(now));
+        }
+    }
+}
+
+/// Whether one more fits, once what is over is forgotten.
+fn has_room(all: &mut BTreeMap<Hash, Kept>, now: UnixMillis) -> bool {
+    if all.len() >= ISLAND_SESSIONS_MAX {
+        all.retain(|_, kept| match kept {
+            Kept::Begun(session) => !session.is_over(now),
+            Kept::Seen(at) | Kept::Ended(at) => now.since(*at) < TOTAL_MAX_MS,
+        });
+    }
+    all.len() < ISLAND_SESSIONS_MAX
+}
+
+#[cfg(test)]
+mod tests {
+    use model::ids::{AgencyId, PortId, UserId};
+    use model::session::{IDLE_MAX_MS, LogOnPath};
+
+    use super::*;
+
+    fn session(number: u8) -> Session {
+        let begun = UnixMillis(1_000 + u64::from(number));
+        Session {
+            handle: [number; 32],
+            user: UserId::new("officer").expect("a code"),
+            agency: AgencyId::new("CBP").expect("a code"),
+            station: PortId::new("2404").expect("a code"),
+            path: LogOnPath::Certificate,
+            certificate: None,
+            banner: [0; 32],
+            epoch: 0,
+            begun,
+            seen: begun,
+            locked: false,
+            factor: begun,
+        }
+    }
+
+    #[test]
+    fn a_session_of_the_copy_lives_on_by_its_use_here_and_not_beyond_its_end_on_either_side() {
+        let (alone, copied) = (Alone::default(), session(1));
+        let later = copied.begun.after(IDLE_MAX_MS);
+        alone.seen(copied.handle, later.before(1));
+        assert!(
+            copied.is_over(later) && !alone.session(&copied.handle, Some(copied.clone())).expect("kept").is_over(later)
+        );
+        assert_eq!(alone.session(&copied.handle, None), None, "the copy has heard that it ended");
+        alone.end(copied.handle, later);
+        alone.seen(copied.handle, later);
+        assert_eq!(alone.session(&copied.handle, Some(copied.clone())), None);
+    }
+
+    #[test]
+    fn no_session_that_began_or_ended_on_an_island_is_there_after_its_return() {
+        let (alone, begun, ended) = (Alone::default(), session(1), session(2));
+        assert!(alone.begin(begun.clone(), Category::General));
+        alone.end(ended.handle, ended.begun);
+        alone.rejoined();
+        assert_eq!(alone.session(&begun.handle, None), None);
+        assert!(alone.was_ended(&ended.handle));
+    }
+
+    #[test]
+    fn nobody_begins_more_sessions_on_an_island_than_elsewhere() {
+        let alone = Alone::default();
+        (1..=3).for_each(|number| assert!(alone.begin(session(number), Category::General)));
+        assert_eq!([1, 2, 3].map(|number| alone.session(&[number; 32], None).is_some()), [false, true, true]);
+    }
+}

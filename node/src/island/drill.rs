@@ -1,0 +1,80 @@
+//! A drill cuts the node off in earnest: no message of any group passes, so that everything goes as it would without a line. It
+//! ends by the node's own stopwatch, when a peer says that it was stopped, or with the process.
+
+use std::time::Duration;
+
+use model::ids::GroupId;
+use model::island::Drill;
+use model::limits::DRILL_LEAD_IN_MS;
+use raft::group::Group;
+use tokio::time::sleep;
+use tokio_util::sync::CancellationToken;
+
+use super::{ALONE, Ground, Island};
+
+/// Between two looks at the directory, and two questions to a peer.
+const LOOK: Duration = Duration::from_millis(500);
+/// Between two looks at whether the island has come about: the report tells how long that took.
+const SWITCH_LOOK: Duration = Duration::from_millis(10);
+
+impl Island {
+    /// Takes part in the drills that name this node, until it stops.
+    pub async fn keep_drilling(self, stopping: CancellationToken) {
+        let Ground { groups, clock, .. } = &self.0.ground;
+        let Ok(directory) = groups.get(GroupId::Directory) else { return };
+        let work = async {
+            let (started, mut done) = (clock.now(), None);
+            loop {
+                sleep(LOOK).await;
+                let is_mine = |drill: &Drill| {
+                    let is_new = drill.from > started && done != Some(drill.id);
+                    is_new && drill.nodes.contains(&groups.router().me()) && drill.until > clock.now().max(drill.from)
+                };
+                if let Some(drill) = directory.read(|state| state.drill()).ok().flatten().filter(is_mine) {
+                    done = Some(drill.id);
+                    self.drill(directory, drill).await;
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+        groups.router().cut_off(false);
+    }
+
+    async fn drill(&self, directory: &Group, drill: Drill) {
+        let Ground { groups, clock, .. } = &self.0.ground;
+        let lead_in = sleep(Duration::from_millis(drill.from.since(clock.now()).min(DRILL_LEAD_IN_MS)));
+        // The others are not the ones who are drilled.
+        tokio::join!(groups.step_down(), lead_in);
+        tracing::warn!(scope = drill.scope, until = drill.until.rfc3339_seconds(), "cut off for a drill");
+        groups.router().cut_off(true);
+        let opened = async {
+            while self.alone_for() < ALONE {
+                sleep(SWITCH_LOOK).await;
+            }
+            if self.closed().is_none() {
+                // Spools that take nothing have said so.
+                drop(self.spool(Vec::new()).await);
+            }
+            std::future::pending::<()>().await;
+        };
+        tokio::select! {
+            () = sleep(Duration::from_millis(drill.until.since(clock.now().max(drill.from)))) => {}
+            () = self.stopped(directory, &drill) => {}
+            () = opened => {}
+        }
+        groups.router().cut_off(false);
+        tracing::warn!(scope = drill.scope, "the drill is over");
+    }
+
+    /// Returns when a node outside the drill knows of a later word.
+    async fn stopped(&self, directory: &Group, drill: &Drill) {
+        let outside = directory.status().addresses.into_iter().filter(|(node, _)| !drill.nodes.contains(node));
+        for (_, address) in outside.collect::<Vec<_>>().into_iter().cycle() {
+            sleep(LOOK).await;
+            let said = self.0.ground.groups.router().describe(&address, LOOK).await;
+            if said.is_ok_and(|said| said.drill > drill.version) {
+                return;
+            }
+        }
+    }
+}

@@ -1,0 +1,256 @@
+//! Whoever leads the audit group holds each answer of an island against what its copy had missed (decision 15). Owners are told
+//! before the answer counts as judged, and are told once however often: so it may die anywhere, and another goes on.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::access::function::Function;
+use model::access::grants::Grants;
+use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
+use model::command::island::judge::{JudgeAnswers, Judged};
+use model::command::notices::{Met, TellOwners};
+use model::command::{Command, Outcome};
+use model::envelope::Caller;
+use model::ids::{AgencyId, GroupId, PortId, Purpose, RecordId, RequestId, UserId};
+use model::island::{Answered, InForce, Late, holds_against, judge};
+use model::known_bugs::{KnownBug, planted};
+use model::life::NoticeKind;
+use model::limits::{HITS_MAX, NOTICES_BATCH_MAX};
+use model::screen::Query;
+use model::time::UnixMillis;
+use raft::outbox::of_the_cluster;
+use tokio::time::Instant;
+
+use crate::cut::Cut;
+use crate::error::ApiError;
+use crate::gate::PRIMARY;
+use crate::question::Question;
+use crate::records::DATASET;
+use crate::replica::{Lasted, Replica};
+use crate::services::Api;
+use crate::services::asked::question_of;
+use crate::services::audit_shown::Given;
+use crate::services::screening::{Asks, asks, results};
+
+/// Between two looks for answers.
+const LOOK: Duration = Duration::from_millis(500);
+/// Answers that are judged together; after a failure one.
+const TOGETHER: usize = 64;
+/// Of a call to a group.
+const DEADLINE: Duration = Duration::from_secs(3);
+/// Of the search for one batch in one group.
+const SEARCH_MAX: Duration = Duration::from_secs(30);
+/// The code of a late hit's event whose officer lost some of his access since the island's copy.
+pub(super) const REVOKED: &str = "revoked";
+
+/// An answer that is being judged.
+struct Case {
+    index: u64,
+    header: EventHeader,
+    payload: EventPayload,
+    /// Where its questions stand among those of the batch; None: its event does not hold them.
+    questions: Option<std::ops::Range<usize>>,
+    /// By lookout, the question that would have met it, and its newest version that would have.
+    late: BTreeMap<RecordId, (u16, ResultRef)>,
+}
+
+impl Case {
+    /// How much of a group its copy had; None: it was answered without that group.
+    fn copied(&self, group: GroupId) -> Option<u64> {
+        self.payload.as_of.iter().find(|position| position.group == group.to_string()).map(|position| position.applied)
+    }
+
+    fn met(&self, result: &ResultRef, kind: NoticeKind) -> Result<Met, ApiError> {
+        let (at, port) = (UnixMillis(self.header.at_ms), PortId::new(&self.header.port)?);
+        let (id, version, question) = (RecordId(result.id), result.version, RequestId(self.header.id));
+        Ok(Met { dataset: DATASET, id, version, at, port, kind, question })
+    }
+}
+
+impl Api {
+    /// Judges, while this node leads the audit group, until it stops. `node` is on whose behalf.
+    pub async fn keep_judging(self, node: Caller) {
+        let work = async {
+            let mut together = TOGETHER;
+            loop {
+                match self.judge_some(&node, together).await {
+                    Ok(0) => tokio::time::sleep(LOOK).await,
+                    Ok(_) => together = (together * 2).min(TOGETHER),
+                    Err(error) => {
+                        tracing::warn!(code = error.code(), %error, "answers of an island are not judged yet");
+                        together = 1;
+                        tokio::time::sleep(LOOK).await;
+                    }
+                }
+            }
+        };
+        self.0.stopping.run_until_cancelled(work).await;
+    }
+
+    /// Judges the oldest answers, and says how many.
+    async fn judge_some(&self, node: &Caller, most: usize) -> Result<usize, ApiError> {
+        let audit = self.0.groups.get(GroupId::Audit(0))?;
+        let indexes = if audit.leads() { audit.read(|state| state.unjudged(most))? } else { Vec::new() };
+        if indexes.is_empty() {
+            return Ok(0);
+        }
+        self.0.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
+        let (mut cases, mut questions) = (Vec::new(), Vec::new());
+        for index in indexes {
+            let (header, payload) = self.event_at(index)?;
+            let asked = self.asked_again(&Given { header: &header, payload: &payload })?;
+            let range = asked.as_ref().map(|asked| questions.len()..questions.len() + asked.len());
+            questions.extend(asked.into_iter().flatten());
+            cases.push(Case { index, header, payload, questions: range, late: BTreeMap::new() });
+        }
+        let questions = Arc::new(questions);
+        for group in self.slot_map()?.groups() {
+            self.judge_in(self.replica(group)?, &mut cases, &questions).await?;
+        }
+        let answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
+        let late_hits: u64 = answers.iter().map(|judged| u64::from(judged.late_hits)).sum();
+        let envelope = of_the_cluster(Command::JudgeAnswers(JudgeAnswers { answers }));
+        if let Outcome::Refused(refusal) = audit.propose(&envelope, DEADLINE).await? {
+            return Err(refusal.into());
+        }
+        if late_hits > 0 {
+            self.0.metrics.island.late_hits.inc_by(late_hits);
+            tracing::warn!(late_hits, "an island had missed lookouts (`portcullis island late-hits`)");
+        }
+        Ok(cases.len())
+    }
+
+    /// An event of this node's copy of the audit log, with what is left of its payload.
+    pub(super) fn event_at(&self, index: u64) -> Result<(EventHeader, EventPayload), ApiError> {
+        let row = self.0.groups.get(GroupId::Audit(0))?.read(|state| state.leaves(index, 1))?.rows.pop();
+        let (_, stored) = row.ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))?;
+        let (leaf, payload) = self.opened(index, &stored)?;
+        Ok((leaf.header, payload.unwrap_or_default()))
+    }
+
+    /// The questions of an answer, by the matching policies of then, as every lane is answered and with room for all hits.
+    fn asked_again(&self, given: &Given<'_>) -> Result<Option<Vec<Question>>, ApiError> {
+        let Given { header, payload } = given;
+        let at = UnixMillis(header.at_ms);
+        let asked = match header.kind() {
+            Some(EventKind::Inspect) => self.asked_at_the_lane(given),
+            _ => question_of(&payload.terms).ok().and_then(|it| asks(&it, at, &self.0.tables).ok()).map(|it| vec![it]),
+        };
+        let version = payload.policies.unwrap_or_default();
+        let policies = self.0.groups.get(GroupId::Directory)?.read(|state| state.policies_of(version))?;
+        let by = (policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
+        let cut = at_any_lane(header)?;
+        let question = |Asks { query, threshold, .. }| {
+            Question::new((Query { limit: HITS_MAX, ..query }, at), threshold, by.clone(), cut.clone(), &self.0.tables)
+        };
+        Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
+    }
+
+    /// Finds the late hits in one group, and tells their owners; also those of what was shown, whom the island could not tell.
+    async fn judge_in(
+        &self,
+        replica: &Replica,
+        cases: &mut [Case],
+        questions: &Arc<Vec<Question>>,
+    ) -> Result<(), ApiError> {
+        let (group, id) = (replica.group(), replica.group().id());
+        let now = group.linearize(DEADLINE).await?;
+        let oldest = cases.iter().filter_map(|case| case.copied(id)).min().unwrap_or(now);
+        let oldest = if planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
+        let (own, questions, until) = (replica.clone(), questions.clone(), Instant::now() + SEARCH_MAX);
+        let met = self.0.work.run(move || own.met_since(&questions, oldest, until)).await;
+        let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
+        let mut notices = Vec::new();
+        for case in cases {
+            let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
+            let late = missed(replica, case, of_case, judged_at)?;
+            for (_, result) in late.values() {
+                notices.push(case.met(result, NoticeKind::LateHit)?);
+            }
+            for result in &case.payload.results {
+                if replica.is_wished(result, &case.header.user)? {
+                    notices.push(case.met(result, NoticeKind::Encountered)?);
+                }
+            }
+            case.late.extend(late);
+        }
+        for met in notices.chunks(NOTICES_BATCH_MAX) {
+            group.propose(&of_the_cluster(Command::TellOwners(TellOwners { met: met.to_vec() })), DEADLINE).await?;
+        }
+        Ok(())
+    }
+
+    /// What is recorded of an answer once all groups were asked.
+    fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
+        let Case { index, header, payload, questions, late } = case;
+        let (user, agency) = (UserId::new(&header.user)?, AgencyId::new(&header.agency)?);
+        let floor = self.0.groups.get(GroupId::Directory)?.read(|state| {
+            Ok(state.profile(&user)?.map_or(0, |it| it.epoch) + state.agency(&agency)?.map_or(0, |it| it.epoch))
+        })?;
+        let revoked = payload.epoch.is_some_and(|epoch| !holds_against(epoch, floor));
+        let documents = self.reported_since(&Given { header, payload }, &at_any_lane(header)?)?;
+        let late_hits = (late.len() + documents.len()) as u32;
+        let mut event = None;
+        if revoked || late_hits > 0 {
+            let at_port = Caller { port: PortId::new(&header.port)?, ..node.clone() };
+            let mut own = EventHeader::new(EventKind::LateHit, self.0.gate.request_id(), &at_port, self.0.gate.now());
+            own.code = revoked.then(|| REVOKED.to_string());
+            let (questions, results) = late.values().cloned().unzip();
+            let payload = EventPayload {
+                results,
+                late: Some(Late { answer: *index, questions, documents }),
+                ..Default::default()
+            };
+            let draft = event.insert(self.0.pipeline.draft(own, &payload)?);
+            draft.tokens.push(self.late_at(&at_port.port));
+        }
+        // Of a group that it lacked, nobody knows which lookouts came and went since.
+        let unjudgeable = questions.is_none() || payload.as_of.len() < self.slot_map()?.groups().len();
+        Ok(Judged { index: *index, late_hits, revoked, unjudgeable, event })
+    }
+}
+
+/// What an island shows to the officer of an event.
+fn at_any_lane(header: &EventHeader) -> Result<Cut, ApiError> {
+    let grants = Arc::new(Grants::none(UserId::new(&header.user)?, AgencyId::new(&header.agency)?));
+    Ok(Cut::Gated { grants, function: Function::PrimaryQuery, second: None })
+}
+
+/// Of what an answer's questions meet in a group, what it lacked: of each lookout the newest such version.
+fn missed(
+    replica: &Replica,
+    case: &Case,
+    met: &[Vec<Lasted>],
+    judged_at: u64,
+) -> Result<BTreeMap<RecordId, (u16, ResultRef)>, ApiError> {
+    let (copied, mut late) = (case.copied(replica.group().id()), BTreeMap::<RecordId, (u16, ResultRef)>::new());
+    for (question, met) in (0..).zip(met) {
+        let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
+        for Lasted { hit, until, .. } in met {
+            for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
+                // He passed by an override that was ended since, which makes no new version.
+                if result.overridden && hit.overridden.is_none() && until.is_none() {
+                    lifted.insert((hit.id, hit.version));
+                } else if replica.say_the_same(hit.id, [result.version, hit.version])? {
+                    shown.insert((hit.id, hit.version));
+                }
+            }
+        }
+        // Of a group that the answer lacked everything is news.
+        let in_force = |Lasted { hit, from, until }: &Lasted| InForce {
+            record: hit.id,
+            version: hit.version,
+            from: if copied.is_none() || lifted.contains(&(hit.id, hit.version)) { judged_at } else { *from },
+            until: *until,
+        };
+        let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
+        let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
+        for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
+            if late.get(&hit.id).is_none_or(|(_, known)| known.version < hit.version) {
+                late.extend(results(std::slice::from_ref(hit)).into_iter().map(|result| (hit.id, (question, result))));
+            }
+        }
+    }
+    Ok(late)
+}

@@ -1,0 +1,235 @@
+//! Islands, as supervisors and operators look after them: who may be one, drills, and what came of them. `judge.rs` holds their
+//! answers against what they had missed, `late_hits.rs` tells the port.
+
+mod judge;
+mod late_hits;
+
+use std::collections::BTreeSet;
+
+use model::access::function::Function;
+use model::audit::event::EventKind;
+use model::command::Command;
+use model::command::island::authorise::AuthoriseIsland;
+use model::command::island::drill::StartDrill;
+use model::error::{Invalid, Refusal, RefusalCode};
+use model::ids::{GroupId, NodeId, PortId};
+use model::island::{Closed, Drill, Episode};
+use model::limits::{DRILL_LEAD_IN_MS, DRILL_MAX_MS, PAGE_MAX};
+use model::placement::Site;
+use model::time::UnixMillis;
+use proto::v1 as message;
+use tonic::{Request, Response, Status};
+
+use super::v1::islands_server::Islands;
+use super::{Api, Call};
+use crate::audit::Released;
+use crate::error::ApiError;
+use crate::gate::{Admitted, Need};
+use crate::island::ALONE;
+use crate::placement::Survey;
+use late_hits::LATE_HITS;
+
+const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
+const AUTHORISE: Call = Call {
+    name: "island_authorise",
+    kind: EventKind::IslandAuthorise,
+    need: Need::Function(Function::IslandAuthorise),
+};
+pub(super) const STATUS: Call = Call { name: "island_status", kind: EventKind::Administration, need: Need::Status };
+const START_DRILL: Call = Call { name: "drill_start", kind: EventKind::Administration, need: ADMINISTRATION };
+const STOP_DRILL: Call = Call { name: "drill_stop", kind: EventKind::Administration, need: ADMINISTRATION };
+
+/// Episodes of each node that the status tells.
+const EPISODES_TOLD: usize = 8;
+
+fn unfit(text: String) -> ApiError {
+    Refusal::new(RefusalCode::WrongState, text).into()
+}
+
+impl Api {
+    /// Ends the sessions of the island whenever the directory is back, until the node stops.
+    pub async fn keep_ending_sessions(self) {
+        let Some((island, authority)) = self.0.island.as_ref().zip(self.0.gate.authority()) else { return };
+        while self.0.stopping.run_until_cancelled(tokio::time::sleep(ALONE)).await.is_some() {
+            if !island.lacks_the_directory() {
+                authority.alone().rejoined();
+            }
+        }
+    }
+
+    async fn authorise_island(
+        &self,
+        admitted: &Admitted,
+        request: message::AuthoriseIslandRequest,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
+        let port = PortId::new(&request.port)?;
+        let until = (!request.until.is_empty()).then(|| UnixMillis::read("until", &request.until)).transpose()?;
+        let command = |event| Command::AuthoriseIsland(AuthoriseIsland { port, until, event });
+        self.change_powers(AUTHORISE, admitted, &request.request_id, command).await
+    }
+
+    fn island_status(&self, admitted: &Admitted) -> Result<Released<message::IslandStatusResponse>, ApiError> {
+        let directory = self.0.groups.get(GroupId::Directory)?;
+        let (given, drill) = directory.read(|state| Ok((state.authorisations(PAGE_MAX)?, state.drill()?)))?;
+        let episodes = self.0.groups.get(GroupId::Audit(0))?.read(|state| state.episodes(PAGE_MAX, EPISODES_TOLD))?;
+        let in_force = given.into_iter().filter(|given| given.until > admitted.at);
+        let island = self.0.island.as_ref();
+        let (spooled, spooled_max) = island.map(|island| island.spooled()).unwrap_or_default();
+        Ok(Released::without_record_data(message::IslandStatusResponse {
+            node: admitted.caller.node.0,
+            connected: island.map_or_else(|| self.ready(), |island| island.alone_for() < ALONE),
+            spools: island.map_or(Some(Closed::NoSpool), |island| island.closed()).map_or("ready", Closed::code).into(),
+            spooled,
+            spooled_max,
+            copy_age_ms: island.and_then(|island| island.copy_age()).map(|age| age.as_millis() as u64),
+            authorisations: in_force
+                .map(|given| message::IslandAuthorisation {
+                    port: given.port.to_string(),
+                    until: given.until.rfc3339_seconds(),
+                    by: given.given.by.to_string(),
+                })
+                .collect(),
+            drill: drill.map(drill_message),
+            episodes: episodes.into_iter().map(episode_message).collect(),
+        }))
+    }
+
+    async fn start_drill(
+        &self,
+        admitted: &Admitted,
+        request: message::StartDrillRequest,
+    ) -> Result<Released<message::Drill>, ApiError> {
+        let message::StartDrillRequest { port, region, seconds } = request;
+        let for_ms = seconds.saturating_mul(1_000);
+        if for_ms == 0 || for_ms > DRILL_MAX_MS {
+            return Err(Invalid::new("seconds", format!("must be 1 to {}", DRILL_MAX_MS / 1_000)).into());
+        }
+        let (field, code) = match (port.is_empty(), region.is_empty()) {
+            (false, true) => ("port", &port),
+            (true, false) => ("region", &region),
+            _ => return Err(Invalid::new("port", "give either a port or a region".into()).into()),
+        };
+        let survey = Survey::of(&self.0.groups, &[], admitted.left()?).await?;
+        let is_meant =
+            |site: &Site| if field == "port" { site.port.as_ref() == Some(code) } else { site.region == *code };
+        let meant = survey.cluster.nodes.iter().filter(|(_, found)| found.alive && is_meant(&found.site));
+        let nodes: BTreeSet<NodeId> = meant.map(|(node, _)| *node).collect();
+        if nodes.is_empty() {
+            return Err(Invalid::new(
+                field,
+                "no node that answers stands there (`portcullis placement status`)".into(),
+            )
+            .into());
+        }
+        self.refuse_harmful_drill(admitted, &survey, &nodes, for_ms).await?;
+        let command = StartDrill { id: admitted.request, scope: format!("{field} {code}"), nodes, for_ms };
+        self.administer(START_DRILL, admitted, self.order(admitted, Command::StartDrill(command))).await?;
+        self.newest_drill(admitted).await.map(|drill| Released::without_record_data(drill_message(drill)))
+    }
+
+    /// A drill is to cost nobody his primary queries, and those outside it nothing at all.
+    async fn refuse_harmful_drill(
+        &self,
+        admitted: &Admitted,
+        survey: &Survey,
+        nodes: &BTreeSet<NodeId>,
+        for_ms: u64,
+    ) -> Result<(), ApiError> {
+        if let Some(group) = survey.cluster.lost_without(nodes) {
+            return Err(unfit(format!("{group} would have no quorum without them; see `portcullis placement plan`")));
+        }
+        if let Some(node) = nodes.iter().find(|node| !survey.fit_islands.contains(node)) {
+            return Err(unfit(format!("node {node} cannot be an island; ask it why with `portcullis island status`")));
+        }
+        let end = admitted.at.after(DRILL_LEAD_IN_MS + for_ms);
+        for port in nodes.iter().filter_map(|node| survey.cluster.nodes.get(node)?.site.port.as_ref()) {
+            let port = PortId::new(port)?;
+            if self.directory(admitted, |state| state.authorisation(&port)).await?.is_none_or(|given| given.until < end)
+            {
+                let text =
+                    format!("port {port} is not authorised until the drill's end (`portcullis island authorise`)");
+                return Err(unfit(text));
+            }
+        }
+        Ok(())
+    }
+
+    async fn stop_drill(&self, admitted: &Admitted) -> Result<Released<message::Drill>, ApiError> {
+        let id = self.newest_drill(admitted).await?.id;
+        self.administer(STOP_DRILL, admitted, self.order(admitted, Command::StopDrill(id))).await?;
+        self.newest_drill(admitted).await.map(|drill| Released::without_record_data(drill_message(drill)))
+    }
+
+    async fn newest_drill(&self, admitted: &Admitted) -> Result<Drill, ApiError> {
+        self.directory(admitted, |state| state.drill()).await?.ok_or_else(|| unfit("there has been no drill".into()))
+    }
+}
+
+fn drill_message(Drill { scope, nodes, from, until, .. }: Drill) -> message::Drill {
+    message::Drill {
+        scope,
+        nodes: nodes.iter().map(|node| node.0).collect(),
+        from: from.rfc3339(),
+        until: until.rfc3339(),
+    }
+}
+
+fn episode_message(episode: Episode) -> message::IslandEpisode {
+    let Episode { node, number, answers, refusals, judged, unjudgeable, late_hits, revoked, incidents, .. } = episode;
+    let (closed, closed_by) = episode.closed.map(|(at, why)| (at.rfc3339(), why)).unwrap_or_default();
+    let (opened, handed_over) = (episode.opened.rfc3339(), episode.handed_over.rfc3339());
+    message::IslandEpisode {
+        node,
+        number,
+        opened,
+        closed,
+        closed_by,
+        handed_over,
+        answers,
+        refusals,
+        judged,
+        unjudgeable,
+        late_hits,
+        revoked,
+        incidents,
+    }
+}
+
+#[tonic::async_trait]
+impl Islands for Api {
+    async fn authorise(
+        &self,
+        request: Request<message::AuthoriseIslandRequest>,
+    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
+        self.serve(AUTHORISE, request, async |admitted, request| self.authorise_island(admitted, request).await).await
+    }
+
+    async fn status(
+        &self,
+        request: Request<message::IslandStatusRequest>,
+    ) -> Result<Response<Released<message::IslandStatusResponse>>, Status> {
+        self.serve(STATUS, request, async |admitted, _| self.island_status(admitted)).await
+    }
+
+    async fn late_hits(
+        &self,
+        request: Request<message::LateHitsRequest>,
+    ) -> Result<Response<Released<message::LateHitsResponse>>, Status> {
+        self.serve(LATE_HITS, request, async |admitted, request| self.list_late_hits(admitted, request).await).await
+    }
+
+    async fn start_drill(
+        &self,
+        request: Request<message::StartDrillRequest>,
+    ) -> Result<Response<Released<message::Drill>>, Status> {
+        self.serve(START_DRILL, request, async |admitted, request| Api::start_drill(self, admitted, request).await)
+            .await
+    }
+
+    async fn stop_drill(
+        &self,
+        request: Request<message::StopDrillRequest>,
+    ) -> Result<Response<Released<message::Drill>>, Status> {
+        self.serve(STOP_DRILL, request, async |admitted, _| Api::stop_drill(self, admitted).await).await
+    }
+}

@@ -1,0 +1,117 @@
+//! The feature level, as an operator reads and raises it. `crate::level` carries it from the directory to all groups.
+
+use std::time::Duration;
+
+use model::access::function::Function;
+use model::audit::event::EventKind;
+use model::command::Command;
+use model::error::{Invalid, Refusal, RefusalCode};
+use model::known_bugs::{KnownBug, planted};
+use model::level::Level;
+use proto::v1 as message;
+use raft::outbox::of_the_cluster;
+use tonic::{Request, Response, Status};
+
+use super::v1::upgrades_server::Upgrades;
+use super::{Api, Call};
+use crate::audit::Released;
+use crate::error::ApiError;
+use crate::gate::{Admitted, Need};
+use crate::placement::Survey;
+
+pub(super) const STATUS: Call = Call { name: "upgrade_status", kind: EventKind::Administration, need: Need::Status };
+const RAISE: Call = Call {
+    name: "upgrade_raise",
+    kind: EventKind::Administration,
+    need: Need::Function(Function::ClusterAdministration),
+};
+
+/// How long the status waits for a group's leader: it is told without one as well.
+const STATUS_WAIT: Duration = Duration::from_millis(300);
+
+impl Api {
+    /// The lowest and the highest level of a group, as this node has them.
+    pub(super) fn levels(&self) -> Result<(Level, Level), ApiError> {
+        let levels = self.0.groups.iter().map(|group| group.read(|state| state.level()));
+        let levels = levels.collect::<Result<std::collections::BTreeSet<_>, _>>()?;
+        Ok((levels.first().copied().unwrap_or_default(), levels.last().copied().unwrap_or_default()))
+    }
+
+    fn programs(&self, survey: &Survey) -> Result<Released<message::UpgradeResponse>, ApiError> {
+        let nodes = survey.cluster.nodes.iter().map(|(node, found)| {
+            let (level, version) = survey.programs.get(node).map_or((0, ""), |(level, version)| (level.0, version));
+            message::NodeProgram {
+                node: node.0,
+                address: found.address.clone(),
+                level: level.into(),
+                version: version.into(),
+            }
+        });
+        Ok(Released::without_record_data(message::UpgradeResponse {
+            level: self.levels()?.0.0.into(),
+            nodes: nodes.collect(),
+        }))
+    }
+
+    async fn raise_level(
+        &self,
+        admitted: &Admitted,
+        request: message::RaiseLevelRequest,
+    ) -> Result<Released<message::UpgradeResponse>, ApiError> {
+        if request.level == 0 {
+            return Err(Invalid::new("level", "is missing: levels begin with 1".into()).into());
+        }
+        let level = Level::told(request.level);
+        let survey = Survey::of(&self.0.groups, &[], admitted.left()?).await?;
+        let raise = async {
+            if level <= self.levels()?.0 {
+                return Ok(());
+            }
+            if let Some(why) = hindrance(&survey, level).filter(|_| !planted(KnownBug::RaisedWithoutAsking)) {
+                return Err(Refusal::new(RefusalCode::WrongState, why).into());
+            }
+            // The directory first: from there on the cluster finishes it by itself.
+            for group in self.0.groups.iter() {
+                group.propose(&of_the_cluster(Command::RaiseLevel(level)), admitted.left()?).await?;
+                group.linearize(admitted.left()?).await?;
+            }
+            Ok(())
+        };
+        self.administer(RAISE, admitted, raise).await?;
+        self.programs(&survey)
+    }
+}
+
+/// Why the cluster must not go to a level now.
+fn hindrance(survey: &Survey, level: Level) -> Option<String> {
+    if let Some((group, _)) = survey.cluster.groups.iter().find(|(_, members)| members.leader.is_none()) {
+        return Some(format!("it is not known who the members of {group} are just now; try again"));
+    }
+    survey.cluster.nodes.keys().find_map(|node| match survey.programs.get(node) {
+        None => Some(format!(
+            "node {node} does not answer, so nobody knows whether it reads level {level}; start it, or remove it"
+        )),
+        Some((known, _)) if *known < level => {
+            Some(format!("node {node} knows level {known}, not {level}; upgrade it first"))
+        }
+        Some(_) => None,
+    })
+}
+
+#[tonic::async_trait]
+impl Upgrades for Api {
+    async fn status(
+        &self,
+        request: Request<message::UpgradeStatusRequest>,
+    ) -> Result<Response<Released<message::UpgradeResponse>>, Status> {
+        self.serve(STATUS, request, async |_, _| self.programs(&Survey::of(&self.0.groups, &[], STATUS_WAIT).await?))
+            .await
+    }
+
+    async fn raise(
+        &self,
+        request: Request<message::RaiseLevelRequest>,
+    ) -> Result<Response<Released<message::UpgradeResponse>>, Status> {
+        self.serve(RAISE, request, async |admitted, request| self.raise_level(admitted, request).await).await
+    }
+}

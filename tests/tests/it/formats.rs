@@ -1,0 +1,111 @@
+//! What was ever stored or sent is still read, and every format has a fixture (`formats/README.md`).
+
+use std::collections::BTreeSet;
+
+use model::audit::event::EventPayload;
+use model::codec::{Stored, fixtures};
+use model::envelope::Envelope;
+use model::ids::from_hex;
+use portcullis_tests::{files_below, workspace_root};
+
+fn read(path: &str) -> String {
+    std::fs::read_to_string(workspace_root().join(path)).unwrap()
+}
+
+/// The number in each line of a text that has these words before it.
+fn numbers_after(text: &str, words: &str) -> Vec<u16> {
+    text.lines().filter_map(|line| line.strip_prefix(words)?.trim_end_matches(';').parse().ok()).collect()
+}
+
+#[test]
+fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
+    let (lines, mut tags) = (read("formats/stored.txt"), BTreeSet::new());
+    macro_rules! reads {
+        ($($module:path => $($name:ident),+;)+) => { $({
+            use $module as module;
+            $(
+                fixtures::<module::$name>(&lines).unwrap();
+                assert!(tags.insert(module::$name::TAG), "the tag of {} is another's as well", stringify!($name));
+            )+
+        })+ };
+    }
+    reads! {
+        model::access::policy_bundle => PolicyBundle, ProposedBundle;
+        model::audit::event => EventDraft;
+        model::audit::leaf => StoredLeaf;
+        model::audit::merkle => Frontier;
+        model::audit::published => Published;
+        model::audit::shard => Shard;
+        model::budget => BudgetsInForce, Shown;
+        model::command => Outcome, Remembered;
+        model::command::cluster => ClusterInfo, NodeInfo;
+        model::command::import => ImportState;
+        model::crossing => Crossing;
+        model::data_key => DataKey;
+        model::disclosure::case => DisclosureCase, CaseText;
+        model::disclosure::rule => Accounting;
+        model::envelope => Envelope;
+        model::feed => Change;
+        model::image => Image, StoredImage;
+        model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged;
+        model::level => Level;
+        model::life => Mailbox;
+        model::link => Link;
+        model::lookout => Lookout;
+        model::outbox => Posted;
+        model::overrides => Override, StoredOverride;
+        model::people => Agency, Agreement, Ceremony, Credential, Memorandum, Personal, Profile, Role, Scores;
+        model::people::signing => Signatures, SigningKey;
+        model::placement => Applied;
+        model::policy => Policies;
+        model::record => StoredRecord;
+        model::reference => Table;
+        model::root_register => RootRegister;
+        model::seal => Sealed;
+        model::session => Session;
+        model::slots => SlotMap;
+        model::subject => Discrepancy, SubjectRecord;
+        model::totp => CodeSecret;
+        model::travel_document => TravelDocument;
+    }
+    // What a key file holds is private to `root_key.rs`, and read there.
+    tags.insert(72);
+    let sources = files_below(&workspace_root().join("model/src")).into_iter().map(std::fs::read_to_string);
+    let declared = sources.flatten().flat_map(|source| numbers_after(&source, "    const TAG: u16 = "));
+    assert_eq!(declared.collect::<BTreeSet<_>>(), tags, "a new stored type belongs into this test");
+}
+
+#[test]
+fn every_command_has_a_fixture() {
+    let envelopes = fixtures::<Envelope>(&read("formats/stored.txt")).unwrap();
+    let source = read("model/src/command/mod.rs");
+    let variants = source.split("pub enum Command {").nth(1).unwrap().split("\n    }").next().unwrap();
+    let declared = variants.lines().filter_map(|line| line.trim().split_once(" => ")?.0.parse().ok());
+    let read: BTreeSet<u16> = envelopes.iter().map(|envelope| envelope.command.number()).collect();
+    assert_eq!(read, declared.collect());
+}
+
+#[test]
+fn leaves_and_payloads_of_the_audit_log_read_as_they_were() {
+    let lines = read("formats/stored.txt");
+    let leaves = fixtures::<model::audit::leaf::StoredLeaf>(&lines).unwrap();
+    let versions = leaves.iter().map(|stored| model::audit::leaf::Leaf::read(&stored.bytes).unwrap().version);
+    assert!(versions.collect::<BTreeSet<_>>().is_superset(&[2, 4].into()));
+    let payloads = read("formats/payloads.txt");
+    assert!(payloads.lines().count() > 20);
+    for line in payloads.lines() {
+        let bytes = from_hex(line.rsplit(' ').next().unwrap()).unwrap();
+        assert_eq!(EventPayload::from_cbor(&bytes).unwrap().to_cbor(), bytes, "{line}");
+    }
+}
+
+#[test]
+fn no_call_and_no_field_of_the_protocols_has_changed_or_gone() {
+    let kept = read("formats/protocol.txt");
+    let (kept, now): (BTreeSet<&str>, BTreeSet<&str>) = (kept.lines().collect(), proto::PROTOCOL.lines().collect());
+    let lines = |one: &BTreeSet<&str>, other: &BTreeSet<&str>| {
+        one.iter().filter(|line| !other.contains(**line)).map(|line| format!("{line}\n")).collect::<String>()
+    };
+    assert!(now.is_superset(&kept), "older nodes and clients still send these:\n{}", lines(&kept, &now));
+    assert!(kept.is_superset(&now), "these are new; add them to formats/protocol.txt:\n{}", lines(&now, &kept));
+}

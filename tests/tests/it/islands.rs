@@ -1,0 +1,221 @@
+//! A port with a node of its own goes on answering when it is cut off, and hands over what it did when it is back.
+
+use std::process::Command;
+use std::time::{Duration, Instant};
+
+use client::v1;
+use portcullis_tests::{Cli, Playground, a_year_from_now, client_of, question_named, wait_for, workspace_root};
+use serde_json::{Value, json};
+
+use crate::inspector::blocks;
+
+const PORT: u64 = 4;
+const KNOWN: &str = "Ottilie Vandermolen";
+const MISSED: &str = "Casimir Oyelaran-Thwaite";
+const GONE: &str = "Perpetua Lindqvist";
+const SOON: Duration = Duration::from_secs(60);
+
+fn create(cli: &Cli, name: &str) -> String {
+    let created = cli.json(&["lookout", "create", "--name", name, "--action", "refer", "--reason", "warrant 17"]);
+    created["id"].as_str().unwrap().to_string()
+}
+
+/// Three nodes that vote and the port's, which has a lookout on `KNOWN` and could be an island; and the port's command line.
+fn with_a_port() -> (Playground, Cli) {
+    let playground = Playground::start();
+    let cli = playground.cli();
+    let address = playground.add_node(PORT, &["--port", "2404"]);
+    cli.json(&["placement", "apply", "--add", &address]);
+    create(&cli, KNOWN);
+    playground.wait_ready(PORT);
+    playground.caught_up();
+    let port = Cli::with_context(&playground.path("data/context-port-2404.json"));
+    status_when(&port, "the port could be an island", |status| status["spools"] == "ready");
+    (playground, port)
+}
+
+fn status_when(cli: &Cli, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
+    wait_for(what, SOON, || {
+        let ran = cli.run(&["island", "status"]);
+        (ran.code == Some(0)).then(|| ran.json()).filter(&is_so)
+    })
+}
+
+fn authorise(port: &Cli) {
+    port.json(&["island", "authorise", "--hours", "2"]);
+    status_when(port, "the port has heard of it", |status| status["authorisations"][0]["port"] == "2404");
+}
+
+fn ask(cli: &Cli, name: &str) -> Value {
+    cli.json(&["screen", "--name", name])
+}
+
+#[test]
+fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it_let_pass() {
+    let (playground, port) = with_a_port();
+    let inland = playground.cli_of(1);
+    inland.run(&["drill", "start", "--port", "2404", "--for", "10m"]).fails(7, &["not authorised"]);
+    inland.run(&["drill", "start", "--region", "local", "--for", "10m"]).fails(7, &["would have no quorum"]);
+    authorise(&port);
+    let whole = ask(&port, KNOWN);
+    assert_eq!((&whole["as_of"]["mode"], &whole["hits"][0]["reason"]), (&json!("connected"), &json!("warrant 17")));
+
+    inland.json(&["drill", "start", "--port", "2404", "--for", "10m"]);
+    status_when(&port, "the port is cut off", |status| status["connected"] == false);
+    let (missed, gone) = (create(&inland, MISSED), create(&inland, GONE));
+    let known = ask(&port, KNOWN);
+    assert_eq!((&known["as_of"]["mode"], &known["audit"]["released_by"]), (&json!("island"), &json!("spool")));
+    assert_eq!((&known["hits"][0]["action"], &known["hits"][0]["reason"]), (&json!("refer"), &json!("")), "{known}");
+    let passed = port.json(&["primary", "inspect", "--lane", "7", "--name", MISSED]);
+    assert_eq!((&passed["advice"], &passed["as_of"]["mode"]), (&json!("go"), &json!("island")));
+    assert_eq!(ask(&port, GONE)["hits"], json!([]));
+    inland.json(&["lookout", "off-primary", &gone]);
+    // Whoever reaches a connected node as well is not left with the island.
+    assert_eq!(ask(&playground.cli(), MISSED)["hits"][0]["id"], json!(missed));
+
+    status_when(&port, "its copy is too old to decide on", |status| status["copy_age_ms"].as_u64() > Some(2_500));
+    let hurried = playground.context().with("hurried", "endpoints", json!([playground.node(PORT).grpc]));
+    let hurried = Cli::with_context(&hurried.with("hurried", "deadline_ms", json!(1_000)).path);
+    for other in [&["lookout", "show", &missed][..], &["lookout", "list"], &["find", "--name", KNOWN]] {
+        let ran = hurried.run(other);
+        assert!(ran.code != Some(0) && ran.stdout.is_empty(), "{other:?}: {}", ran.stdout);
+    }
+    inland.run(&["cluster", "remove-node", "4"]).fails(7, &["in its spools"]);
+    assert_eq!(inland.run(&["drill", "report"]).code, Some(1), "nothing is handed over yet");
+
+    inland.json(&["drill", "stop"]);
+    let report = wait_for("all is handed over and judged", SOON, || {
+        let ran = inland.run(&["drill", "report"]);
+        (ran.code == Some(0)).then(|| ran.json())
+    });
+    let node = &report["nodes"][0];
+    assert!(node["answers"].as_u64() >= Some(3) && node["late_hits"].as_u64() >= Some(2), "{report}");
+    assert_eq!((&node["closed_by"], &node["incidents"]), (&json!("connected"), &json!(0)));
+    let late = port.json(&["island", "late-hits"]);
+    let of = |id: &str| late["answers"].as_array().unwrap().iter().rfind(|it| it["hits"][0]["id"] == id).cloned();
+    let at_the_lane = of(&missed).expect("the lookout that the lane had missed");
+    assert_eq!((&at_the_lane["encounter"], &at_the_lane["lane"]), (&passed["encounter"], &json!("7")));
+    assert_eq!(at_the_lane["hits"][0]["asked"], MISSED);
+    assert!(of(&gone).is_some(), "also one that came and went meanwhile: {late}");
+    let notices = inland.json(&["notice", "list"]);
+    assert!(
+        notices["notices"].as_array().unwrap().iter().any(|it| it["kind"] == "late-hit" && it["record"] == *missed)
+    );
+
+    // Every answer that the port's officers kept a receipt of stands in the log.
+    assert_eq!(port.json(&["audit", "verify", "--receipts"])["ok"], true);
+    let shown = inland.json(&["audit", "shown", "--receipt", known["audit"]["receipt"].as_str().unwrap()]);
+    assert_eq!(shown["compared"], "same", "{shown}");
+    assert_eq!(inland.json(&["audit", "verify"])["ok"], true);
+    // Also by the inspector's script, which has nothing of ours.
+    let page = std::fs::read_to_string(workspace_root().join("docs/audit.md")).unwrap();
+    let script = blocks(&page).into_iter().find(|block| block.info == "python").unwrap().text;
+    inland.json(&["audit", "export", "--out", &playground.text_path("log")]);
+    let files = ["log", "data/context-port-2404.json.receipts", "data/audit.policy"].map(|it| playground.path(it));
+    let ran = Command::new("python3").args(["-c", &script, "receipts"]).args(files).arg("0").output().unwrap();
+    let said = String::from_utf8_lossy(&ran.stdout);
+    assert!(ran.status.success() && said.contains("and 0 are of another log or time"), "{said} {ran:?}");
+}
+
+#[test]
+fn a_document_reported_and_an_override_ended_meanwhile_are_late_hits_and_the_audit_finds_answers_by_their_own_time() {
+    let (playground, port) = with_a_port();
+    let inland = playground.cli_of(1);
+    let lookout = create(&inland, MISSED);
+    let innocent = ["--name", MISSED, "--document", "L9988777"];
+    let expires = a_year_from_now();
+    let why = ["--reason", "another man", "--expires", &expires];
+    let spared = inland.json(&[&["override", "record", &lookout], &innocent[..], &why].concat());
+    let passport = inland.json(&["document", "add", "--number", "P1234567", "--country", "SWE", "--name", GONE]);
+    authorise(&port);
+    playground.caught_up();
+    inland.json(&["drill", "start", "--port", "2404", "--for", "10m"]);
+    status_when(&port, "the port is cut off", |status| status["connected"] == false);
+    inland.json(&["override", "end", &lookout, spared["id"].as_str().unwrap()]);
+    inland.json(&["document", "status", passport["id"].as_str().unwrap(), "stolen"]);
+    for who in [&innocent[..], &["--name", GONE, "--document", "P1234567", "--document-country", "SWE"]] {
+        let passed = port.json(&[&["primary", "inspect", "--lane", "7"], who].concat());
+        assert_eq!((&passed["advice"], &passed["as_of"]["mode"]), (&json!("go"), &json!("island")), "{passed}");
+    }
+
+    inland.json(&["drill", "stop"]);
+    wait_for("all is handed over and judged", SOON, || {
+        (inland.run(&["drill", "report"]).code == Some(0)).then_some(())
+    });
+    let late = port.json(&["island", "late-hits"]);
+    assert_eq!(late["answers"][0]["documents"], json!([{ "asked": GONE, "state": "stolen" }]), "{late}");
+    assert_eq!(late["answers"][1]["hits"][0]["id"], json!(lookout), "{late}");
+
+    let search = |more: &[&str]| inland.run(&[&["audit", "search", "--kind", "inspect"], more].concat()).ok().lines();
+    let both = search(&[]);
+    let between = both[1]["at"].as_str().unwrap();
+    assert_eq!([search(&["--until", between]), search(&["--since", between])], [[both[0].clone()], [both[1].clone()]]);
+}
+
+#[test]
+fn a_port_that_was_removed_while_it_was_cut_off_hands_over_all_the_same_and_then_closes() {
+    let (playground, port) = with_a_port();
+    authorise(&port);
+    (1..=3).for_each(|node| playground.kill(node));
+    let receipt = ask(&port, KNOWN)["audit"]["receipt"].as_str().unwrap().to_string();
+    playground.kill(PORT);
+    (1..=3).for_each(|node| playground.restart(node));
+    (1..=3).for_each(|node| playground.wait_ready(node));
+    let inland = playground.cli_of(1);
+    inland.json(&["cluster", "remove-node", "4"]);
+    playground.restart(PORT);
+    status_when(&port, "it has closed with empty spools", |it| it["spools"] == "removed" && it["spooled"] == 0);
+    assert_eq!(inland.json(&["audit", "shown", "--receipt", &receipt])["compared"], "same");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_port_answers_through_the_death_of_all_other_nodes_and_its_own_restart_and_loses_no_event() {
+    let (playground, port) = with_a_port();
+    authorise(&port);
+    let lane = client_of(vec![playground.node(PORT).grpc], playground.context().files(), Duration::from_secs(10));
+    let (mut receipts, mut longest) = (Vec::new(), Duration::ZERO);
+    let mut ask = async || {
+        let begun = Instant::now();
+        let answer = lane.screen(question_named(KNOWN, "local")).await.unwrap();
+        longest = longest.max(begun.elapsed());
+        assert!(answer.hits.len() == 1 && !answer.partial, "{answer:?}");
+        receipts.push(answer.audit.unwrap().receipt);
+        answer.as_of.unwrap()
+    };
+    assert_eq!(ask().await.mode, "connected");
+    (1..=3).for_each(|node| playground.kill(node));
+    for _ in 0..20 {
+        assert_eq!(ask().await.mode, "island");
+    }
+    // Its sessions go with it: the lane logs on again, by its certificate.
+    playground.kill(PORT);
+    playground.restart(PORT);
+    status_when(&port, "the port runs again", |status| status["connected"] == false && status["spools"] == "ready");
+    let again = ask().await;
+    assert!(again.mode == "island" && again.age_seconds >= 1, "{again:?}");
+    port.json(&["logout"]);
+    assert_eq!(self::ask(&port, KNOWN)["as_of"]["mode"], "island");
+    println!("the longest wait for an answer: {longest:?}");
+
+    (1..=3).for_each(|node| playground.restart(node));
+    status_when(&port, "all is handed over", |status| status["connected"] == true && status["spooled"] == 0);
+    let auditor = playground.auditor();
+    for receipt in receipts {
+        let shown = auditor.shown(v1::ShownRequest { receipt: receipt.clone(), ..Default::default() }).await.unwrap();
+        assert_eq!(shown.event.unwrap().receipt, receipt);
+    }
+}
+
+#[test]
+fn a_port_whose_authorisation_was_withdrawn_answers_nothing_alone_and_says_why() {
+    let (playground, port) = with_a_port();
+    authorise(&port);
+    assert_ne!(playground.cli_as("officer").run(&["island", "authorise"]).code, Some(0), "he is no supervisor");
+    ask(&port, KNOWN);
+    port.json(&["island", "withdraw"]);
+    status_when(&port, "the port has heard of it", |status| status["authorisations"] == json!([]));
+    (1..=3).for_each(|node| playground.kill(node));
+    status_when(&port, "its copy is too old to decide on", |status| status["copy_age_ms"].as_u64() > Some(2_500));
+    let ran = port.run(&["screen", "--name", KNOWN]).says(&["island is closed", "no supervisor has authorised it"]);
+    assert!(ran.code != Some(0) && ran.stdout.is_empty());
+}

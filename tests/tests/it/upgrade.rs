@@ -1,0 +1,65 @@
+//! Five nodes go to a new program one after the other while they serve, and back, until the level is raised.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::time::Duration;
+
+use portcullis_tests::{Playground, PlaygroundOptions, program_with_flags, wait_for};
+use serde_json::Value;
+
+use crate::placement::load;
+
+#[tokio::test(flavor = "multi_thread")]
+async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_back_once_the_level_is_raised() {
+    static OVER: AtomicBool = AtomicBool::new(false);
+    let dir = tempfile::tempdir().unwrap();
+    let flags = dir.path().join("flags");
+    let start_at = |level: u16| std::fs::write(&flags, format!("--feature-level {level}")).unwrap();
+    start_at(1);
+    let node_program = Some(program_with_flags(dir.path(), &format!("$(cat '{}')", flags.display())));
+    let playground = Playground::start_with(PlaygroundOptions { nodes: 5, node_program, ..Default::default() });
+    let cli = playground.cli();
+    let roll = |node: u64, level: u16| {
+        playground.stop_node(node);
+        start_at(level);
+        playground.restart(node);
+        playground.wait_ready(node);
+    };
+    let known = |status: &Value| -> Vec<u64> {
+        status["nodes"].as_array().unwrap().iter().map(|node| node["level"].as_u64().unwrap()).collect()
+    };
+
+    let load = tokio::spawn(load(playground.client(), &OVER));
+    (1..=4).for_each(|node| roll(node, 2));
+    assert_eq!(known(&cli.json(&["upgrade", "status"])), [2, 2, 2, 2, 1]);
+    cli.run(&["upgrade", "raise", "2"]).fails(7, &["node 5 knows level 1"]);
+    let new = playground.cli_of(1);
+    new.run(&["placement", "apply"]).fails(7, &["needs feature level 2"]);
+    new.run(&["role", "put", "chief", "--function", "island-authorise"]).fails(7, &["needs feature level 2"]);
+    roll(2, 1);
+    [2, 5].into_iter().for_each(|node| roll(node, 2));
+    assert_eq!(cli.json(&["upgrade", "raise", "2"])["level"], 2);
+    cli.json(&["role", "put", "chief", "--function", "island-authorise"]);
+
+    let has_heard = || (playground.cli_of(3).json(&["upgrade", "status"])["level"] == 2).then_some(());
+    wait_for("node 3 has heard of it", Duration::from_secs(20), has_heard);
+    playground.stop_node(3);
+    start_at(1);
+    playground.restart(3);
+    let refused = || playground.node_log(3).contains("feature level 2").then_some(());
+    wait_for("the old program refuses the data", Duration::from_secs(20), refused);
+    let old = playground.add_node(6, &[]);
+    new.run(&["cluster", "add-node", "6", &old]).fails(2, &["knows feature level 1"]);
+    start_at(2);
+    playground.restart(3);
+    playground.wait_ready(3);
+
+    OVER.store(true, Ordering::Relaxed);
+    let (done, failed) = load.await.unwrap();
+    println!("{done} writes and as many questions");
+    assert!(done > 0 && failed.is_empty(), "of {done}: {failed:?}");
+    // After that the node has all that was acknowledged.
+    new.json(&["screen", "--document", "T0000001", "--freshness", "linearizable"]);
+    let all = new.run(&["lookout", "list", "--all"]).ok().lines();
+    assert_eq!(all.len(), done, "no write is lost");
+    assert_eq!(new.json(&["audit", "verify"])["ok"], true);
+}

@@ -238,6 +238,8 @@ pub fn founding(world: &World) -> v1::FoundRequest {
         }),
         roles: ROLES
             .iter()
+            // The oldest program does not know its function.
+            .filter(|(role, _)| !(world.upgraded && *role == "port"))
             .map(|(role, functions)| v1::FoundingRole { id: role.to_string(), functions: texts(functions) })
             .collect(),
         founders: accounts(world).into_iter().map(founder).collect(),

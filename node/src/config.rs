@@ -91,7 +91,7 @@ pub struct Arguments {
     #[arg(long, value_name = "HOURS", default_value_t = IslandLimits::default().copy_age_max.as_secs() / 3_600)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=ISLAND_HOURS_MAX))]
     pub island_hours: u64,
-    /// An island closes when so many events wait in its spools; each takes about a kilobyte on both devices
+    /// An island closes when so many events wait in its spools
     #[arg(long, value_name = "N", default_value_t = IslandLimits::default().spooled_max)]
     #[arg(value_parser = clap::value_parser!(u64).range(10..=100_000_000))]
     pub spool_events: u64,

@@ -14,7 +14,7 @@ use tonic::{Request, Response, Status};
 
 use crate::Client;
 use crate::endpoints::Kind;
-use crate::error::{BUSY, ClientError, Failure, SLOW_DOWN};
+use crate::error::{BUSY, ClientError, DEADLINE, Failure, SLOW_DOWN};
 use crate::session::{SESSION_NEEDED, STEP_UP_NEEDED};
 
 /// Bytes of an answer that are taken: a node's messages are bounded, and a margin covers their frame.
@@ -334,7 +334,9 @@ impl Client {
             if course.maybe_done && plan.effect == Effect::Change {
                 return Err(course.finish(failure.error, failure.settles));
             }
-            if failure.said {
+            // The last attempt has only what is left of the deadline: that this was too little explains nothing.
+            let cut_short = failure.error.code == DEADLINE && timeout < plan.attempt;
+            if failure.said && !(cut_short && said.is_some()) {
                 said = Some(failure.error.clone());
             }
             let mut pause = Duration::ZERO;

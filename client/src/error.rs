@@ -11,6 +11,9 @@ pub const SLOW_DOWN: &str = "slow-down";
 /// The code of a node that has no room for a request.
 pub(crate) const BUSY: &str = "busy";
 
+/// The code of a node that was not done when the time of the attempt was over.
+pub(crate) const DEADLINE: &str = "deadline";
+
 /// What an error asks of the caller.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum ErrorKind {

@@ -235,6 +235,16 @@ async fn who_is_told_to_slow_down_waits_and_asks_no_other_node_instead() {
     assert!(started.elapsed() < LONG && fake.calls("n2:1").is_empty());
 }
 
+#[tokio::test]
+async fn a_last_attempt_that_had_no_time_left_does_not_hide_why_the_others_failed() {
+    let closed = with_code(Status::unavailable("its island is closed"), "island-closed");
+    let late = with_code(Status::deadline_exceeded("late"), "deadline");
+    let fake = Fake::new([&[Fail(closed), Fail(late)]]);
+    let less_than_an_attempt = client(&fake, LONG).shared.config.attempt - Duration::from_millis(1);
+    let error = client(&fake, less_than_an_attempt).screen(v1::ScreenRequest::default()).await.expect_err("closed");
+    assert_eq!(error.code, "island-closed", "after {} attempts", fake.calls("n1:1").len());
+}
+
 fn entries(row: u64) -> Vec<v1::ImportEntry> {
     vec![v1::ImportEntry { row, source_ref: row.to_string(), lookout: None }]
 }

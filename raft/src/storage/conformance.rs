@@ -148,6 +148,12 @@ async fn snapshots(engine: &dyn Engine) {
     assert!(to.verify(&manifest, bad).await.is_err());
     let kept = to.received(&manifest).await.unwrap();
     assert!(kept.iter().all(|bytes| *bytes == 0), "what is whole and wrong is dropped");
+    for (number, file) in manifest.files.iter().enumerate() {
+        to.receive(&manifest, number, 0, &vec![0xa5; file.length as usize]).unwrap();
+    }
+    assert!(to.verify(&manifest, fine.clone()).await.is_err());
+    let kept = to.received(&manifest).await.unwrap();
+    assert!(kept.len() > 1 && kept.iter().all(|bytes| *bytes == 0), "all damaged files go at once: {kept:?}");
     transfer(&*from, "one", &*to, None).await;
     to.verify(&manifest, fine.clone()).await.unwrap();
     to.install(&manifest).await.unwrap();

@@ -483,16 +483,21 @@ impl StateStore for MemoryStore {
         Box::pin(async move {
             let mut kept = lock(&self.kept);
             let files = kept.incoming.entry(manifest.digest()).or_default();
-            let mut table = Table::new();
+            let (mut table, mut wrong) = (Table::new(), None);
             for file in &manifest.files {
                 let bytes = files.get(&file.name).map(Vec::as_slice).unwrap_or_default();
-                if <[u8; 32]>::from(Sha256::digest(bytes)) != file.sha256 || bytes.len() as u64 != file.length {
-                    if bytes.len() as u64 == file.length {
-                        files.remove(&file.name);
-                    }
-                    return Err(StorageError::Snapshot(format!("{} does not have its digest", file.name)));
+                let whole = bytes.len() as u64 == file.length;
+                if whole && <[u8; 32]>::from(Sha256::digest(bytes)) == file.sha256 {
+                    read_rows(bytes, &mut table)?;
+                    continue;
                 }
-                read_rows(bytes, &mut table)?;
+                wrong.get_or_insert(&file.name);
+                if whole {
+                    files.remove(&file.name);
+                }
+            }
+            if let Some(name) = wrong {
+                return Err(StorageError::Snapshot(format!("{name} does not have its digest")));
             }
             let checked = check(&table);
             if checked.is_err() {

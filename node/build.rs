@@ -22,6 +22,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "portcullis/v1/islands.proto",
             "portcullis/v1/placement.proto",
             "portcullis/v1/upgrades.proto",
+            "portcullis/v1/slots.proto",
         ],
         ["../proto"],
     )?;

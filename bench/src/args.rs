@@ -35,6 +35,7 @@ Phases run in this order, whatever the order of the flag:
   people        a directory of many accounts: memory of each node, and screens beside them
   idle          processor use of nodes that have six groups and nothing to do
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
+  slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
 
 A run on tmpfs measures no disk: the report names the file system of the data directory.";
 
@@ -57,6 +58,7 @@ pub enum Phase {
     People,
     Idle,
     Lane,
+    Slots,
 }
 
 /// The form of the report on stdout.
@@ -96,6 +98,9 @@ pub struct Args {
     /// Of ten questions of the phase overload, those at primary; desk and batches share the others.
     #[arg(long, default_value_t = 4, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=8))]
     pub lane_tenths: u8,
+    /// Of `slots`: rows that are copied in a second.
+    #[arg(long, value_name = "ROWS", default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
+    pub move_rate: u32,
     /// Persons of the phase lane, who cross on one day; a tenth as many are looked for.
     #[arg(long, default_value_t = 1_000_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub persons: u32,
@@ -128,7 +133,7 @@ pub struct Args {
 impl Args {
     /// Whether a phase was asked for.
     pub fn wants(&self, phase: Phase) -> bool {
-        (self.phase.is_empty() && phase != Phase::Lane) || self.phase.contains(&phase)
+        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots].contains(&phase)) || self.phase.contains(&phase)
     }
 }
 

@@ -17,6 +17,7 @@ use crate::phases::memory::Memory;
 use crate::phases::overload::{Loaded, Overload};
 use crate::phases::people::People;
 use crate::phases::sign_on::SignOn;
+use crate::phases::slots::Span;
 use crate::phases::timing::Timing;
 
 /// The report; what was not measured is empty or null.
@@ -38,6 +39,7 @@ pub struct Report {
     pub people: Option<People>,
     pub idle: Vec<Idle>,
     pub lane: Option<Lane>,
+    pub slots: Vec<Span>,
 }
 
 impl Report {
@@ -61,6 +63,7 @@ impl Report {
             people: None,
             idle,
             lane: None,
+            slots: Vec::new(),
         }
     }
 
@@ -77,6 +80,15 @@ impl Report {
         let flood = self.flood.as_ref().map_or(0, |flood| failed(&flood.before) + flood.answers_without_event as u64);
         let audit = self.audit.as_ref().map_or(0, |audit| audit.errors);
         let failover = self.failover.as_ref().map_or(0, |failover| failover.errors);
-        refused + load + rejected + overload + flood + audit + failover + self.lane.as_ref().map_or(0, Lane::errors)
+        let slots: u64 = self.slots.iter().map(|span| span.errors + span.missed).sum();
+        refused
+            + slots
+            + load
+            + rejected
+            + overload
+            + flood
+            + audit
+            + failover
+            + self.lane.as_ref().map_or(0, Lane::errors)
     }
 }

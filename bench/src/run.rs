@@ -14,7 +14,9 @@ use crate::cluster::{Cluster, Manner, NODES};
 use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
-use crate::phases::{audit, failover, flood, gate, idle, import, lane, memory, overload, people, sign_on, timing};
+use crate::phases::{
+    audit, failover, flood, gate, idle, import, lane, memory, overload, people, sign_on, slots, timing,
+};
 use crate::report::Report;
 use crate::sample::Sample;
 use crate::settle::settle;
@@ -84,6 +86,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Lane) {
         run.lane().await?;
+    }
+    if args.wants(Phase::Slots) {
+        run.slots(&config).await?;
     }
     output.document(&run.report)?;
     Ok(run.report.errors())
@@ -219,6 +224,15 @@ impl Run<'_> {
         self.output.text(&sign_on::to_text(&measured))?;
         self.report.sign_on = measured;
         Ok(())
+    }
+
+    async fn slots(&mut self, config: &Config) -> Result<(), BenchError> {
+        let cluster = self.cluster("moved", RECORDS_GROUPS).await?;
+        import::import(&cluster, "csv", &self.list(config)?).await?;
+        settle(&cluster).await?;
+        let how = (RECORDS_GROUPS, self.args.move_rate);
+        self.report.slots = slots::measure(&cluster, &self.supply, how, self.times()).await?;
+        self.output.text(&slots::to_text(&self.report.slots))
     }
 
     async fn overload(&mut self, config: &Config) -> Result<(), BenchError> {

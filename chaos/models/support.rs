@@ -51,6 +51,7 @@ use model::policy::Policies;
 use model::record::{AccessLevel, Dataset, Draft, RecordKind, StoredRecord};
 use model::reference::{Table, TableName};
 use model::root_register::RootRegister;
+use model::scale::{Held, Row, Scale, SlotView};
 use model::seal::Sealed;
 use model::session::Session;
 use model::slots::SlotMap;
@@ -439,6 +440,28 @@ impl PeopleView for Stock {
     }
     fn budgets(&self) -> Read<Option<BudgetsInForce>> {
         Ok(None)
+    }
+}
+
+/// The model of a move keeps the holdings itself, and gives each group the map that follows from them.
+impl SlotView for Stock {
+    fn scale(&self) -> Read<Scale> {
+        Ok(Scale::default())
+    }
+    fn held(&self, _: SlotId) -> Read<Option<Held>> {
+        Ok(None)
+    }
+    fn row(&self, _: SlotId, _: &[u8]) -> Read<Option<Row>> {
+        Ok(None)
+    }
+    fn is_row_of(&self, _: SlotId, _: &Row) -> bool {
+        false
+    }
+    fn has_rows(&self, _: SlotId) -> Read<bool> {
+        Ok(false)
+    }
+    fn has_posted(&self, _: SlotId) -> Read<bool> {
+        Ok(false)
     }
 }
 

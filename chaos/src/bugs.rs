@@ -85,6 +85,8 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::JudgedSinceTheReturn => &["Islands"],
         Bug::RaisedWithoutAsking | Bug::NewCommandBeforeItsLevel => &["Running"],
         Bug::NewRowsBeforeTheirLevel => &["SameState"],
+        Bug::SequencesStayBehind => &["OutboxOnce", "NoUnauditedAnswer", "ExactlyOnce"],
+        Bug::TokensStayBehind | Bug::EveryCopyAnswers => &["NoMissedLookout", "TwoWorlds"],
     }
 }
 

@@ -181,7 +181,19 @@ pub enum Kind {
     Place {
         voters: u32,
     },
+    /// An operator adds the next records group.
+    AddGroup,
+    /// An operator has these slots moved to a records group; none: an even share.
+    MoveSlots {
+        to: u16,
+        slots: String,
+    },
+    /// An operator stops the move.
+    StopMove,
 }
+
+/// Of a hundred worlds whose nodes all have this program, in so many slots move.
+const SCALED_PERCENT: u64 = 40;
 
 impl Kind {
     /// The fault's name, as `report` counts it.
@@ -225,6 +237,9 @@ impl Kind {
             Self::Program { .. } => "another program",
             Self::RaiseLevel => "level to be raised",
             Self::Place { .. } => "placement applied",
+            Self::AddGroup => "group added",
+            Self::MoveSlots { .. } => "slots to be moved",
+            Self::StopMove => "move stopped",
         }
     }
 
@@ -253,9 +268,14 @@ impl Kind {
             }
             Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
             Self::HalfOpenClients { to } | Self::Transfer { to, .. } => *to >= number,
-            Self::CrashAll { .. } | Self::Night { .. } | Self::RotateKeys | Self::RaiseLevel | Self::Place { .. } => {
-                false
-            }
+            Self::CrashAll { .. }
+            | Self::Night { .. }
+            | Self::RotateKeys
+            | Self::RaiseLevel
+            | Self::Place { .. }
+            | Self::AddGroup
+            | Self::MoveSlots { .. }
+            | Self::StopMove => false,
         }
     }
 
@@ -344,6 +364,20 @@ pub fn placement(world: &World, rng: &mut Rng) -> Option<Fault> {
     let at_ms = rng.between(world.settle_ms, world.settle_ms + world.faulty_ms / 2);
     let may = world.nodes > 3 && !changes_members(world);
     (may && rng.percent(50)).then_some(Fault { at_ms, kind: Kind::Place { voters } })
+}
+
+/// A group is added and given slots while all else goes on; perhaps that is stopped half way, and perhaps slots go to one of the first groups then.
+pub fn scale_out(world: &World, rng: &mut Rng) -> Vec<Fault> {
+    if world.upgraded || !rng.percent(SCALED_PERCENT) {
+        return Vec::new();
+    }
+    let (at_ms, added) = (rng.between(world.settle_ms, world.settle_ms + world.faulty_ms / 3), world.records_groups);
+    let moved = |to: u16, slots: String| Kind::MoveSlots { to, slots };
+    let mut kinds = vec![(0, Kind::AddGroup), (1, moved(added, String::new()))];
+    kinds.extend(rng.percent(30).then(|| (rng.between(500, 4_000), Kind::StopMove)));
+    let back = moved(rng.below(added.into()) as u16, format!("{}-1023", rng.between(700, 960)));
+    kinds.extend(rng.percent(60).then(|| (rng.between(10_000, world.faulty_ms * 2 / 3), back)));
+    kinds.into_iter().map(|(after, kind)| Fault { at_ms: at_ms + after, kind }).collect()
 }
 
 /// Keys of data and the root key are replaced, and everything is sealed anew while the rest goes on.

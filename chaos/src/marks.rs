@@ -6,6 +6,10 @@ use crate::totals::Totals;
 pub const MUST_REACH: &[&str] = &[
     "a deadline took effect",
     "a late hit",
+    "a record that came back",
+    "a record that moved",
+    "a write to a slot that had moved",
+    "fault: move stopped",
     "the level was raised",
     "a command above the level was refused",
     "answered by an island",

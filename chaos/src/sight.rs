@@ -11,11 +11,13 @@ use model::codec;
 use model::data_key::DataKey;
 use model::envelope::{Caller, Decision, Envelope};
 use model::feed::Change;
-use model::ids::{GroupId, OverrideId, RecordId};
+use model::ids::{GroupId, OverrideId, RecordId, SlotId};
 use model::overrides::StoredOverride;
 use model::policy::Policies;
 use model::record::{RecordKind, StoredRecord};
 use model::root_register::RootRegister;
+use model::scale::Held;
+use model::slot_move::Claim;
 use model::time::UnixMillis;
 use raft::storage::memory::Which;
 use raft::storage::{Batch, Op, Reader, keys};
@@ -47,6 +49,8 @@ pub struct Sight {
 pub struct SeenVersion {
     pub group: GroupId,
     pub index: u64,
+    /// The ownership of its slot in which it was made.
+    pub epoch: u64,
     pub record: StoredRecord,
 }
 
@@ -56,8 +60,13 @@ pub struct SeenVersion {
 pub struct SeenOverride {
     pub group: GroupId,
     pub index: u64,
+    /// The ownership of its slot in which it was made.
+    pub epoch: u64,
     pub stored: StoredOverride,
 }
+
+/// By group, up to which entry something stands on it.
+pub type Positions = BTreeMap<GroupId, u64>;
 
 /// The rows of people and powers that a batch put into the directory, or took from it.
 #[derive(Debug, Clone)]
@@ -113,6 +122,8 @@ pub struct Seen {
     pub root_register: RootRegister,
     /// Every state of every override, by its version: as recorded, and when ended.
     pub overrides: BTreeMap<(OverrideId, u64), SeenOverride>,
+    /// By slot and ownership after the first, the group that adopted it, and the end of the shortest batch that held that entry.
+    pub adoptions: BTreeMap<(SlotId, u64), (GroupId, u64)>,
     /// Every leaf of every audit group.
     pub leaves: BTreeMap<(GroupId, u64), StoredLeaf>,
     /// By leaf hash, where it stands and when some replica had first applied it.
@@ -183,6 +194,42 @@ impl Seen {
     pub fn applied_first(&self, group: GroupId, index: u64) -> Option<u64> {
         let progress = self.progress.get(&group).map(Vec::as_slice).unwrap_or_default();
         progress.get(progress.partition_point(|(_, applied)| *applied < index)).map(|(at, _)| *at)
+    }
+
+    /// The ownerships of a slot after its first, the newest first, each with its group and position.
+    pub fn adoptions_of(&self, slot: SlotId) -> impl Iterator<Item = (u64, GroupId, u64)> {
+        self.adoptions.range((slot, 0)..=(slot, u64::MAX)).rev().map(|((_, epoch), (group, at))| (*epoch, *group, *at))
+    }
+
+    /// Whether these positions stand on what an entry made of a record, in some ownership of its slot: the group that has the newest ownership
+    /// among them has applied it, or was given it with the slot.
+    pub fn stands_on(&self, positions: &Positions, id: RecordId, (group, index, epoch): (GroupId, u64, u64)) -> bool {
+        let has = |group, index| positions.get(&group).is_some_and(|applied| *applied >= index);
+        let newest =
+            self.adoptions_of(id.slot()).find(|(_, group, at)| has(*group, *at)).map_or(1, |(epoch, ..)| epoch);
+        epoch < newest || (epoch == newest && has(group, index))
+    }
+
+    /// The same of a version.
+    pub fn has(&self, positions: &Positions, version: &SeenVersion) -> bool {
+        self.stands_on(positions, version.record.header.id, (version.group, version.index, version.epoch))
+    }
+
+    /// The same of a state of an override.
+    pub fn has_override(&self, positions: &Positions, state: &SeenOverride) -> bool {
+        self.stands_on(positions, state.stored.header.lookout, (state.group, state.index, state.epoch))
+    }
+
+    /// The group that must have a version at the end, and from which of its entries on.
+    pub fn home(&self, version: &SeenVersion) -> (GroupId, u64) {
+        let newest = self.adoptions_of(version.record.header.id.slot()).next();
+        let later = newest.filter(|(epoch, ..)| *epoch > version.epoch);
+        later.map_or((version.group, version.index), |(_, group, at)| (group, at))
+    }
+
+    /// The ownership in which a group changes a record now.
+    fn epoch(&self, group: GroupId, id: RecordId) -> u64 {
+        self.adoptions_of(id.slot()).find(|(_, owner, _)| *owner == group).map_or(1, |(epoch, ..)| epoch)
     }
 
     /// A version of a record of any kind.
@@ -363,6 +410,7 @@ impl Sight {
                 indexes.insert((change.id, change.version), index);
             }
         }
+        seen.adopted(group, batch);
         let mut beside = Vec::new();
         // Within a batch later changes meet what earlier ones left.
         let mut fresh: BTreeMap<&[u8], Option<&[u8]>> = BTreeMap::new();
@@ -437,7 +485,7 @@ impl Sight {
             seen.powers(group, batch, replica.applied, now);
         }
         for key in beside {
-            if let Some(version) = seen.beside.get_mut(&key) {
+            if let Some(version) = seen.beside.get_mut(&key).filter(|version| version.group == group) {
                 version.index = version.index.min(replica.applied);
             }
         }
@@ -569,12 +617,13 @@ impl Seen {
     ) -> Option<(RecordId, u64)> {
         let (key, record) = (version_key(key)?, codec::decode::<StoredRecord>(value).ok()?);
         self.stored.insert(key, record.clone());
+        let epoch = self.epoch(group, key.0);
         if record.header.kind != RecordKind::Lookout {
-            self.beside.entry(key).or_insert(SeenVersion { group, index: u64::MAX, record });
+            self.beside.entry(key).or_insert(SeenVersion { group, index: u64::MAX, epoch, record });
             return Some(key);
         }
         if let (false, Some(index)) = (self.versions.contains_key(&key), indexes.get(&key)) {
-            self.versions.insert(key, SeenVersion { group, index: *index, record });
+            self.versions.insert(key, SeenVersion { group, index: *index, epoch, record });
         }
         None
     }
@@ -624,8 +673,33 @@ impl Seen {
     fn override_(&mut self, group: GroupId, value: &[u8], applied: u64) {
         let Ok(stored) = codec::decode::<StoredOverride>(value) else { return };
         let key = (stored.header.id, stored.header.version());
-        let seen = self.overrides.entry(key).or_insert(SeenOverride { group, index: applied, stored });
-        seen.index = seen.index.min(applied);
+        let epoch = self.epoch(group, stored.header.lookout);
+        let seen = self.overrides.entry(key).or_insert(SeenOverride { group, index: applied, epoch, stored });
+        if seen.group == group {
+            seen.index = seen.index.min(applied);
+        }
+    }
+
+    /// Takes the slots that a batch makes a group the owner of; no two groups have the same ownership.
+    fn adopted(&mut self, group: GroupId, batch: &Batch) {
+        let rows =
+            || batch.iter().filter_map(|op| if let Op::Put(key, value) = op { Some((key, value)) } else { None });
+        for (key, value) in rows().filter(|(key, _)| key.starts_with(keys::HELD)) {
+            let position = rows().find(|(key, _)| *key == keys::APPLIED);
+            let applied = position.and_then(|(_, value)| codec::decode::<Position>(value).ok()?.applied);
+            let (Some(slot), Some(applied), Ok(held)) = (keys::held_slot(key), applied, codec::decode::<Held>(value))
+            else {
+                continue;
+            };
+            if let Claim::Owns(epoch @ 2..) | Claim::Keeps(epoch @ 2..) = held.holding.claim() {
+                let (owner, at) = self.adoptions.entry((slot, epoch)).or_insert((group, applied.index));
+                *at = applied.index.min(*at);
+                if *owner != group {
+                    let what = format!("{owner} and {group} both have ownership {epoch} of slot {}", slot.0);
+                    self.violated("Moved", 0, what);
+                }
+            }
+        }
     }
 
     fn leaf(&mut self, node: u64, group: GroupId, key: &[u8], value: &[u8], now: u64) {

@@ -201,6 +201,7 @@ impl World {
         world.faults.extend(fault::placement(&world, &mut Rng::new(seed, 15)));
         world.upgraded = world.port.is_none() && Rng::new(seed, 16).percent(UPGRADED_PERCENT);
         world.faults.extend(fault::upgrade(&world, &mut Rng::new(seed, 17)));
+        world.faults.extend(fault::scale_out(&world, &mut Rng::new(seed, 18)));
         world.faults.sort_by_key(|fault| fault.at_ms);
         world
     }
@@ -221,7 +222,7 @@ impl World {
         group.number()
     }
 
-    /// All groups.
+    /// The groups that it begins with.
     pub fn groups(&self) -> Vec<GroupId> {
         node::config::groups_of(self.records_groups)
     }

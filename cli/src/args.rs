@@ -7,7 +7,7 @@ use clap::{Parser, Subcommand};
 use crate::commands::{
     audit, batch, cluster, completion, crossing, disclosure, document, explain, factors, find, founding, generate,
     image, import, island, lane, link, lookout, matcher, notice, overrides, people, pki, placement, playground,
-    primary, query, replay, root_key, screen, sign_on, signing_key, subject, table, upgrade, witness,
+    primary, query, replay, root_key, screen, sign_on, signing_key, slots, subject, table, upgrade, witness,
 };
 use crate::output::Form;
 
@@ -133,6 +133,9 @@ pub enum Command {
     /// Choose which nodes vote, add nodes and replace dead ones, one safe step at a time.
     #[command(subcommand)]
     Placement(placement::Command),
+    /// Add groups of records, and move slots to them while the cluster serves.
+    #[command(subcommand)]
+    Slots(slots::Command),
     /// Go to a new version node by node, and let the cluster use it then.
     #[command(subcommand)]
     Upgrade(upgrade::Command),

@@ -7,7 +7,7 @@ use tonic::Status;
 
 use crate::ErrorKind;
 use crate::fake::Behaviour::{BreakAfter, Down, Fail, Hang, Part, Work};
-use crate::fake::{Fake, client, client_that};
+use crate::fake::{Fake, client, client_that, patient_client};
 
 const SHORT: Duration = Duration::from_millis(600);
 const LONG: Duration = Duration::from_secs(10);
@@ -240,8 +240,7 @@ async fn a_last_attempt_that_had_no_time_left_does_not_hide_why_the_others_faile
     let closed = with_code(Status::unavailable("its island is closed"), "island-closed");
     let late = with_code(Status::deadline_exceeded("late"), "deadline");
     let fake = Fake::new([&[Fail(closed), Fail(late)]]);
-    let less_than_an_attempt = client(&fake, LONG).shared.config.attempt - Duration::from_millis(1);
-    let error = client(&fake, less_than_an_attempt).screen(v1::ScreenRequest::default()).await.expect_err("closed");
+    let error = patient_client(&fake, SHORT).screen(v1::ScreenRequest::default()).await.expect_err("closed");
     assert_eq!(error.code, "island-closed", "after {} attempts", fake.calls("n1:1").len());
 }
 

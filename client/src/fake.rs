@@ -328,11 +328,18 @@ pub fn client(fake: &Fake, deadline: Duration) -> crate::Client {
 
 /// The same, which acknowledges a banner by itself.
 pub fn client_that(fake: &Fake, deadline: Duration, acknowledges: Option<&str>) -> crate::Client {
+    connect(fake, (deadline, Duration::from_millis(100)), acknowledges)
+}
+
+/// A client that would give one attempt more than all of its deadline.
+pub fn patient_client(fake: &Fake, deadline: Duration) -> crate::Client {
+    connect(fake, (deadline, deadline * 2), None)
+}
+
+fn connect(fake: &Fake, (deadline, attempt): (Duration, Duration), acknowledges: Option<&str>) -> crate::Client {
     let endpoints = fake.nodes.lock().expect("lock").keys().cloned().collect();
     let mut config = crate::Config::new(endpoints, "officer", "CBP", "2404", "primary");
-    config.deadline = deadline;
+    (config.deadline, config.attempt, config.attempt_write) = (deadline, attempt, attempt);
     config.acknowledges = acknowledges.map(str::to_string);
-    config.attempt = Duration::from_millis(100);
-    config.attempt_write = Duration::from_millis(100);
     crate::Client::connect(config, Arc::new(fake.clone()), Arc::new(Still), Arc::new(Still)).expect("configuration")
 }

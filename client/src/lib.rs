@@ -16,6 +16,7 @@ mod error;
 mod failover_test;
 #[cfg(test)]
 mod fake;
+mod growth;
 mod images;
 mod import;
 mod inquiries;

@@ -2,8 +2,8 @@
 
 use crate::command::{
     Command, Outcome, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure,
-    end_link, end_override, hold, import, island, load, make_key, notices, people, place, publish, put_table,
-    record_crossings, record_override, removal, remove, reseal, root_key, sweep, update,
+    end_link, end_override, hold, import, island, load, make_key, move_slots, notices, people, place, publish,
+    put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, sweep, update,
 };
 use crate::envelope::Envelope;
 use crate::error::{Refusal, RefusalCode};
@@ -150,6 +150,11 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::JudgeAnswers(command) => island::judge::decide(view, context, command),
         Command::PutPlacement(command) => place::put(view, command),
         Command::PlacementReached(id) => place::reached(view, *id),
+        Command::AddGroup(command) => scale::add_group(view, context, command),
+        Command::OrderMove(command) => scale::order(view, command),
+        Command::StopMove(id) => scale::stop(view, *id),
+        Command::MoveSettled(id) => scale::settled(view, *id),
+        Command::MoveSlots(command) => move_slots::decide(view, context, command),
     }
 }
 

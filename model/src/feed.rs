@@ -14,6 +14,11 @@ pub struct Change {
     pub version: u64,
 }
 
+impl Change {
+    /// The version of a record that has left the group with its slot.
+    pub const GONE: u64 = 0;
+}
+
 impl Stored for Change {
     const TAG: u16 = 3;
     const VERSION: u8 = 1;

@@ -181,6 +181,12 @@ bugs! {
     "new-command-before-its-level" => NewCommandBeforeItsLevel,
     /// A replica writes what its program can, and not what the level of its group says.
     "new-rows-before-their-level" => NewRowsBeforeTheirLevel,
+    /// A slot moves without the last sequences of the lanes that come from it.
+    "sequences-stay-behind" => SequencesStayBehind,
+    /// A record that has moved is not found by its numbers.
+    "tokens-stay-behind" => TokensStayBehind,
+    /// A group answers with all rows that it has, also with those of slots that are on their way.
+    "every-copy-answers" => EveryCopyAnswers,
 }
 
 impl std::fmt::Display for KnownBug {

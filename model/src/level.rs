@@ -29,8 +29,10 @@ impl Level {
     pub const FIRST: Self = Self(1);
     /// Islands, drills, placement and the function `island-authorise`; records groups keep which entry changed which lookout.
     pub const ISLANDS: Self = Self(2);
+    /// Records groups that are added, and slots that move.
+    pub const SCALE: Self = Self(3);
     /// This program's.
-    pub const NEWEST: Self = Self::ISLANDS;
+    pub const NEWEST: Self = Self::SCALE;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {
@@ -52,6 +54,11 @@ impl Level {
             | Command::JudgeAnswers(_)
             | Command::PutPlacement(_)
             | Command::PlacementReached(_) => Self::ISLANDS,
+            Command::AddGroup(_)
+            | Command::OrderMove(_)
+            | Command::StopMove(_)
+            | Command::MoveSettled(_)
+            | Command::MoveSlots(_) => Self::SCALE,
             other => functions_in(other).into_iter().map(Self::of_function).max().unwrap_or(Self::FIRST),
         }
     }

@@ -51,6 +51,7 @@ mod record_v1;
 pub mod reference;
 pub mod root_key;
 pub mod root_register;
+pub mod scale;
 pub mod screen;
 pub mod seal;
 pub mod session;

@@ -14,7 +14,7 @@
 //! What moves with a slot is all that its rules read: every version of its records with their tokens, deadlines and
 //! links, their overrides, its request ids, the cursors of the lanes that lead to it, the last sequences of the lanes
 //! that come from it, and the owner's log time (decision 16). Messages that are still in the owner's outbox stay there
-//! and are delivered from there. Nothing calls this yet; it is checked by `chaos/models/slot_move.rs`.
+//! and are delivered from there. [`crate::command::move_slots`] takes the steps; the rules are checked by `chaos/models/slot_move.rs`.
 
 use std::fmt;
 

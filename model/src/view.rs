@@ -33,6 +33,7 @@ use crate::policy::Policies;
 use crate::record::{Dataset, StoredRecord};
 use crate::reference::{Table, TableName};
 use crate::root_register::RootRegister;
+use crate::scale::{Held, Row, Scale, SlotView};
 use crate::session::Session;
 use crate::slots::SlotMap;
 use crate::time::UnixMillis;
@@ -46,7 +47,7 @@ pub struct ViewError(pub String);
 pub type Read<T> = Result<T, ViewError>;
 
 /// The state of one group as of the entry before, including what earlier entries of the same batch wrote.
-pub trait View: PeopleView {
+pub trait View: PeopleView + SlotView {
     /// The newest version of a record.
     fn record(&self, dataset: Dataset, id: RecordId) -> Read<Option<StoredRecord>>;
     /// A version of a record.
@@ -65,7 +66,7 @@ pub trait View: PeopleView {
     fn request(&self, slot: SlotId, request: RequestId) -> Read<Option<Remembered>>;
     /// The oldest remembered requests of a slot, recorded before a time.
     fn requests_before(&self, slot: SlotId, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, RequestId)>>;
-    /// The slot map as this group knows it.
+    /// The map that the cluster was founded with.
     fn slot_map(&self) -> Read<Option<SlotMap>>;
     /// The latest import of a source.
     fn import(&self, source: &SourceList) -> Read<Option<ImportState>>;
@@ -240,6 +241,12 @@ pub enum Write {
     DeleteUnjudged(u64),
     PutPlacement(Applied),
     PutLevel(Level),
+    PutScale(Scale),
+    PutHeld(SlotId, Held),
+    /// A row of a slot that moves, in a place that is free; with all that its record is found by.
+    PutRow(Row),
+    /// The same goes, by its key.
+    DeleteRow(Vec<u8>),
 }
 
 /// What a command does: writes for the store, outcome for the caller.

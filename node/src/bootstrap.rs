@@ -71,7 +71,8 @@ async fn once(
             directory.propose(&of_the_cluster(Command::InitialiseCeremony(ceremony.clone())), DEADLINE).await?;
         }
     }
-    for group in groups.records() {
+    // One that was added is given the map by `scale`.
+    for group in groups.records().filter(|group| map.groups().contains(&group.id())) {
         let known = group.read(|state| state.slot_map())?.map_or(0, |map| map.version);
         if known < map.version {
             done = false;

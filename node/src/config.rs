@@ -236,7 +236,7 @@ impl Arguments {
                 if !members.contains_key(&node) {
                     return Err(flag("initial-members", format!("node {node} is not among them")));
                 }
-                if self.records_groups == 0 || self.records_groups > 64 {
+                if self.records_groups == 0 || self.records_groups > model::limits::RECORDS_GROUPS_MAX {
                     return Err(flag("records-groups", "must be 1 to 64".into()));
                 }
                 Start::First { cluster, members, records_groups: self.records_groups }

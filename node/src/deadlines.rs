@@ -12,6 +12,7 @@ use model::ids::RequestId;
 use model::limits::SWEEP_MAX;
 use model::time::{Clock, Entropy, UnixMillis};
 use raft::group::Group;
+use raft::groups::Groups;
 use tokio_util::sync::CancellationToken;
 
 use crate::audit::Pipeline;
@@ -33,7 +34,7 @@ pub struct Sweeper {
 
 impl Sweeper {
     /// Watches a group until the node stops.
-    pub async fn keep(self, group: Group, stopping: CancellationToken) {
+    pub async fn keep(self, groups: Groups, group: Group, stopping: CancellationToken) {
         loop {
             tokio::select! {
                 () = stopping.cancelled() => return,
@@ -41,7 +42,7 @@ impl Sweeper {
             }
             let swept = tokio::select! {
                 () = stopping.cancelled() => return,
-                swept = self.sweep(&group) => swept,
+                swept = self.sweep(&groups, &group) => swept,
             };
             if let Err(error) = swept {
                 tracing::debug!(group = %group.id(), %error, "deadlines take effect later");
@@ -50,11 +51,12 @@ impl Sweeper {
     }
 
     /// Sweeps until nothing is due, or nothing changes: the log's time may be behind this clock.
-    async fn sweep(&self, group: &Group) -> Result<(), ApiError> {
+    async fn sweep(&self, groups: &Groups, group: &Group) -> Result<(), ApiError> {
         let mut last: Vec<Due> = Vec::new();
         while group.leads() {
             let now = self.clock.now();
-            let due = group.read(|state| state.due(now, SWEEP_MAX))?;
+            let Some(share) = groups.routing()?.share(group.id()).cloned() else { break };
+            let due = share.read(|state| state.due(now, SWEEP_MAX))?;
             if due.is_empty() || due == last {
                 break;
             }

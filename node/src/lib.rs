@@ -24,6 +24,7 @@ mod placement;
 mod question;
 mod records;
 mod replica;
+mod scale;
 mod searches;
 mod services;
 mod started;
@@ -48,7 +49,6 @@ use proto::transport::Accepted;
 use raft::groups::{Groups, StartError};
 use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService, Router};
 use raft::storage::StorageError;
-use search::{Compartments, Place};
 use services::v1::{
     access_policies_server::AccessPoliciesServer, agencies_server::AgenciesServer, agreements_server::AgreementsServer,
     audit_server::AuditServer, cluster_server::ClusterServer, disclosures_server::DisclosuresServer,
@@ -58,8 +58,8 @@ use services::v1::{
     matching_server::MatchingServer, memoranda_server::MemorandaServer, notices_server::NoticesServer,
     overrides_server::OverridesServer, placement_server::PlacementServer, primary_server::PrimaryServer,
     reference_server::ReferenceServer, roles_server::RolesServer, screening_server::ScreeningServer,
-    sessions_server::SessionsServer, subjects_server::SubjectsServer, upgrades_server::UpgradesServer,
-    users_server::UsersServer,
+    sessions_server::SessionsServer, slots_server::SlotsServer, subjects_server::SubjectsServer,
+    upgrades_server::UpgradesServer, users_server::UsersServer,
 };
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -74,7 +74,7 @@ pub use crate::services::other_world;
 use crate::audit::{Pipeline, Publisher};
 use crate::config::{Config, Start, groups_of};
 use crate::deadlines::Sweeper;
-use crate::env::{BoxFuture, Env, Indexes, Listener, Network};
+use crate::env::{BoxFuture, Env, Listener, Network};
 use crate::gate::{Admission, Authority, Denials, Gate, Spending, Summaries, Teller};
 use crate::identity::{Identity, IdentityError};
 use crate::island::Island;
@@ -85,7 +85,7 @@ use crate::notices::Notices;
 use crate::passwords::Passwords;
 use crate::placement::Reconciler;
 use crate::records::Records;
-use crate::replica::Replica;
+use crate::scale::{Mover, Replicas, Starter};
 use crate::services::{Api, Parts};
 use crate::started::Started;
 
@@ -166,10 +166,11 @@ impl Node {
         let mut seed = [0; 8];
         env.entropy.fill(&mut seed);
         // Election timeouts are drawn from this seed, in production as in the simulation.
-        Box::pin(raft::Seeded::scope(u64::from_le_bytes(seed), Self::start_seeded(config, env)))
+        let seed = u64::from_le_bytes(seed);
+        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, seed)))
     }
 
-    async fn start_seeded(config: Config, env: Env) -> Result<Self, NodeError> {
+    async fn start_seeded(config: Config, env: Env, seed: u64) -> Result<Self, NodeError> {
         let metrics = Metrics::new(config.searches).map_err(|error| NodeError::Metrics(error.to_string()))?;
         let identity = identify(&config, &env, &metrics).await?;
         let expected = CertificateName::node(identity.cluster, config.node);
@@ -204,16 +205,6 @@ impl Node {
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
         let tables = env.tables.clone();
-        let mut replicas = Vec::new();
-        for group in groups.records() {
-            let index = open_index(&env, group.id())?;
-            let search = metrics.search.clone();
-            let how = (env.work, config.index_linger);
-            let replica = Replica::new(group.clone(), index, tables.clone(), records.clone(), search, how);
-            tasks.spawn(replica.clone().keep_indexed(stopping.clone()));
-            tasks.spawn(keys.clone().keep_resealed(group.clone(), stopping.clone()));
-            replicas.push(replica);
-        }
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()));
         tasks.spawn(keys.clone().keep(stopping.clone()));
         for group in groups.iter().filter(|group| matches!(group.id(), GroupId::Audit(_))) {
@@ -239,7 +230,7 @@ impl Node {
         let (spending, shown) = Spending::new(directory.clone(), times, metrics.spending.clone());
         keepers.spawn(spending.clone().keep(shown, served.clone()));
         let teller = Teller {
-            directory,
+            directory: directory.clone(),
             pipeline: pipeline.clone(),
             clock: env.clock.clone(),
             entropy: env.entropy.clone(),
@@ -289,9 +280,22 @@ impl Node {
             entropy: env.entropy.clone(),
             caller: teller.caller.clone(),
         };
-        for group in groups.records() {
-            tasks.spawn(sweeper.clone().keep(group.clone(), stopping.clone()));
-        }
+        let replicas = Replicas::default();
+        let starter = Starter {
+            groups: groups.clone(),
+            replicas: replicas.clone(),
+            records: records.clone(),
+            sweeper,
+            indexes: env.indexes.clone(),
+            tables: tables.clone(),
+            metrics: metrics.search.clone(),
+            indexing: (env.work, config.index_linger),
+            tasks: tasks.clone(),
+            stopping: stopping.clone(),
+        };
+        groups.records().try_for_each(|group| starter.start(group))?;
+        tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)));
+        tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()));
         keepers.spawn(denials.clone().keep(told, teller, served.clone()));
         let (notices, asked) = Notices::new(metrics.notices_lost.clone());
         keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()));
@@ -325,7 +329,7 @@ impl Node {
         tasks.spawn(api.clone().keep_judging(node_caller));
         tasks.spawn(api.clone().keep_ending_sessions());
         if let Start::First { members, .. } = &config.start {
-            groups.initialise(members).await.map_err(NodeError::Groups)?;
+            groups.initialise(&identity.groups, members).await.map_err(NodeError::Groups)?;
         }
         let info = ClusterInfo {
             cluster: identity.cluster,
@@ -495,16 +499,6 @@ async fn listen(network: &dyn Network, address: &str) -> Result<Box<dyn Listener
     listening.map_err(|error| NodeError::Listen { address: address.to_string(), reason: error.to_string() })
 }
 
-fn open_index(env: &Env, group: GroupId) -> Result<Arc<Compartments>, NodeError> {
-    let place = match &env.indexes {
-        Indexes::Directory(root) => Place::Directory(root.join(group.to_string())),
-        Indexes::Memory => Place::Memory,
-    };
-    let index = Compartments::open(place, env.tables.clone())
-        .map_err(|error| NodeError::Index { group, reason: error.to_string() })?;
-    Ok(Arc::new(index))
-}
-
 /// Keeps the standard health service: for the node as a whole as `/readyz` is, and for screening by its name, which a node that
 /// can be an island serves without a quorum.
 async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationToken) {
@@ -619,6 +613,7 @@ async fn serve(
         .add_service(bounded!(IslandsServer))
         .add_service(bounded!(PlacementServer))
         .add_service(bounded!(UpgradesServer))
+        .add_service(bounded!(SlotsServer))
         .add_service(bounded!(SessionsServer))
         .add_service(bounded!(FoundingServer))
         .add_service(health)

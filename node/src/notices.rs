@@ -109,9 +109,9 @@ impl Notices {
 
 /// The group of a lookout that came up, unless who created it asked himself.
 fn owner(groups: &Groups, by: &UserId, met: &Met) -> Result<Option<GroupId>, GroupError> {
-    let map = groups.get(GroupId::Directory)?.read(|state| state.slot_map())?;
-    let Some(group) = map.and_then(|map| map.owner(met.id.slot())) else { return Ok(None) };
-    let record = groups.get(group)?.read(|state| state.record(met.dataset, met.id))?;
+    let routing = groups.routing()?;
+    let share = routing.holder(met.id.slot())?;
+    let (group, record) = (share.id(), share.read(|state| state.record(met.dataset, met.id))?);
     let is_news = |record: &StoredRecord| record.header.created.by != *by || met.kind == NoticeKind::MetBefore;
     Ok(record.filter(is_news).map(|_| group))
 }

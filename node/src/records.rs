@@ -232,14 +232,6 @@ impl Records {
 
     /// Where a list goes on, so that only this cluster reads it: it may be at a record that is hidden from who holds it, and
     /// is of one length wherever it is.
-    pub fn list_token(&self, group: GroupId, after: Option<RecordId>) -> Result<String, ApiError> {
-        let mut place = group.number().to_be_bytes().to_vec();
-        place.push(after.is_some().into());
-        place.extend(after.unwrap_or(RecordId([0; 16])).0);
-        self.place_token(&place)
-    }
-
-    /// The same of any list, whose place is written in bytes.
     pub fn place_token(&self, place: &[u8]) -> Result<String, ApiError> {
         let sealed = self.keys.seal(Scope::ListPosition, place).map_err(|error| unopened("a body", &error))?;
         Ok(to_hex(&[&sealed.key.to_be_bytes()[..], &sealed.nonce, &sealed.ciphertext].concat()))
@@ -253,15 +245,6 @@ impl Records {
         let (key, ciphertext) = (u32::from_be_bytes(*key), ciphertext.to_vec());
         let sealed = Sealed { algorithm: AES_256_GCM, key, nonce: *nonce, ciphertext };
         self.keys.open(Scope::ListPosition, &sealed).ok()
-    }
-
-    /// The place of such a token.
-    pub fn list_position(&self, token: &str) -> Option<(GroupId, Option<RecordId>)> {
-        let place = self.place_of(token)?;
-        let (group, rest) = place.split_first_chunk::<4>()?;
-        let ([there], id) = rest.split_first_chunk::<1>()?;
-        let id = RecordId(id.try_into().ok()?);
-        Some((GroupId::from_number(u32::from_be_bytes(*group))?, (*there == 1).then_some(id)))
     }
 
     /// A record as the API gives it to whoever sees it.

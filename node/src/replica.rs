@@ -25,6 +25,7 @@ use model::record::{RecordKind, RecordState};
 use model::screen::{Hit, Score};
 use raft::group::Group;
 use raft::machine::State;
+use raft::routing::Share;
 use raft::storage;
 use search::{Compartments, Explained, IndexError, Met, PreparedQuery, Tables, Views, explain};
 use tokio::time::Instant;
@@ -52,6 +53,8 @@ pub struct GroupHits {
     pub denied: Vec<DeniedRecord>,
     /// When the hits were there, if it was looked for more after that.
     pub answered: Option<Instant>,
+    /// Whether the group has more slots by now than it was asked about.
+    pub has_gained: bool,
 }
 
 /// What the indexes found for each search of each question.
@@ -62,6 +65,7 @@ struct Indexed {
 
 /// Why a record of a group comes up for a question, or does not.
 pub struct RecordExplained {
+    pub group: GroupId,
     pub version: u64,
     /// As it is displayed.
     pub name: String,
@@ -102,11 +106,6 @@ impl Replica {
         Self(Arc::new(Inner { group, index, judge, metrics, work, linger }))
     }
 
-    /// The group.
-    pub fn group(&self) -> &Group {
-        &self.0.group
-    }
-
     /// The log index that the search index covers.
     pub fn covered(&self) -> u64 {
         self.0.index.covered()
@@ -132,15 +131,15 @@ impl Replica {
         found.unwrap_or(false)
     }
 
-    /// Everything in this replica that the questions meet and their askers see, scored, above its threshold; the best of them, those marked
+    /// Everything in its share of this replica that the questions meet and their askers see, scored, above its threshold; the best of them, those marked
     /// that an override in force at the question's time is about.
-    pub fn ask(&self, questions: &[Question], until: Instant) -> Result<GroupHits, ApiError> {
+    pub fn ask(&self, share: &Share, questions: &[Question], until: Instant) -> Result<GroupHits, ApiError> {
         for _ in 0..VIEW_ATTEMPTS {
             // Numbers are found in the state itself; only names need the index.
             let by_name =
                 questions.iter().flat_map(|question| &question.searches).any(|search| search.query.name.is_some());
             let indexed = if by_name { Some(self.indexed(questions, until)?) } else { None };
-            if let Some(answer) = self.0.group.read(|state| self.answer(state, questions, until, indexed))?? {
+            if let Some(answer) = share.read(|state| self.answer((share, state), questions, until, indexed))?? {
                 return Ok(answer);
             }
         }
@@ -170,7 +169,7 @@ impl Replica {
     /// None: the state does not continue the index; take a newer view of it. The outer error is damage, which stops the node.
     fn answer(
         &self,
-        state: State<'_>,
+        (share, state): (&Share, State<'_>),
         questions: &[Question],
         until: Instant,
         indexed: Option<Indexed>,
@@ -209,14 +208,21 @@ impl Replica {
         for (question, hidden) in left_out {
             denied.extend(self.denied(&state, question, (hidden, views.as_ref()), &queued, until)?);
         }
-        Ok(Ok(Some(GroupHits { group: self.0.group.id(), applied, hits, denied, answered })))
+        Ok(Ok(Some(GroupHits {
+            group: share.id(),
+            applied,
+            hits,
+            denied,
+            answered,
+            has_gained: share.has_gained(state)?,
+        })))
     }
 
     /// Why a record comes up for a question, or does not, if there is one that the asker may see.
-    pub fn explain(&self, id: RecordId, question: &Question) -> Result<RecordExplained, ApiError> {
+    pub fn explain(&self, share: &Share, id: RecordId, question: &Question) -> Result<RecordExplained, ApiError> {
         // The index first, then the state, as for an answer.
         let covered = self.covered();
-        self.0.group.read(|state| {
+        share.read(|state| {
             let record = state.record(DATASET, id)?.filter(|record| record.header.kind == RecordKind::Lookout);
             let Some(record) = record else { return Ok(Err(ApiError::NoRecord)) };
             let record = match question.cut.admit(Hidden::new(record)) {
@@ -234,6 +240,7 @@ impl Replica {
             let (query, weighing) = question.beside(source.map(|source| &source.list));
             let prepared = PreparedQuery::new(&query, &self.0.judge.tables);
             Ok(Ok(RecordExplained {
+                group: share.id(),
                 version: record.header.version,
                 name: opened.lookout.display_name().to_string(),
                 in_force: record.header.state == RecordState::Active,

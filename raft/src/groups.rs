@@ -1,11 +1,12 @@
 //! All group replicas of a node, and what runs beside each: delivery of its outbox, its snapshots.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
+use model::limits::RECORDS_GROUPS_MAX;
 use openraft::SnapshotPolicy;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 use tokio_util::sync::CancellationToken;
@@ -18,6 +19,7 @@ use crate::log_store::{LogStore, Logs};
 use crate::machine::Machine;
 use crate::metrics::{GroupMetrics, LogMetrics};
 use crate::network::{GroupNetworks, Router};
+use crate::routing::Routing;
 use crate::storage::{Engine, StorageError};
 use crate::types::{Member, Raft};
 use crate::{outbox, succession};
@@ -78,13 +80,21 @@ pub struct Groups(Arc<Inner>);
 
 struct Inner {
     router: Router,
-    groups: BTreeMap<GroupId, Group>,
+    /// A place for every group that there may be: one is added while the others are in use, and none ever goes.
+    groups: BTreeMap<GroupId, OnceLock<Group>>,
+    routing: Mutex<Option<Arc<Routing>>>,
+    engine: Arc<dyn Engine>,
+    logs: Logs,
+    config: Arc<openraft::Config>,
+    timings: Timings,
+    beat: Beat,
+    metrics: GroupMetrics,
     stopping: CancellationToken,
     tasks: TaskTracker,
 }
 
 impl Groups {
-    /// Opens and starts the replicas. `members` are addresses of nodes that may know this one. Must run inside
+    /// Opens and starts these replicas, and those of the groups that the directory has added. `members` are addresses of nodes that may know this one. Must run inside
     /// `Seeded::scope`, which gives the election timeouts their seed.
     pub async fn start(
         ids: &[GroupId],
@@ -111,36 +121,75 @@ impl Groups {
         };
         let config = Arc::new(config.validate().map_err(|error| StartError::Timings(error.to_string()))?);
         let logs = Logs::start(engine.log()?, log_metrics);
-        let (mut groups, mut opened, mut members) = (BTreeMap::new(), Vec::new(), members);
-        for id in ids {
-            let machine = Machine::open(*id, engine.clone(), metrics.clone())?.knowing(router.level())?;
-            let mut log = logs.group(*id);
-            refuse_lost_log(*id, &machine, &mut log).await?;
+        let places = ids.iter().copied().chain((0..RECORDS_GROUPS_MAX).map(GroupId::Records));
+        let groups = Self(Arc::new(Inner {
+            router,
+            groups: places.map(|id| (id, OnceLock::new())).collect(),
+            routing: Mutex::default(),
+            engine,
+            logs,
+            config,
+            timings,
+            beat: Beat::of(timings.heartbeat_ms),
+            metrics,
+            stopping: CancellationToken::new(),
+            tasks: TaskTracker::new(),
+        }));
+        let (mut ids, mut opened, mut members) = (BTreeSet::from_iter(ids.iter().copied()), Vec::new(), members);
+        while let Some(id) = ids.pop_first() {
+            let (machine, log) = groups.open(id).await?;
+            if id == GroupId::Directory {
+                ids.extend(machine.read(|state| state.scale())?.added());
+            }
             members.extend(machine.addresses().await);
-            opened.push((*id, machine, log));
+            opened.push((id, machine, log));
         }
-        refuse_log_that_went_back(&router, &members, &mut opened).await?;
-        let beat = Beat::of(timings.heartbeat_ms);
-        for (id, machine, log) in opened {
-            let own = Arc::new(OnceLock::new());
-            let network = GroupNetworks { router: router.clone(), machine: machine.clone(), group: own.clone() };
-            let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
-            let raft = raft.await.map_err(|error| StartError::Group { group: id, reason: error.to_string() })?;
-            let group = Group::new(raft, machine, router.clone());
-            own.get_or_init(|| group.downgrade());
-            groups.insert(id, group);
+        refuse_log_that_went_back(groups.router(), &members, &mut opened).await?;
+        for (_, machine, log) in opened {
+            groups.run(machine, log).await?;
         }
-        let inner = Inner { router, groups, stopping: CancellationToken::new(), tasks: TaskTracker::new() };
-        let groups = Self(Arc::new(inner));
-        for group in groups.iter() {
-            let (all, stopping) = (groups.clone(), groups.0.stopping.clone());
-            groups.0.tasks.spawn(outbox::deliver(all, group.clone(), stopping.clone(), metrics.clone()));
-            groups.0.tasks.spawn(keep_snapshots(group.clone(), timings, stopping.clone()));
-            groups.0.tasks.spawn(watch(group.clone(), stopping, metrics.clone()));
-        }
+        groups.iter().for_each(|group| groups.look_after(group));
         let succession = succession::keep(groups.clone(), Duration::from_millis(timings.heartbeat_ms));
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(succession));
         Ok(groups)
+    }
+
+    /// Starts the replica of a group that was added to the cluster, unless it runs. One caller at a time, inside `Seeded::scope`.
+    pub async fn add(&self, id: GroupId) -> Result<&Group, StartError> {
+        if let Ok(group) = self.get(id) {
+            return Ok(group);
+        }
+        let (machine, log) = self.open(id).await?;
+        let group = self.run(machine, log).await?;
+        self.look_after(group);
+        Ok(group)
+    }
+
+    async fn open(&self, id: GroupId) -> Result<(Machine, LogStore), StartError> {
+        let Inner { engine, metrics, router, logs, .. } = &*self.0;
+        let machine = Machine::open(id, engine.clone(), metrics.clone())?.knowing(router.level())?;
+        let mut log = logs.group(id);
+        refuse_lost_log(id, &machine, &mut log).await?;
+        Ok((machine, log))
+    }
+
+    async fn run(&self, machine: Machine, log: LogStore) -> Result<&Group, StartError> {
+        let Inner { router, groups, config, beat, .. } = &*self.0;
+        let failed = |reason: String| StartError::Group { group: machine.group(), reason };
+        let place = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
+        let own = Arc::new(OnceLock::new());
+        let network = GroupNetworks { router: router.clone(), machine: machine.clone(), group: own.clone() };
+        let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
+        let group = Group::new(raft.await.map_err(|error| failed(error.to_string()))?, machine, router.clone());
+        own.get_or_init(|| group.downgrade());
+        Ok(place.get_or_init(|| group))
+    }
+
+    fn look_after(&self, group: &Group) {
+        let Inner { tasks, stopping, metrics, timings, .. } = &*self.0;
+        tasks.spawn(outbox::deliver(self.clone(), group.clone(), stopping.clone(), metrics.clone()));
+        tasks.spawn(keep_snapshots(group.clone(), *timings, stopping.clone()));
+        tasks.spawn(watch(group.clone(), stopping.clone(), metrics.clone()));
     }
 
     /// The connections to the peers.
@@ -150,17 +199,26 @@ impl Groups {
 
     /// The replica of a group.
     pub fn get(&self, id: GroupId) -> Result<&Group, GroupError> {
-        self.0.groups.get(&id).ok_or(GroupError::NoReplica { group: id })
+        self.0.groups.get(&id).and_then(OnceLock::get).ok_or(GroupError::NoReplica { group: id })
     }
 
     /// All replicas.
     pub fn iter(&self) -> impl Iterator<Item = &Group> {
-        self.0.groups.values()
+        self.0.groups.values().filter_map(OnceLock::get)
     }
 
     /// The groups that this node has replicas of.
     pub fn ids(&self) -> impl Iterator<Item = GroupId> {
-        self.0.groups.keys().copied()
+        self.iter().map(Group::id)
+    }
+
+    /// Where the slots are, by this node's replicas as they are now.
+    pub fn routing(&self) -> Result<Arc<Routing>, GroupError> {
+        let mut known = self.0.routing.lock().unwrap_or_else(PoisonError::into_inner);
+        match known.as_ref().filter(|routing| routing.is_of(self)) {
+            Some(routing) => Ok(routing.clone()),
+            None => Ok(known.insert(Arc::new(Routing::of(self)?)).clone()),
+        }
     }
 
     /// The replicas of records groups.
@@ -168,23 +226,28 @@ impl Groups {
         self.iter().filter(|group| group.id().is_records())
     }
 
-    /// Makes these nodes the first members of every group that is new here. Several nodes may do so with the same members;
-    /// each group is begun by one of them, so that leaders are spread.
-    pub async fn initialise(&self, members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
-        let me = self.router().me();
-        for (number, group) in self.iter().enumerate() {
-            let first = members.keys().nth(number % members.len().max(1));
-            let raft = group.raft();
-            let failed = |reason: String| StartError::Group { group: group.id(), reason };
-            if first != Some(&me) || raft.is_initialized().await.map_err(|error| failed(error.to_string()))? {
-                continue;
+    /// Makes these nodes the first members of each of a new cluster's groups that is new here. Several nodes may do so with the same
+    /// members; each group is begun by one of them, so that leaders are spread.
+    pub async fn initialise(&self, ids: &[GroupId], members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
+        for (number, group) in self.iter().filter(|group| ids.contains(&group.id())).enumerate() {
+            if members.keys().nth(number % members.len().max(1)) == Some(&self.router().me()) {
+                Self::found(group, members).await?;
             }
-            let nodes: BTreeMap<u64, Member> =
-                members.iter().map(|(id, address)| (id.0, Member { address: address.clone() })).collect();
-            if let Err(error) = raft.initialize(nodes).await {
-                // A peer was faster; its log reaches us.
-                tracing::info!(group = %group.id(), %error, "the group was begun elsewhere");
-            }
+        }
+        Ok(())
+    }
+
+    /// Makes these nodes the first members of a group, if it is new here. Whoever else does so must name the same.
+    pub async fn found(group: &Group, members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
+        let failed = |reason: String| StartError::Group { group: group.id(), reason };
+        if group.raft().is_initialized().await.map_err(|error| failed(error.to_string()))? {
+            return Ok(());
+        }
+        let nodes: BTreeMap<u64, Member> =
+            members.iter().map(|(id, address)| (id.0, Member { address: address.clone() })).collect();
+        if let Err(error) = group.raft().initialize(nodes).await {
+            // A peer was faster; its log reaches us.
+            tracing::info!(group = %group.id(), %error, "the group was begun elsewhere");
         }
         Ok(())
     }

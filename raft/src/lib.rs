@@ -13,6 +13,7 @@ pub mod machine;
 pub mod metrics;
 pub mod network;
 pub mod outbox;
+pub mod routing;
 pub mod storage;
 mod succession;
 mod types;

@@ -5,12 +5,13 @@ use model::audit::found_by::FoundBy;
 use model::codec;
 use model::command::sweep::Due;
 use model::feed::Change;
-use model::ids::{AgencyId, OverrideId, RecordId, Token, UserId};
+use model::ids::{AgencyId, OverrideId, RecordId, SlotId, SourceList, Token, UserId};
 use model::level::Level;
 use model::life::Mailbox;
 use model::overrides::{OverrideHeader, StoredOverride};
 use model::record::{Dataset, Stamp};
 use model::seal::Sealed;
+use model::slots::SlotMap;
 use model::time::UnixMillis;
 use model::view::{Timed, Write};
 use openraft::storage::{RaftSnapshotBuilder, RaftStateMachine};
@@ -484,4 +485,94 @@ async fn sealed_bodies_are_walked_through_row_by_row_and_none_is_passed_over() {
         }
         assert_eq!(found, expected, "{limit} at a time");
     }
+}
+
+/// A state in which two slots have rows of every sort, from the fixtures of all kinds of records.
+fn with_rows_of_every_sort() -> (Machine, SlotId) {
+    use model::outbox::{Destination, Lane, Posted};
+    use model::record::{RecordKind, Source, StoredRecord};
+    fn one<T: codec::Stored>() -> Vec<T> {
+        codec::fixtures(include_str!("../../formats/stored.txt")).expect("fixtures")
+    }
+    let (machine, mut writes) = (machine(), vec![Write::PutSlotMap(SlotMap::even(1))]);
+    for slot in [SlotId(7), SlotId(8)] {
+        let id =
+            |number: u8| RecordId(std::array::from_fn(|at| [0, slot.0 as u8, number].get(at).copied().unwrap_or(0)));
+        for (number, kind) in (0..).zip([RecordKind::Lookout, RecordKind::Crossing]) {
+            let mut record = one::<StoredRecord>().remove(0);
+            let (header, list) = (&mut record.header, SourceList::new("wanted").expect("a code"));
+            (header.id, header.kind, header.tokens) = (id(number), kind, vec![Token([number; 16])]);
+            header.life = model::life::Life::begun(kind, false, &header.created);
+            header.source = Some(Source { list: list.clone(), reference: "r".into() });
+            writes.push(Write::PutSourceMark(list, header.id, model::ids::ImportId([3; 16])));
+            writes.extend(model::command::remember::put(None, record));
+        }
+        let (mut spared, mut image) = (one::<StoredOverride>().remove(0), one::<model::image::StoredImage>().remove(0));
+        (spared.header.lookout, image.id) = (id(0), id(2));
+        let lane = Lane { from: slot, to: Destination::Slot(slot) };
+        writes.extend([
+            Write::PutOverride(spared),
+            Write::PutImage(image),
+            Write::PutLinked(id(0), id(1)),
+            Write::PutRequest(slot, model::ids::RequestId([1; 16]), one().remove(0)),
+            Write::Post(Posted { lane, sequence: 1, ..one().remove(0) }),
+            Write::DeletePosted(lane, 1),
+            Write::PutCursor(lane, 1),
+        ]);
+    }
+    let mut overlay = Overlay::new(&**machine.store());
+    overlay.write((1, Level::FIRST), writes).expect("writes");
+    machine.store().write(overlay.into_batch()).expect("commits");
+    (machine, SlotId(7))
+}
+
+#[tokio::test]
+async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_nothing_behind() {
+    use model::command::move_slots::{MoveSlots, Part, Step};
+    use model::command::{Command, Outcome};
+    use model::slot_move::MoveId;
+    let ((owner, slot), taker) = (with_rows_of_every_sort(), machine());
+    taker
+        .store()
+        .write(vec![Op::Put(keys::SLOT_MAP.to_vec(), codec::encode(&SlotMap::even(1)).expect("encodes"))])
+        .expect("writes");
+    let take = |(machine, number): (&Machine, u16), step| {
+        let context = model::decide::Context { group: GroupId::Records(number), index: 2, time: UnixMillis(1) };
+        let envelope = crate::outbox::of_the_cluster(Command::MoveSlots(MoveSlots { steps: vec![(slot, step)] }));
+        let mut overlay = Overlay::new(&**machine.store());
+        let effects = model::decide::decide(&overlay, context, &envelope).expect("reads");
+        overlay.write((2, Level::NEWEST), effects.writes).expect("writes");
+        machine.store().write(overlay.into_batch()).expect("commits");
+        effects.outcome == Outcome::Done(())
+    };
+    let stored = |machine: &Machine, slot| {
+        let (mut rows, among) = (Vec::new(), [slot].into_iter().collect());
+        let seen = crate::machine::Among(&**machine.store(), &among);
+        let mut visit = |key: &[u8], value: &[u8]| {
+            rows.extend((key[0] < 0x30 && key != keys::SLOT_MAP).then(|| (key.to_vec(), value.to_vec())));
+            true
+        };
+        crate::storage::Reader::scan(&seen, &[0x11], &[0xff], &mut visit).expect("reads");
+        rows
+    };
+    let rows_of = |slot| owner.read(|state| state.slot_rows(slot, &[], (100, 1 << 20))).expect("reads").rows;
+    let (before, other, rows) = (stored(&owner, slot), stored(&owner, SlotId(8)), rows_of(slot));
+    let mut tags: Vec<u8> = before.iter().map(|(key, _)| key[0]).collect();
+    tags.dedup();
+    assert_eq!(tags, [0x11, 0x12, 0x13, 0x14, 0x15, 0x18, 0x19, 0x1a, 0x1c, 0x1d, 0x1e, 0x21, 0x22]);
+
+    let (id, mut digest) = (MoveId { epoch: 1, attempt: 1, to: GroupId::Records(1) }, [0; 32]);
+    rows.iter().for_each(|row| row.toggle(&mut digest));
+    let (from, to) = ((&owner, 0), (&taker, 1));
+    let stage = |put: &[model::scale::Row]| Step::Stage((id, Part { put: put.to_vec(), delete: Vec::new() }));
+    assert!(take(from, Step::Begin(id.to)) && take(to, stage(&rows[1..])) && take(from, Step::Freeze(id)));
+    assert!(!take(to, Step::Seal((id, digest))), "a row is missing");
+    assert!(!take(to, stage(&rows_of(SlotId(8)))), "of another slot");
+    assert!(take(to, stage(&rows)) && take(to, Step::Seal((id, digest))), "rows may come twice");
+    assert_eq!(stored(&taker, slot), before);
+    let purge = || Step::Purge(rows.iter().chain(&rows_of(SlotId(8))).map(|row| row.key.clone()).collect());
+    assert!(take(from, Step::HandOver((id, digest, digest))) && !take(from, purge()), "it keeps them for questions");
+    assert!(take(to, Step::Adopt((id, UnixMillis(1)))) && take(from, Step::Drop(id)));
+    assert!(!take(from, Step::Purged(())) && take(from, purge()) && take(from, Step::Purged(())));
+    assert_eq!((stored(&owner, slot), stored(&owner, SlotId(8))), (Vec::new(), other));
 }

@@ -13,7 +13,6 @@ use model::envelope::Envelope;
 use model::ids::{GroupId, RequestId};
 use model::limits::{COMMAND_BYTES_MAX, OUTBOX_BATCH_MAX};
 use model::outbox::{Destination, Lane, Posted};
-use model::slots::SlotMap;
 use model::time::UnixMillis;
 use tokio::task::JoinSet;
 use tokio_util::sync::CancellationToken;
@@ -76,11 +75,10 @@ fn waiting(
     under_way: &BTreeSet<GroupId>,
 ) -> Result<BTreeMap<GroupId, Vec<Posted>>, GroupError> {
     // That the directory cannot be read is told by its group.
-    let read = || groups.get(GroupId::Directory).ok()?.read(|state| state.slot_map()).ok()?;
-    let map: OnceCell<Option<SlotMap>> = OnceCell::new();
+    let routing = OnceCell::new();
     let owner = |lane: Lane| match lane.to {
         Destination::Group(to) => Some(to),
-        Destination::Slot(slot) => map.get_or_init(read).as_ref().and_then(|map| map.owner(slot)),
+        Destination::Slot(slot) => routing.get_or_init(|| groups.routing().ok()).as_ref()?.taker(slot),
     };
     // One that does not answer may have any number of them.
     let wanted = |lane| owner(lane).is_some_and(|to| !under_way.contains(&to));

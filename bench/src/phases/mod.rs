@@ -11,4 +11,5 @@ pub mod memory;
 pub mod overload;
 pub mod people;
 pub mod sign_on;
+pub mod slots;
 pub mod timing;

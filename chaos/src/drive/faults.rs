@@ -351,6 +351,9 @@ impl Driver {
             }
             Kind::RaiseLevel => self.orders.give(Order::RaiseLevel),
             Kind::Place { voters } => self.orders.give(Order::Place { voters }),
+            Kind::AddGroup => self.orders.give(Order::AddGroup),
+            Kind::MoveSlots { to, slots } => self.orders.give(Order::Move { to, slots }),
+            Kind::StopMove => self.orders.give(Order::StopMove),
             Kind::RotateKeys => self.orders.give(Order::RotateKeys),
             Kind::AddNode { node, learner } => {
                 self.disturb(&[], now);
@@ -441,12 +444,11 @@ impl Driver {
         let Some(host) = self.nodes.get(&node).filter(|node| node.process.lives()) else { return false };
         let any = !messages.is_empty();
         host.process.spawn(async move {
-            let map = groups.get(GroupId::Directory).ok();
-            let map = map.and_then(|directory| directory.read(|state| state.slot_map()).ok().flatten());
+            let routing = groups.routing().ok();
             for posted in messages {
                 let to = match posted.lane.to {
                     Destination::Group(group) => Some(group),
-                    Destination::Slot(slot) => map.as_ref().and_then(|map| map.owner(slot)),
+                    Destination::Slot(slot) => routing.as_ref().and_then(|routing| routing.taker(slot)),
                 };
                 let Some(to) = to else { continue };
                 let deliver = model::command::deliver::Deliver { messages: vec![posted] };

@@ -3,6 +3,8 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
+use model::ids::GroupId;
+
 use super::{Driver, Meant, name};
 
 /// All must be well for so long, and be used, before the clients go home.
@@ -79,6 +81,14 @@ impl Driver {
         }
     }
 
+    /// Whether some node knows of a move that is not over.
+    fn is_moving(&self) -> bool {
+        self.nodes.values().filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
+            let scale = groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.scale()));
+            scale.is_ok_and(|scale| scale.open().is_some())
+        })
+    }
+
     /// Whether the run is over: after the last fault all was well for a while, the clients have gone home, and what they left is
     /// done.
     pub(super) fn is_over(&mut self, now: u64) -> bool {
@@ -93,7 +103,7 @@ impl Driver {
             Meant::Removed => true,
             Meant::DownUntil(_) | Meant::Damaged => false,
         });
-        if !pending && healthy && all_well && now >= self.disturbed_ms + STEADY_AFTER_MS {
+        if !pending && healthy && all_well && now >= self.disturbed_ms + STEADY_AFTER_MS && !self.is_moving() {
             self.closed_ms = Some(now);
             self.office.closing.store(true, Ordering::Relaxed);
         }

@@ -13,6 +13,7 @@ use super::available::SKEW_MS;
 use super::{Case, Findings};
 use crate::clock::EPOCH_MS;
 use crate::fault::Kind;
+use crate::sight::SeenVersion;
 
 /// A deadline has taken effect so long after it passed, once all nodes are well: whoever leads looks each second.
 const SWEPT_WITHIN_MS: u64 = 5_000;
@@ -49,27 +50,21 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (well_ms, end_ms) = last.map_or((0, 0), |span| (span.from_ms, span.to_ms));
     for ((id, version), seen) in &case.seen.versions {
         let Some(until) = until(&seen.record) else { continue };
-        let applied_ms = |index| case.seen.applied_first(seen.group, index).unwrap_or(0);
+        let applied_ms = |seen: &SeenVersion| case.seen.applied_first(seen.group, seen.index).unwrap_or(0);
         let next = case.seen.versions.get(&(*id, version + 1));
         if let Some(next) = next.filter(|_| is_expiry(case, *id, version + 1)) {
             case.run.trace.mark("a deadline took effect");
-            let (by_log, by_clocks) = (next.record.header.updated.at, EPOCH_MS + applied_ms(next.index));
+            let (by_log, by_clocks) = (next.record.header.updated.at, EPOCH_MS + applied_ms(next));
             if by_log < until {
-                found.push((
-                    applied_ms(next.index),
-                    format!("{id} went off primary at {by_log}, and had until {until}"),
-                ));
+                found.push((applied_ms(next), format!("{id} went off primary at {by_log}, and had until {until}")));
             }
             if clocks_are_right && by_clocks + CLOCK_AHEAD_MAX_MS + SKEW_MS < until.0 {
                 let early = until.0 - by_clocks;
-                found.push((
-                    applied_ms(next.index),
-                    format!("{id} went off primary {early} ms before its time was over"),
-                ));
+                found.push((applied_ms(next), format!("{id} went off primary {early} ms before its time was over")));
             }
         }
         let due_ms = until.0.saturating_sub(EPOCH_MS) + SKEW_MS;
-        let (made_ms, replaced_ms) = (applied_ms(seen.index), next.map_or(u64::MAX, |next| applied_ms(next.index)));
+        let (made_ms, replaced_ms) = (applied_ms(seen), next.map_or(u64::MAX, applied_ms));
         let late_ms = well_ms.max(due_ms).max(made_ms) + SWEPT_WITHIN_MS;
         if late_ms <= end_ms && late_ms < replaced_ms {
             found.push((late_ms, format!("{id} is on primary still in version {version}, and had until {until}")));

@@ -27,18 +27,19 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             found.push((begun_ms, what));
             continue;
         };
-        let all = replicas.get(&seen.group).map(Vec::as_slice).unwrap_or_default();
-        for stand in all.iter().filter(|stand| stand.status.applied >= seen.index) {
+        let (home, index) = case.seen.home(seen);
+        let all = replicas.get(&home).map(Vec::as_slice).unwrap_or_default();
+        for stand in all.iter().filter(|stand| stand.status.applied >= index) {
             if !stand.holds.versions.contains(&(id, version)) {
                 let what = format!(
                     "change {number}: node {} has applied {} up to {} and lacks version {version} of {id} of entry {}",
-                    stand.node, seen.group, stand.status.applied, seen.index
+                    stand.node, home, stand.status.applied, index
                 );
                 found.push((begun_ms, what));
             }
         }
-        if !all.iter().any(|stand| stand.status.applied >= seen.index) {
-            found.push((begun_ms, format!("change {number}: no replica has entry {} at the end", seen.index)));
+        if !all.iter().any(|stand| stand.status.applied >= index) {
+            found.push((begun_ms, format!("change {number}: no replica has entry {index} at the end")));
         }
     }
     found

@@ -42,6 +42,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         };
         case.run.trace.mark(if event.is_decided_alone() { "answered by an island" } else { "released by the spools" });
         let told = told.remove(&event.leaf.index).unwrap_or_default();
+        if !case.follows_from_positions(event) {
+            continue;
+        }
         let missed = missed(case, operation, event);
         // What was written later may be told or not: nobody knows when the answer was given as exactly as we do.
         let ended_ms = operation.ended.as_ref().map_or(0, |(_, at, _)| *at);
@@ -93,9 +96,8 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
     let asked = operation.screenings();
     for ((id, version), seen) in &case.seen.versions {
         let header = &seen.record.header;
-        let copied = positions.get(&seen.group);
-        let is_news =
-            copied.is_none_or(|copied| seen.index > *copied) && !shown.contains(&(id.0, Some(header.content)));
+        let is_copied = event.payload.partial.is_none() || positions.contains_key(&seen.group);
+        let is_news = !case.seen.has(&positions, seen) && !shown.contains(&(id.0, Some(header.content)));
         let lookout = case.lookouts.get(&(*id, *version));
         let Some(lookout) =
             lookout.filter(|_| is_news && header.state == RecordState::Active && is_on_primary(&seen.record))
@@ -112,7 +114,7 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
         };
         if asked.iter().any(|(message, _)| meets(message)) {
             // Of a group that the answer was without, and said so, what came and went is not looked for.
-            let at = copied.and(case.seen.applied_first(seen.group, seen.index));
+            let at = case.seen.applied_first(seen.group, seen.index).filter(|_| is_copied);
             missed.insert((*id, *version), at.unwrap_or(u64::MAX));
         }
     }

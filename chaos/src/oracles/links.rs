@@ -28,14 +28,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         }
         for end in link.ends() {
-            let Some(home) = case.seen.version_of(end, 1).map(|seen| seen.group) else {
+            let Some(home) = case.seen.version_of(end, 1).map(|seen| case.seen.home(seen).0) else {
                 found.push((now, format!("link {id} leads to {end}, and there is none")));
                 continue;
             };
-            if home != seen.group {
+            let (own, _) = case.seen.home(seen);
+            if home != own {
                 case.run.trace.mark("a link to a record of another group");
             }
-            expected.entry(seen.group).or_default().insert((id, end));
+            expected.entry(own).or_default().insert((id, end));
             expected.entry(home).or_default().insert((end, id));
         }
     }

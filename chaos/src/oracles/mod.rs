@@ -17,6 +17,7 @@ mod islands;
 mod linearizable;
 mod links;
 mod live;
+mod moved;
 mod no_missed_lookout;
 mod no_unaudited_answer;
 mod no_unauthorised_byte;
@@ -69,6 +70,11 @@ impl Case<'_> {
         opened(self.keyring, record)
     }
 
+    /// Whether an answer's positions say what it holds. Those of a part do not, once slots have moved: a group that it lacks may have had them.
+    fn follows_from_positions(&self, event: &evidence::Event) -> bool {
+        event.payload.partial.is_none() || self.seen.adoptions.is_empty()
+    }
+
     /// Whether a replica has applied all there is of its group, and nothing of it was damaged on purpose.
     fn is_whole(&self, stand: &Stand) -> bool {
         let committed = self.seen.committed.get(&stand.group).copied().unwrap_or(0);
@@ -110,7 +116,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         evidence: &evidence,
         powers: &powers,
     };
-    let oracles: [(&'static str, Judge); 26] = [
+    let oracles: [(&'static str, Judge); 27] = [
         ("SameState", same_state::judge),
         ("Durable", durable::judge),
         ("Sealed", sealed::judge),
@@ -132,6 +138,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("OutboxOnce", outbox_once::judge),
         ("Islands", islands::judge),
         ("Links", links::judge),
+        ("Moved", moved::judge),
         ("Notices", notices::judge),
         ("Dated", dated::judge),
         ("Available", available::judge),
@@ -140,7 +147,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
     ];
     for (promise, judge) in oracles {
         // A run that did not come right has not come to rest either: Live says so.
-        if !run.closed && matches!(promise, "SameState" | "OutboxOnce" | "Links" | "Notices" | "Islands") {
+        if !run.closed && matches!(promise, "SameState" | "OutboxOnce" | "Links" | "Moved" | "Notices" | "Islands") {
             continue;
         }
         let found = judge(&case).into_iter().take(5);

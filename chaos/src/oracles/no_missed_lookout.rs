@@ -23,6 +23,7 @@ use super::{Case, Findings};
 use crate::history::{Answer, Call};
 use crate::host::tables;
 use crate::people;
+use crate::sight::SeenVersion;
 use crate::workload::PURPOSE;
 
 /// A record that may be in an answer: as a hit, or since it bears what was asked for.
@@ -38,7 +39,7 @@ struct Expected<'a> {
 struct Version<'a> {
     /// Its place among all versions of all records.
     at: usize,
-    index: u64,
+    seen: &'a SeenVersion,
     number: u64,
     list: Option<SourceList>,
     labels: Labels,
@@ -53,7 +54,7 @@ type Scores = BTreeMap<(Vec<u8>, Weighing), Vec<Option<Score>>>;
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let tables = tables();
-    let mut records: BTreeMap<GroupId, BTreeMap<RecordId, Vec<Version<'_>>>> = BTreeMap::new();
+    let mut records: BTreeMap<RecordId, Vec<Version<'_>>> = BTreeMap::new();
     for (at, ((id, number), seen)) in case.seen.versions.iter().enumerate() {
         let lookout = case.lookouts.get(&(*id, *number));
         if lookout.is_none() {
@@ -64,11 +65,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let prepared = PreparedRecord::new(lookout, &tables);
             (lookout, prepared)
         });
-        let versions = records.entry(seen.group).or_default().entry(*id).or_default();
+        let versions = records.entry(*id).or_default();
         let list = seen.record.header.source.as_ref().map(|source| source.list.clone());
         let labels = Labels::of(&seen.record.header);
         let on_primary = is_on_primary(&seen.record);
-        versions.push(Version { at, index: seen.index, number: *number, list, labels, on_primary, content });
+        versions.push(Version { at, seen, number: *number, list, labels, on_primary, content });
     }
     let mut scores = Scores::new();
     // By group, in the order of what the clients were told: the entry that was acknowledged.
@@ -90,12 +91,20 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let Some(event) = case.evidence.of_screen(answer) else { continue };
         let positions = event.positions();
         let groups = case.run.world.groups().into_iter().filter(|group| group.is_records()).count();
-        if answer.partial != (positions.len() < groups) {
+        // It may also lack a group that was added, or be of replicas between which a slot is missing.
+        let says_so = !case.seen.adoptions.is_empty() && event.payload.partial.is_some();
+        if answer.partial != (positions.len() < groups || says_so) {
             let what =
                 format!("answer {number} says partial={}, it stands on {} groups", answer.partial, positions.len());
             found.push((operation.begun_ms, what));
         }
         if message.freshness == "linearizable" {
+            let before = || acknowledged.iter().take_while(|(order, _, _)| *order < operation.begun);
+            if let Some((_, group, index)) = before().find(|(_, group, _)| !positions.contains_key(group)) {
+                let what =
+                    format!("linearizable answer {number} does not stand on {group}, whose {index} was acknowledged");
+                found.push((operation.begun_ms, what));
+            }
             for (group, applied) in &positions {
                 let known = case.seen.applied_before(*group, operation.begun_ms);
                 if let Some((at, index)) = known.filter(|(_, index)| index > applied) {
@@ -104,8 +113,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                     );
                     found.push((operation.begun_ms, what));
                 }
-                let before = acknowledged.iter().take_while(|(order, _, _)| *order < operation.begun);
-                let most = before.filter(|(_, of, _)| of == group).map(|(_, _, index)| *index).max().unwrap_or(0);
+                let most = before().filter(|(_, of, _)| of == group).map(|(_, _, index)| *index).max().unwrap_or(0);
                 if most > *applied {
                     let what = format!(
                         "linearizable answer {number} stands on entry {applied} of {group}, {most} was acknowledged"
@@ -114,7 +122,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 }
             }
         }
-        let Some(query) = query(message) else { continue };
+        let Some(query) = query(message).filter(|_| case.follows_from_positions(event)) else { continue };
         let purpose = if case.run.world.gated { people::purpose_of(&operation.user) } else { PURPOSE };
         let Ok(purpose) = Purpose::new(purpose) else { continue };
         let none = Policies::default();
@@ -129,15 +137,12 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let at_the_lane = case.run.world.gated && function_of(operation) == Some(Function::PrimaryQuery);
         // By what is weighed, the versions of then with their thresholds.
         let mut there: BTreeMap<Weighing, Vec<(RecordId, &Version<'_>, Score)>> = BTreeMap::new();
-        for (group, applied) in &positions {
-            for (id, versions) in records.get(group).into_iter().flatten() {
-                let then = versions.iter().rev().find(|version| version.index <= *applied);
-                let is_sought =
-                    |version: &&Version<'_>| version.content.is_some() && (version.on_primary || !at_the_lane);
-                if let Some(version) = then.filter(is_sought) {
-                    let (weighing, threshold) = policies.hold(version.list.as_ref(), &purpose);
-                    there.entry(weighing).or_default().push((*id, version, threshold));
-                }
+        for (id, versions) in &records {
+            let then = versions.iter().rev().find(|version| case.seen.has(&positions, version.seen));
+            let is_sought = |version: &&Version<'_>| version.content.is_some() && (version.on_primary || !at_the_lane);
+            if let Some(version) = then.filter(is_sought) {
+                let (weighing, threshold) = policies.hold(version.list.as_ref(), &purpose);
+                there.entry(weighing).or_default().push((*id, version, threshold));
             }
         }
         let asked = v1::ScreenRequest { freshness: String::new(), limit: 0, threshold: None, ..message.clone() };

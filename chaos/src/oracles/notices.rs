@@ -101,7 +101,7 @@ fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
             if !wished || seen.record.header.source.is_some() || owner.as_str() == header.user {
                 continue;
             }
-            let is_told = mailboxes.get(&(seen.group, owner)).is_some_and(|mailbox| {
+            let is_told = mailboxes.values().filter(|mailbox| mailbox.owner == *owner).any(|mailbox| {
                 // Of too many the oldest goes.
                 let is_cut = mailbox.posted > mailbox.notices.len() as u64;
                 is_cut

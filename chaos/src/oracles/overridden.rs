@@ -52,13 +52,14 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     for (number, operation) in case.operations.iter().enumerate() {
         let Some((message, answer)) = operation.screening() else { continue };
         let (Some(event), Some(query)) = (case.evidence.of_screen(answer), query(message)) else { continue };
+        if !case.follows_from_positions(event) {
+            continue;
+        }
         let positions = event.positions();
         let mut wrong = |what: String| found.push((operation.begun_ms, format!("answer {number}: {what}")));
         if message.freshness == "linearizable" {
             let before = acknowledged.iter().filter(|(order, _)| *order < operation.begun);
-            let late = before
-                .map(|(_, seen)| seen)
-                .find(|seen| positions.get(&seen.group).is_some_and(|applied| *applied < seen.index));
+            let late = before.map(|(_, seen)| seen).find(|seen| !case.seen.has_override(&positions, seen));
             if let Some(seen) = late {
                 wrong(format!("it does not know of override {}, which was acknowledged", seen.stored.header.id));
             }
@@ -66,10 +67,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let at = UnixMillis(event.leaf.header.at_ms);
         for hit in &answer.hits {
             let Ok(lookout) = hit.id.parse::<RecordId>() else { continue };
-            let Some(version) = case.seen.versions.get(&(lookout, hit.version)) else { continue };
-            let applied = positions.get(&version.group).copied().unwrap_or(0);
             let Some(content) = case.lookouts.get(&(lookout, hit.version)) else { continue };
-            let then = |states: &'_ Vec<Told<'_>>| states.iter().rposition(|state| state.seen.index <= applied);
+            let then = |states: &'_ Vec<Told<'_>>| {
+                states.iter().rposition(|state| case.seen.has_override(&positions, state.seen))
+            };
             let expected = told.get(&lookout).into_iter().flatten().find(|(_, states)| {
                 then(states).and_then(|at| states.get(at)).is_some_and(|state| {
                     state.seen.stored.header.in_force(at) && state.content.applies(content, &query, at)
@@ -78,7 +79,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let expected = expected.map(|(id, _)| id.to_string());
             let marked = hit.overridden.as_ref().map(|mark| mark.id.clone());
             if marked != expected {
-                wrong(format!("{lookout} is marked by {marked:?}, and {expected:?} applies at {applied}"));
+                wrong(format!("{lookout} is marked by {marked:?}, and {expected:?} applies at {positions:?}"));
             }
             if hit.overridden.is_some() && !is_namesake(message) {
                 wrong(format!("{lookout} is marked for somebody who is no namesake: {message:?}"));

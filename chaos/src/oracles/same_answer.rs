@@ -28,7 +28,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     for held in &case.evidence.held {
         let Some(operation) = case.operations.get(held.operation) else { continue };
         let Some((asked, answer)) = operation.screening() else { continue };
-        let Some(event) = case.evidence.of_screen(answer) else { continue };
+        let Some(event) = case.evidence.of_screen(answer).filter(|event| case.follows_from_positions(event)) else {
+            continue;
+        };
         // All of it, so that no field is forgotten; how fresh the answer had to be shows in its positions.
         let question = v1::ScreenRequest { freshness: String::new(), ..asked.clone() }.encode_to_vec();
         let sights = sights(case, operation);

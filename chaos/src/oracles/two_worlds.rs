@@ -78,7 +78,7 @@ impl<'a> Worlds<'a> {
             versions.entry(*id).or_default().push((seen, Labels::of(&seen.record.header)));
         }
         let mut records: Vec<_> = versions.into_iter().collect();
-        records.sort_by_key(|(id, versions)| (versions.first().map(|(seen, _)| seen.group), id.slot(), *id));
+        records.sort_by_key(|(id, _)| (id.slot(), *id));
         let mut overrides: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<&SeenOverride>>> = BTreeMap::new();
         for ((id, _), seen) in &case.seen.overrides {
             overrides.entry(seen.stored.header.lookout).or_default().entry(*id).or_default().push(seen);
@@ -108,7 +108,7 @@ impl<'a> Worlds<'a> {
         (message, answer): (&v1::ScreenRequest, &v1::ScreenResponse),
         grants: &Grants,
     ) -> Option<String> {
-        let event = self.case.evidence.of_screen(answer)?;
+        let event = self.case.evidence.of_screen(answer).filter(|event| self.case.follows_from_positions(event))?;
         let policies = match answer.policy_version {
             0 => Policies::default(),
             version => self.case.seen.policies.get(&version)?.clone(),
@@ -142,15 +142,15 @@ impl<'a> Worlds<'a> {
     fn given(&self, positions: &BTreeMap<GroupId, u64>, grants: &Grants, at_the_lane: bool) -> Given<'a> {
         let mut given = Given::default();
         for (id, versions) in &self.records {
-            let Some(applied) = versions.first().and_then(|(seen, _)| positions.get(&seen.group)) else { continue };
-            let then = versions.iter().rfind(|(seen, _)| seen.index <= *applied);
+            let then = versions.iter().rfind(|(seen, _)| self.case.seen.has(positions, seen));
             let is_shown = |version: &&Labelled<'_>| {
                 is_shown(version, grants) && (!at_the_lane || is_on_primary(&version.0.record))
             };
             let Some((seen, _)) = then.filter(is_shown) else { continue };
             given.records.insert(*id, &seen.record);
             let overrides = self.overrides.get(id).into_iter().flatten();
-            let there = overrides.filter_map(|(_, states)| states.iter().rfind(|state| state.index <= *applied));
+            let there = overrides
+                .filter_map(|(_, states)| states.iter().rfind(|state| self.case.seen.has_override(positions, state)));
             given.overrides.insert(*id, there.map(|state| &state.stored).collect());
         }
         given
@@ -194,12 +194,10 @@ impl<'a> Worlds<'a> {
 
     /// What a record may have been at some time of a call; None: it was not there yet.
     fn during<'b>(&self, operation: &Operation, versions: &'b [Labelled<'a>]) -> Vec<Option<&'b Labelled<'a>>> {
-        let Some((first, _)) = versions.first() else { return Vec::new() };
-        let applied = |at_ms| self.case.seen.applied_before(first.group, at_ms).map_or(0, |(_, index)| index);
-        let ended_ms = operation.ended.as_ref().map_or(u64::MAX, |(_, at, _)| at + 1);
-        let (from, to) = (applied(operation.begun_ms), applied(ended_ms));
-        let before = versions.iter().rfind(|(seen, _)| seen.index <= from);
-        let meanwhile = versions.iter().filter(|(seen, _)| (from + 1..=to).contains(&seen.index));
+        let made_ms = |seen: &SeenVersion| self.case.seen.applied_first(seen.group, seen.index).unwrap_or(u64::MAX);
+        let ended_ms = operation.ended.as_ref().map_or(u64::MAX, |(_, at, _)| *at);
+        let before = versions.iter().rfind(|(seen, _)| made_ms(seen) < operation.begun_ms);
+        let meanwhile = versions.iter().filter(|(seen, _)| (operation.begun_ms..=ended_ms).contains(&made_ms(seen)));
         std::iter::once(before).chain(meanwhile.map(Some)).collect()
     }
 

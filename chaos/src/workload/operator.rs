@@ -1,4 +1,4 @@
-//! Operators: they hand over leads, take snapshots, add, remove and replace nodes, while everything else goes on.
+//! Operators: they hand over leads, take snapshots, add, remove and replace nodes, add groups and move slots, while everything else goes on.
 
 use std::collections::VecDeque;
 use std::sync::atomic::Ordering;
@@ -25,12 +25,15 @@ pub enum Order {
     Remove { node: u64 },
     Place { voters: u32 },
     RaiseLevel,
+    AddGroup,
+    Move { to: u16, slots: String },
+    StopMove,
 }
 
 impl Order {
     /// Whether it changes who votes or leads.
     pub fn changes(&self) -> bool {
-        !matches!(self, Self::Snapshot { .. } | Self::RotateKeys | Self::RaiseLevel)
+        matches!(self, Self::Transfer { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Place { .. })
     }
 }
 
@@ -130,12 +133,16 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
 const ATTEMPTS: u64 = 40;
 
 async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
-    let attempts =
-        if matches!(order, Order::Add { .. } | Order::Remove { .. } | Order::Place { .. }) { ATTEMPTS } else { 1 };
+    let attempts = match order {
+        Order::Add { .. } | Order::Remove { .. } | Order::Place { .. } | Order::AddGroup => ATTEMPTS,
+        // It is refused while the one before is under way, and other orders wait.
+        Order::Move { .. } => ATTEMPTS / 4,
+        _ => 1,
+    };
     for _ in 0..attempts {
         let number = office.history.begin(people::MAINTENANCE, 60_000, Call::Operate { what: format!("{order:?}") });
         let patience = if attempts > 1 { 15 } else { 3 };
-        let told = tokio::time::timeout(Duration::from_secs(patience), attempt(client, order)).await;
+        let told = tokio::time::timeout(Duration::from_secs(patience), attempt(office, client, order)).await;
         let done = matches!(told, Ok(Ok(())));
         let is_too_new = matches!(&told, Ok(Err(error)) if error.to_string().contains("needs feature level"));
         if is_too_new || (done && *order == Order::RaiseLevel) {
@@ -152,7 +159,7 @@ async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
     false
 }
 
-async fn attempt(client: &Client, order: &Order) -> Result<(), ClientError> {
+async fn attempt(office: &Office, client: &Client, order: &Order) -> Result<(), ClientError> {
     match order {
         Order::Transfer { group, to } => {
             let group = GroupId::from_number(*group).map(|group| group.to_string()).unwrap_or_default();
@@ -175,6 +182,15 @@ async fn attempt(client: &Client, order: &Order) -> Result<(), ClientError> {
             client.add_node(message).await.map(drop)
         }
         Order::Remove { node } => client.remove_node(v1::RemoveNodeRequest { node: *node }).await.map(drop),
+        Order::AddGroup => {
+            let group = GroupId::Records(office.world.records_groups).to_string();
+            client.add_group(v1::AddGroupRequest { group }).await.map(drop)
+        }
+        Order::Move { to, slots } => {
+            let (to, slots) = (GroupId::Records(*to).to_string(), slots.clone());
+            client.move_slots(v1::MoveSlotsRequest { to, slots, ..Default::default() }).await.map(drop)
+        }
+        Order::StopMove => client.stop_move().await.map(drop),
         Order::RaiseLevel => {
             client.raise_level(v1::RaiseLevelRequest { level: Level::NEWEST.0.into() }).await.map(drop)
         }

@@ -53,6 +53,7 @@ pub mod root_key;
 pub mod screen;
 pub mod sign_on;
 pub mod signing_key;
+pub mod slots;
 pub mod subject;
 pub mod subject_change;
 pub mod subject_fields;
@@ -102,6 +103,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Disclosure(command) => disclosure::run(&globals, *command).await,
         Command::Document(command) => document::run(&globals, command).await,
         Command::Cluster(command) => cluster::run(&globals, command).await,
+        Command::Slots(command) => slots::run(&globals, command).await,
         Command::Upgrade(command) => upgrade::run(&globals, command).await,
         Command::Placement(command) => placement::run(&globals, command).await,
         Command::Island(command) => island::run(&globals, command).await,

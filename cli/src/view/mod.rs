@@ -22,6 +22,7 @@ pub mod primary;
 pub mod query;
 pub mod record;
 pub mod replay;
+pub mod slots;
 pub mod subject;
 pub mod table;
 pub mod upgrade;

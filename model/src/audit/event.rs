@@ -422,6 +422,9 @@ pub struct EventPayload {
     /// Of a late hit. A reader is told it only with what was missed.
     #[n(13)]
     pub late: Option<Late>,
+    /// There where an answer lacked a group. Of those from before groups could be added, `as_of` alone tells it.
+    #[n(14)]
+    pub partial: Option<bool>,
 }
 
 /// A time from inclusive, to exclusive.

@@ -9,7 +9,7 @@ use crate::ids::{ClusterId, NodeId};
 use crate::slots::SlotMap;
 use crate::view::{Effects, Read, View, Write};
 
-/// What a cluster is made with and never changes; kept in the directory.
+/// What a cluster is, and how many groups it has; kept in the directory.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ClusterInfo {
     pub cluster: ClusterId,

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, Verdict};
 use crate::codec::Stored;
-use crate::command::remember::{misplaced_among, post, put, stamp, told};
+use crate::command::remember::{is_on_its_way, misplaced_among, post, put, stamp, told};
 use crate::command::{Imported, Outcome};
 use crate::decide::Context;
 use crate::envelope::Envelope;
@@ -180,7 +180,7 @@ pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     let page = view.source_marks(&command.source, command.after, IMPORT_SWEEP_MAX)?;
     let (mut writes, mut changes, mut outcome) = (Vec::new(), Vec::new(), Imported::default());
     for (id, mark) in &page {
-        if *mark == command.import {
+        if *mark == command.import || is_on_its_way(view, *id)? {
             continue;
         }
         let before = view.record(command.dataset, *id)?;
@@ -222,7 +222,7 @@ fn of_another(source: &SourceList) -> Effects {
 /// The import, if it is still the one that runs.
 fn current(view: &dyn View, source: &SourceList, import: ImportId) -> Read<Result<ImportState, Refusal>> {
     let superseded = || {
-        let text = format!("another import of `{source}` has begun since");
+        let text = format!("another import of `{source}` has begun since, or a group was added");
         Refusal::new(RefusalCode::ImportSuperseded, text)
     };
     Ok(view.import(source)?.filter(|state| state.import == import).ok_or_else(superseded))

@@ -16,6 +16,7 @@ pub mod import;
 pub mod island;
 pub mod load;
 pub mod make_key;
+pub mod move_slots;
 pub mod notices;
 pub mod people;
 pub mod place;
@@ -28,6 +29,7 @@ pub mod removal;
 pub mod remove;
 pub mod reseal;
 pub mod root_key;
+pub mod scale;
 pub mod sweep;
 pub mod update;
 
@@ -126,6 +128,11 @@ crate::numbered! {
         134 => JudgeAnswers(island::judge::JudgeAnswers),
         140 => PutPlacement(place::PutPlacement),
         141 => PlacementReached(RequestId),
+        150 => AddGroup(scale::AddGroup),
+        151 => OrderMove(scale::OrderMove),
+        152 => StopMove(RequestId),
+        153 => MoveSettled(RequestId),
+        154 => MoveSlots(move_slots::MoveSlots),
     }
 }
 

@@ -13,7 +13,9 @@ use crate::known_bugs::{KnownBug, planted};
 use crate::limits::{REQUEST_ID_MEMORY_MS, SLOTS};
 use crate::outbox::{Destination, Lane, Message, Posted};
 use crate::record::{RecordKind, RecordState, Stamp, StoredRecord};
+use crate::scale::Held;
 use crate::signed::{self, SignatureFault};
+use crate::slot_move::Answer;
 use crate::view::{Effects, Read, Timed, View, Write};
 
 /// Remembered requests that one write forgets at most, so that the memory shrinks as fast as it grows.
@@ -141,14 +143,24 @@ pub fn misplaced_among(
     context: Context,
     slots: impl IntoIterator<Item = SlotId>,
 ) -> Read<Option<Refusal>> {
-    let map = view.slot_map()?;
-    let mut owners = slots.into_iter().map(|slot| (slot, map.as_ref().and_then(|map| map.owner(slot))));
-    let Some((slot, owner)) = owners.find(|(_, owner)| *owner != Some(context.group)) else { return Ok(None) };
-    let text = match owner {
-        Some(owner) => format!("slot {} belongs to {owner}", slot.0),
-        None => format!("{} has no slot map yet", context.group),
-    };
-    Ok(Some(Refusal::new(RefusalCode::WrongGroup, text)))
+    let first = view.slot_map()?;
+    for slot in slots {
+        let held = view.held(slot)?.unwrap_or_else(|| Held::at_first(first.as_ref(), context.group, slot));
+        let text = match held.holding.answer() {
+            Answer::Take => continue,
+            Answer::Wait => format!("slot {} is being moved", slot.0),
+            Answer::Elsewhere(owner) => format!("slot {} belongs to {owner}", slot.0),
+            Answer::NotMine => format!("slot {} does not belong to {}", slot.0, context.group),
+        };
+        return Ok(Some(Refusal::new(RefusalCode::WrongGroup, text)));
+    }
+    Ok(None)
+}
+
+/// Whether a record that a group has is not its to change: its slot is frozen, has left, or has not come yet. Whoever owns it next does what is
+/// left undone.
+pub fn is_on_its_way(view: &dyn View, id: RecordId) -> Read<bool> {
+    Ok(view.held(id.slot())?.is_some_and(|held| held.holding.answer() != Answer::Take))
 }
 
 /// The event with what came of the change. A change's event is durable by the outbox of its own entry.

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::command::Outcome;
+use crate::command::remember::is_on_its_way;
 use crate::data_key::Bucket;
 use crate::ids::{OverrideId, RecordId, UserId};
 use crate::people::{Credential, Party};
@@ -88,6 +89,8 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
     let (mut writes, mut credentials) = (Vec::new(), BTreeMap::<UserId, Credential>::new());
     for anew in &command.bodies {
         match &anew.body {
+            Body::Version((_, id, _)) | Body::Override((_, id, _)) | Body::Image((_, id))
+                if is_on_its_way(view, *id)? => {}
             Body::Version((dataset, id, version)) => {
                 if let Some(mut record) = view.version(*dataset, *id, *version)?
                     && anew.replaces(&mut record.sealed)

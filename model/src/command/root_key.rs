@@ -54,6 +54,13 @@ pub fn replace(view: &dyn View, context: Context, command: &ReplaceRootKey) -> R
         let text = format!("root key {} has taken the place of {}, for good", register.in_force, by.id);
         return Ok(Effects::refused(RefusalCode::WrongState, text));
     }
+    if view.scale()?.open().is_some() {
+        // What stands under an earlier key could go to a group that has said that it has nothing of the sort.
+        return Ok(Effects::refused(
+            RefusalCode::WrongState,
+            "slots are being moved; wait for it (`portcullis slots status`)",
+        ));
+    }
     let without: Vec<String> = register.without(&by, &command.members).iter().map(ToString::to_string).collect();
     if !without.is_empty() {
         let text = format!(

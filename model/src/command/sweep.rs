@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, Verdict};
 use crate::command::Outcome;
 use crate::command::notices;
-use crate::command::remember::{post, put, stamp, told};
+use crate::command::remember::{is_on_its_way, post, put, stamp, told};
 use crate::decide::Context;
 use crate::envelope::Envelope;
 use crate::ids::{RecordId, RequestId};
@@ -42,7 +42,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     };
     let (mut writes, mut changes, mut told_of, mut met) = (Vec::new(), Vec::new(), Vec::new(), BTreeSet::new());
     for Due { at, dataset, id } in command.due.iter().take(SWEEP_MAX).copied() {
-        if at > context.time || !view.deadline(at, dataset, id)? || !met.insert(id) {
+        if at > context.time || !view.deadline(at, dataset, id)? || is_on_its_way(view, id)? || !met.insert(id) {
             continue;
         }
         let Some(before) = view.record(dataset, id)? else { continue };

@@ -40,6 +40,7 @@ use crate::policy::Policies;
 use crate::record::{AccessLevel, Dataset, Draft, RecordKind, Source, StoredRecord};
 use crate::reference::{Table, TableName};
 use crate::root_register::RootRegister;
+use crate::scale::{Held, Row, Scale, SlotView};
 use crate::seal::Sealed;
 use crate::slots::SlotMap;
 use crate::time::UnixMillis;
@@ -79,6 +80,7 @@ pub struct World {
     islands: Islands,
     placement: Option<Applied>,
     level: Level,
+    scale: Scale,
     pub cluster: Option<ClusterInfo>,
     pub people: People,
 }
@@ -129,9 +131,32 @@ impl Default for World {
             islands: Islands::default(),
             placement: None,
             level: Level::NEWEST,
+            scale: Scale::default(),
             cluster: None,
             people: People::default(),
         }
+    }
+}
+
+/// It has no keys, and so no rows that could move.
+impl SlotView for World {
+    fn scale(&self) -> Read<Scale> {
+        Ok(self.scale.clone())
+    }
+    fn held(&self, _: SlotId) -> Read<Option<Held>> {
+        Ok(None)
+    }
+    fn row(&self, _: SlotId, _: &[u8]) -> Read<Option<Row>> {
+        Ok(None)
+    }
+    fn is_row_of(&self, _: SlotId, _: &Row) -> bool {
+        false
+    }
+    fn has_rows(&self, _: SlotId) -> Read<bool> {
+        Ok(false)
+    }
+    fn has_posted(&self, _: SlotId) -> Read<bool> {
+        Ok(false)
     }
 }
 
@@ -339,7 +364,10 @@ impl World {
                 Write::DeleteUnjudged(index) => drop(self.islands.unjudged.remove(&index)),
                 Write::PutLevel(level) => self.level = level,
                 Write::PutPlacement(applied) => self.placement = Some(applied),
-                Write::PutCluster(_) | Write::PutNode(..) => {}
+                Write::PutScale(scale) => self.scale = scale,
+                Write::PutCluster(cluster) => self.cluster = Some(cluster),
+                Write::PutNode(..) => {}
+                Write::PutHeld(..) | Write::PutRow(_) | Write::DeleteRow(_) => panic!("rows are moved in raft's tests"),
                 people @ (Write::PutAgency(_)
                 | Write::PutAgreement(_)
                 | Write::PutMemorandum(_)

@@ -120,6 +120,11 @@ impl Act {
             | Command::JudgeAnswers(_)
             | Command::PutPlacement(_)
             | Command::PlacementReached(_)
+            | Command::AddGroup(_)
+            | Command::OrderMove(_)
+            | Command::StopMove(_)
+            | Command::MoveSettled(_)
+            | Command::MoveSlots(_)
             | Command::TellOwners(_) => None,
         }
     }

@@ -116,6 +116,7 @@ impl NoRecordDataHere for v1::IslandStatusResponse {}
 impl NoRecordDataHere for v1::Drill {}
 impl NoRecordDataHere for v1::PlacementResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
+impl NoRecordDataHere for v1::SlotsResponse {}
 
 impl<T> Released<T> {
     /// An answer about the cluster or its work, without record data.

@@ -144,7 +144,7 @@ impl Island {
             let silent = self.silent_for(group);
             if group.id().is_records() { silent.saturating_sub(RECORDS_GRACE) } else { silent }
         };
-        self.0.ground.groups.iter().map(of).max().unwrap_or_default()
+        self.0.ground.groups.in_use().map(of).max().unwrap_or_default()
     }
 
     /// Whether the directory is among what is out of reach.
@@ -205,7 +205,7 @@ impl Island {
 
     /// The groups that an answer stands on.
     fn copied(&self) -> impl Iterator<Item = &Group> {
-        self.0.ground.groups.iter().filter(|group| !matches!(group.id(), GroupId::Audit(_)))
+        self.0.ground.groups.in_use().filter(|group| !matches!(group.id(), GroupId::Audit(_)))
     }
 
     /// How old the oldest of them may be; None: nobody knows.

@@ -47,8 +47,13 @@ impl Keys {
         let (mut done, mut once) = (Found::default(), Found::default());
         let Some(directory) = &self.0.directory else { return };
         let mut keys = directory.machine().progress();
+        let mut moves = group.machine().moves();
         loop {
             let powers = keys.borrow_and_update().powers;
+            // A slot that has come may have brought what stands under a replaced key.
+            if std::mem::replace(&mut moves, group.machine().moves()) != moves {
+                (done, once) = Default::default();
+            }
             let (register, replaced) = self.replaced(directory, group.id()).unwrap_or_else(|error| {
                 tracing::error!(%error, "the keys of data cannot be read");
                 Default::default()

@@ -12,6 +12,7 @@ use model::record::StoredRecord;
 use model::screen::{Hit, Score};
 use model::time::UnixMillis;
 use raft::machine::State;
+use raft::routing::Share;
 use raft::storage;
 use search::Candidate;
 use tokio::time::Instant;
@@ -90,8 +91,14 @@ pub struct Again {
 
 impl Replica {
     /// The hits of a question among the results that its event names of this group.
-    pub fn again(&self, question: &Question, results: &[ResultRef], until: Instant) -> Result<Again, ApiError> {
-        self.0.group.read(|state| {
+    pub fn again(
+        &self,
+        share: &Share,
+        question: &Question,
+        results: &[ResultRef],
+        until: Instant,
+    ) -> Result<Again, ApiError> {
+        share.read(|state| {
             let then = Then::read(&state, question, results)?;
             let named = results.iter().map(|result| Candidate { id: RecordId(result.id), most: Score::MAX });
             let found = vec![named.collect(); question.searches.len()];

@@ -6,10 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::labels::Labels;
+use model::feed::Change;
 use model::ids::RecordId;
 use model::known_bugs::{KnownBug, planted};
 use model::record::{RecordKind, RecordState, StoredRecord};
-use raft::machine::State;
+use raft::machine::{Fed, State};
 use raft::storage;
 use search::{IndexChange, PreparedRecord};
 use tokio_util::sync::CancellationToken;
@@ -138,6 +139,9 @@ impl Replica {
     }
 }
 
+/// A record at some version; None: it has left the group.
+type Versioned = (RecordId, Option<StoredRecord>);
+
 /// What the next commit of the index takes over, read at one moment.
 struct Due {
     trimmed: u64,
@@ -146,7 +150,7 @@ struct Due {
     upto: u64,
     more: bool,
     /// Each changed record at the version that it has at `upto`.
-    records: Vec<(RecordId, Option<StoredRecord>)>,
+    records: Vec<Versioned>,
 }
 
 impl Due {
@@ -168,10 +172,29 @@ impl Due {
                 upto = last;
             }
         }
-        let newest: BTreeMap<RecordId, u64> = fed.iter().map(|fed| (fed.change.id, fed.change.version)).collect();
-        let at = |(id, version): (RecordId, u64)| Ok((id, state.version(DATASET, id, version)?));
-        let records = newest.into_iter().map(at).collect::<storage::Result<_>>()?;
+        let (records, is_whole) = Self::versions(state, &fed)?;
+        if more && !is_whole {
+            // What a slot had at `upto` has left with it, or was copied over: the index must not claim to be of that moment.
+            let (records, _) = Self::versions(state, &state.feed(covered, usize::MAX)?)?;
+            return Ok(Self { trimmed, applied, upto: applied, more: false, records });
+        }
         Ok(Self { trimmed, applied, upto, more, records })
+    }
+
+    /// Each record at the last version that these changes name, and whether all of them are still there.
+    fn versions(state: State<'_>, fed: &[Fed]) -> storage::Result<(Vec<Versioned>, bool)> {
+        let newest: BTreeMap<RecordId, u64> = fed.iter().map(|fed| (fed.change.id, fed.change.version)).collect();
+        let (mut records, mut is_whole) = (Vec::new(), true);
+        for (id, version) in newest {
+            // Of a record that is being moved here the newest version comes before its history.
+            let record = match state.record(DATASET, id)?.filter(|record| record.header.version == version) {
+                None => state.version(DATASET, id, version)?,
+                newest => newest,
+            };
+            is_whole &= record.is_some() || version == Change::GONE;
+            records.push((id, record));
+        }
+        Ok((records, is_whole))
     }
 }
 

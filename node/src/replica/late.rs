@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use model::audit::event::ResultRef;
+use model::feed::Change;
 use model::ids::RecordId;
 use model::record::RecordState;
 use model::screen::Hit;
+use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
 use super::again::Then;
@@ -30,17 +31,25 @@ impl Replica {
     /// entry that this is so up to.
     pub fn met_since(
         &self,
+        (routing, share): (&Routing, &Share),
         questions: &[Question],
         copied: u64,
         until: Instant,
     ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
-        let GroupHits { applied, hits, .. } = self.ask(questions, until)?;
-        let changes = self.0.group.read(|state| state.lookout_changes(copied, applied))?;
+        let GroupHits { applied, hits, .. } = self.ask(share, questions, until)?;
+        let mut changes = share.read(|state| state.lookout_changes(copied, applied))?;
         let in_force = |hit: Hit| {
             let from = changes.get(&hit.id).and_then(|changes| changes.last()).map_or(0, |(index, _)| *index);
             Lasted { hit, from, until: None }
         };
         let mut met: Vec<Vec<Lasted>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
+        // The last version that this group made of a lookout that has moved is not among its hits, or has been replaced elsewhere.
+        for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
+            let here = share.read(|state| state.record(DATASET, *id))?.map(|record| record.header.version);
+            if here != made.last().map(|(_, version)| *version) {
+                made.push((applied, Change::GONE));
+            }
+        }
         // A judge takes one version of a record at a time: first all that were replaced first, and so on.
         let rounds = changes.values().map(Vec::len).max().unwrap_or(0);
         for round in 1..rounds {
@@ -49,7 +58,7 @@ impl Replica {
                 let lasted: BTreeMap<RecordId, _> = part.iter().copied().collect();
                 let mut records = BTreeMap::new();
                 for (id, ((_, version), _)) in &lasted {
-                    let record = self.0.group.read(|state| state.version(DATASET, *id, *version))?;
+                    let record = routing.holder(id.slot())?.read(|state| state.version(DATASET, *id, *version))?;
                     records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (*id, it)));
                 }
                 let ids: Vec<RecordId> = records.keys().copied().collect();
@@ -64,19 +73,5 @@ impl Replica {
             }
         }
         Ok((met, applied))
-    }
-
-    /// Whether two versions of a lookout say the same: one that was approved since is no news to who was shown it.
-    pub fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
-        let read = |version| self.0.group.read(|state| state.version(DATASET, id, version));
-        let (one, other) = (read(versions[0])?, read(versions[1])?);
-        Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))
-    }
-
-    /// Whether whoever created a lookout that came up at a lane wishes to hear of it, unless he asked himself.
-    pub fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
-        let record = self.0.group.read(|state| state.version(DATASET, RecordId(result.id), result.version))?;
-        let Some(record) = record.filter(|record| record.header.created.by.as_str() != asker) else { return Ok(false) };
-        Ok(self.0.judge.open(&record)?.lookout.wishes().hold_of(true))
     }
 }

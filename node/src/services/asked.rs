@@ -142,6 +142,10 @@ asked! {
     ],
     PlacementStatusRequest(_it) => [],
     UpgradeStatusRequest(_it) => [],
+    SlotsStatusRequest(_it) => [],
+    AddGroupRequest(it) => ["group" = it.group.clone()],
+    MoveSlotsRequest(it) => ["to" = it.to.clone(), "slots" = it.slots.clone(), "rate" = number(it.rate)],
+    StopMoveRequest(_it) => [],
     RaiseLevelRequest(it) => ["level" = number(it.level)],
     GetTableRequest(it) => ["table" = it.table.clone(), "version" = number(it.version), "prefix" = it.prefix.clone()],
     PutTableRequest(it) => [

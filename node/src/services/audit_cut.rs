@@ -285,8 +285,7 @@ impl<'a> Sights<'a> {
         if let Some(maker) = self.seen.get(&id) {
             return Ok(maker.clone());
         }
-        let group = self.api.0.groups.get(self.api.owner(id.slot())?)?;
-        let record = group.read(|state| found(state, id, 0))?;
+        let record = self.api.local(id, |state| found(state, id, 0))?;
         let seen = record.and_then(|record| self.cut.admit(Hidden::new(record)).ok());
         let maker = seen.map(|record| record.get().header.created.by.clone());
         self.seen.insert(id, maker.clone());

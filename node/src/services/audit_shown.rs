@@ -182,8 +182,7 @@ impl Api {
         let question = Question::new((query, at), threshold, by, admitted.cut.clone(), &self.0.tables);
         let Again { mut hits, labels } = self.hits_again(admitted, Arc::new(question), &payload.results).await?;
         rank(&mut hits, limit);
-        // An answer stands on every group that there is, or is a part.
-        let partial = payload.as_of.len() < self.slot_map()?.groups().len();
+        let partial = self.was_partial(payload)?;
         let answer =
             |hits: Vec<message::Hit>| answer_of(hits, partial, (document_checks.clone(), warnings.clone()), version);
         let at_the_lane = header.kind() == Some(EventKind::Query)
@@ -220,19 +219,21 @@ impl Api {
         question: Arc<Question>,
         results: &[ResultRef],
     ) -> Result<Again, ApiError> {
-        let mut of_group: BTreeMap<GroupId, Vec<ResultRef>> = BTreeMap::new();
-        for result in results {
-            of_group.entry(self.owner(RecordId(result.id).slot())?).or_default().push(result.clone());
-        }
         let mut all = Again::default();
-        for (group, results) in of_group {
-            let replica = self.replica(group)?.clone();
-            replica.group().linearize(admitted.left()?).await?;
+        if results.is_empty() {
+            return Ok(all);
+        }
+        for share in self.current(admitted).await?.shares().cloned().collect::<Vec<_>>() {
+            let own = results.iter().filter(|result| share.slots().contains(RecordId(result.id).slot()));
+            let (replica, results) = (self.0.replicas.get(share.id())?, own.cloned().collect::<Vec<_>>());
+            if results.is_empty() {
+                continue;
+            }
             let place = self.0.searches.enter(admitted.left()?).await?;
             let (question, until) = (question.clone(), Instant::now() + admitted.left()? / 2);
             let built = self.0.work.run(move || {
                 let _place = place;
-                replica.again(&question, &results, until)
+                replica.again(&share, &question, &results, until)
             });
             let built = built.await.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
             all.hits.extend(built.hits);

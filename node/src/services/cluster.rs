@@ -15,6 +15,7 @@ use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::{Group, Step};
 use raft::outbox::of_the_cluster;
+use raft::routing::Share;
 use tonic::{Request, Response, Status};
 
 use super::screening::LOCAL_AGE_MAX;
@@ -23,7 +24,6 @@ use super::{Api, Call, REFUSAL_DEADLINE, known_of, recorded_as};
 use crate::audit::Released;
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::replica::Replica;
 
 pub(super) const STATUS: Call = Call { name: "cluster_status", kind: EventKind::Administration, need: Need::Status };
 const ADD: Call = Call {
@@ -64,7 +64,7 @@ const SNAPSHOT_TAIL: u64 = 16;
 const PROBE: Duration = Duration::from_millis(500);
 
 impl Api {
-    /// Whether this node answers: it is not stopping, every group has a leader that it hears and whose word it has applied,
+    /// Whether this node answers: it is not stopping, every group in use has a leader that it hears and whose word it has applied,
     /// knows its slots, its search indexes are there, and it has the root keys that something stands under.
     pub fn ready(&self) -> bool {
         let hears = |group: &Group| {
@@ -72,20 +72,21 @@ impl Api {
                 && group.failure().is_none()
                 && group.staleness().is_some_and(|age| age < LOCAL_AGE_MAX)
         };
-        let knows = |id| {
-            let group = self.0.groups.get(id);
-            group.is_ok_and(|group| group.read(|state| state.slot_map()).is_ok_and(|map| map.is_some()))
+        let Ok(routing) = self.routing() else { return false };
+        let answers = |share: &Share| {
+            share.read(|state| state.slot_map()).is_ok_and(|map| map.is_some())
+                && self.0.replicas.get(share.id()).is_ok_and(|replica| replica.answers())
         };
         !self.0.stopping.is_cancelled()
-            && self.slot_map().is_ok_and(|map| map.groups().into_iter().all(knows))
-            && self.0.groups.iter().all(hears)
-            && self.0.replicas.iter().all(Replica::answers)
+            && routing.whole().is_ok()
+            && self.0.groups.in_use().all(hears)
+            && routing.shares().all(answers)
             && self.0.records.keys().root_fault().is_ok_and(|fault| fault.is_none())
     }
 
     fn group_status(&self, group: &Group) -> message::GroupStatus {
         let status = group.status();
-        let indexed = self.replica(group.id()).map_or(0, |replica| replica.covered());
+        let indexed = self.0.replicas.get(group.id()).map_or(0, |replica| replica.covered());
         message::GroupStatus {
             group: group.id().to_string(),
             role: status.role.name().to_string(),

@@ -66,8 +66,7 @@ impl Api {
         id: RecordId,
         version: u64,
     ) -> Result<Option<DisclosedRecord>, ApiError> {
-        let group = self.0.groups.get(self.owner(id.slot())?)?;
-        let found = group.read(|state| found(state, id, version))?;
+        let found = self.local(id, |state| found(state, id, version))?;
         let Some(record) = found.filter(|record| is_of_a_person(&record.header)) else { return Ok(None) };
         let Ok(record) = admitted.cut.admit(Hidden::new(record)) else { return Ok(None) };
         Ok(Some(DisclosedRecord::new(&record.get().header, &self.0.records.whom(record.get())?)))

@@ -24,8 +24,8 @@ use proto::convert::documents::{travel_document_from, travel_document_to};
 use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;
 use raft::error::GroupError;
-use raft::group::Group;
 use raft::machine::State;
+use raft::routing::Share;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::imports::{Progress, Step};
@@ -157,9 +157,9 @@ impl Api {
         shown: &ShownDocument,
     ) -> Result<message::DocumentStanding, ApiError> {
         let opens = |header: &RecordHeader| self.0.gate.would_open(admitted, Object::of(header));
-        self.standing_among(shown, admitted.at, |group, token| {
-            self.copy_age(admitted, group)?;
-            self.documents_held(&admitted.cut, opens, group, token)
+        self.standing_among(shown, admitted.at, |share, token| {
+            self.copy_age(admitted, share.group())?;
+            self.documents_held(&admitted.cut, opens, share, token)
         })
     }
 
@@ -170,21 +170,23 @@ impl Api {
         shown: &ShownDocument,
         at: UnixMillis,
     ) -> Result<message::DocumentStanding, ApiError> {
-        self.standing_among(shown, at, |group, token| self.documents_held(cut, |_| with_enhanced, group, token))
+        self.standing_among(shown, at, |share, token| self.documents_held(cut, |_| with_enhanced, share, token))
     }
 
     fn standing_among(
         &self,
         shown: &ShownDocument,
         at: UnixMillis,
-        held_in: impl Fn(&Group, Token) -> Result<Vec<Held>, ApiError>,
+        held_in: impl Fn(&Share, Token) -> Result<Vec<Held>, ApiError>,
     ) -> Result<message::DocumentStanding, ApiError> {
         let (mut held, mut silent) = (Vec::new(), None);
         // What cannot be read is the number of no document.
         if let Ok(key) = key_of(&shown.number) {
             let token = self.0.records.keys().ring().token(&key);
-            for group in self.slot_map()?.groups() {
-                match self.0.groups.get(group).map_err(ApiError::from).and_then(|group| held_in(group, token)) {
+            let routing = self.routing()?;
+            silent = routing.whole().err().map(ApiError::from);
+            for share in routing.shares() {
+                match held_in(share, token) {
                     Ok(found) => held.extend(found),
                     Err(error @ ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
                         silent = Some(error);
@@ -214,11 +216,11 @@ impl Api {
         &self,
         cut: &Cut,
         opens: impl Fn(&RecordHeader) -> bool,
-        group: &Group,
+        share: &Share,
         token: Token,
     ) -> Result<Vec<Held>, ApiError> {
         let mut held = Vec::new();
-        for record in group.read(|state| of_number(state, token))? {
+        for record in share.read(|state| of_number(state, token))? {
             let RecordHeader { id, kind, .. } = record.header;
             let enhanced = kind == RecordKind::EnhancedDocument;
             if enhanced && !opens(&record.header) {
@@ -244,13 +246,15 @@ impl Api {
     pub(super) fn is_for_the_lane_alone(&self, number: &str) -> Result<bool, ApiError> {
         let Ok(key) = key_of(number) else { return Ok(false) };
         let token = self.0.records.keys().ring().token(&key);
-        for group in self.slot_map()?.groups() {
-            let there = self.0.groups.get(group)?.read(|state| of_number(state, token))?;
+        let routing = self.routing()?;
+        for share in routing.shares() {
+            let there = share.read(|state| of_number(state, token))?;
             if there.iter().any(|record| record.header.kind == RecordKind::EnhancedDocument) {
                 return Ok(true);
             }
         }
-        Ok(false)
+        // It may stand in a slot that this node lacks just now.
+        Ok(routing.whole().is_err())
     }
 
     /// A record as the API gives it to whoever sees it.
@@ -289,7 +293,7 @@ impl Api {
         let draft = self.document_draft(record, &document, admitted.caller.agency.clone(), None)?;
         let event = self.change_event(admitted, CREATE.kind, id)?;
         let command = Command::CreateRecord(CreateRecord { draft, event });
-        change_answer(self.propose(self.owner(record.slot())?, admitted, id, command).await?, Vec::new())
+        change_answer(self.propose_about(record, admitted, id, command).await?, Vec::new())
     }
 
     async fn update_document(
@@ -311,7 +315,7 @@ impl Api {
         let draft = self.document_draft(record, &document, owner, source)?;
         let event = self.change_event(admitted, UPDATE.kind, id)?;
         let command = Command::UpdateRecord(UpdateRecord { draft, expected_version, event });
-        change_answer(self.propose(self.owner(record.slot())?, admitted, id, command).await?, Vec::new())
+        change_answer(self.propose_about(record, admitted, id, command).await?, Vec::new())
     }
 
     async fn get_document(
@@ -349,10 +353,8 @@ impl Api {
             text => Some(state_of("country", text)?),
         };
         let (mut found, mut bytes) = (Vec::new(), 0);
-        for group in self.slot_map()?.groups() {
-            let group = self.0.groups.get(group)?;
-            group.linearize(admitted.left()?).await?;
-            for record in group.read(|state| of_number(state, token))? {
+        for share in self.current(admitted).await?.shares() {
+            for record in share.read(|state| of_number(state, token))? {
                 let Ok(record) = sighted(&admitted.cut, Some(record)) else { continue };
                 let message = self.document_message(&record)?;
                 if of.is_none_or(|of| message.document.as_ref().is_some_and(|document| document.country == of)) {

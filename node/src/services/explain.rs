@@ -46,8 +46,7 @@ impl Api {
         let policy_version = question.policy_version();
         let asked = Arc::new(vec![question]);
         let found = self.beside(admitted, id, &asked).await?;
-        let RecordExplained { version, name, in_force, indexed, applied, threshold, explained } = found;
-        let group = self.owner(id.slot())?;
+        let RecordExplained { group, version, name, in_force, indexed, applied, threshold, explained } = found;
         let own = Position { group: group.to_string(), applied };
         let (mut outcome, mut reason, mut rank) = (explained.outcome, explained.reason, 0);
         let (mut positions, mut age, mut mark) = (vec![own], Duration::ZERO, None);
@@ -104,14 +103,13 @@ impl Api {
         id: RecordId,
         asked: &Arc<Vec<Question>>,
     ) -> Result<RecordExplained, ApiError> {
-        let replica = self.replica(self.owner(id.slot())?)?;
-        replica.group().linearize(admitted.left()?).await?;
+        let share = self.0.groups.linearize_slot(id.slot(), admitted.left()?).await?;
         let place = self.0.searches.enter(admitted.left()?).await?;
-        let (replica, asked) = (replica.clone(), asked.clone());
+        let (replica, asked) = (self.0.replicas.get(share.id())?, asked.clone());
         let look = move || {
             let _place = place;
             match asked.first() {
-                Some(question) => replica.explain(id, question),
+                Some(question) => replica.explain(&share, id, question),
                 None => Err(ApiError::Internal("an explanation without a question".into())),
             }
         };
@@ -126,7 +124,7 @@ impl Api {
         if rank == 0 && !all.partial && !outranked {
             // Asked again, it is one or the other.
             let reason = "the record changed, or its copy here was older, while it was explained".to_string();
-            return Err(GroupError::Unavailable { group: self.owner(id.slot())?, reason }.into());
+            return Err(GroupError::Unavailable { group: self.routing()?.holder(id.slot())?.id(), reason }.into());
         }
         Ok(Rank { rank, outranked })
     }

@@ -310,7 +310,7 @@ impl Look<'_> {
             return Ok(None);
         }
         let records = &self.api.0.records;
-        let record = self.api.0.groups.get(self.api.owner(id.slot())?)?.read(|state| state.record(DATASET, id))?;
+        let record = self.api.local(id, |state| state.record(DATASET, id))?;
         let Some(record) = record else { return Ok(None) };
         let (likeness, addresses) = match record.header.kind {
             RecordKind::Lookout => (records.open(&record)?, Vec::new()),

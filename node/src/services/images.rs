@@ -90,7 +90,7 @@ impl Api {
         record: &RecordHeader,
         read: impl FnOnce(State<'_>) -> storage::Result<T>,
     ) -> Result<T, ApiError> {
-        Ok(self.0.groups.get(self.owner(record.id.slot())?)?.read(read)?)
+        self.local(record.id, read)
     }
 
     /// The images of a record that are attached, the oldest first.
@@ -138,7 +138,7 @@ impl Api {
         let content = content.map_err(|error| unopened("a new image", &error))?;
         let event = self.change_event(admitted, ATTACH.kind, own)?;
         let command = Command::AttachImage(AttachImage { record: record.id, draft, content, event });
-        change_answer(self.propose(self.owner(id.slot())?, admitted, own, command).await?, Vec::new())
+        change_answer(self.propose_about(id, admitted, own, command).await?, Vec::new())
     }
 
     async fn detach_image(
@@ -158,7 +158,7 @@ impl Api {
         }
         let event = self.change_event(admitted, DETACH.kind, own)?;
         let remove = RemoveRecord { dataset: DATASET, id, expected_version: None, event };
-        let outcome = self.propose(self.owner(id.slot())?, admitted, own, Command::RemoveRecord(remove)).await?;
+        let outcome = self.propose_about(id, admitted, own, Command::RemoveRecord(remove)).await?;
         change_answer(outcome, Vec::new())
     }
 

@@ -15,6 +15,7 @@ use model::error::{Invalid, RefusalCode};
 use model::ids::{GroupId, ImportId, RecordId, SourceList, check_code};
 use model::limits::{DEADLINE_MAX_MS, IMPORT_BATCH_MAX};
 use model::record::{AccessLevel, Dataset, Draft, Source};
+use model::slots::SlotSet;
 use model::travel_document::{feed_of, source_of};
 use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
@@ -46,6 +47,8 @@ const INDEX_BEHIND_MAX: u64 = 256;
 /// How long it waits at most; an index that does not get on must not stop the lists.
 const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
 const INDEX_LOOK: Duration = Duration::from_millis(20);
+/// How long an import waits for a group that was added and has no slot yet.
+const UNUSED_WAIT: Duration = Duration::from_secs(1);
 
 /// The answers to the steps of a stream.
 pub(super) type Progress = Pin<Box<dyn Stream<Item = Result<Released<message::ImportProgress>, Status>> + Send>>;
@@ -188,10 +191,16 @@ impl Api {
         if running.brings == Brings::Records {
             return Ok(message::ImportProgress::default());
         }
-        for group in self.slot_map()?.groups() {
-            let command = ImportBegin { source: running.source.clone(), import: running.import };
+        let routing = self.routing()?;
+        for group in self.0.groups.ids().filter(|group| group.is_records()).collect::<Vec<_>>() {
+            let command = Command::ImportBegin(ImportBegin { source: running.source.clone(), import: running.import });
             let request = self.0.gate.request_id();
-            match self.propose(group, admitted, request, Command::ImportBegin(command)).await? {
+            if routing.share(group).is_none() {
+                // It may be given slots before the import is through; if it does not answer, it refuses the import then.
+                drop(self.propose(group, &admitted.renewed(UNUSED_WAIT), request, command).await);
+                continue;
+            }
+            match self.propose(group, admitted, request, command).await? {
                 Outcome::Done(()) => {}
                 other => return Err(unexpected(other)),
             }
@@ -211,9 +220,7 @@ impl Api {
             return Err(Invalid::new("entries", text).into());
         }
         let mut progress = message::ImportProgress::default();
-        let (mut shares, mut ids): (BTreeMap<GroupId, Share>, BTreeSet<RecordId>) = Default::default();
-        let map = self.slot_map()?;
-        let owner = |id: RecordId| map.owner(id.slot()).ok_or_else(|| ApiError::Internal("a slot has no owner".into()));
+        let (mut drafts, mut ids) = (Vec::new(), BTreeSet::new());
         self.let_the_index_catch_up().await;
         self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
         for entry in entries {
@@ -223,17 +230,23 @@ impl Api {
                     let reason = "stands twice in the list; the first one counts".to_string();
                     progress.rejected.push(message::ImportRejection { row, field: "source_ref".into(), reason });
                 }
-                Ok(draft) => shares.entry(owner(draft.id)?).or_default().drafts.push(draft),
+                Ok(draft) => drafts.push(draft),
                 Err(ApiError::Invalid(Invalid { field, reason })) => {
                     progress.rejected.push(message::ImportRejection { row, field, reason });
                 }
                 Err(error) => return Err(error),
             }
         }
-        for reference in kept {
-            check_code("kept", &reference)?;
-            let id = RecordId::of_source(running.source.as_str(), &reference);
-            shares.entry(owner(id)?).or_default().kept.push((DATASET, id));
+        kept.iter().try_for_each(|reference| check_code("kept", reference))?;
+        let kept: Vec<_> =
+            kept.iter().map(|reference| RecordId::of_source(running.source.as_str(), reference)).collect();
+        let slots: Vec<_> = ids.iter().chain(&kept).map(|id| id.slot()).collect();
+        let (routing, mut shares) = (self.writable(admitted, &slots).await?, BTreeMap::<GroupId, Share>::new());
+        for draft in drafts {
+            shares.entry(routing.holder(draft.id.slot())?.id()).or_default().drafts.push(draft);
+        }
+        for id in kept {
+            shares.entry(routing.holder(id.slot())?.id()).or_default().kept.push((DATASET, id));
         }
         let sent = shares.into_iter().map(|(group, share)| self.batch_of(admitted, running, group, share));
         for imported in join_all(sent).await {
@@ -244,7 +257,7 @@ impl Api {
 
     async fn let_the_index_catch_up(&self) {
         let begun = Instant::now();
-        let behind = || self.0.replicas.iter().any(|replica| replica.behind() > INDEX_BEHIND_MAX);
+        let behind = || self.0.replicas.all().iter().any(|replica| replica.behind() > INDEX_BEHIND_MAX);
         while behind() && begun.elapsed() < INDEX_WAIT_MAX {
             tokio::time::sleep(INDEX_LOOK).await;
         }
@@ -338,40 +351,57 @@ impl Api {
             let text = "the list names none: nothing is removed; an empty list is taken for a broken one";
             return Err(Invalid::new("entries", text.into()).into());
         }
-        for group in self.slot_map()?.groups() {
-            let mut after = None;
-            loop {
-                let admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
-                let command = ImportSweep {
-                    source: running.source.clone(),
-                    import: running.import,
-                    dataset: DATASET,
-                    after,
-                    event: self.import_event(&admitted, running)?,
-                };
-                let request = self.0.gate.request_id();
-                match self.propose(group, &admitted, request, Command::ImportSweep(command)).await? {
-                    Outcome::Imported(imported) => {
-                        add(&mut progress, &imported);
-                        after = imported.next;
-                    }
-                    other => return Err(unexpected(other)),
-                }
-                if after.is_none() {
-                    break;
-                }
+        // A sweep passes over what is on its way to another group: a slot is swept once it has stood still through one.
+        let (mut left, renewed) = (SlotSet::all(), || admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS)));
+        while let Some(first) = left.iter().next() {
+            let before = self.writable(&renewed(), &[first]).await?;
+            for group in left.iter().filter_map(|slot| before.taker(slot)).collect::<BTreeSet<_>>() {
+                self.sweep(admitted, running, group, &mut progress).await?;
             }
+            let after = self.current(&renewed()).await?;
+            let stood = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
+            left = left.iter().filter(|slot| !before.taker(*slot).is_some_and(|group| stood(*slot, group))).collect();
         }
         Ok(progress)
+    }
+
+    /// Removes what the import did not name of the records of one group.
+    async fn sweep(
+        &self,
+        admitted: &Admitted,
+        running: &Running,
+        group: GroupId,
+        progress: &mut message::ImportProgress,
+    ) -> Result<(), ApiError> {
+        let mut after = None;
+        loop {
+            let admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
+            let command = ImportSweep {
+                source: running.source.clone(),
+                import: running.import,
+                dataset: DATASET,
+                after,
+                event: self.import_event(&admitted, running)?,
+            };
+            let request = self.0.gate.request_id();
+            match self.propose(group, &admitted, request, Command::ImportSweep(command)).await? {
+                Outcome::Imported(imported) => {
+                    add(progress, &imported);
+                    after = imported.next;
+                }
+                other => return Err(unexpected(other)),
+            }
+            if after.is_none() {
+                return Ok(());
+            }
+        }
     }
 
     /// How many entries the import has named in all groups.
     async fn named(&self, admitted: &Admitted, running: &Running) -> Result<u64, ApiError> {
         let mut named = 0;
-        for group in self.slot_map()?.groups() {
-            let group = self.0.groups.get(group)?;
-            group.linearize(admitted.left()?).await?;
-            let state = group.read(|state| state.import(&running.source))?;
+        for share in self.current(admitted).await?.shares() {
+            let state = share.read(|state| state.import(&running.source))?;
             named += state.filter(|state| state.import == running.import).map_or(0, |state| state.named);
         }
         Ok(named)

@@ -78,7 +78,7 @@ impl Api {
             by_the_operator,
             event,
         });
-        let outcome = self.propose(self.owner(record.slot())?, admitted, id, command).await?;
+        let outcome = self.propose_about(record, admitted, id, command).await?;
         if step == Step::Submit {
             self.look_back_later(admitted, &outcome);
         }
@@ -97,6 +97,6 @@ impl Api {
         let event = self.change_event(admitted, EventKind::Hold, id)?;
         let hold = ChangeHold { dataset: DATASET, id: record, matter, placed: !request.release, event };
         let command = Command::ChangeHold(hold);
-        change_answer(self.propose(self.owner(record.slot())?, admitted, id, command).await?, Vec::new())
+        change_answer(self.propose_about(record, admitted, id, command).await?, Vec::new())
     }
 }

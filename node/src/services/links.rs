@@ -89,7 +89,7 @@ impl Api {
         let draft = self.0.records.draft_of(heading, &link, &[])?;
         let event = self.change_event(admitted, CREATE.kind, id)?;
         let command = Command::CreateLink(CreateLink { draft, ends: link.ends(), event });
-        change_answer(self.propose(self.owner(record.slot())?, admitted, id, command).await?, Vec::new())
+        change_answer(self.propose_about(record, admitted, id, command).await?, Vec::new())
     }
 
     async fn end_link(
@@ -106,7 +106,7 @@ impl Api {
         self.0.gate.may(admitted, Act::Remove, Object::of(&record.get().header))?;
         let event = self.change_event(admitted, END.kind, request_id)?;
         let command = Command::EndLink(EndLink { dataset: DATASET, id, event });
-        change_answer(self.propose(self.owner(id.slot())?, admitted, request_id, command).await?, Vec::new())
+        change_answer(self.propose_about(id, admitted, request_id, command).await?, Vec::new())
     }
 
     async fn show_links(
@@ -118,9 +118,7 @@ impl Api {
         let depth = bounded("depth", request.depth, 1, LINK_DEPTH_MAX)?;
         let limit = bounded("limit", request.limit as usize, PAGE_DEFAULT, LINKS_SHOWN_MAX)?;
         // A link may lead into any of them.
-        for group in self.slot_map()?.groups() {
-            self.0.groups.get(group)?.linearize(admitted.left()?).await?;
-        }
+        self.current(admitted).await?;
         let start = linkable(admitted, self.stored(id)?)?;
         self.readable(admitted, &start)?;
         let mut opened = Opened { records: BTreeMap::from([(id, start)]), ..Opened::default() };
@@ -149,7 +147,7 @@ impl Api {
 
     /// A record of any kind, as this node's replica has it.
     fn stored(&self, id: RecordId) -> Result<Option<StoredRecord>, ApiError> {
-        Ok(self.0.groups.get(self.owner(id.slot())?)?.read(|state| found(state, id, 0))?)
+        self.local(id, |state| found(state, id, 0))
     }
 
     /// The next link of a record after another one that is in force, and that the caller sees with the record at its
@@ -161,8 +159,7 @@ impl Api {
         mut after: Option<RecordId>,
         opened: &mut Opened,
     ) -> Result<Option<Step>, ApiError> {
-        let group = self.0.groups.get(self.owner(record.slot())?)?;
-        while let Some(link) = group.read(|state| state.next_link(record, after))? {
+        while let Some(link) = self.local(record, |state| state.next_link(record, after))? {
             admitted.left()?;
             after = Some(link);
             if let Some(to) = self.open_link(admitted, (record, link), opened)? {

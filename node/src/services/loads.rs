@@ -51,22 +51,21 @@ impl Api {
     ) -> Result<message::ImportProgress, ApiError> {
         bounded("entries", entries.len(), IMPORT_BATCH_MAX)?;
         self.may_load(admitted, &entries).await?;
-        let (map, mut codes) = (self.slot_map()?, Codes::new(self));
-        let mut progress = message::ImportProgress::default();
-        let mut shares: BTreeMap<GroupId, Vec<(u64, Loaded)>> = BTreeMap::new();
+        let (mut progress, mut codes, mut all) = (message::ImportProgress::default(), Codes::new(self), Vec::new());
         for entry in entries {
             let row = entry.row;
             match self.loaded(admitted, source, entry, &mut codes) {
-                Ok(loaded) => {
-                    let group = map.owner(loaded.draft.id.slot());
-                    let group = group.ok_or_else(|| ApiError::Internal("a slot has no owner".into()))?;
-                    shares.entry(group).or_default().push((row, loaded));
-                }
+                Ok(loaded) => all.push((row, loaded)),
                 Err(ApiError::Invalid(Invalid { field, reason })) => {
                     progress.rejected.push(message::ImportRejection { row, field, reason });
                 }
                 Err(error) => return Err(error),
             }
+        }
+        let slots: Vec<_> = all.iter().map(|(_, loaded)| loaded.draft.id.slot()).collect();
+        let (routing, mut shares) = (self.writable(admitted, &slots).await?, BTreeMap::<GroupId, Vec<_>>::new());
+        for (slot, loaded) in slots.into_iter().zip(all) {
+            shares.entry(routing.holder(slot)?.id()).or_default().push(loaded);
         }
         for done in join_all(shares.iter().map(|(group, share)| self.load_share(admitted, *group, share))).await {
             let done = done?;
@@ -148,10 +147,9 @@ impl Api {
             return Ok(progress);
         }
         // What says something else than it did must not pass for unchanged.
-        let group = self.0.groups.get(group)?;
-        group.linearize(admitted.left()?).await?;
+        self.0.groups.get(group)?.linearize(admitted.left()?).await?;
         for (row, Loaded { draft, .. }) in share {
-            let first = group.read(|state| state.version(draft.dataset, draft.id, 1))?;
+            let first = self.local(draft.id, |state| state.version(draft.dataset, draft.id, 1))?;
             if first.is_some_and(|first| first.header.content != draft.content) {
                 let reason = format!("was loaded with another content as record {}; a load only adds", draft.id);
                 progress.rejected.push(message::ImportRejection { row: *row, field: "ref".into(), reason });

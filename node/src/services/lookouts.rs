@@ -101,18 +101,6 @@ impl Api {
         Ok(self.0.pipeline.draft(header, &admitted.payload())?)
     }
 
-    /// A record as of everything acknowledged before, from this node's replica.
-    pub(super) async fn fresh<T>(
-        &self,
-        admitted: &Admitted,
-        id: RecordId,
-        read: impl FnOnce(raft::machine::State<'_>) -> raft::storage::Result<T>,
-    ) -> Result<T, ApiError> {
-        let group = self.0.groups.get(self.owner(id.slot())?)?;
-        group.linearize(admitted.left()?).await?;
-        Ok(group.read(read)?)
-    }
-
     /// The newest version of a lookout as of everything acknowledged before, if the caller sees it.
     pub(super) async fn seen(&self, admitted: &Admitted, id: RecordId) -> Result<Visible<StoredRecord>, ApiError> {
         sighted(&admitted.cut, self.fresh(admitted, id, |state| state.record(DATASET, id)).await?)
@@ -214,7 +202,7 @@ impl Api {
             true => Command::RequestRemoval(RequestRemoval { dataset, id, expected_version, event }),
             false => Command::RemoveRecord(RemoveRecord { dataset, id, expected_version, event }),
         };
-        change_answer(self.propose(self.owner(id.slot())?, admitted, request, command).await?, Vec::new())
+        change_answer(self.propose_about(id, admitted, request, command).await?, Vec::new())
     }
 
     /// Whether the policies in force open a record that the labels opened. Where they do not, it is hidden (R13).
@@ -255,12 +243,12 @@ impl Api {
         let command = CreateRecord { draft, event: self.change_event(admitted, CREATE.kind, id)? };
         let command = if request.draft { Command::DraftLookout(command) } else { Command::CreateRecord(command) };
         if planted(KnownBug::AnswerBeforeCommit) {
-            let (api, admitted, owner) = (self.clone(), admitted.clone(), self.owner(record.slot())?);
-            tokio::spawn(async move { api.propose(owner, &admitted, id, command).await.map(drop) });
+            let (api, admitted) = (self.clone(), admitted.clone());
+            tokio::spawn(async move { api.propose_about(record, &admitted, id, command).await.map(drop) });
             let changed = Changed { id: record, version: 1, change: Some(ChangeKind::Created) };
             return Ok(Released::by_outbox(&changed, warnings));
         }
-        let outcome = self.propose(self.owner(record.slot())?, admitted, id, command).await?;
+        let outcome = self.propose_about(record, admitted, id, command).await?;
         self.look_back_later(admitted, &outcome);
         change_answer(outcome, warnings)
     }
@@ -288,7 +276,7 @@ impl Api {
         let draft = self.0.records.draft(record, &lookout, owner, (level, labels), source)?;
         let event = self.change_event(admitted, UPDATE.kind, id)?;
         let command = Command::UpdateRecord(UpdateRecord { draft, expected_version: request.expected_version, event });
-        let outcome = self.propose(self.owner(record.slot())?, admitted, id, command).await?;
+        let outcome = self.propose_about(record, admitted, id, command).await?;
         self.look_back_later(admitted, &outcome);
         change_answer(outcome, warnings)
     }

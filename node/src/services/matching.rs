@@ -100,7 +100,8 @@ impl Api {
         let first = hits.pop().unwrap_or_default();
         // A record that both answer stands there with both scores.
         let results = [results(&first), results(&second)].concat();
-        let payload = EventPayload { results, as_of: positions, denied, ..admitted.payload() };
+        let payload =
+            EventPayload { results, as_of: positions, denied, partial: partial.then_some(true), ..admitted.payload() };
         let body = message::CompareResponse {
             first: first.into_iter().map(hit_message).collect(),
             second: second.into_iter().map(hit_message).collect(),

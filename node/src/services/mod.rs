@@ -30,9 +30,11 @@ mod placement;
 mod primary;
 mod reading;
 mod reference;
+mod routing;
 mod screening;
 mod sessions;
 mod shown;
+mod slots;
 mod subjects;
 mod upgrades;
 
@@ -51,14 +53,13 @@ use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
 use model::command::{Command, Outcome};
 use model::envelope::{Caller, Decision, Envelope};
 use model::error::{Invalid, RefusalCode};
-use model::ids::{GroupId, RequestId, SlotId};
+use model::ids::{GroupId, RequestId};
 use model::island::Mode;
 use model::limits::{PAGE_DEFAULT, PAGE_MAX};
 use model::people::floor::Epochs;
 use model::people::scores::DenialKind;
 use model::policy::Policies;
 use model::signed::{self, Act, Statement};
-use model::slots::SlotMap;
 use model::time::UnixMillis;
 use proto::transport::Remote;
 use raft::error::GroupError;
@@ -81,7 +82,7 @@ use crate::near::Colleagues;
 use crate::notices::Notices;
 use crate::passwords::Passwords;
 use crate::records::Records;
-use crate::replica::Replica;
+use crate::scale::Replicas;
 use crate::searches::Searches;
 use asked::Asked;
 pub use inquiries::{INQUIRIES_MAX, LooksBack};
@@ -92,12 +93,13 @@ const DECISIONS_MAX: usize = 3;
 const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are no events: roots, sizes and hashes of the audit log, how the cluster stands, and the banner.
 /// They tell nothing of anybody, and monitors ask for them every second. Who is refused them is an event all the same.
-const WITHOUT_EVENT: [&str; 7] = [
+const WITHOUT_EVENT: [&str; 8] = [
     audit::CHECKPOINT.name,
     audit::PUBLISHED.name,
     cluster::STATUS.name,
     islands::STATUS.name,
     placement::STATUS.name,
+    slots::STATUS.name,
     upgrades::STATUS.name,
     sessions::BANNER_READ.name,
 ];
@@ -115,7 +117,7 @@ pub struct Parts {
     pub denials: Denials,
     pub spending: Spending,
     pub groups: Groups,
-    pub replicas: Vec<Replica>,
+    pub replicas: Replicas,
     pub pipeline: Pipeline,
     /// None: the node has no spools, or no gate.
     pub island: Option<Island>,
@@ -370,28 +372,9 @@ impl Api {
         Ok(released.unwrap_or(Err(AuditError::Late))?)
     }
 
-    /// The slot map as this node's directory replica knows it.
-    fn slot_map(&self) -> Result<SlotMap, ApiError> {
-        let directory = GroupId::Directory;
-        let map = self.0.groups.get(directory)?.read(|state| state.slot_map())?;
-        let missing = || GroupError::Unavailable { group: directory, reason: "it has no slot map yet".into() };
-        Ok(map.ok_or_else(missing)?)
-    }
-
     /// The matching policies in force, as this node's directory replica knows them.
     fn policies(&self) -> Result<Policies, ApiError> {
         Ok(self.0.groups.get(GroupId::Directory)?.read(|state| state.policies())?.unwrap_or_default())
-    }
-
-    /// The group that owns a slot.
-    fn owner(&self, slot: SlotId) -> Result<GroupId, ApiError> {
-        let owner = self.slot_map()?.owner(slot);
-        owner.ok_or_else(|| ApiError::Internal(format!("slot {} has no owner", slot.0)))
-    }
-
-    fn replica(&self, group: GroupId) -> Result<&Replica, ApiError> {
-        let found = self.0.replicas.iter().find(|replica| replica.group().id() == group);
-        found.ok_or_else(|| GroupError::NoReplica { group }.into())
     }
 
     /// A decision on a caller, on one moment of this node's directory replica. What was let in without a gate stands on what
@@ -458,6 +441,9 @@ impl Api {
                 Outcome::Refused(refusal)
                     if matches!(refusal.code, RefusalCode::DecisionLapsed | RefusalCode::DecisionRevoked)
                         && attempt < DECISIONS_MAX => {}
+                Outcome::Refused(refusal) if refusal.code == RefusalCode::WrongGroup => {
+                    return Ok(Outcome::Refused(refusal));
+                }
                 // What came of it is an event of the log's own.
                 outcome => {
                     admitted.tell();

@@ -77,7 +77,7 @@ impl Api {
                 break;
             }
             let (dataset, record) = (one.notice.dataset, one.notice.record);
-            let read = self.0.groups.get(one.group)?.read(|state| state.record(dataset, record))?;
+            let read = self.local(record, |state| state.record(dataset, record))?;
             // Of what he does not see he hears nothing, whoever created it; not even that there is more.
             let Ok(record) = sighted(&admitted.cut, read) else { continue };
             if notices.len() >= size {
@@ -99,10 +99,10 @@ impl Api {
         let directory = self.0.groups.get(GroupId::Directory)?;
         let supervised = self.0.colleagues.supervised_by(me, directory, admitted.at)?;
         let (mut found, mut lost) = (Vec::new(), 0);
-        for group in self.slot_map()?.groups() {
-            let replica = self.0.groups.get(group)?;
-            replica.linearize(admitted.left()?).await?;
-            let boxes = replica.read(|state| {
+        // Boxes stay where they are, wherever the records have moved that they tell of.
+        for share in self.current(admitted).await?.shares() {
+            let group = share.id();
+            let boxes = share.read(|state| {
                 let owners = std::iter::once(me).chain(&supervised);
                 owners.map(|owner| state.mailbox(owner)).collect::<storage::Result<Vec<Mailbox>>>()
             })?;

@@ -44,6 +44,10 @@ impl Api {
             return Err(Invalid::new("add", format!("at most {CHANGED_MAX} nodes come or go at a time")).into());
         }
         let before = self.directory(admitted, |state| state.placement()).await?;
+        // A group that was just added must be placed too.
+        let scale = self.0.groups.get(GroupId::Directory)?.read(|state| state.scale())?;
+        let unknown = |group| raft::error::GroupError::Unavailable { group, reason: "it is being started here".into() };
+        scale.added().try_for_each(|group| self.0.groups.get(group).map(drop).map_err(|_| unknown(group)))?;
         let last = before.as_ref().map(|before| before.placement.wish.clone()).unwrap_or_default();
         let wish = Wish {
             voters: if voters == 0 { last.voters } else { voters },

@@ -6,13 +6,14 @@ use std::collections::BTreeSet;
 use model::access::admit::{Hidden, Visible};
 use model::audit::event::{EventPayload, ResultRef};
 use model::error::Invalid;
-use model::ids::{AgencyId, GroupId, RecordId, SourceList, Token};
+use model::ids::{AgencyId, RecordId, SlotId, SourceList, Token};
 use model::life::{Life, Stage};
 use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX, PAGE_MAX};
 use model::record::{RecordKind, RecordState, StoredRecord};
 use model::time::UnixMillis;
 use proto::v1 as message;
 use raft::machine::State;
+use raft::routing::Routing;
 use raft::storage;
 
 use super::lookouts::{record_id, sighted_as};
@@ -127,6 +128,62 @@ impl Walk {
         }
         Ok((records, reached))
     }
+
+    /// The place of a record in the list. It does not depend on its group, so a list goes on right however slots move between two pages.
+    fn place(&self, id: RecordId) -> (Option<SlotId>, RecordId) {
+        let by_index = self.number.is_some() || (self.source.is_some() && !self.removed);
+        ((!by_index).then(|| id.slot()), id)
+    }
+
+    /// The next records of all groups in one order, as far as the pages of all reach; and that id if more may follow.
+    fn merged(
+        &self,
+        routing: &Routing,
+        after: Option<RecordId>,
+    ) -> Result<(Vec<StoredRecord>, Option<RecordId>), ApiError> {
+        let chunk = (self.size + 1).clamp(LIST_CHUNK_MIN, PAGE_MAX);
+        let (mut records, mut ends) = (Vec::new(), Vec::new());
+        for share in routing.shares() {
+            let (page, reached) = share.read(|state| self.page(state, after, chunk))?;
+            records.extend(page);
+            ends.extend(reached);
+        }
+        let reached = ends.into_iter().min_by_key(|id| self.place(*id));
+        records.retain(|record| reached.is_none_or(|reached| self.place(record.header.id) <= self.place(reached)));
+        records.sort_by_key(|record| self.place(record.header.id));
+        Ok((records, reached))
+    }
+
+    /// A page after a record: it ends when it is full of records that the caller sees and there is another one, when all are through, or
+    /// when enough was looked at. Returns after which the next one goes on.
+    fn after(
+        &self,
+        mut after: Option<RecordId>,
+        routing: &Routing,
+        admitted: &Admitted,
+    ) -> Result<(Vec<Visible<StoredRecord>>, Option<RecordId>), ApiError> {
+        let mut shown: Vec<Visible<StoredRecord>> = Vec::new();
+        let (mut bytes, mut looked_at) = (0, 0);
+        loop {
+            let (page, reached) = self.merged(routing, after)?;
+            looked_at += page.len().max(1);
+            for record in page {
+                let length = record.sealed.ciphertext.len();
+                let opened = self.shows(&record).then(|| admitted.cut.admit(Hidden::new(record)));
+                let Some(Ok(record)) = opened else { continue };
+                if shown.len() >= self.size || !shown.is_empty() && bytes + length > PAGE_BYTES_MAX {
+                    let last = shown.last().map(|last| last.get().header.id);
+                    return Ok((shown, last));
+                }
+                bytes += length;
+                shown.push(record);
+            }
+            if reached.is_none() || looked_at >= LIST_LOOKED_AT_MAX {
+                return Ok((shown, reached));
+            }
+            after = reached;
+        }
+    }
 }
 
 impl Api {
@@ -183,11 +240,17 @@ impl Api {
         walk: &Walk,
         page_token: &str,
     ) -> Result<(Vec<Visible<StoredRecord>>, String), ApiError> {
-        let groups = self.slot_map()?.groups();
-        let (at, after) = self.list_position(page_token, &groups)?;
-        let (records, next) = self.walk(admitted, walk, &groups, at, after).await?;
-        let next = next.map(|(group, after)| self.0.records.list_token(group, after));
-        Ok((records, next.transpose()?.unwrap_or_default()))
+        let after = match page_token {
+            "" => None,
+            token => {
+                let place = self.0.records.place_of(token).and_then(|place| place.try_into().ok());
+                Some(RecordId(
+                    place.ok_or_else(|| Invalid::new("page_token", "is not one that this list gave".into()))?,
+                ))
+            }
+        };
+        let (records, next) = walk.after(after, &*self.current(admitted).await?, admitted)?;
+        Ok((records, next.map(|after| self.0.records.place_token(&after.0)).transpose()?.unwrap_or_default()))
     }
 
     /// Releases an answer that shows these records.
@@ -200,57 +263,5 @@ impl Api {
     ) -> Result<Released<T>, ApiError> {
         let payload = EventPayload { results: records.iter().map(result_of).collect(), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, admitted.event(call.kind), payload)).await
-    }
-
-    /// Walks group by group from a position; a page ends when it is full of records that the caller sees and there is
-    /// another one, when the last group is through, or when enough was looked at. Returns where the next one goes on.
-    async fn walk(
-        &self,
-        admitted: &Admitted,
-        walk: &Walk,
-        groups: &[GroupId],
-        mut at: usize,
-        mut after: Option<RecordId>,
-    ) -> Result<(Vec<Visible<StoredRecord>>, Option<(GroupId, Option<RecordId>)>), ApiError> {
-        let mut shown: Vec<Visible<StoredRecord>> = Vec::new();
-        let (mut bytes, mut looked_at, mut last, mut fresh) = (0, 0, None, None);
-        while let Some(id) = groups.get(at) {
-            if looked_at >= LIST_LOOKED_AT_MAX {
-                return Ok((shown, Some((*id, after))));
-            }
-            let group = self.0.groups.get(*id)?;
-            if fresh != Some(at) {
-                group.linearize(admitted.left()?).await?;
-                fresh = Some(at);
-            }
-            let chunk = (walk.size + 1).clamp(LIST_CHUNK_MIN, PAGE_MAX);
-            let (page, reached) = group.read(|state| walk.page(state, after, chunk))?;
-            looked_at += page.len().max(1);
-            for record in page {
-                let (row, length) = (record.header.id, record.sealed.ciphertext.len());
-                let opened = walk.shows(&record).then(|| admitted.cut.admit(Hidden::new(record)));
-                let Some(Ok(record)) = opened else { continue };
-                if shown.len() >= walk.size || !shown.is_empty() && bytes + length > PAGE_BYTES_MAX {
-                    return Ok((shown, last));
-                }
-                bytes += length;
-                shown.push(record);
-                last = Some((*id, Some(row)));
-            }
-            after = reached;
-            at += usize::from(reached.is_none());
-        }
-        Ok((shown, None))
-    }
-
-    /// Where a list goes on: which of the groups, and after which of its records.
-    fn list_position(&self, token: &str, groups: &[GroupId]) -> Result<(usize, Option<RecordId>), ApiError> {
-        if token.is_empty() {
-            return Ok((0, None));
-        }
-        let bad = || Invalid::new("page_token", "is not one that this list gave".into());
-        let (group, after) = self.0.records.list_position(token).ok_or_else(bad)?;
-        let at = groups.iter().position(|other| *other == group).ok_or_else(bad)?;
-        Ok((at, after))
     }
 }

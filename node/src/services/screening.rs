@@ -23,6 +23,7 @@ use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::Group;
+use raft::routing::Share;
 use search::{Tables, travel_document};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
@@ -36,7 +37,7 @@ use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::notices;
 use crate::question::Question;
-use crate::replica::{GroupHits, Replica};
+use crate::replica::GroupHits;
 
 /// Rows of a batch stream that are asked at a time.
 const BATCH_CONCURRENCY: usize = 8;
@@ -173,7 +174,14 @@ impl Api {
         let wished = notices::wished(admitted, &hits, at_the_lane);
         let results = results(&hits);
         let policies = Some(policy_version);
-        let payload = EventPayload { results, as_of: positions, policies, denied, ..admitted.payload() };
+        let payload = EventPayload {
+            results,
+            as_of: positions,
+            policies,
+            denied,
+            partial: partial.then_some(true),
+            ..admitted.payload()
+        };
         let overridden = hits.iter().filter(|hit| hit.overridden.is_some()).count();
         let partial = partial && !planted(KnownBug::PartialLooksWhole);
         let stated = if planted(KnownBug::PolicyVersionMissing) { 0 } else { policy_version };
@@ -193,21 +201,32 @@ impl Api {
         asked: &Arc<Vec<Question>>,
         freshness: Freshness,
     ) -> Result<Answered, ApiError> {
-        let groups = self.slot_map()?.groups();
         // What is left over is for the event of the answer, which a slow group must not cost.
         let left = admitted.left()?;
-        let share = if freshness == Freshness::Local { (left / 2).min(LOCAL_ANSWER_MAX) } else { left * 3 / 4 };
-        let answers = groups.iter().map(|group| async {
-            let replica = self.replica(*group)?;
-            self.ask_group((admitted, replica), asked, freshness, Instant::now() + share).await
-        });
-        let answers = join_all(answers).await;
+        let time = if freshness == Freshness::Local { (left / 2).min(LOCAL_ANSWER_MAX) } else { left * 3 / 4 };
+        let until = Instant::now() + time;
+        let (routing, answers) = loop {
+            let routing = match freshness {
+                Freshness::Local => self.routing()?,
+                Freshness::Linearizable => {
+                    self.0.groups.linearize(until.saturating_duration_since(Instant::now())).await?
+                }
+            };
+            let answers = routing.shares().map(|share| self.ask_group((admitted, share), asked, freshness, until));
+            let answers = join_all(answers).await;
+            // An answer follows from its positions alone, so it takes each slot from the group that they give it to.
+            if !answers.iter().flatten().any(|(found, _)| found.has_gained) {
+                break (routing, answers);
+            }
+            admitted.left()?;
+            tokio::task::yield_now().await;
+        };
         let answered = answers.iter().flatten().filter_map(|(found, _)| found.answered).max();
         if let Some(answered) = answered {
             tokio::time::sleep_until(tick_after(answered, Instant::now(), DENIED_TICK)).await;
         }
         let mut hits = vec![Vec::new(); asked.len()];
-        let (mut positions, mut partial, mut age) = (Vec::new(), false, Duration::ZERO);
+        let (mut positions, mut partial, mut age) = (Vec::new(), routing.whole().is_err(), Duration::ZERO);
         let mut left_out = Vec::new();
         for answer in answers {
             match answer {
@@ -247,26 +266,21 @@ impl Api {
 
     async fn ask_group(
         &self,
-        (admitted, replica): (&Admitted, &Replica),
+        (admitted, share): (&Admitted, &Share),
         asked: &Arc<Vec<Question>>,
         freshness: Freshness,
         until: Instant,
     ) -> Result<(GroupHits, Duration), ApiError> {
-        let group = replica.group();
+        let (group, replica) = (share.group(), self.0.replicas.get(share.id())?);
         let left = || until.saturating_duration_since(Instant::now());
-        let mut age = Duration::ZERO;
-        if freshness == Freshness::Linearizable {
-            group.linearize(left()).await?;
-        } else {
-            age = self.copy_age(admitted, group)?;
-        }
+        let age = if freshness == Freshness::Local { self.copy_age(admitted, group)? } else { Duration::ZERO };
         // A replica that has just started may still replay what its index covers already.
         group.applied(replica.reaches(), left()).await?;
         let place = self.0.searches.enter(left()).await?;
-        let (replica, asked) = (replica.clone(), asked.clone());
+        let (share, asked) = (share.clone(), asked.clone());
         let search = move || {
             let _place = place;
-            replica.ask(&asked, until)
+            replica.ask(&share, &asked, until)
         };
         let found = self.0.work.run(search).await;
         Ok((found.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?, age))

@@ -94,12 +94,12 @@ impl Api {
             source: None,
             expires: None,
         };
-        let slot = heading.id.slot();
+        let record = heading.id;
         self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
         let draft = self.0.records.subject_draft(heading, &subject)?;
         let event = self.change_event(admitted, CREATE.kind, id)?;
         let command = Command::CreateRecord(CreateRecord { draft, event });
-        let outcome = self.propose(self.owner(slot)?, admitted, id, command).await?;
+        let outcome = self.propose_about(record, admitted, id, command).await?;
         change_answer(outcome, warnings_to(subject.warnings()))
     }
 
@@ -133,7 +133,7 @@ impl Api {
         let draft = self.0.records.subject_draft(heading, &subject)?;
         let event = self.change_event(admitted, UPDATE.kind, id)?;
         let command = Command::UpdateRecord(UpdateRecord { draft, expected_version: request.expected_version, event });
-        let outcome = self.propose(self.owner(record.slot())?, admitted, id, command).await?;
+        let outcome = self.propose_about(record, admitted, id, command).await?;
         change_answer(outcome, warnings_to(subject.warnings()))
     }
 
@@ -196,7 +196,7 @@ impl Api {
     /// The notes on a record that the caller's agency is told of, the oldest first.
     fn notes_on(&self, admitted: &Admitted, record: &RecordHeader) -> Result<Vec<message::DiscrepancyNote>, ApiError> {
         let token = self.0.records.keys().ring().noted(record.id);
-        let mut stored = self.0.groups.get(self.owner(record.id.slot())?)?.read(|state| notes(state, token))?;
+        let mut stored = self.local(record.id, |state| notes(state, token))?;
         stored.sort_by_key(|note| (note.header.created.at, note.header.id));
         let mut told = Vec::new();
         for note in stored {
@@ -246,7 +246,7 @@ impl Api {
         draft.tokens.push(token);
         let event = self.change_event(admitted, NOTE.kind, own)?;
         let command = Command::CreateRecord(CreateRecord { draft, event });
-        change_answer(self.propose(self.owner(id.slot())?, admitted, own, command).await?, Vec::new())
+        change_answer(self.propose_about(id, admitted, own, command).await?, Vec::new())
     }
 
     async fn list_notes(

@@ -148,7 +148,7 @@ mod tests {
         let engine = Arc::new(MemoryEngine::default());
         let started = async {
             let groups = Groups::start(&[AUDIT], engine, router, BTreeSet::new(), Timings::default(), metrics).await?;
-            groups.initialise(&BTreeMap::from([(me, address)])).await?;
+            groups.initialise(&[AUDIT], &BTreeMap::from([(me, address)])).await?;
             Ok::<_, StartError>(groups)
         };
         Seeded::scope(1, started).await.expect("starts")

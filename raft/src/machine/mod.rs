@@ -5,26 +5,30 @@ mod islands;
 mod overlay;
 mod people;
 mod reached;
+mod slots;
 mod state;
 
 pub use people::Facts;
 pub use reached::Reached;
+pub(crate) use slots::Among;
 pub use state::{BodyRow, Fed, Page, State};
 
 use std::collections::BTreeMap;
 use std::io;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError};
 
 use futures_util::{Stream, TryStreamExt};
 use model::codec;
-use model::command::Outcome;
+use model::command::{Command, Outcome};
 use model::decide::{Context, decide};
 use model::envelope::Envelope;
 use model::error::RefusalCode;
-use model::ids::GroupId;
+use model::ids::{GroupId, SlotId};
 use model::known_bugs::{KnownBug, planted};
 use model::level::Level;
-use model::view::View;
+use model::scale::Moved;
+use model::view::{View, Write};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::{Mutex, watch};
@@ -47,8 +51,8 @@ const CHECKPOINTS_KEPT: usize = 2;
 pub struct Progress {
     pub applied: u64,
     pub installs: u64,
-    /// One more with each batch that changed agencies, agreements, memoranda, roles, access policies, keys of data or
-    /// the register of root keys, and with each snapshot: what was read of them under another number may have
+    /// One more with each batch that changed agencies, agreements, memoranda, roles, access policies, keys of data,
+    /// the register of root keys or how the cluster is grown, and with each snapshot: what was read of them under another number may have
     /// changed.
     pub powers: u64,
     /// The time that what was applied proves to have come.
@@ -73,6 +77,12 @@ struct Inner {
     damage: OnceLock<String>,
     /// The highest feature level that it applies, where that is not the newest.
     known: OnceLock<Level>,
+    /// One more before each change of what the group is to its slots is stored.
+    moves: AtomicU64,
+    /// What it is to them, and the count of changes that this is of.
+    moved: std::sync::Mutex<(u64, Arc<Moved>)>,
+    /// By slot, the versions of records that were applied since the start.
+    writes: std::sync::Mutex<BTreeMap<SlotId, u64>>,
 }
 
 impl Machine {
@@ -87,6 +97,7 @@ impl Machine {
         let reached = Reached::new(position.time, Instant::now());
         let (progress, _) = watch::channel(Progress { applied, installs: 0, powers: 0, reached });
         let (position, sending, damage) = (Mutex::new(position), std::sync::Mutex::default(), OnceLock::new());
+        let moved = std::sync::Mutex::new((0, Arc::new(State(&*store).moved()?)));
         Ok(Self(Arc::new(Inner {
             group,
             store,
@@ -97,6 +108,9 @@ impl Machine {
             sending,
             damage,
             known: OnceLock::new(),
+            moves: AtomicU64::new(0),
+            moved,
+            writes: std::sync::Mutex::default(),
         })))
     }
 
@@ -154,6 +168,36 @@ impl Machine {
         result.ok_or_else(|| self.damaged("a view was not read".into()))
     }
 
+    /// What the group keeps about slots that moved, and how many changes of that it is of.
+    pub(crate) fn moved(&self) -> (u64, Arc<Moved>) {
+        self.0.moved.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// How many such changes were begun. Asked while a state is read: if it is what [`Self::moved`] said, that state is as it said.
+    pub fn moves(&self) -> u64 {
+        self.0.moves.load(Ordering::SeqCst)
+    }
+
+    fn take_note_of_moves(&self) -> Result<()> {
+        let moved = (self.moves(), Arc::new(State(&*self.0.store).moved()?));
+        *self.0.moved.lock().unwrap_or_else(PoisonError::into_inner) = moved;
+        Ok(())
+    }
+
+    /// By slot, the versions of records that this replica has applied since its start.
+    pub fn writes(&self) -> BTreeMap<SlotId, u64> {
+        self.0.writes.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    fn count(&self, writes: &[Write]) {
+        for write in writes {
+            if let Write::PutRecord(record) = write {
+                let mut counts = self.0.writes.lock().unwrap_or_else(PoisonError::into_inner);
+                *counts.entry(record.header.id.slot()).or_default() += 1;
+            }
+        }
+    }
+
     /// The damage that a read met, if one did.
     pub fn damage(&self) -> Option<String> {
         self.0.damage.get().cloned()
@@ -206,13 +250,16 @@ impl Machine {
 
     /// Commits what was decided; returns the position it leads to.
     fn commit(&self, overlay: Overlay<'_>, position: &Position) -> io::Result<()> {
+        let moves = overlay.changes_holdings();
+        self.0.moves.fetch_add(moves.into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
         let stored = codec::encode(position).map_err(io::Error::other)?;
         if planted(KnownBug::AppliedIndexOutsideTheBatch) {
             self.0.store.write(std::mem::take(&mut batch)).map_err(io::Error::other)?;
         }
         batch.push(Op::Put(keys::APPLIED.to_vec(), stored));
-        self.0.store.write(batch).map_err(io::Error::other)
+        self.0.store.write(batch).map_err(io::Error::other)?;
+        if moves { self.take_note_of_moves().map_err(io::Error::other) } else { Ok(()) }
     }
 
     /// Forgets the feed up to an index, unless a snapshot replaced the state since `installs` was read: the new state's feed
@@ -372,12 +419,15 @@ impl RaftStateMachine<Config> for Machine {
                             io::Error::other(StorageError::of_codec(place, error))
                         })?;
                         next.time = next.time.max(envelope.time);
+                        if let Command::MoveSlots(steps) = &envelope.command {
+                            next.time = next.time.max(steps.log_time());
+                        }
                         if planted(KnownBug::TimeRunsBack) {
                             next.time = envelope.time;
                         }
                         if planted(KnownBug::OrderVariesInApply)
                             && count % 2 == 0
-                            && let model::command::Command::AppendEvents(append) = &mut envelope.command
+                            && let Command::AppendEvents(append) = &mut envelope.command
                         {
                             append.events.reverse();
                         }
@@ -388,6 +438,7 @@ impl RaftStateMachine<Config> for Machine {
                         };
                         let context = Context { group: self.0.group, index: entry.log_id.index, time: next.time };
                         let effects = decide(&overlay, context, &envelope).map_err(io::Error::other)?;
+                        self.count(&effects.writes);
                         overlay.write((entry.log_id.index, level), effects.writes).map_err(io::Error::other)?;
                         self.alarm(entry.log_id.index, &effects.outcome);
                         Some(effects.outcome)
@@ -425,8 +476,10 @@ impl RaftStateMachine<Config> for Machine {
         };
         {
             let mut position = self.0.position.lock().await;
+            self.0.moves.fetch_add(1, Ordering::SeqCst);
             // Whoever received it has read every row already.
             self.0.store.install(&manifest).await.map_err(io::Error::other)?;
+            self.take_note_of_moves().map_err(io::Error::other)?;
             let installed = State(&*self.0.store).position().map_err(io::Error::other)?;
             if planted(KnownBug::RequestIdsNotInSnapshot) {
                 let forgotten = Op::DeleteRange(vec![0x14], vec![0x16]);

@@ -47,18 +47,24 @@ pub struct Overlay<'a> {
     store: &'a dyn Reader,
     changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     powers: bool,
+    holdings: bool,
 }
 
 impl<'a> Overlay<'a> {
     /// No changes yet.
     pub fn new(store: &'a dyn Reader) -> Self {
-        Self { store, changes: BTreeMap::new(), powers: false }
+        Self { store, changes: BTreeMap::new(), powers: false, holdings: false }
     }
 
-    /// Whether agencies, agreements, memoranda, roles, access policies, keys of data or the register of root keys are
-    /// among the changes.
+    /// Whether agencies, agreements, memoranda, roles, access policies, keys of data, the register of root keys or how the
+    /// cluster is grown are among the changes.
     pub fn changes_powers(&self) -> bool {
         self.powers
+    }
+
+    /// Whether what the group is to some slot is among them.
+    pub fn changes_holdings(&self) -> bool {
+        self.holdings
     }
 
     /// The changes as one batch.
@@ -77,11 +83,11 @@ impl<'a> Overlay<'a> {
         Ok(())
     }
 
-    fn put_raw(&mut self, key: Vec<u8>, value: Vec<u8>) {
+    pub(super) fn put_raw(&mut self, key: Vec<u8>, value: Vec<u8>) {
         self.changes.insert(key, Some(value));
     }
 
-    fn delete(&mut self, key: Vec<u8>) {
+    pub(super) fn delete(&mut self, key: Vec<u8>) {
         self.changes.insert(key, None);
     }
 
@@ -196,6 +202,16 @@ impl<'a> Overlay<'a> {
                 Write::DeleteUnjudged(index) => self.delete(keys::unjudged(index)),
                 Write::PutLevel(level) => self.put(keys::LEVEL.to_vec(), &level)?,
                 Write::PutPlacement(applied) => self.put(keys::PLACEMENT.to_vec(), &applied)?,
+                Write::PutScale(scale) => {
+                    self.powers = true;
+                    self.put(keys::SCALE.to_vec(), &scale)?;
+                }
+                Write::PutHeld(slot, held) => {
+                    self.holdings = true;
+                    self.put(keys::held(slot), &held)?;
+                }
+                Write::PutRow(row) => self.put_row(row, (index, &mut fed))?,
+                Write::DeleteRow(key) => self.delete_row(key, (index, &mut fed))?,
                 people @ (Write::PutAgency(_)
                 | Write::PutAgreement(_)
                 | Write::PutMemorandum(_)
@@ -288,14 +304,14 @@ impl<'a> Overlay<'a> {
         }
     }
 
-    fn raw(&self, key: &[u8]) -> Read<Option<Vec<u8>>> {
+    pub(super) fn raw(&self, key: &[u8]) -> Read<Option<Vec<u8>>> {
         match self.changes.get(key) {
             Some(change) => Ok(change.clone()),
             None => self.store.get(key).map_err(|error| ViewError(error.to_string())),
         }
     }
 
-    fn value<T: Stored>(&self, key: &[u8]) -> Read<Option<T>> {
+    pub(super) fn value<T: Stored>(&self, key: &[u8]) -> Read<Option<T>> {
         let decode =
             |bytes: Vec<u8>| codec::decode(&bytes).map_err(|error| ViewError(format!("key {key:02x?}: {error}")));
         self.raw(key)?.map(decode).transpose()
@@ -318,7 +334,7 @@ impl<'a> Overlay<'a> {
     }
 
     /// The first rows of a range, stored and changed ones in one order.
-    fn rows(&self, from: &[u8], to: &[u8], limit: usize) -> Read<Vec<(Vec<u8>, Vec<u8>)>> {
+    pub(super) fn rows(&self, from: &[u8], to: &[u8], limit: usize) -> Read<Vec<(Vec<u8>, Vec<u8>)>> {
         if from >= to {
             return Ok(Vec::new());
         }

@@ -498,7 +498,7 @@ impl State<'_> {
         }
     }
 
-    /// The slot map.
+    /// The map that the cluster was founded with.
     pub fn slot_map(&self) -> Result<Option<SlotMap>> {
         self.value(keys::SLOT_MAP)
     }

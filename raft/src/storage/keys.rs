@@ -59,6 +59,8 @@
 //! | 0x5a | state | node u64, number u64 | `Episode` |
 //! | 0x5b | state | leaf index u64 | `Unjudged` |
 //! | 0x5c | state | - | feature `Level`; there is none at the first |
+//! | 0x5d | state | slot u16 | `Held`; there is none before a move of the slot |
+//! | 0x5e | state | - | `Scale` |
 //! | 0x60 | state | agency, 0x00 | `Agency` |
 //! | 0x61 | state | agency, 0x00, agreement, 0x00 | `Agreement` |
 //! | 0x62 | state | memorandum, 0x00 | `Memorandum` |
@@ -96,6 +98,7 @@ use model::ids::{
     AgencyId, AgreementId, GroupId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId,
     SourceList, Token, UserId,
 };
+use model::known_bugs::{KnownBug, planted};
 use model::outbox::{Destination, Lane};
 use model::people::{CertificateKey, Party};
 use model::record::Dataset;
@@ -133,7 +136,7 @@ pub fn is_framed(key: &[u8]) -> bool {
     matches!(
         key.first(),
         Some(0x10 | 0x11 | 0x12 | 0x14 | 0x16 | 0x17 | 0x19 | 0x1b | 0x1e | 0x20 | 0x30)
-            | Some(0x40 | 0x42 | 0x44 | 0x4e..=0x5c)
+            | Some(0x40 | 0x42 | 0x44 | 0x4e..=0x5e)
             | Some(0x60..=0x62 | 0x64..=0x67 | 0x6a | 0x6d..=0x70 | 0x72 | 0x74 | 0x75 | 0x78..=0x7d)
     )
 }
@@ -182,6 +185,10 @@ pub const CHAINS: &[u8] = &[0x59];
 pub const UNJUDGED: &[u8] = &[0x5b];
 /// The group's feature level.
 pub const LEVEL: &[u8] = &[0x5c];
+/// Prefix of what a group keeps about slots that moved.
+pub const HELD: &[u8] = &[0x5d];
+/// How the cluster was grown.
+pub const SCALE: &[u8] = &[0x5e];
 /// Of a spool: whose it is, and up to where it was handed over.
 pub const SPOOL_HEAD: &[u8] = &[0x05];
 
@@ -351,6 +358,46 @@ pub fn cursor(lane: Lane) -> Vec<u8> {
     let Lane { from, to } = lane;
     let to: Destination = to;
     key(0x22, &[&to.number().to_be_bytes(), &from.0.to_be_bytes()])
+}
+pub fn held(slot: SlotId) -> Vec<u8> {
+    key(0x5d, &[&slot.0.to_be_bytes()])
+}
+/// The slot in such a key.
+pub fn held_slot(key: &[u8]) -> Option<SlotId> {
+    key.get(1..)?.try_into().ok().map(u16::from_be_bytes).map(SlotId)
+}
+/// Prefix of the messages in the outbox that come from a slot.
+pub fn outbox_of(slot: SlotId) -> Vec<u8> {
+    key(0x20, &[&slot.0.to_be_bytes()])
+}
+/// The prefixes of all that is stored under a slot and moves with it, in order. A table that is added belongs here and in [`stored_under`].
+pub fn of_slot(slot: SlotId) -> Vec<Vec<u8>> {
+    let number = slot.0.to_be_bytes();
+    let by_dataset =
+        |tag| Dataset::ALL.iter().map(move |dataset| key(tag, &[&dataset.number().to_be_bytes(), &number]));
+    let mut prefixes: Vec<Vec<u8>> = [0x11, 0x12, 0x19, 0x1e].into_iter().flat_map(by_dataset).collect();
+    prefixes.extend([0x14, 0x15, 0x1d].map(|tag| key(tag, &[&number])));
+    prefixes.extend((!planted(KnownBug::SequencesStayBehind)).then(|| key(0x21, &[&number])));
+    prefixes.push(key(0x22, &[&Destination::Slot(slot).number().to_be_bytes()]));
+    prefixes.sort();
+    prefixes
+}
+/// The slot that a row is stored under.
+pub fn stored_under(key: &[u8]) -> Option<SlotId> {
+    let at = |at: usize| Some(SlotId(u16::from_be_bytes(*key.get(at..)?.first_chunk()?)));
+    match key.first()? {
+        0x11 | 0x12 | 0x19 | 0x1e => at(3),
+        0x14 | 0x15 | 0x1d | 0x21 => at(1),
+        0x22 => at(3).filter(|slot| key[1..].starts_with(&Destination::Slot(*slot).number().to_be_bytes())),
+        _ => None,
+    }
+}
+/// The slot that a row belongs to: that, or the one of the record which it leads to. None: it is its group's.
+pub fn slot_of(key: &[u8]) -> Option<SlotId> {
+    match key.first()? {
+        0x13 | 0x18 | 0x1a | 0x1c => key.last_chunk().map(|id| RecordId(*id).slot()),
+        _ => stored_under(key),
+    }
 }
 pub fn feed(index: u64, number: u32) -> Vec<u8> {
     key(0x30, &[&index.to_be_bytes(), &number.to_be_bytes()])

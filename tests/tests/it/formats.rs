@@ -61,6 +61,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::record => StoredRecord;
         model::reference => Table;
         model::root_register => RootRegister;
+        model::scale => Held, Scale;
         model::seal => Sealed;
         model::session => Session;
         model::slots => SlotMap;

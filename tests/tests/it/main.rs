@@ -52,6 +52,7 @@ mod restart;
 mod same_answer;
 mod sign_on;
 mod signed;
+mod slots;
 mod snapshot;
 mod subjects;
 mod tidy;

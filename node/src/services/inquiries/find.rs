@@ -9,7 +9,7 @@ use model::access::function::Function;
 use model::audit::denied::Denied;
 use model::audit::event::EventKind;
 use model::error::Invalid;
-use model::ids::{GroupId, RecordId};
+use model::ids::RecordId;
 use model::limits::{HITS_MAX, LIST_LOOKED_AT_MAX};
 use model::record::{RecordKind, StoredRecord};
 use model::screen::{Hit, Query};
@@ -17,6 +17,7 @@ use model::subject::SubjectRecord;
 use model::time::UnixMillis;
 use model::travel_document::TravelDocument;
 use proto::v1 as message;
+use raft::routing::Share;
 use search::PreparedQuery;
 use tokio::time::Instant;
 
@@ -115,10 +116,10 @@ impl Api {
             Ok::<_, ApiError>(Alike::of((&query, &prepared), &whom, &self.0.tables))
         };
         let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
-        for group in self.slot_map()?.groups() {
-            for id in self.candidates(admitted, group, &query, &prepared)? {
+        for share in self.routing()?.shares() {
+            for id in self.candidates(admitted, share, &query, &prepared)? {
                 admitted.left()?;
-                let Some(record) = self.0.groups.get(group)?.read(|state| state.record(DATASET, id))? else { continue };
+                let Some(record) = self.local(id, |state| state.record(DATASET, id))? else { continue };
                 let (kind, version) = match record.header.kind {
                     RecordKind::Subject => (Kind::Subject, record.header.version),
                     RecordKind::TravelDocument => (Kind::TravelDocument, record.header.version),
@@ -155,7 +156,7 @@ impl Api {
     fn candidates(
         &self,
         admitted: &Admitted,
-        group: GroupId,
+        share: &Share,
         query: &Query,
         prepared: &PreparedQuery,
     ) -> Result<Vec<RecordId>, ApiError> {
@@ -165,7 +166,7 @@ impl Api {
         let mut shared: BTreeMap<RecordId, usize> = BTreeMap::new();
         for (token, counts) in numbers.chain(clues.into_iter().map(|clue| (clue, 1))) {
             admitted.left()?;
-            for (_, id) in self.0.groups.get(group)?.read(|state| state.with_token(token, usize::MAX))? {
+            for (_, id) in share.read(|state| state.with_token(token, usize::MAX))? {
                 *shared.entry(id).or_default() += counts;
             }
         }

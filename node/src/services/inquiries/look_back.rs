@@ -148,7 +148,7 @@ impl Api {
     /// Notices go to who created a lookout, so they are of what he himself may read, and of what he wrote himself.
     async fn tell_missed(&self, writer: &Admitted, id: RecordId) -> Result<(), ApiError> {
         let Some(mut reader) = self.0.gate.also_as(writer, Function::QueryHistory) else { return Ok(()) };
-        let record = self.0.groups.get(self.owner(id.slot())?)?.read(|state| state.record(DATASET, id))?;
+        let record = self.local(id, |state| state.record(DATASET, id))?;
         let record = sighted(&writer.cut, record)?.into_inner();
         let header = &record.header;
         if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {

@@ -126,9 +126,7 @@ impl Api {
 
     /// Waits until this node has all records and events that were acknowledged before.
     pub(super) async fn catch_up(&self, admitted: &Admitted) -> Result<(), ApiError> {
-        for group in self.slot_map()?.groups() {
-            self.0.groups.get(group)?.linearize(admitted.left()?).await?;
-        }
+        self.current(admitted).await?;
         self.audit_group("")?.linearize(admitted.left()?).await?;
         Ok(())
     }

@@ -20,6 +20,7 @@ use model::limits::{HITS_MAX, NOTICES_BATCH_MAX};
 use model::screen::Query;
 use model::time::UnixMillis;
 use raft::outbox::of_the_cluster;
+use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
 use crate::cut::Cut;
@@ -27,7 +28,7 @@ use crate::error::ApiError;
 use crate::gate::PRIMARY;
 use crate::question::Question;
 use crate::records::DATASET;
-use crate::replica::{Lasted, Replica};
+use crate::replica::Lasted;
 use crate::services::Api;
 use crate::services::asked::question_of;
 use crate::services::audit_shown::Given;
@@ -49,6 +50,8 @@ struct Case {
     index: u64,
     header: EventHeader,
     payload: EventPayload,
+    /// Whether it lacked a group.
+    partial: bool,
     /// Where its questions stand among those of the batch; None: its event does not hold them.
     questions: Option<std::ops::Range<usize>>,
     /// By lookout, the question that would have met it, and its newest version that would have.
@@ -56,9 +59,10 @@ struct Case {
 }
 
 impl Case {
-    /// How much of a group its copy had; None: it was answered without that group.
+    /// How much of a group its copy had; None: it was answered without that group. Of one that had no slot yet it had nothing.
     fn copied(&self, group: GroupId) -> Option<u64> {
-        self.payload.as_of.iter().find(|position| position.group == group.to_string()).map(|position| position.applied)
+        let position = self.payload.as_of.iter().find(|position| position.group == group.to_string());
+        position.map(|position| position.applied).or((!self.partial).then_some(0))
     }
 
     fn met(&self, result: &ResultRef, kind: NoticeKind) -> Result<Met, ApiError> {
@@ -102,12 +106,21 @@ impl Api {
             let asked = self.asked_again(&Given { header: &header, payload: &payload })?;
             let range = asked.as_ref().map(|asked| questions.len()..questions.len() + asked.len());
             questions.extend(asked.into_iter().flatten());
-            cases.push(Case { index, header, payload, questions: range, late: BTreeMap::new() });
+            cases.push(Case {
+                index,
+                header,
+                partial: self.was_partial(&payload)?,
+                payload,
+                questions: range,
+                late: BTreeMap::new(),
+            });
         }
         let questions = Arc::new(questions);
-        for group in self.slot_map()?.groups() {
-            self.judge_in(self.replica(group)?, &mut cases, &questions).await?;
+        let routing = self.0.groups.linearize(DEADLINE).await?;
+        for share in routing.shares() {
+            self.judge_in((&routing, share), &mut cases, &questions).await?;
         }
+        self.tell_owners(&cases).await?;
         let answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
         let late_hits: u64 = answers.iter().map(|judged| u64::from(judged.late_hits)).sum();
         let envelope = of_the_cluster(Command::JudgeAnswers(JudgeAnswers { answers }));
@@ -147,43 +160,118 @@ impl Api {
         Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
     }
 
-    /// Finds the late hits in one group, and tells their owners; also those of what was shown, whom the island could not tell.
+    /// Finds the late hits in one group: among what it has now, and what it changed, wherever that has moved since.
     async fn judge_in(
         &self,
-        replica: &Replica,
+        (routing, share): (&Arc<Routing>, &Share),
         cases: &mut [Case],
         questions: &Arc<Vec<Question>>,
     ) -> Result<(), ApiError> {
-        let (group, id) = (replica.group(), replica.group().id());
-        let now = group.linearize(DEADLINE).await?;
+        let (id, now) = (share.id(), share.group().machine().progress().borrow().applied);
         let oldest = cases.iter().filter_map(|case| case.copied(id)).min().unwrap_or(now);
         let oldest = if planted(KnownBug::JudgedSinceTheReturn) { now } else { oldest };
-        let (own, questions, until) = (replica.clone(), questions.clone(), Instant::now() + SEARCH_MAX);
-        let met = self.0.work.run(move || own.met_since(&questions, oldest, until)).await;
+        let (replica, own, questions) = (self.0.replicas.get(id)?, (routing.clone(), share.clone()), questions.clone());
+        let until = Instant::now() + SEARCH_MAX;
+        let met = self.0.work.run(move || replica.met_since((&own.0, &own.1), &questions, oldest, until)).await;
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
-        let mut notices = Vec::new();
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
-            let late = missed(replica, case, of_case, judged_at)?;
-            for (_, result) in late.values() {
-                notices.push(case.met(result, NoticeKind::LateHit)?);
-            }
-            for result in &case.payload.results {
-                if replica.is_wished(result, &case.header.user)? {
-                    notices.push(case.met(result, NoticeKind::Encountered)?);
+            for (question, result) in self.missed_in((routing, id), case, of_case, judged_at)? {
+                let known = case.late.entry(RecordId(result.id)).or_insert((question, result.clone()));
+                if known.1.version < result.version {
+                    *known = (question, result);
                 }
             }
-            case.late.extend(late);
         }
-        for met in notices.chunks(NOTICES_BATCH_MAX) {
-            group.propose(&of_the_cluster(Command::TellOwners(TellOwners { met: met.to_vec() })), DEADLINE).await?;
+        Ok(())
+    }
+
+    /// Of what an answer's questions meet in a group, what it lacked, each with its question.
+    fn missed_in(
+        &self,
+        (routing, group): (&Routing, GroupId),
+        case: &Case,
+        met: &[Vec<Lasted>],
+        judged_at: u64,
+    ) -> Result<Vec<(u16, ResultRef)>, ApiError> {
+        let (copied, mut late) = (case.copied(group), Vec::new());
+        for (question, met) in (0..).zip(met) {
+            let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
+            for Lasted { hit, until, .. } in met {
+                for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
+                    // He passed by an override that was ended since, which makes no new version.
+                    if result.overridden && hit.overridden.is_none() && until.is_none() {
+                        lifted.insert((hit.id, hit.version));
+                    } else if self.say_the_same(hit.id, [result.version, hit.version])? {
+                        shown.insert((hit.id, hit.version));
+                    }
+                }
+            }
+            let in_force = |Lasted { hit, from, until }: &Lasted| {
+                // Of a group that the answer lacked everything is news, and a slot that has moved may have been in it.
+                let is_news = copied.is_none() || (case.partial && routing.has_moved(hit.id.slot()));
+                let from = match is_news || lifted.contains(&(hit.id, hit.version)) {
+                    true => judged_at,
+                    false
+                        if routing.holdings().came_with(hit.id.slot(), (group, *from), |group| case.copied(group)) =>
+                    {
+                        0
+                    }
+                    false => *from,
+                };
+                InForce { record: hit.id, version: hit.version, from, until: *until }
+            };
+            let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
+            let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
+            for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
+                late.extend(results(std::slice::from_ref(hit)).into_iter().map(|result| (question, result)));
+            }
+        }
+        Ok(late)
+    }
+
+    /// Whether two versions of a lookout say the same: one that was approved since is no news to who was shown it.
+    fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
+        let read = |version| self.local(id, |state| state.version(DATASET, id, version));
+        let (one, other) = (read(versions[0])?, read(versions[1])?);
+        Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))
+    }
+
+    /// Whether whoever created a lookout that came up at a lane wishes to hear of it, unless he asked himself.
+    fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
+        let id = RecordId(result.id);
+        let record = self.local(id, |state| state.version(DATASET, id, result.version))?;
+        let Some(record) = record.filter(|record| record.header.created.by.as_str() != asker) else { return Ok(false) };
+        Ok(self.0.records.open(&record)?.wishes().hold_of(true))
+    }
+
+    /// Tells the owners of late hits; also those of what was shown, whom the island could not tell.
+    async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
+        let (routing, mut notices) = (self.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
+        for case in cases {
+            let mut all: Vec<_> = case.late.values().map(|(_, result)| (result, NoticeKind::LateHit)).collect();
+            for result in &case.payload.results {
+                all.extend(self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
+            }
+            for (result, kind) in all {
+                notices
+                    .entry(routing.holder(RecordId(result.id).slot())?.id())
+                    .or_default()
+                    .push(case.met(result, kind)?);
+            }
+        }
+        for (group, notices) in notices {
+            for met in notices.chunks(NOTICES_BATCH_MAX) {
+                let told = of_the_cluster(Command::TellOwners(TellOwners { met: met.to_vec() }));
+                self.0.groups.get(group)?.propose(&told, DEADLINE).await?;
+            }
         }
         Ok(())
     }
 
     /// What is recorded of an answer once all groups were asked.
     fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
-        let Case { index, header, payload, questions, late } = case;
+        let Case { index, header, payload, partial, questions, late } = case;
         let (user, agency) = (UserId::new(&header.user)?, AgencyId::new(&header.agency)?);
         let floor = self.0.groups.get(GroupId::Directory)?.read(|state| {
             Ok(state.profile(&user)?.map_or(0, |it| it.epoch) + state.agency(&agency)?.map_or(0, |it| it.epoch))
@@ -206,7 +294,7 @@ impl Api {
             draft.tokens.push(self.late_at(&at_port.port));
         }
         // Of a group that it lacked, nobody knows which lookouts came and went since.
-        let unjudgeable = questions.is_none() || payload.as_of.len() < self.slot_map()?.groups().len();
+        let unjudgeable = questions.is_none() || *partial;
         Ok(Judged { index: *index, late_hits, revoked, unjudgeable, event })
     }
 }
@@ -215,42 +303,4 @@ impl Api {
 fn at_any_lane(header: &EventHeader) -> Result<Cut, ApiError> {
     let grants = Arc::new(Grants::none(UserId::new(&header.user)?, AgencyId::new(&header.agency)?));
     Ok(Cut::Gated { grants, function: Function::PrimaryQuery, second: None })
-}
-
-/// Of what an answer's questions meet in a group, what it lacked: of each lookout the newest such version.
-fn missed(
-    replica: &Replica,
-    case: &Case,
-    met: &[Vec<Lasted>],
-    judged_at: u64,
-) -> Result<BTreeMap<RecordId, (u16, ResultRef)>, ApiError> {
-    let (copied, mut late) = (case.copied(replica.group().id()), BTreeMap::<RecordId, (u16, ResultRef)>::new());
-    for (question, met) in (0..).zip(met) {
-        let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
-        for Lasted { hit, until, .. } in met {
-            for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
-                // He passed by an override that was ended since, which makes no new version.
-                if result.overridden && hit.overridden.is_none() && until.is_none() {
-                    lifted.insert((hit.id, hit.version));
-                } else if replica.say_the_same(hit.id, [result.version, hit.version])? {
-                    shown.insert((hit.id, hit.version));
-                }
-            }
-        }
-        // Of a group that the answer lacked everything is news.
-        let in_force = |Lasted { hit, from, until }: &Lasted| InForce {
-            record: hit.id,
-            version: hit.version,
-            from: if copied.is_none() || lifted.contains(&(hit.id, hit.version)) { judged_at } else { *from },
-            until: *until,
-        };
-        let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
-        let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
-        for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
-            if late.get(&hit.id).is_none_or(|(_, known)| known.version < hit.version) {
-                late.extend(results(std::slice::from_ref(hit)).into_iter().map(|result| (hit.id, (question, result))));
-            }
-        }
-    }
-    Ok(late)
 }

@@ -89,7 +89,7 @@ impl Api {
 
     fn late_hit(&self, result: &ResultRef, asked: String) -> Result<Option<message::LateHit>, ApiError> {
         let (id, version) = (RecordId(result.id), result.version);
-        let record = self.0.groups.get(self.owner(id.slot())?)?.read(|state| state.version(DATASET, id, version))?;
+        let record = self.local(id, |state| state.version(DATASET, id, version))?;
         let Some(record) = record else { return Ok(None) };
         let lookout = self.0.records.open(&record)?;
         Ok(Some(message::LateHit {

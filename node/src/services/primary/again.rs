@@ -71,7 +71,7 @@ impl Api {
         }
         let told = looked_up.iter().flat_map(LookedUp::told).map(|id| result_of(id, 0));
         let results = payload.results.iter().cloned().chain(told).collect();
-        let partial = payload.as_of.len() < self.slot_map()?.groups().len();
+        let partial = self.was_partial(payload)?;
         let (answer, _) = answer_of(RequestId(header.id), (travellers, looked_up), partial, version);
         let compared = match given.is(&answer) {
             true => Compared::Same,

@@ -109,9 +109,7 @@ impl Api {
                 Some(place.ok_or_else(|| Invalid::new("page_token", "is not one that this list gave".into()))?)
             }
         };
-        for group in self.slot_map()?.groups() {
-            self.0.groups.get(group)?.linearize(admitted.left()?).await?;
-        }
+        self.current(admitted).await?;
         let (found, next) = self.crossings_after(admitted, &wanted, (from, after), size)?;
         let next = next.map(|Timed { at, id, .. }| [&at.0.to_be_bytes()[..], &id.0].concat());
         let next_page_token = next.map(|place| self.0.records.place_token(&place)).transpose()?.unwrap_or_default();
@@ -190,8 +188,8 @@ impl Api {
     /// The places of the next records that any of these tokens finds, after one, in all groups.
     fn timed(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>, ApiError> {
         let mut found = BTreeMap::new();
-        for group in self.slot_map()?.groups() {
-            let rows = self.0.groups.get(group)?.read(|state| {
+        for share in self.routing()?.shares() {
+            let rows = share.read(|state| {
                 let mut rows = Vec::new();
                 for token in tokens {
                     rows.extend(state.timed(*token, after, limit)?);
@@ -211,8 +209,7 @@ impl Api {
         id: RecordId,
         with_enhanced: bool,
     ) -> Result<Option<Seen>, ApiError> {
-        let group = self.0.groups.get(self.owner(id.slot())?)?;
-        let record = group.read(|state| state.record(CROSSINGS, id))?;
+        let record = self.local(id, |state| state.record(CROSSINGS, id))?;
         let Ok(record) = sighted_as(&admitted.cut, RecordKind::Crossing, record) else { return Ok(None) };
         let record = record.into_inner();
         let mut crossing = self.0.records.open_as::<Crossing>(&record)?;

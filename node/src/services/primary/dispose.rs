@@ -75,7 +75,7 @@ impl Api {
         let drafts = drafts.collect::<Result<Vec<_>, _>>()?;
         let event = self.change_event(admitted, DISPOSE.kind, id)?;
         let command = Command::RecordCrossings(RecordCrossings { drafts, event });
-        match self.propose(self.owner(ids[0].slot())?, admitted, id, command).await? {
+        match self.propose_about(ids[0], admitted, id, command).await? {
             Outcome::Changed(changed) => {
                 let crossings = ids.iter().map(RecordId::to_string).collect();
                 Ok(Released::crossings(&changed, message::DisposeResponse { crossings }))

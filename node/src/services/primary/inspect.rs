@@ -73,6 +73,7 @@ impl Api {
             denied,
             beside,
             inspected,
+            partial: partial.then_some(true),
             ..admitted.payload()
         };
         payload.terms.extend(findings.terms(partial));

@@ -1,0 +1,131 @@
+//! `slots`: every record moves to a group that is added, while officers ask and an agency writes at a steady pace.
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use futures_util::future::try_join_all;
+use serde::Serialize;
+use serde::de::IgnoredAny;
+use tokio_util::sync::CancellationToken;
+
+use crate::clients::client;
+use crate::cluster::Cluster;
+use crate::error::BenchError;
+use crate::load::{Latency, latencies};
+use crate::output::{figure, note, table};
+use crate::work::{Answer, Kind, Supply};
+
+/// Who work, each with his pause between the beginnings of two calls: 40 questions and 4 writes a second.
+const CLIENTS: [(Kind, u64); 5] =
+    [(Kind::Local, 97), (Kind::Local, 99), (Kind::Local, 101), (Kind::Linearizable, 103), (Kind::Write, 250)];
+/// Questions of each, which he asks again and again, so that answers can be compared.
+const QUESTIONS: usize = 100;
+
+/// One span of time.
+#[derive(Debug, Serialize)]
+pub struct Span {
+    pub name: &'static str,
+    pub seconds: f64,
+    pub questions: u64,
+    pub question_ms: Latency,
+    pub writes: u64,
+    pub write_ms: Latency,
+    /// Calls that failed, and answers that were partial.
+    pub errors: u64,
+    /// Answers without the listed traveller that the same question had found before the move.
+    pub missed: u64,
+}
+
+/// By client and question, whether it found who was listed.
+type Found = BTreeMap<(usize, usize), bool>;
+
+/// Before, during and after a move of all slots at a rate.
+pub async fn measure(
+    cluster: &Cluster,
+    supply: &Supply,
+    (groups, rate): (u16, u32),
+    (warm_up, time): (Duration, Duration),
+) -> Result<Vec<Span>, BenchError> {
+    let (added, rate, mut found) = (format!("records-{groups}"), rate.to_string(), Found::new());
+    let rest = async |time| {
+        tokio::time::sleep(time).await;
+        Ok(())
+    };
+    let moved = async {
+        cluster.run::<IgnoredAny>(&["slots", "add-group", &added]).await?;
+        cluster
+            .run::<IgnoredAny>(&["slots", "move", "--to", &added, "--slots", "0-1023", "--rate", &rate])
+            .await
+            .map(drop)
+    };
+    span("warm-up", (cluster, supply), &mut found, rest(warm_up)).await?;
+    Ok(vec![
+        span("before", (cluster, supply), &mut found, rest(time)).await?,
+        span("while slots move", (cluster, supply), &mut found, moved).await?,
+        span("after", (cluster, supply), &mut found, rest(time)).await?,
+    ])
+}
+
+async fn span(
+    name: &'static str,
+    (cluster, supply): (&Cluster, &Supply),
+    found: &mut Found,
+    lasts: impl Future<Output = Result<(), BenchError>>,
+) -> Result<Span, BenchError> {
+    note(name);
+    let (begun, over) = (Instant::now(), CancellationToken::new());
+    let works = CLIENTS.iter().enumerate().map(async |(number, (kind, pause_ms))| {
+        let (client, mut done) = (client(cluster, number)?, Vec::new());
+        // Its log-on is not measured.
+        drop(supply.operation(Kind::Local, number, 0).run(&client).await);
+        let mut pace = tokio::time::interval(Duration::from_millis(*pause_ms));
+        while let Some(due) = over.run_until_cancelled(pace.tick()).await {
+            let question = done.len() % QUESTIONS;
+            let told = supply.operation(*kind, number, question).run(&client).await;
+            // From when it was due: one that is late makes those behind it late.
+            done.push((*kind, (number, question), due.elapsed(), told));
+        }
+        Ok::<_, BenchError>(done)
+    });
+    let lasts = async {
+        let _over = over.clone().drop_guard();
+        lasts.await
+    };
+    let (done, ()) = tokio::try_join!(try_join_all(works), lasts)?;
+    let (mut questions, mut writes, mut errors, mut missed) = (latencies()?, latencies()?, 0, 0);
+    for (kind, question, took, told) in done.into_iter().flatten() {
+        if kind == Kind::Write { &mut writes } else { &mut questions }.saturating_record(took.as_micros() as u64);
+        match told {
+            Ok(Answer::Listed(is_found)) => {
+                missed += u64::from(*found.entry(question).or_insert(is_found) && !is_found)
+            }
+            Ok(Answer::Done) => {}
+            Err((code, text)) => {
+                note(format!("{code}: {text}"));
+                errors += 1;
+            }
+        }
+    }
+    Ok(Span {
+        name,
+        seconds: begun.elapsed().as_secs_f64(),
+        questions: questions.len(),
+        question_ms: Latency::of(&questions),
+        writes: writes.len(),
+        write_ms: Latency::of(&writes),
+        errors,
+        missed,
+    })
+}
+
+/// For people.
+pub fn to_text(spans: &[Span]) -> String {
+    let row = |Span { name, seconds, questions, question_ms, writes, write_ms, errors, missed }: &Span| {
+        let [seconds, p50, p99, write_p99, write_max] =
+            [*seconds, question_ms.p50, question_ms.p99, write_ms.p99, write_ms.max].map(figure);
+        let [questions, writes, errors, missed] = [questions, writes, errors, missed].map(u64::to_string);
+        [name.to_string(), seconds, questions, p50, p99, writes, write_p99, write_max, errors, missed]
+    };
+    let head = ["", "seconds", "questions", "p50 ms", "p99 ms", "writes", "p99 ms", "max ms", "errors", "missed"];
+    table("All slots move to a new group", head, &spans.iter().map(row).collect::<Vec<_>>())
+}

@@ -1,0 +1,25 @@
+//! Moved: once no move is under way, each record is in the group that adopted its slot last and in no other, with all its versions.
+//! That no answer lacked it meanwhile is [`super::no_missed_lookout`]'s, that no write was lost or made twice
+//! [`super::durable`]'s and [`super::exactly_once`]'s; that no ownership is had twice is judged as it happens.
+
+use super::{Case, Findings};
+
+pub(super) fn judge(case: &Case<'_>) -> Findings {
+    let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
+    for ((id, number), seen) in case.seen.versions.iter().chain(&case.seen.beside) {
+        let (home, _) = case.seen.home(seen);
+        if seen.epoch > 1 {
+            case.run.trace.mark("a write to a slot that had moved");
+        }
+        if case.seen.adoptions_of(id.slot()).any(|(epoch, ..)| epoch > seen.epoch) {
+            case.run.trace.mark(if seen.group == home { "a record that came back" } else { "a record that moved" });
+        }
+        let whole = case.run.stands.iter().filter(|stand| stand.group.is_records() && case.is_whole(stand));
+        for stand in whole.filter(|stand| stand.holds.versions.contains(&(*id, *number)) != (stand.group == home)) {
+            let (has, group, node) = (if stand.group == home { "lacks" } else { "has" }, stand.group, stand.node);
+            found
+                .push((now, format!("{group} on node {node} {has} version {number} of {id}, which belongs to {home}")));
+        }
+    }
+    found
+}

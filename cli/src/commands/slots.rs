@@ -1,0 +1,118 @@
+//! `slots`: more records groups, and which of them has which records.
+
+use std::time::{Duration, Instant};
+
+use client::{Client, v1};
+use model::access::function::Function;
+
+use crate::context::Globals;
+use crate::error::CliError;
+use crate::progress::Progress;
+use crate::view::slots::Slots;
+
+/// Between two looks at how far it is.
+const LOOK: Duration = Duration::from_millis(300);
+
+/// The commands about slots.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = HELP)]
+pub enum Command {
+    /// How many slots each group has, which are written most, and how far the last move is.
+    Status,
+    /// Add a records group without slots, with the members and voters of the directory.
+    AddGroup {
+        /// The next one, such as records-2; one that is there stays as it is.
+        group: String,
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Move slots to a group, a few at a time, and wait for the last.
+    Move {
+        /// The group that is given them.
+        #[arg(long, value_name = "GROUP")]
+        to: String,
+        /// Such as 0-99,512; left out, those that bring the group to an even share.
+        #[arg(long, value_name = "SLOTS")]
+        slots: Option<String>,
+        /// Rows that are copied in a second at most; a record has two or more. 2,000 if left out.
+        #[arg(long, value_name = "ROWS", value_parser = clap::value_parser!(u32).range(1..))]
+        rate: Option<u32>,
+        /// Say which would move; nothing changes.
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Call off what is not handed over yet; slots that have moved stay where they are.
+    Stop {
+        #[command(flatten)]
+        wait: Wait,
+    },
+}
+
+const HELP: &str = "Each record belongs to one of 1,024 slots, and each slot to one records group. A slot is copied while its group goes on taking
+writes; they wait only while it is compared for the last time and handed over. Questions never wait. The cluster moves slots by itself,
+also when this command or the node that carries them dies. To undo a move, move the same slots back.
+
+Examples:
+  portcullis slots add-group records-2
+  portcullis slots move --to records-2
+  portcullis slots move --to records-0 --slots 17,400-420 --rate 500";
+
+/// How long it is watched.
+#[derive(Debug, clap::Args)]
+pub struct Wait {
+    /// Watch for so long, and end with exit code 1 if it is not over by then; 0: not at all. It goes on in any case.
+    #[arg(long, value_name = "SECONDS", default_value_t = 86_400)]
+    wait: u64,
+}
+
+/// Runs one of them.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    let function =
+        if matches!(command, Command::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };
+    let client = globals.client_for(function)?;
+    let slots = match command {
+        Command::Status => client.slots_status().await?.into(),
+        Command::AddGroup { group, wait } => {
+            let told = client.add_group(v1::AddGroupRequest { group: group.clone() }).await?;
+            let is_fit = |now: &Slots| now.groups.iter().any(|it| it.group == group && it.waits.is_none());
+            watch(&client, told.into(), wait, is_fit).await?
+        }
+        Command::Move { to, slots, rate, dry_run: plan, wait } => {
+            let message = v1::MoveSlotsRequest { to, slots: slots.unwrap_or_default(), rate: rate.unwrap_or(0), plan };
+            watch(&client, client.move_slots(message).await?.into(), wait, |now| !now.is_moving()).await?
+        }
+        Command::Stop { wait } => {
+            watch(&client, client.stop_move().await?.into(), wait, |now| !now.is_moving()).await?
+        }
+    };
+    globals.output.show(&slots, Slots::to_text)
+}
+
+async fn watch(
+    client: &Client,
+    mut now: Slots,
+    Wait { wait }: Wait,
+    is_over: impl Fn(&Slots) -> bool,
+) -> Result<Slots, CliError> {
+    let (begun, ordered) = (Instant::now(), now.last.clone().filter(|_| now.is_moving()));
+    let mut progress = ordered.as_ref().map(|ordered| Progress::new("slots", ordered.count.into()));
+    while wait > 0 && !is_over(&now) {
+        if begun.elapsed().as_secs() >= wait {
+            return Err(CliError::Failed(format!(
+                "not over after {wait} s; it goes on: see `portcullis slots status`"
+            )));
+        }
+        tokio::time::sleep(LOOK).await;
+        let Ok(told) = client.slots_status().await.map(Slots::from) else { continue };
+        // A node that is behind tells of the move before.
+        if ordered.as_ref().is_none_or(|ordered| told.last.as_ref().is_some_and(|last| last.id >= ordered.id)) {
+            now = told;
+        }
+        if let (Some(progress), Some(last)) = (&mut progress, &now.last) {
+            progress.set(last.moved.into(), || last.state.clone());
+        }
+    }
+    Ok(now)
+}

@@ -1,0 +1,111 @@
+//! Which group has which slots, and the move that changes it.
+
+use std::fmt::Write;
+
+use client::v1;
+use model::slots::SlotSet;
+use serde::Serialize;
+
+use super::optional;
+
+/// The records groups of a cluster, as one node has them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Slots {
+    pub groups: Vec<Group>,
+    /// The move that was ordered last, or is planned.
+    pub last: Option<Move>,
+    /// Those with most writes, the most first.
+    pub hot: Vec<Hot>,
+}
+
+/// A records group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Group {
+    pub group: String,
+    pub count: u32,
+    /// As `0-99,512`.
+    pub slots: String,
+    /// In these slots, since the node's start.
+    pub writes: u64,
+    /// Why it cannot be given slots yet.
+    pub waits: Option<String>,
+}
+
+/// Slots that go to a group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Move {
+    pub id: Option<String>,
+    /// `planned`, `under-way`, `stopping`, `stopped` or `done`.
+    pub state: String,
+    pub to: String,
+    pub count: u32,
+    pub slots: String,
+    pub moved: u32,
+    /// Rows a second.
+    pub rate: u32,
+}
+
+/// A slot that is written much.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct Hot {
+    pub slot: u32,
+    pub group: String,
+    pub writes: u64,
+}
+
+impl From<v1::SlotsResponse> for Slots {
+    fn from(v1::SlotsResponse { groups, last, hot }: v1::SlotsResponse) -> Self {
+        let count = |slots: &str| slots.parse::<SlotSet>().unwrap_or_default().len();
+        let group = |v1::SlotGroup { group, slots, writes, waits }| Group {
+            group,
+            count: count(&slots),
+            slots,
+            writes,
+            waits: optional(waits),
+        };
+        let ordered = |v1::SlotMove { id, state, to, slots, moved, rate }| Move {
+            id: optional(id),
+            state,
+            to,
+            count: count(&slots),
+            slots,
+            moved,
+            rate,
+        };
+        Self {
+            groups: groups.into_iter().map(group).collect(),
+            last: last.map(ordered),
+            hot: hot.into_iter().map(|v1::HotSlot { slot, group, writes }| Hot { slot, group, writes }).collect(),
+        }
+    }
+}
+
+impl Slots {
+    /// Whether something of the last move is still to be done.
+    pub fn is_moving(&self) -> bool {
+        self.last.as_ref().is_some_and(|last| ["under-way", "stopping"].contains(&last.state.as_str()))
+    }
+
+    /// Groups, hot slots, the move.
+    pub fn to_text(&self) -> String {
+        let mut text = format!("{:<12} {:>5} {:>10}\n", "group", "slots", "writes");
+        for Group { group, count, writes, waits, .. } in &self.groups {
+            let waits = waits.as_ref().map(|waits| format!("  takes no slots now: {waits}")).unwrap_or_default();
+            let _ = writeln!(text, "{group:<12} {count:>5} {writes:>10}{waits}");
+        }
+        let hot: Vec<String> = self.hot.iter().map(|it| format!("{} ({}, {})", it.slot, it.group, it.writes)).collect();
+        if !hot.is_empty() {
+            let _ = writeln!(text, "\nWritten most since this node started: slots {}.", hot.join(", "));
+        }
+        text.push_str(&match &self.last {
+            None => "No slot was ever moved.".to_string(),
+            Some(Move { state, to, count, slots, moved, .. }) if state == "planned" => {
+                format!("Nothing was changed. {} of these would go to {to}: {slots}", count - moved)
+            }
+            Some(Move { state, to, count, moved, .. }) => {
+                format!("The move to {to} is {state}: {moved} of {count} slots are there.")
+            }
+        });
+        text
+    }
+}

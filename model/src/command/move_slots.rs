@@ -1,0 +1,158 @@
+//! The steps of slots that move, as the groups that they leave and come to take them ([`crate::slot_move`]).
+//!
+//! A taker stores the rows where they will stay; until it adopts the slot no question reads them, and nothing else changes them. So every
+//! entry is bounded, however large the slot.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::merkle::Hash;
+use crate::command::Outcome;
+use crate::decide::Context;
+use crate::error::RefusalCode;
+use crate::ids::{GroupId, SlotId};
+use crate::limits::SLOTS;
+use crate::scale::{Held, Row};
+use crate::slot_move::{MoveId, NotTaken, Role};
+use crate::time::UnixMillis;
+use crate::view::{Effects, Read, View, ViewError, Write};
+
+/// One step each of some slots, in their order: all are taken, or none.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MoveSlots {
+    pub steps: Vec<(SlotId, Step)>,
+}
+
+crate::numbered! {
+    /// A step of one slot.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Step {
+        1 => Begin(GroupId),
+        2 => Freeze(MoveId),
+        3 => CallOff(MoveId),
+        /// With the digest of what the frozen owner has, and the one that the taker sealed.
+        4 => HandOver((MoveId, Hash, Hash)),
+        5 => Drop(MoveId),
+        6 => Stage((MoveId, Part)),
+        /// With the digest of what the frozen owner has.
+        7 => Seal((MoveId, Hash)),
+        /// With the log time of who handed it over.
+        8 => Adopt((MoveId, UnixMillis)),
+        9 => Clear(MoveId),
+        /// Rows go, by their keys, of a slot that the group is without.
+        10 => Purge(Vec<Vec<u8>>),
+        /// All have gone.
+        11 => Purged(()),
+    }
+}
+
+/// What a taker lacks of a slot, and has too much.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Part {
+    pub put: Vec<Row>,
+    pub delete: Vec<Vec<u8>>,
+}
+
+impl MoveSlots {
+    /// What the group's log time is at least from this entry on (decision 16).
+    pub fn log_time(&self) -> UnixMillis {
+        let adopted = |(_, step): &(SlotId, Step)| if let Step::Adopt((_, time)) = step { Some(*time) } else { None };
+        self.steps.iter().filter_map(adopted).max().unwrap_or_default()
+    }
+}
+
+/// Why a step goes no further.
+#[derive(Debug, thiserror::Error)]
+enum Stop {
+    #[error(transparent)]
+    View(#[from] ViewError),
+    #[error(transparent)]
+    NotTaken(#[from] NotTaken),
+}
+
+pub fn decide(view: &dyn View, context: Context, MoveSlots { steps }: &MoveSlots) -> Read<Effects> {
+    let first = view.slot_map()?.filter(|_| context.group.is_records());
+    // Each is decided against the state before the entry.
+    let apart = steps.is_sorted_by(|(one, _), (next, _)| one < next) && steps.iter().all(|(slot, _)| slot.0 < SLOTS);
+    if first.is_none() || !apart {
+        return Ok(Effects::refused(RefusalCode::WrongGroup, format!("{} takes no such steps", context.group)));
+    }
+    let mut writes = Vec::new();
+    for (slot, step) in steps {
+        let held = view.held(*slot)?.unwrap_or_else(|| Held::at_first(first.as_ref(), context.group, *slot));
+        match take(view, (context, *slot), held, step, &mut writes) {
+            Ok(after) => writes.extend((after != held).then_some(Write::PutHeld(*slot, after))),
+            Err(Stop::View(error)) => return Err(error),
+            Err(Stop::NotTaken(why)) => {
+                return Ok(Effects::refused(
+                    RefusalCode::WrongState,
+                    format!("{} of slot {}: {why}", step.name(), slot.0),
+                ));
+            }
+        }
+    }
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}
+
+fn take(
+    view: &dyn View,
+    (Context { group: me, index, .. }, slot): (Context, SlotId),
+    mut held: Held,
+    step: &Step,
+    writes: &mut Vec<Write>,
+) -> Result<Held, Stop> {
+    let before = held.holding;
+    held.holding = match step {
+        Step::Begin(to) if *to != me && to.is_records() => before.begin(*to)?,
+        Step::Freeze(id) => before.freeze(*id)?,
+        Step::CallOff(id) => before.call_off(*id)?,
+        Step::HandOver((id, own, sealed)) => before.hand_over(*id, *own, *sealed)?,
+        Step::Drop(id) => before.drop_kept(*id, !view.has_posted(slot)?)?,
+        // What a move that is over has left here is in the digest, and is written over or deleted as whatever else differs.
+        Step::Stage((id, part)) if !held.litter => {
+            writes.extend(stage(view, slot, part, &mut held.staged)?);
+            before.stage(me, *id)?.0
+        }
+        Step::Seal((id, announced)) => before.seal(*id, held.staged, *announced)?,
+        Step::Adopt((id, _)) => {
+            held.since = index;
+            before.adopt(*id)?
+        }
+        Step::Clear(id) => before.clear(*id)?,
+        Step::Purge(keys) if held.litter => {
+            for key in keys {
+                writes.extend(view.row(slot, key)?.map(|row| Write::DeleteRow(row.key)));
+            }
+            before
+        }
+        Step::Purged(()) if held.litter && !view.has_rows(slot)? => {
+            held.litter = false;
+            before
+        }
+        Step::Begin(_) | Step::Stage(_) | Step::Purge(_) | Step::Purged(()) => return Err(NotTaken::Unfit.into()),
+    };
+    let is_without = |role| matches!(role, Role::Without { .. });
+    held.litter |= is_without(held.holding.role) && !is_without(before.role);
+    if !matches!(held.holding.role, Role::Taker { .. }) {
+        held.staged = Hash::default();
+    }
+    Ok(held)
+}
+
+fn stage(view: &dyn View, slot: SlotId, Part { put, delete }: &Part, digest: &mut Hash) -> Result<Vec<Write>, Stop> {
+    let keys: BTreeSet<&Vec<u8>> = put.iter().map(|row| &row.key).chain(delete).collect();
+    if keys.len() < put.len() + delete.len() || !put.iter().all(|row| view.is_row_of(slot, row)) {
+        return Err(NotTaken::Unfit.into());
+    }
+    let mut writes = Vec::new();
+    for key in keys {
+        if let Some(there) = view.row(slot, key)? {
+            there.toggle(digest);
+            writes.push(Write::DeleteRow(there.key));
+        }
+    }
+    put.iter().for_each(|row| row.toggle(digest));
+    writes.extend(put.iter().cloned().map(Write::PutRow));
+    Ok(writes)
+}

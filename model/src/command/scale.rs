@@ -1,0 +1,134 @@
+//! What an operator orders of the directory: a records group more, and that slots go to a group.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::command::Outcome;
+use crate::command::cluster::ClusterInfo;
+use crate::command::people::ground::at_home;
+use crate::decide::Context;
+use crate::error::RefusalCode;
+use crate::ids::{GroupId, NodeId, RequestId};
+use crate::limits::RECORDS_GROUPS_MAX;
+use crate::scale::{Order, Scale};
+use crate::view::{Effects, Read, View, Write};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AddGroup {
+    /// The next one.
+    pub number: u16,
+    /// Its first voters, with their addresses.
+    pub founders: BTreeMap<NodeId, String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderMove {
+    pub order: Order,
+    /// The one that stood there when this was made.
+    pub follows: Option<RequestId>,
+}
+
+fn done(writes: Vec<Write>) -> Read<Effects> {
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}
+
+fn unfit(text: impl Into<String>) -> Read<Effects> {
+    Ok(Effects::refused(RefusalCode::WrongState, text))
+}
+
+/// A group that is there is there.
+pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders }: &AddGroup) -> Read<Effects> {
+    let cluster = match at_home(view, context)? {
+        Ok(cluster) => cluster,
+        Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
+    };
+    let next = cluster.records_groups;
+    if *number < next {
+        return done(Vec::new());
+    }
+    if *number > next || next >= RECORDS_GROUPS_MAX || founders.is_empty() {
+        return unfit(format!("the next group is records-{next}; there may be {RECORDS_GROUPS_MAX}, each with voters"));
+    }
+    if view.placement()?.is_some_and(|applied| !applied.reached) {
+        return unfit("a placement is under way; wait for it (`portcullis placement status`)");
+    }
+    let mut scale = view.scale()?;
+    scale.founders.insert(next, founders.clone());
+    done(vec![Write::PutScale(scale), Write::PutCluster(ClusterInfo { records_groups: next + 1, ..cluster })])
+}
+
+pub fn order(view: &dyn View, OrderMove { order, follows }: &OrderMove) -> Read<Effects> {
+    let scale = view.scale()?;
+    let last = scale.order.as_ref().map(|last| last.id);
+    if last == Some(order.id) {
+        return done(Vec::new());
+    }
+    if scale.open().is_some() || last != *follows {
+        return unfit("another move is under way; wait for it (`portcullis slots status`), or stop it");
+    }
+    let groups = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
+    if !matches!(order.to, GroupId::Records(number) if number < groups) {
+        return unfit(format!("{} is no records group of this cluster (`portcullis slots add-group`)", order.to));
+    }
+    // A group that has said that it needs an earlier root key no more must not be given what does.
+    if !view.root_register()?.earlier().is_empty() {
+        return unfit("the root key is being replaced; wait until no earlier one is needed any more");
+    }
+    done(vec![Write::PutScale(Scale { order: Some(order.clone()), ..scale })])
+}
+
+/// Of another order it says nothing.
+pub fn stop(view: &dyn View, id: RequestId) -> Read<Effects> {
+    change(view, id, |order| Order { stopped: true, ..order })
+}
+
+/// Of another order it says nothing.
+pub fn settled(view: &dyn View, id: RequestId) -> Read<Effects> {
+    change(view, id, |order| Order { settled: true, ..order })
+}
+
+fn change(view: &dyn View, id: RequestId, change: impl FnOnce(Order) -> Order) -> Read<Effects> {
+    let scale = view.scale()?;
+    let changed = scale.open().filter(|order| order.id == id).cloned().map(change);
+    done(changed.map(|order| Write::PutScale(Scale { order: Some(order), ..scale })).into_iter().collect())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::Command;
+    use crate::command::root_key::ReplaceRootKey;
+    use crate::command::testing::{World, code};
+    use crate::ids::Token;
+    use crate::root_register::RootMark;
+    use crate::slots::SlotSet;
+
+    fn apply(world: &mut World, command: Command) -> Option<RefusalCode> {
+        let envelope = world.envelope(command);
+        code(&world.apply(&envelope))
+    }
+
+    fn ordered(id: u8, to: u16, follows: Option<u8>) -> Command {
+        let (id, follows) = (RequestId([id; 16]), follows.map(|id| RequestId([id; 16])));
+        let order =
+            Order { id, slots: SlotSet::all(), to: GroupId::Records(to), rate: 1, stopped: false, settled: false };
+        Command::OrderMove(OrderMove { order, follows })
+    }
+
+    #[test]
+    fn groups_are_added_in_their_order_and_moves_follow_each_other_and_never_meet_a_new_root_key() {
+        let (world, refused) = (&mut World::directory(), Some(RefusalCode::WrongState));
+        let add = |number| Command::AddGroup(AddGroup { number, founders: [(NodeId(1), "a:1".into())].into() });
+        assert_eq!([apply(world, add(3)), apply(world, ordered(1, 2, None))], [refused; 2]);
+        assert_eq!([apply(world, add(2)), apply(world, add(2)), apply(world, ordered(1, 2, None))], [None; 3]);
+        assert_eq!(world.cluster.as_ref().map(|cluster| cluster.records_groups), Some(3));
+
+        let by = RootMark { id: 2, check: Token([0; 16]) };
+        let replace = Command::ReplaceRootKey(ReplaceRootKey { by, members: Default::default() });
+        assert_eq!([apply(world, ordered(2, 0, Some(1))), apply(world, replace.clone())], [refused; 2]);
+        apply(world, Command::MoveSettled(RequestId([1; 16])));
+        assert_eq!(apply(world, ordered(2, 0, None)), refused, "it was made before the last one");
+        assert_eq!([apply(world, replace), apply(world, ordered(2, 0, Some(1)))], [None, refused]);
+    }
+}

@@ -1,0 +1,56 @@
+//! A group that was added is made like the others before it is given a slot: their feature level, the first slot map, and all members.
+
+use std::time::Duration;
+
+use model::command::Command;
+use model::ids::GroupId;
+use raft::error::GroupError;
+use raft::group::{Group, Step};
+use raft::groups::Groups;
+use raft::outbox::of_the_cluster;
+
+const DEADLINE: Duration = Duration::from_secs(1);
+
+/// What a group lacks.
+enum Lack {
+    Command(Box<Command>),
+    Member(Step),
+}
+
+fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
+    let told = |group: &Group| group.read(|state| Ok((state.level()?, state.slot_map()?)));
+    let ((level, map), (own_level, own_map)) = (told(directory)?, told(group)?);
+    let command = match map {
+        _ if own_level < level => Some(Command::RaiseLevel(level)),
+        Some(map) if own_map.is_none() => Some(Command::AssignSlots(map)),
+        _ => None,
+    };
+    let (all, own) = (directory.status().addresses, group.status().addresses);
+    let missing = all.iter().find(|(node, _)| !own.contains_key(node));
+    let missing = missing.map(|(node, address)| Step::AddLearner(*node, address.clone()));
+    // It may have left the cluster while the group was being added.
+    let gone = || own.keys().find(|node| !all.contains_key(node)).copied().map(Step::Remove);
+    Ok(command.map(Box::new).map(Lack::Command).or_else(|| missing.or_else(gone).map(Lack::Member)))
+}
+
+/// Why a group is given no slot now, as far as this node knows.
+pub fn hindrance(groups: &Groups, group: GroupId) -> Result<Option<&'static str>, GroupError> {
+    let Some(group) = groups.get(group).ok().filter(|group| group.status().leader.is_some()) else {
+        return Ok(Some("it has no leader"));
+    };
+    Ok(lack(groups.get(GroupId::Directory)?, group)?.map(|lack| match lack {
+        Lack::Command(_) => "it is being set up",
+        Lack::Member(_) => "its members are not those of the directory",
+    }))
+}
+
+/// Gives a group one thing that it lacks, if it does.
+pub async fn prepare(directory: &Group, group: &Group) -> Result<(), GroupError> {
+    let is_placing = || directory.read(|state| Ok(state.placement()?.is_some_and(|applied| !applied.reached)));
+    match lack(directory, group)? {
+        Some(Lack::Command(command)) => group.propose(&of_the_cluster(*command), DEADLINE).await.map(drop),
+        // A placement takes its steps in an order of its own.
+        Some(Lack::Member(step)) if !is_placing()? => group.change(&step, DEADLINE).await,
+        _ => Ok(()),
+    }
+}

@@ -1,0 +1,165 @@
+//! Groups and their slots, as an operator watches, adds and moves them. The steps are taken by `crate::scale`.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use model::access::function::Function;
+use model::audit::event::{EventKind, Verdict};
+use model::command::Command;
+use model::command::scale::{AddGroup, OrderMove};
+use model::error::{Invalid, Refusal, RefusalCode};
+use model::ids::{GroupId, SlotId};
+use model::scale::Order;
+use model::slots::SlotSet;
+use proto::v1 as message;
+use tonic::{Request, Response, Status};
+
+use super::v1::slots_server::Slots;
+use super::{Api, Call};
+use crate::audit::Released;
+use crate::error::ApiError;
+use crate::gate::{Admitted, Need};
+use crate::scale::hindrance;
+
+const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
+pub(super) const STATUS: Call = Call { name: "slots_status", kind: EventKind::Administration, need: Need::Status };
+const ADD: Call = Call { name: "slots_add_group", kind: EventKind::Administration, need: ADMINISTRATION };
+const MOVE: Call = Call { name: "slots_move", kind: EventKind::Administration, need: ADMINISTRATION };
+const STOP: Call = Call { name: "slots_stop", kind: EventKind::Administration, need: ADMINISTRATION };
+
+/// Rows a second where nobody says otherwise.
+const RATE_DEFAULT: u32 = 2_000;
+/// Slots that are shown as hot.
+const HOT: usize = 5;
+/// How long the status waits for the directory's leader: it is told without one as well.
+const STATUS_WAIT: Duration = Duration::from_millis(300);
+
+type Told = Result<Released<message::SlotsResponse>, ApiError>;
+
+fn records_group(field: &str, text: &str) -> Result<u16, Invalid> {
+    match text.parse() {
+        Ok(GroupId::Records(number)) => Ok(number),
+        _ => Err(Invalid::new(field, "must be a records group, such as records-2".into())),
+    }
+}
+
+impl Api {
+    /// How the slots stand, with the move that is planned or else the one that was ordered last.
+    async fn slots(&self, planned: Option<&Order>) -> Told {
+        let directory = self.0.groups.get(GroupId::Directory)?;
+        drop(directory.linearize(STATUS_WAIT).await);
+        let (cluster, scale) = directory.read(|state| Ok((state.cluster()?, state.scale()?)))?;
+        let (routing, mut writes) = (self.0.groups.routing()?, BTreeMap::<SlotId, u64>::new());
+        for (slot, count) in self.0.groups.records().flat_map(|group| group.machine().writes()) {
+            *writes.entry(slot).or_default() += count;
+        }
+        let of = |group| routing.share(group).map(|share| share.slots()).unwrap_or_default();
+        let mut body = message::SlotsResponse::default();
+        for group in (0..cluster.map_or(0, |cluster| cluster.records_groups)).map(GroupId::Records) {
+            body.groups.push(message::SlotGroup {
+                group: group.to_string(),
+                slots: of(group).to_string(),
+                writes: of(group).iter().filter_map(|slot| writes.get(&slot)).sum(),
+                waits: hindrance(&self.0.groups, group)?.unwrap_or_default().to_string(),
+            });
+        }
+        let mut hot: Vec<(SlotId, u64)> = writes.into_iter().collect();
+        hot.sort_by_key(|(_, writes)| Reverse(*writes));
+        for (slot, writes) in hot.into_iter().take(HOT) {
+            let group = routing.holder(slot).map(|share| share.id().to_string()).unwrap_or_default();
+            body.hot.push(message::HotSlot { slot: slot.0.into(), group, writes });
+        }
+        body.last = planned.or(scale.order.as_ref()).map(|order| message::SlotMove {
+            id: if planned.is_some() { String::new() } else { order.id.to_string() },
+            state: match (order.settled, order.stopped) {
+                _ if planned.is_some() => "planned",
+                (false, false) => "under-way",
+                (false, true) => "stopping",
+                (true, true) => "stopped",
+                (true, false) => "done",
+            }
+            .to_string(),
+            to: order.to.to_string(),
+            slots: order.slots.to_string(),
+            moved: order.slots.iter().filter(|slot| routing.holder(*slot).is_ok_and(|it| it.id() == order.to)).count()
+                as u32,
+            rate: order.rate,
+        });
+        Ok(Released::without_record_data(body))
+    }
+
+    async fn add_group(&self, admitted: &Admitted, request: message::AddGroupRequest) -> Told {
+        let number = records_group("group", &request.group)?;
+        let directory = self.0.groups.get(GroupId::Directory)?;
+        let add = async {
+            directory.linearize(admitted.left()?).await?;
+            let mut status = directory.status();
+            if status.joint {
+                return Err(Refusal::new(RefusalCode::WrongState, "the voters are changing just now; try again").into());
+            }
+            status.addresses.retain(|node, _| status.voters.contains(node));
+            self.order(admitted, Command::AddGroup(AddGroup { number, founders: status.addresses })).await
+        };
+        self.administer(ADD, admitted, add).await?;
+        self.slots(None).await
+    }
+
+    async fn move_slots(&self, admitted: &Admitted, request: message::MoveSlotsRequest) -> Told {
+        let to = GroupId::Records(records_group("to", &request.to)?);
+        let named: Option<SlotSet> = (!request.slots.is_empty()).then(|| request.slots.parse()).transpose()?;
+        let follows = self.directory(admitted, |state| state.scale()).await?.order.map(|order| order.id);
+        let routing = self.current(admitted).await?;
+        let slots = named.unwrap_or_else(|| routing.holdings().even_share(to));
+        let rate = if request.rate == 0 { RATE_DEFAULT } else { request.rate };
+        let order = Order { id: admitted.request, slots, to, rate, stopped: false, settled: false };
+        if request.plan {
+            self.note(MOVE, admitted, (Verdict::Answered, None)).await?;
+            return self.slots(Some(&order)).await;
+        }
+        self.administer(MOVE, admitted, self.order(admitted, Command::OrderMove(OrderMove { order, follows }))).await?;
+        self.slots(None).await
+    }
+
+    async fn stop_move(&self, admitted: &Admitted) -> Told {
+        let stop = async {
+            match self.directory(admitted, |state| state.scale()).await?.open() {
+                Some(order) => self.order(admitted, Command::StopMove(order.id)).await,
+                None => Ok(()),
+            }
+        };
+        self.administer(STOP, admitted, stop).await?;
+        self.slots(None).await
+    }
+}
+
+#[tonic::async_trait]
+impl Slots for Api {
+    async fn status(
+        &self,
+        request: Request<message::SlotsStatusRequest>,
+    ) -> Result<Response<Released<message::SlotsResponse>>, Status> {
+        self.serve(STATUS, request, async |_, _| self.slots(None).await).await
+    }
+
+    async fn add_group(
+        &self,
+        request: Request<message::AddGroupRequest>,
+    ) -> Result<Response<Released<message::SlotsResponse>>, Status> {
+        self.serve(ADD, request, async |admitted, request| Api::add_group(self, admitted, request).await).await
+    }
+
+    async fn r#move(
+        &self,
+        request: Request<message::MoveSlotsRequest>,
+    ) -> Result<Response<Released<message::SlotsResponse>>, Status> {
+        self.serve(MOVE, request, async |admitted, request| self.move_slots(admitted, request).await).await
+    }
+
+    async fn stop(
+        &self,
+        request: Request<message::StopMoveRequest>,
+    ) -> Result<Response<Released<message::SlotsResponse>>, Status> {
+        self.serve(STOP, request, async |admitted, _| self.stop_move(admitted).await).await
+    }
+}

@@ -1,0 +1,191 @@
+//! Which of a node's replicas is read for which slot. While a slot moves two groups have its rows; whoever reads several groups takes one
+//! [`Routing`] for all of them, and so meets each record once (decision 56).
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::try_join_all;
+use model::ids::{GroupId, SlotId};
+use model::scale::{Holdings, Moved};
+use model::slot_move::Claim;
+use model::slots::SlotSet;
+use tokio::time::Instant;
+
+use crate::error::GroupError;
+use crate::group::Group;
+use crate::groups::Groups;
+use crate::machine::{Among, State};
+use crate::storage;
+
+/// Where the slots were at one moment.
+pub struct Routing {
+    holdings: Holdings,
+    /// Of every replica of a records group, how many changes of its holdings this is of.
+    moves: Vec<u64>,
+    /// By slot.
+    holders: Vec<Option<GroupId>>,
+    shares: BTreeMap<GroupId, Share>,
+    lacking: Option<GroupId>,
+}
+
+/// A replica, with the slots that it is read for.
+#[derive(Clone)]
+pub struct Share {
+    group: Group,
+    slots: SlotSet,
+    moves: u64,
+    moved: Arc<Moved>,
+}
+
+fn behind(group: GroupId) -> GroupError {
+    GroupError::Unavailable { group, reason: "slots have moved, and this node has not followed them yet".into() }
+}
+
+impl Routing {
+    pub(crate) fn of(groups: &Groups) -> Result<Self, GroupError> {
+        let first = groups.get(GroupId::Directory)?.read(|state| state.slot_map())?;
+        let none = || GroupError::Unavailable { group: GroupId::Directory, reason: "it has no slot map yet".into() };
+        let said: Vec<_> = groups.records().map(|group| (group, group.machine().moved())).collect();
+        let words = said.iter().map(|(group, (_, moved))| (group.id(), moved.clone())).collect();
+        let holdings = Holdings { first: first.ok_or_else(none)?, groups: words };
+        let holders: Vec<_> = SlotSet::all().iter().map(|slot| holdings.answers(slot)).collect();
+        let (asked, moves) = (holdings.asked(), said.iter().map(|(_, (moves, _))| *moves).collect());
+        let mut shares = BTreeMap::new();
+        for (group, (moves, moved)) in said.into_iter().filter(|(group, _)| asked.contains(&group.id())) {
+            let own = SlotSet::all().iter().zip(&holders).filter(|(_, holder)| **holder == Some(group.id()));
+            let slots = own.map(|(slot, _)| slot).collect();
+            shares.insert(group.id(), Share { group: group.clone(), slots, moves, moved });
+        }
+        let unheld = || asked.last().filter(|_| holders.contains(&None));
+        let lacking = asked.iter().find(|group| !shares.contains_key(group)).or_else(unheld).copied();
+        Ok(Self { holdings, moves, holders, shares, lacking })
+    }
+
+    /// Whether the replicas still say the same.
+    pub(crate) fn is_of(&self, groups: &Groups) -> bool {
+        groups.records().map(|group| group.machine().moved().0).eq(self.moves.iter().copied())
+    }
+
+    /// What each group said.
+    pub fn holdings(&self) -> &Holdings {
+        &self.holdings
+    }
+
+    /// Of the groups that a question asks, in their order.
+    pub fn shares(&self) -> impl Iterator<Item = &Share> {
+        self.shares.values()
+    }
+
+    /// Of a group, if a question asks it.
+    pub fn share(&self, group: GroupId) -> Option<&Share> {
+        self.shares.get(&group)
+    }
+
+    /// An error where the shares are not all: a slot has left a replica and not come to another, or a group is not here yet.
+    pub fn whole(&self) -> Result<(), GroupError> {
+        self.lacking.map_or(Ok(()), |group| Err(behind(group)))
+    }
+
+    /// The share that has a slot.
+    pub fn holder(&self, slot: SlotId) -> Result<&Share, GroupError> {
+        let holder = self.holders.get(usize::from(slot.0)).copied().flatten();
+        holder.and_then(|group| self.share(group)).ok_or_else(|| behind(self.lacking.unwrap_or(GroupId::Directory)))
+    }
+
+    /// Whether a slot has ever changed its owner.
+    pub fn has_moved(&self, slot: SlotId) -> bool {
+        self.shares.keys().any(|group| self.holdings.of(*group, slot).epoch > 1)
+    }
+
+    /// The group that takes a write to a slot. None: it is between two, for a moment.
+    pub fn taker(&self, slot: SlotId) -> Option<GroupId> {
+        self.holdings.taker(slot)
+    }
+}
+
+impl Share {
+    /// The replica.
+    pub fn group(&self) -> &Group {
+        &self.group
+    }
+
+    /// Its group.
+    pub fn id(&self) -> GroupId {
+        self.group.id()
+    }
+
+    /// Its slots.
+    pub fn slots(&self) -> SlotSet {
+        self.slots
+    }
+
+    /// Reads the replica's state at one moment, without the rows of other slots; an error where it has let one of these go since.
+    pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
+        let read = self.group.read(|state| {
+            let is_lost = |slot, claim, adopted| {
+                self.slots.contains(slot) && (adopted || !matches!(claim, Claim::Owns(_) | Claim::Keeps(_)))
+            };
+            match self.any_since(state, is_lost)? {
+                true => Ok(None),
+                false => read(State(&Among(state.0, &self.slots))).map(Some),
+            }
+        });
+        read?.ok_or_else(|| behind(self.id()))
+    }
+
+    /// Whether the state that is being read has adopted a slot since: what it answers is then not all that its position stands for.
+    pub fn has_gained(&self, state: State<'_>) -> storage::Result<bool> {
+        self.any_since(state, |_, _, adopted| adopted)
+    }
+
+    /// Whether a slot is such by now, by its claim and whether the group has adopted it since.
+    fn any_since(&self, state: State<'_>, such: impl Fn(SlotId, Claim, bool) -> bool) -> storage::Result<bool> {
+        if self.group.machine().moves() == self.moves {
+            return Ok(false);
+        }
+        // No adoption makes the first ownership.
+        let then = |slot| self.moved.get(slot).map_or(1, |held| held.holding.epoch.max(1));
+        let moved = state.moved()?;
+        Ok(moved.iter().any(|(slot, held)| such(*slot, held.holding.claim(), held.holding.epoch > then(slot))))
+    }
+}
+
+impl Groups {
+    /// All replicas but those of groups that were added and never given a slot: nothing depends on these.
+    pub fn in_use(&self) -> impl Iterator<Item = &Group> {
+        let routing = self.routing().ok();
+        let is_asked = move |group| routing.as_ref().is_none_or(|routing| routing.share(group).is_some());
+        self.iter().filter(move |group| !group.id().is_records() || is_asked(group.id()))
+    }
+
+    /// Where the slots are, once every replica that is asked has all that was acknowledged before (Linearizable).
+    pub async fn linearize(&self, deadline: Duration) -> Result<Arc<Routing>, GroupError> {
+        let (end, mut fresh) = (Instant::now() + deadline, BTreeSet::new());
+        loop {
+            // What one has applied meanwhile may name another.
+            let routing = self.routing()?;
+            let rest: Vec<&Share> = routing.shares().filter(|share| fresh.insert(share.id())).collect();
+            if rest.is_empty() {
+                return routing.whole().map(|()| routing.clone());
+            }
+            let left = end.saturating_duration_since(Instant::now());
+            try_join_all(rest.iter().map(|share| share.group.linearize(left))).await?;
+        }
+    }
+
+    /// The same of one slot, which needs no group but its owner.
+    pub async fn linearize_slot(&self, slot: SlotId, deadline: Duration) -> Result<Share, GroupError> {
+        let end = Instant::now() + deadline;
+        let left = || end.saturating_duration_since(Instant::now());
+        if let Ok(holder) = self.routing()?.holder(slot).map(Share::id) {
+            self.get(holder)?.linearize(left()).await?;
+            let routing = self.routing()?;
+            let owns = matches!(routing.holdings.of(holder, slot).claim(), Claim::Owns(_));
+            if let Some(share) = routing.holder(slot).ok().filter(|share| owns && share.id() == holder) {
+                return Ok(share.clone());
+            }
+        }
+        self.linearize(left()).await?.holder(slot).cloned()
+    }
+}

@@ -51,7 +51,7 @@ use model::policy::Policies;
 use model::record::{AccessLevel, Dataset, Draft, RecordKind, StoredRecord};
 use model::reference::{Table, TableName};
 use model::root_register::RootRegister;
-use model::scale::{Held, Row, Scale, SlotView};
+use model::scale::{self, Row, Scale, SlotView};
 use model::seal::Sealed;
 use model::session::Session;
 use model::slots::SlotMap;
@@ -339,6 +339,9 @@ impl Stock {
             | Write::DeleteUnjudged(..) => unreachable!("no islands"),
             Write::PutLevel(_) => unreachable!("there is one version"),
             Write::PutPlacement(..) => unreachable!("nothing is placed"),
+            Write::PutScale(_) | Write::PutHeld(..) | Write::PutRow(_) | Write::DeleteRow(_) => {
+                unreachable!("the model of a move copies by itself")
+            }
             Write::PutAgency(_)
             | Write::PutAgreement(_)
             | Write::PutMemorandum(_)
@@ -448,7 +451,7 @@ impl SlotView for Stock {
     fn scale(&self) -> Read<Scale> {
         Ok(Scale::default())
     }
-    fn held(&self, _: SlotId) -> Read<Option<Held>> {
+    fn held(&self, _: SlotId) -> Read<Option<scale::Held>> {
         Ok(None)
     }
     fn row(&self, _: SlotId, _: &[u8]) -> Read<Option<Row>> {

@@ -55,7 +55,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 format!("answer {number} lacked version {version} of {id}, and nobody was told"),
             ));
         }
-        if let Some((id, version)) = told.iter().find(|told| !missed.contains_key(told)) {
+        if let Some((id, version)) =
+            told.iter().find(|told| !missed.contains_key(told) && !is_lifted(case, event, told.0))
+        {
             found.push((
                 operation.begun_ms,
                 format!("version {version} of {id} is told as a late hit of answer {number}"),
@@ -63,6 +65,16 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         }
     }
     found
+}
+
+/// Whether an answer showed a lookout as overridden, and did not know that an override of it has ended: who passed by it is a late hit.
+fn is_lifted(case: &Case<'_>, event: &Event, lookout: RecordId) -> bool {
+    let (positions, mut states) = (event.positions(), case.seen.overrides.values());
+    event.payload.results.iter().any(|result| result.id == lookout.0 && result.overridden)
+        && states.any(|state| {
+            let header = &state.stored.header;
+            header.lookout == lookout && header.ended.is_some() && !case.seen.has_override(&positions, state)
+        })
 }
 
 /// One device of a node is always whole, so each chain stands in the log as it was written.

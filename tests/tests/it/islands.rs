@@ -78,7 +78,7 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
     let hurried = Cli::with_context(&hurried.with("hurried", "deadline_ms", json!(1_000)).path);
     for other in [&["lookout", "show", &missed][..], &["lookout", "list"], &["find", "--name", KNOWN]] {
         let ran = hurried.run(other);
-        assert!(ran.code != Some(0) && ran.stdout.is_empty(), "{other:?}: {}", ran.stdout);
+        assert_eq!((ran.code, ran.stdout.as_str()), (Some(4), ""), "{other:?} is unavailable: {}", ran.stderr);
     }
     inland.run(&["cluster", "remove-node", "4"]).fails(7, &["in its spools"]);
     assert_eq!(inland.run(&["drill", "report"]).code, Some(1), "nothing is handed over yet");
@@ -210,7 +210,7 @@ async fn a_port_answers_through_the_death_of_all_other_nodes_and_its_own_restart
 fn a_port_whose_authorisation_was_withdrawn_answers_nothing_alone_and_says_why() {
     let (playground, port) = with_a_port();
     authorise(&port);
-    assert_ne!(playground.cli_as("officer").run(&["island", "authorise"]).code, Some(0), "he is no supervisor");
+    playground.cli_as("officer").run(&["island", "authorise"]).fails(7, &["R11 FUNC"]);
     ask(&port, KNOWN);
     port.json(&["island", "withdraw"]);
     status_when(&port, "the port has heard of it", |status| status["authorisations"] == json!([]));

@@ -23,6 +23,8 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "portcullis/v1/placement.proto",
             "portcullis/v1/upgrades.proto",
             "portcullis/v1/slots.proto",
+            "portcullis/v1/backups.proto",
+            "portcullis/v1/watch.proto",
         ],
         ["."],
     )?;

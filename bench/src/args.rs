@@ -36,6 +36,7 @@ Phases run in this order, whatever the order of the flag:
   idle          processor use of nodes that have six groups and nothing to do
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
+  etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
 
 A run on tmpfs measures no disk: the report names the file system of the data directory.";
 
@@ -59,6 +60,7 @@ pub enum Phase {
     Idle,
     Lane,
     Slots,
+    Etcd,
 }
 
 /// The form of the report on stdout.
@@ -75,7 +77,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP)]
 pub struct Args {
-    /// What to measure; everything but lane if left out.
+    /// What to measure; everything but lane, slots and etcd if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -125,6 +127,9 @@ pub struct Args {
     /// The command line to measure with; the one beside this program if left out.
     #[arg(long, value_name = "FILE")]
     pub portcullis: Option<PathBuf>,
+    /// The program of the phase etcd.
+    #[arg(long, value_name = "FILE", default_value = "etcd")]
+    pub etcd: PathBuf,
     /// Form of the report.
     #[arg(long, value_enum, default_value_t)]
     pub output: Form,
@@ -133,7 +138,8 @@ pub struct Args {
 impl Args {
     /// Whether a phase was asked for.
     pub fn wants(&self, phase: Phase) -> bool {
-        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots].contains(&phase)) || self.phase.contains(&phase)
+        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots, Phase::Etcd].contains(&phase))
+            || self.phase.contains(&phase)
     }
 }
 

@@ -31,6 +31,7 @@ impl Member {
     pub fn new(cluster: &Cluster, node: &Node, leader: &Node) -> Result<Self, BenchError> {
         let (id, keyring) = cluster.secrets()?;
         let route = peer::Route {
+            epoch: Default::default(),
             cluster: id.0.to_vec().into(),
             from: node.id,
             to: leader.id,

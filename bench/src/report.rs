@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::load::Load;
 use crate::machine::Header;
 use crate::phases::audit::Audited;
+use crate::phases::etcd::Beside;
 use crate::phases::failover::Failover;
 use crate::phases::flood::Flood;
 use crate::phases::gate::Gate;
@@ -40,6 +41,7 @@ pub struct Report {
     pub idle: Vec<Idle>,
     pub lane: Option<Lane>,
     pub slots: Vec<Span>,
+    pub etcd: Vec<Beside>,
 }
 
 impl Report {
@@ -64,6 +66,7 @@ impl Report {
             idle,
             lane: None,
             slots: Vec::new(),
+            etcd: Vec::new(),
         }
     }
 

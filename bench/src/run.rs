@@ -15,7 +15,7 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, failover, flood, gate, idle, import, lane, memory, overload, people, sign_on, slots, timing,
+    audit, etcd, failover, flood, gate, idle, import, lane, memory, overload, people, sign_on, slots, timing,
 };
 use crate::report::Report;
 use crate::sample::Sample;
@@ -89,6 +89,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Slots) {
         run.slots(&config).await?;
+    }
+    if args.wants(Phase::Etcd) {
+        run.etcd().await?;
     }
     output.document(&run.report)?;
     Ok(run.report.errors())
@@ -224,6 +227,13 @@ impl Run<'_> {
         self.output.text(&sign_on::to_text(&measured))?;
         self.report.sign_on = measured;
         Ok(())
+    }
+
+    async fn etcd(&mut self) -> Result<(), BenchError> {
+        let (cluster, dir) = (self.cluster("beside", RECORDS_GROUPS).await?, self.dir.join("etcd"));
+        let work = (&self.supply, &self.args.clients[..]);
+        self.report.etcd = etcd::measure(&cluster, (&self.args.etcd, &dir), work, self.times()).await?;
+        self.output.text(&etcd::to_text(&self.report.etcd))
     }
 
     async fn slots(&mut self, config: &Config) -> Result<(), BenchError> {

@@ -60,6 +60,10 @@ pub(crate) struct Material {
     pub of_servers: Arc<dyn ServerCertVerifier>,
     /// Names of the own certificate.
     pub names: Vec<String>,
+    /// It, and those of its authorities.
+    pub chain: Vec<CertificateDer<'static>>,
+    /// When it ends.
+    pub ends: UnixMillis,
     /// Tells these files from others.
     pub digest: [u8; 32],
 }
@@ -103,8 +107,9 @@ impl Files {
             .with_crls(revoked)
             .build()
             .map_err(|error| setup(&error))?;
-        let (server, client) = self.configurations(provider, (chain, key), of_clients.clone(), of_servers.clone())?;
-        Ok(Material { server, client, of_clients, of_servers, names: own.names, digest })
+        let (server, client) =
+            self.configurations(provider, (chain.clone(), key), of_clients.clone(), of_servers.clone())?;
+        Ok(Material { server, client, of_clients, of_servers, names: own.names, chain, ends: own.not_after, digest })
     }
 
     fn configurations(

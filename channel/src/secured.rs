@@ -4,7 +4,7 @@ use std::io;
 use std::sync::{Arc, PoisonError, RwLock, Weak};
 use std::time::Duration;
 
-use model::time::Clock;
+use model::time::{Clock, UnixMillis};
 use proto::transport::{BoxFuture, Listener, Network, Stream};
 use rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::TlsConnector;
@@ -81,6 +81,18 @@ impl Secured {
     /// The names of the own certificate.
     pub fn names(&self) -> Vec<String> {
         self.side.material().names.clone()
+    }
+
+    /// When the own certificate ends.
+    pub fn ends(&self) -> UnixMillis {
+        self.side.material().ends
+    }
+
+    /// Why the own certificate is refused by whoever has the same authorities and revocation lists, if it is.
+    pub fn fault(&self) -> Option<String> {
+        let (material, now) = (self.side.material(), unix_time(self.side.settings.clock.now()));
+        let (own, rest) = material.chain.split_first()?;
+        material.of_clients.verify_client_cert(own, rest, now).err().map(|error| error.to_string())
     }
 
     async fn connect_as(&self, address: &str, name: Option<&str>) -> io::Result<Box<dyn Stream>> {

@@ -86,6 +86,7 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::RaisedWithoutAsking | Bug::NewCommandBeforeItsLevel => &["Running"],
         Bug::NewRowsBeforeTheirLevel => &["SameState"],
         Bug::SequencesStayBehind => &["OutboxOnce", "NoUnauditedAnswer", "ExactlyOnce"],
+        Bug::BackupWithoutBarrier | Bug::LanesNotMended => &["Restored"],
         Bug::TokensStayBehind | Bug::EveryCopyAnswers => &["NoMissedLookout", "TwoWorlds"],
     }
 }

@@ -9,6 +9,7 @@ use model::level::Level;
 use model::people::Ceremony;
 use model::root_key::RootKeys;
 use model::seal::Keyring;
+use node::backup::Schedule;
 use node::config::{Capacity, Config, Start};
 use node::env::{Env, Indexes, Library, Network, Work};
 use node::{Node, NodeError};
@@ -120,6 +121,9 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
         zone: format!("zone-{}", node % 2),
         port: if world.port.is_some_and(|port| port.node == node) { people::STATION } else { "none" }.to_string(),
         island: Default::default(),
+        bind: None,
+        backups: Schedule { states_every: Duration::from_secs(12), logs_every: Duration::from_millis(700), keep: 2 },
+        disk_reserve: 0,
         level: Level::NEWEST,
         timings: world.timings(),
         searches: 2,
@@ -152,6 +156,9 @@ pub fn env(
         steps: disk.brink().steps(),
         storage: Arc::new(disk),
         spools: Vec::new(),
+        vault: None,
+        gauges: None,
+        journal: Default::default(),
         tables: tables(),
         policies: policies(),
         indexes: Indexes::Memory,

@@ -25,6 +25,7 @@ pub mod rng;
 pub mod sight;
 pub mod totals;
 pub mod trace;
+pub mod vault;
 pub mod wire;
 pub mod workload;
 pub mod world;

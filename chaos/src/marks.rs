@@ -4,6 +4,8 @@ use crate::totals::Totals;
 
 /// Marks that 500 seeds must reach; a fault or a workload that does not is dead.
 pub const MUST_REACH: &[&str] = &[
+    "a backup was restored",
+    "groups of different moments were restored",
     "a deadline took effect",
     "a late hit",
     "a record that came back",

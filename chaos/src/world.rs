@@ -52,6 +52,9 @@ pub struct World {
     /// Whether nodes begin with the oldest program, and are upgraded.
     #[serde(default)]
     pub upgraded: bool,
+    /// Whether its first two nodes keep backups.
+    #[serde(default)]
+    pub backed_up: bool,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -106,6 +109,8 @@ const SPARED_PERCENT: u64 = 50;
 const NIGHT_PERCENT: u64 = 60;
 /// Of a hundred worlds without islands, so many begin with the oldest program.
 const UPGRADED_PERCENT: u64 = 25;
+/// Of a hundred worlds, in so many there are backups.
+const BACKED_UP_PERCENT: u64 = 30;
 /// The evening before it.
 const EVENING_MS: u64 = 5_000;
 /// Founders of a gated world beside its officers, agencies, strangers and auditors.
@@ -137,6 +142,7 @@ impl World {
             passwords: false,
             port: None,
             upgraded: false,
+            backed_up: Rng::new(seed, 19).percent(BACKED_UP_PERCENT),
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
@@ -293,6 +299,9 @@ impl fmt::Display for World {
         )?;
         if let Some(Port { node, spared }) = self.port {
             writeln!(f, "  islands; the port's node is {node}, and is spared: {spared}")?;
+        }
+        if self.backed_up {
+            writeln!(f, "  nodes 1 and 2 keep backups")?;
         }
         if self.upgraded {
             writeln!(f, "  its nodes begin with the oldest program")?;

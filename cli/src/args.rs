@@ -5,9 +5,10 @@ use std::path::PathBuf;
 use clap::{Parser, Subcommand};
 
 use crate::commands::{
-    audit, batch, cluster, completion, crossing, disclosure, document, explain, factors, find, founding, generate,
-    image, import, island, lane, link, lookout, matcher, notice, overrides, people, pki, placement, playground,
-    primary, query, replay, root_key, screen, sign_on, signing_key, slots, subject, table, upgrade, witness,
+    audit, backup, batch, cluster, completion, crossing, disclosure, document, explain, factors, find, founding,
+    generate, image, import, island, lane, link, lookout, matcher, notice, overrides, people, pki, placement,
+    playground, primary, query, replay, root_key, screen, sign_on, signing_key, slots, subject, table, upgrade, watch,
+    witness,
 };
 use crate::output::Form;
 
@@ -127,6 +128,12 @@ pub enum Command {
     /// Travel documents: enter, read and report them, bring in what issuers report, see how one stands.
     #[command(subcommand)]
     Document(document::Command),
+    /// Watch nodes, groups and calls, live.
+    Top(watch::Top),
+    /// Find out what is wrong with a cluster, or with the directory of a node, and what to do.
+    Doctor(watch::Doctor),
+    /// What has happened: elections, moves, islands, drills, upgrades, backups, alarms.
+    Events(watch::Events),
     /// Look after the cluster.
     #[command(subcommand)]
     Cluster(cluster::Command),
@@ -136,6 +143,9 @@ pub enum Command {
     /// Add groups of records, and move slots to them while the cluster serves.
     #[command(subcommand)]
     Slots(slots::Command),
+    /// See how backups stand, take one now, and sign the plan of a restore.
+    #[command(subcommand)]
+    Backup(backup::Command),
     /// Go to a new version node by node, and let the cluster use it then.
     #[command(subcommand)]
     Upgrade(upgrade::Command),

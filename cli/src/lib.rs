@@ -19,4 +19,5 @@ pub mod saved;
 pub mod signing_key;
 pub mod system;
 pub mod view;
+pub mod watch;
 pub mod witness;

@@ -1,9 +1,11 @@
-//! Calls by which a cluster grows: placement, upgrades, groups and their slots.
+//! Calls by which a cluster grows and is kept: placement, upgrades, groups and their slots, backups, and what nodes report.
 
 use proto::v1;
+use proto::v1::backups_client::BackupsClient;
 use proto::v1::placement_client::PlacementClient;
 use proto::v1::slots_client::SlotsClient;
 use proto::v1::upgrades_client::UpgradesClient;
+use proto::v1::watch_client::WatchClient;
 
 use crate::call::Plan;
 use crate::{Client, ClientError};
@@ -64,5 +66,30 @@ impl Client {
     pub async fn stop_move(&self) -> Result<v1::SlotsResponse, ClientError> {
         let send = |channel, request| async move { SlotsClient::new(channel).stop(request).await };
         self.unary(self.change(), v1::StopMoveRequest {}, send).await
+    }
+
+    /// How the backups stand of the node that answers; [`Self::per_endpoint`] asks a certain one.
+    pub async fn backup_status(&self) -> Result<v1::BackupsResponse, ClientError> {
+        let send = |channel, request| async move { BackupsClient::new(channel).status(request).await };
+        self.unary(self.look(), v1::BackupStatusRequest {}, send).await
+    }
+
+    /// Has the node that answers begin a backup.
+    pub async fn take_backup(&self) -> Result<v1::BackupsResponse, ClientError> {
+        let send = |channel, request| async move { BackupsClient::new(channel).take(request).await };
+        self.unary(self.change(), v1::TakeBackupRequest {}, send).await
+    }
+
+    /// All that the node which answers tells of how it does.
+    pub async fn report(&self) -> Result<v1::ReportResponse, ClientError> {
+        let send = |channel, request| async move { WatchClient::new(channel).report(request).await };
+        let plan = self.look();
+        self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::ReportRequest {}, send).await
+    }
+
+    /// What has happened to the cluster, as far as the node which answers has seen.
+    pub async fn events(&self, message: v1::NodeEventsRequest) -> Result<v1::NodeEventsResponse, ClientError> {
+        let send = |channel, request| async move { WatchClient::new(channel).events(request).await };
+        self.unary(self.look(), message, send).await
     }
 }

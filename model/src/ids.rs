@@ -171,6 +171,11 @@ sixteen_bytes!(
     "cluster_id"
 );
 sixteen_bytes!(
+    /// One life of a cluster, from its founding or from a restore: the digest of that restore's signed plan.
+    Epoch,
+    "epoch"
+);
+sixteen_bytes!(
     /// One run of an import: the digest of the list's content.
     ImportId,
     "import_id"

@@ -187,6 +187,10 @@ bugs! {
     "tokens-stay-behind" => TokensStayBehind,
     /// A group answers with all rows that it has, also with those of slots that are on their way.
     "every-copy-answers" => EveryCopyAnswers,
+    /// A backup takes what its node happens to have applied for all that was acknowledged.
+    "backup-without-barrier" => BackupWithoutBarrier,
+    /// A restore leaves the lanes between groups as each of them has them.
+    "lanes-not-mended" => LanesNotMended,
 }
 
 impl std::fmt::Display for KnownBug {

@@ -5,7 +5,9 @@
 
 pub mod access;
 pub mod admission;
+pub mod ailment;
 pub mod audit;
+pub mod backup;
 pub mod budget;
 pub mod certificate;
 pub mod check_digit;

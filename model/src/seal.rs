@@ -67,6 +67,8 @@ pub enum Scope {
     DisclosureCase(RecordId),
     /// What a key file holds beside its newest key.
     RootKeys,
+    /// A piece of a backup.
+    Backup,
 }
 
 impl Scope {
@@ -83,6 +85,7 @@ impl Scope {
             Self::DataKey(..) => "portcullis/seal/data-key".to_string(),
             Self::DisclosureCase(_) => "portcullis/seal/disclosure-case".to_string(),
             Self::RootKeys => "portcullis/seal/root-keys".to_string(),
+            Self::Backup => "portcullis/seal/backup".to_string(),
         }
     }
 
@@ -97,7 +100,7 @@ impl Scope {
             Self::Event(_) if planted(KnownBug::PayloadKeyShared) => Vec::new(),
             Self::Event(id) => id.to_vec(),
             Self::Override(_, record, id) => [record.0, id.0].concat(),
-            Self::ListPosition | Self::RootKeys => Vec::new(),
+            Self::ListPosition | Self::RootKeys | Self::Backup => Vec::new(),
             Self::DataKey(id, Bucket { set, expires }) => {
                 [&id.to_be_bytes()[..], &set.number().to_be_bytes(), &expires.0.to_be_bytes()].concat()
             }
@@ -226,6 +229,13 @@ impl Keyring {
     /// Seals what expires never, or soon, under the root key. `nonce` must never repeat.
     pub fn seal(&self, scope: Scope, nonce: [u8; 12], plain: &[u8]) -> Result<Sealed, SealError> {
         self.seal_under(self.in_force, scope, nonce, plain)
+    }
+
+    /// Seals under the root key so that the same comes of the same: the nonce is a keyed digest of what is sealed, and so repeats with
+    /// that alone. For what two nodes must make alike, or is not to be stored twice.
+    pub fn seal_alike(&self, scope: Scope, plain: &[u8]) -> Result<Sealed, SealError> {
+        let digest = mac(&mac(&self.roots.lasting("portcullis/nonce"), &scope.bound_to()), plain);
+        self.seal(scope, std::array::from_fn(|at| digest[at]), plain)
     }
 
     /// Seals a body under the key of its bucket.

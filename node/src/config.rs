@@ -16,12 +16,13 @@ use model::seal::Keyring;
 use raft::groups::Timings;
 
 use crate::audit::Witnesses;
+use crate::backup::Schedule;
 use crate::cut::Cuts;
 pub use crate::gate::Capacity;
 pub use crate::island::Limits as IslandLimits;
 
 /// The port of a node that stands at none.
-const NO_PORT: &str = "none";
+pub(crate) const NO_PORT: &str = "none";
 
 /// Where a node with these labels stands.
 pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
@@ -36,8 +37,9 @@ pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
 #[derive(Debug, Clone, Parser)]
 #[command(
     name = "portcullis-node",
-    after_help = "`portcullis-node inspect --help`: what the directory of a node holds that does not run.\n\nExit codes: 0 stopped as asked, 1 failed, 2 wrong usage, 3 damaged or \
-    unusable data directory, 4 data directory of another node or cluster, or another key."
+    after_help = "`portcullis-node inspect --help`: what the directory of a node holds that does not run.\n\
+    `portcullis-node backup --help`, `portcullis-node restore --help`: check backups, and make a new cluster of them.\n\n\
+    Exit codes: 0 stopped as asked, 1 failed, 2 wrong usage, 3 damaged or unusable data directory, 4 data directory of another node or cluster, or another key."
 )]
 pub struct Arguments {
     /// This node's number, from 1; never used again after the node was removed
@@ -46,6 +48,9 @@ pub struct Arguments {
     /// Where clients and peers reach this node, HOST:PORT
     #[arg(long)]
     pub listen: String,
+    /// Where it takes their connections, if that is not --listen: 0.0.0.0:PORT behind a translated address, or in a pod
+    #[arg(long, value_name = "HOST:PORT", conflicts_with = "plain_text")]
+    pub bind: Option<String>,
     /// Where /metrics, /livez and /readyz are served, HOST:PORT
     #[arg(long)]
     pub http: String,
@@ -95,6 +100,24 @@ pub struct Arguments {
     #[arg(long, value_name = "N", default_value_t = IslandLimits::default().spooled_max)]
     #[arg(value_parser = clap::value_parser!(u64).range(10..=100_000_000))]
     pub spool_events: u64,
+    /// A directory of this node's own, on another device, that it writes encrypted backups into; it must be there
+    #[arg(long, value_name = "DIR")]
+    pub backup_dir: Option<PathBuf>,
+    /// Hours between two backups of the states; of each, only what has changed is written
+    #[arg(long, value_name = "HOURS", requires = "backup_dir", default_value_t = Schedule::default().states_every.as_secs() / 3_600)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=168))]
+    pub backup_hours: u64,
+    /// Seconds between two backups of the logs: what a restore may lack
+    #[arg(long, value_name = "SECONDS", requires = "backup_dir", default_value_t = Schedule::default().logs_every.as_secs())]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=600))]
+    pub backup_log_seconds: u64,
+    /// Backups of the states that are kept, each with the logs after it; and all of the last N times --backup-hours
+    #[arg(long, value_name = "N", requires = "backup_dir", default_value_t = Schedule::default().keep as u64)]
+    #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000))]
+    pub backup_keep: u64,
+    /// Mebibytes to keep free on the device of --data-dir: with less, lists and loads are refused, and the node gives leadership away
+    #[arg(long, value_name = "MIB", default_value_t = 512)]
+    pub disk_reserve: u32,
     /// Know no feature level above this one, as an older program would not. A new cluster is founded at it
     #[arg(long, value_name = "LEVEL", default_value_t = Level::NEWEST.0)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=i64::from(Level::NEWEST.0)))]
@@ -153,6 +176,13 @@ pub struct Arguments {
     #[arg(long, value_name = "MIB", env = "PORTCULLIS_STORAGE_MEMORY", default_value_t = raft::storage::MEMORY_DEFAULT_MIB)]
     #[arg(value_parser = clap::value_parser!(u32).range(16..=1 << 20))]
     pub storage_memory: u32,
+    /// Send traces of calls to this collector of OpenTelemetry, by OTLP over gRPC and in the open: http://127.0.0.1:4317
+    #[arg(long, value_name = "URL", value_parser = collector)]
+    pub traces: Option<String>,
+    /// Of a thousand calls, so many are traced
+    #[arg(long, value_name = "N", requires = "traces", default_value_t = 10)]
+    #[arg(value_parser = clap::value_parser!(u16).range(1..=1_000))]
+    pub traces_per_mille: u16,
     /// Stop when standard input ends: for whoever starts nodes as children
     #[arg(long)]
     pub exit_with_stdin: bool,
@@ -185,6 +215,8 @@ pub enum Start {
 pub struct Config {
     pub node: NodeId,
     pub listen: String,
+    /// Where it takes connections, if not where it is reached.
+    pub bind: Option<String>,
     pub http: Option<String>,
     pub start: Start,
     pub keyring: Keyring,
@@ -192,6 +224,10 @@ pub struct Config {
     pub zone: String,
     pub port: String,
     pub island: IslandLimits,
+    /// Of its backups, where it has a vault.
+    pub backups: Schedule,
+    /// Bytes of its disk that are to stay free.
+    pub disk_reserve: u64,
     /// The highest feature level that it knows.
     pub level: Level,
     pub timings: Timings,
@@ -279,6 +315,7 @@ impl Arguments {
         Ok(Config {
             node,
             listen: self.listen.clone(),
+            bind: self.bind.clone(),
             http: Some(self.http.clone()),
             start,
             keyring: Keyring::of(roots),
@@ -289,6 +326,12 @@ impl Arguments {
                 copy_age_max: Duration::from_secs(self.island_hours * 3_600),
                 spooled_max: self.spool_events,
             },
+            backups: Schedule {
+                states_every: Duration::from_secs(self.backup_hours * 3_600),
+                logs_every: Duration::from_secs(self.backup_log_seconds),
+                keep: self.backup_keep as usize,
+            },
+            disk_reserve: u64::from(self.disk_reserve) << 20,
             port: self.port_code.clone(),
             timings: Timings {
                 snapshot_entries: self.snapshot_entries.max(1),
@@ -329,7 +372,14 @@ fn is_loopback(address: &str) -> bool {
     host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }
 
-fn members_of(text: &str) -> Result<BTreeMap<NodeId, String>, String> {
+fn collector(text: &str) -> Result<String, &'static str> {
+    let is_plain = text.parse::<hyper::Uri>().is_ok_and(|uri| uri.scheme_str() == Some("http"));
+    is_plain
+        .then(|| text.to_string())
+        .ok_or("it must be http://HOST:PORT; a collector beside the node can send on by TLS")
+}
+
+pub(crate) fn members_of(text: &str) -> Result<BTreeMap<NodeId, String>, String> {
     let mut members = BTreeMap::new();
     for member in text.split(',') {
         let (id, address) = member.split_once('=').ok_or_else(|| format!("`{member}` is not ID=HOST:PORT"))?;

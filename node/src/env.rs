@@ -7,11 +7,14 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::ailment::Room;
 use model::time::{Clock, Entropy, UnixMillis};
 use raft::storage::Engine;
 use search::Tables;
 
 use crate::audit::Steps;
+use crate::backup::Vault;
+use crate::journal::Journal;
 
 pub use access::Library;
 pub use proto::transport::{BoxFuture, Certificate, Listener, Network, Remote, Stream, Tcp};
@@ -27,6 +30,12 @@ pub struct Env {
     pub storage: Arc<dyn Engine>,
     /// The two devices of its spools, each a log of its own; none: the node is never an island.
     pub spools: Vec<Arc<dyn Engine>>,
+    /// Where it keeps backups; None: it keeps none.
+    pub vault: Option<Arc<dyn Vault>>,
+    /// None: its machine never runs short.
+    pub gauges: Option<Arc<dyn Gauges>>,
+    /// What has happened to it, as whoever hears its log has kept it.
+    pub journal: Journal,
     /// What names are matched by; the same on every node.
     pub tables: Arc<Tables>,
     /// The access policies that were read so far.
@@ -37,6 +46,16 @@ pub struct Env {
     pub work: Work,
     /// Who is told how far answers are: nobody, but in the simulation.
     pub steps: Steps,
+}
+
+/// What tells a node how much it has left. Calls may block.
+pub trait Gauges: Send + Sync + 'static {
+    /// Of disk, memory and descriptors.
+    fn room(&self) -> Room;
+    /// If it has a certificate: when that ends, and why peers refuse it, if they do.
+    fn certificate(&self) -> Option<(UnixMillis, Option<String>)> {
+        None
+    }
 }
 
 /// Where search indexes lie.
@@ -115,6 +134,9 @@ impl Env {
             entropy: Arc::new(SystemEntropy),
             storage: Arc::new(RocksEngine::new(data_dir, Limits::of(storage_mib))?),
             spools: spool_dirs.iter().filter_map(|dir| spool(dir).inspect_err(unusable).ok()).collect(),
+            vault: None,
+            gauges: None,
+            journal: Journal::default(),
             tables: Arc::new(Tables::standard()),
             policies: Arc::default(),
             indexes: Indexes::Directory(data_dir.join("indexes")),
@@ -132,6 +154,9 @@ impl Env {
             entropy: Arc::new(SystemEntropy),
             storage,
             spools: Vec::new(),
+            vault: None,
+            gauges: None,
+            journal: Journal::default(),
             tables: Arc::new(Tables::standard()),
             policies: Arc::default(),
             indexes: Indexes::Memory,

@@ -18,6 +18,7 @@ use raft::group::Group;
 
 use crate::metrics::Metrics;
 use crate::services::Api;
+use crate::vitals::Vitals;
 
 #[derive(Clone)]
 struct Shared {
@@ -32,6 +33,7 @@ pub async fn serve(
     api: Api,
     stop: impl Future<Output = ()> + Send + 'static,
 ) {
+    let listener = Accepting(listener, metrics.vitals.clone());
     let router = Router::new()
         .route("/metrics", get(metrics_text))
         .route("/livez", get(livez))
@@ -42,12 +44,12 @@ pub async fn serve(
         .route("/audit/{group}/{year}/checkpoint", get(checkpoint))
         .route("/audit/{group}/{year}/tile/{*path}", get(tile))
         .with_state(Shared { metrics, api });
-    if let Err(error) = axum::serve(Accepting(listener), router).with_graceful_shutdown(stop).await {
+    if let Err(error) = axum::serve(listener, router).with_graceful_shutdown(stop).await {
         tracing::error!(%error, "the HTTP server ended");
     }
 }
 
-struct Accepting(Box<dyn Listener>);
+struct Accepting(Box<dyn Listener>, Vitals);
 
 impl axum::serve::Listener for Accepting {
     type Io = Box<dyn Stream>;
@@ -56,6 +58,7 @@ impl axum::serve::Listener for Accepting {
     async fn accept(&mut self) -> (Self::Io, Self::Addr) {
         loop {
             match self.0.accept().await {
+                Ok(_) if !self.1.takes_open_connection() => {}
                 Ok((stream, remote)) => return (stream, remote.address),
                 // Too many open files, or the peer was gone already: the next one may be better.
                 Err(error) => {

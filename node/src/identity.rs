@@ -1,6 +1,6 @@
 //! Who a data directory belongs to: checked at every start, so that a node never runs on another's data.
 
-use model::ids::{ClusterId, GroupId, NodeId, Token};
+use model::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
 use model::level::Level;
 use raft::storage::{Engine, StorageError};
 use serde::{Deserialize, Serialize};
@@ -15,6 +15,9 @@ pub struct Identity {
     /// The feature level of what the directory holds.
     pub format: Level,
     pub cluster: ClusterId,
+    /// Of a cluster that was restored; a program of before epochs refuses the directory for it.
+    #[serde(default, skip_serializing_if = "Epoch::is_founded")]
+    pub epoch: Epoch,
     pub node: NodeId,
     /// A token made with the cluster's key, so that a wrong key is found at once.
     pub key_check: Token,

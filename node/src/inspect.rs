@@ -1,15 +1,18 @@
 //! `portcullis-node inspect`: what a node's directory holds, read from a copy or from a node that does not run. It needs no key: events are
 //! shown as they are stored, their sealed part sealed.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
 use std::io::Write;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 
 use clap::Parser;
 use model::codec;
 use model::ids::{GroupId, to_hex};
-use raft::machine::State;
+use raft::machine::{State, intact};
 use raft::storage::StorageError;
-use raft::storage::rocks::StoppedState;
+use raft::storage::rocks::{StoppedState, check_logs, lock_file};
+use rustix::process::{FlockType, Pid, fcntl_getlk};
 use serde_json::json;
 
 use crate::identity::{Identity, IdentityError};
@@ -34,6 +37,10 @@ struct Arguments {
     /// The year; the newest if left out
     #[arg(long)]
     year: Option<u16>,
+    /// Read every row of every store instead, and print {"node","cluster","in_use_by","damage":{STORE:WHY}}; `portcullis doctor --data-dir
+    /// DIR` reads this
+    #[arg(long, conflicts_with_all = ["group", "year"])]
+    check: bool,
 }
 
 /// Why nothing is shown.
@@ -80,7 +87,7 @@ pub fn asked(arguments: &[String]) -> Option<u8> {
             return Some(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
-    Some(match run(&parsed) {
+    Some(match if parsed.check { check(&parsed.data_dir) } else { run(&parsed) } {
         Ok(()) => 0,
         // Whoever read has what he wanted.
         Err(InspectError::Output(error)) if error.kind() == std::io::ErrorKind::BrokenPipe => 0,
@@ -89,6 +96,29 @@ pub fn asked(arguments: &[String]) -> Option<u8> {
             error.exit_code()
         }
     })
+}
+
+fn check(dir: &Path) -> Result<(), InspectError> {
+    let Identity { node, cluster, groups, .. } = Identity::of_directory(dir)?;
+    let lock =
+        File::open(lock_file(dir)).ok().and_then(|file| fcntl_getlk(file, &FlockType::WriteLock.into()).ok().flatten());
+    // One in another container has no number here.
+    let in_use_by = lock.map(|lock| Pid::as_raw(lock.pid));
+    let (mut left, mut damage) = (BTreeSet::from_iter(groups), BTreeMap::new());
+    if in_use_by.is_none() {
+        damage.extend(check_logs(dir).err().map(|error| ("the log".to_string(), error.to_string())));
+        while let Some(group) = left.pop_first() {
+            match StoppedState::open(dir, group).and_then(|store| intact(State(&store)).and(State(&store).scale())) {
+                Ok(scale) => left.extend(scale.added()),
+                Err(error) => drop(damage.insert(group.to_string(), error.to_string())),
+            }
+        }
+    }
+    Ok(writeln!(
+        std::io::stdout(),
+        "{}",
+        json!({ "node": node, "cluster": cluster, "in_use_by": in_use_by, "damage": damage })
+    )?)
 }
 
 fn run(arguments: &Arguments) -> Result<(), InspectError> {

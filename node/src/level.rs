@@ -43,6 +43,7 @@ async fn once(groups: &Groups, identity: &mut Identity, engine: &dyn Engine) -> 
             let raised = Identity { format: level, ..identity.clone() };
             raised.write(engine).map_err(|error| ApiError::Internal(error.to_string()))?;
             *identity = raised;
+            tracing::info!(event = "upgrade", %level, "the cluster's feature level is in force here");
         }
         if level < wanted && group.leads() {
             group.propose(&of_the_cluster(Command::RaiseLevel(wanted)), DEADLINE).await?;

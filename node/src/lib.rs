@@ -1,6 +1,10 @@
 //! A node of the cluster. [`Node::start`] is the one way to start it: for `main`, for tests and for the simulation.
 
+// The future of a call holds those of its steps, each within its span.
+#![recursion_limit = "256"]
+
 pub mod audit;
+pub mod backup;
 mod bootstrap;
 pub mod config;
 pub mod cut;
@@ -9,11 +13,14 @@ pub mod env;
 mod error;
 mod gate;
 mod gather;
+#[cfg(feature = "rocksdb")]
+pub mod gauges;
 mod http;
 mod identity;
 #[cfg(feature = "rocksdb")]
 pub mod inspect;
 mod island;
+pub mod journal;
 mod keys;
 mod level;
 mod metrics;
@@ -28,18 +35,20 @@ mod scale;
 mod searches;
 mod services;
 mod started;
+#[cfg(feature = "rocksdb")]
+pub mod traces;
+mod vitals;
 mod wire;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use model::audit::checkpoint::origin;
 use model::certificate::CertificateName;
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
 use model::envelope::Caller;
 use model::error::Invalid;
-use model::ids::{AgencyId, ClusterId, GroupId, NodeId, PortId, Purpose, RequestId, UserId};
+use model::ids::{AgencyId, ClusterId, Epoch, GroupId, NodeId, PortId, Purpose, RequestId, UserId};
 use model::level::Level;
 use model::limits::{CONNECTION_REQUESTS_MAX, MESSAGE_BYTES_MAX};
 use model::root_register::RootFault;
@@ -51,15 +60,16 @@ use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService, Router};
 use raft::storage::StorageError;
 use services::v1::{
     access_policies_server::AccessPoliciesServer, agencies_server::AgenciesServer, agreements_server::AgreementsServer,
-    audit_server::AuditServer, cluster_server::ClusterServer, disclosures_server::DisclosuresServer,
-    documents_server::DocumentsServer, founding_server::FoundingServer, images_server::ImagesServer,
-    imports_server::ImportsServer, inquiries_server::InquiriesServer, islands_server::IslandsServer,
-    links_server::LinksServer, loads_server::LoadsServer, lookouts_server::LookoutsServer,
-    matching_server::MatchingServer, memoranda_server::MemorandaServer, notices_server::NoticesServer,
-    overrides_server::OverridesServer, placement_server::PlacementServer, primary_server::PrimaryServer,
-    reference_server::ReferenceServer, roles_server::RolesServer, screening_server::ScreeningServer,
-    sessions_server::SessionsServer, slots_server::SlotsServer, subjects_server::SubjectsServer,
-    upgrades_server::UpgradesServer, users_server::UsersServer,
+    audit_server::AuditServer, backups_server::BackupsServer, cluster_server::ClusterServer,
+    disclosures_server::DisclosuresServer, documents_server::DocumentsServer, founding_server::FoundingServer,
+    images_server::ImagesServer, imports_server::ImportsServer, inquiries_server::InquiriesServer,
+    islands_server::IslandsServer, links_server::LinksServer, loads_server::LoadsServer,
+    lookouts_server::LookoutsServer, matching_server::MatchingServer, memoranda_server::MemorandaServer,
+    notices_server::NoticesServer, overrides_server::OverridesServer, placement_server::PlacementServer,
+    primary_server::PrimaryServer, reference_server::ReferenceServer, roles_server::RolesServer,
+    screening_server::ScreeningServer, sessions_server::SessionsServer, slots_server::SlotsServer,
+    subjects_server::SubjectsServer, upgrades_server::UpgradesServer, users_server::UsersServer,
+    watch_server::WatchServer,
 };
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
@@ -72,6 +82,7 @@ pub use crate::searches::WAITING_MAX as SEARCHES_WAITING_MAX;
 pub use crate::services::other_world;
 
 use crate::audit::{Pipeline, Publisher};
+use crate::backup::{Backups, Keeper};
 use crate::config::{Config, Start, groups_of};
 use crate::deadlines::Sweeper;
 use crate::env::{BoxFuture, Env, Listener, Network};
@@ -89,8 +100,10 @@ use crate::scale::{Mover, Replicas, Starter};
 use crate::services::{Api, Parts};
 use crate::started::Started;
 
-/// How long a joining node waits for the member that it asks.
+/// How long a joining node waits for the member that it asks, which may be starting too.
 const JOIN_DEADLINE: Duration = Duration::from_secs(10);
+/// Between two attempts.
+const JOIN_PAUSE: Duration = Duration::from_millis(500);
 /// Between two looks at the node's health.
 const HEALTH_PAUSE: Duration = Duration::from_millis(250);
 /// How long calls under way may take when the node stops.
@@ -171,20 +184,28 @@ impl Node {
     }
 
     async fn start_seeded(config: Config, env: Env, seed: u64) -> Result<Self, NodeError> {
-        let metrics = Metrics::new(config.searches).map_err(|error| NodeError::Metrics(error.to_string()))?;
+        let unregistered = |error: prometheus::Error| NodeError::Metrics(error.to_string());
+        let metrics = Metrics::new(config.searches).map_err(unregistered)?;
+        metrics.introduce(&config).map_err(unregistered)?;
         let identity = identify(&config, &env, &metrics).await?;
         let expected = CertificateName::node(identity.cluster, config.node);
         if !config.names.is_empty() && !config.names.contains(&expected.to_string()) {
             return Err(NodeError::OtherCertificate { expected, found: config.names });
         }
-        let listener = listen(&*env.network, &config.listen).await?;
+        let listener = listen(&*env.network, config.bind.as_ref().unwrap_or(&config.listen)).await?;
         let http = match &config.http {
             Some(address) => Some(listen(&*env.open_network, address).await?),
             None => None,
         };
         let address = listener.address().unwrap_or_else(|_| config.listen.clone());
         let ground = ground(&env, &metrics);
-        let router = Router::new(identity.cluster, config.node, config.keyring.check(), config.listen.clone(), ground);
+        let router = Router::new(
+            (identity.cluster, identity.epoch),
+            config.node,
+            config.keyring.check(),
+            config.listen.clone(),
+            ground,
+        );
         let site = config::site(&config.region, &config.zone, &config.port);
         router.present(|presence| (presence.site, presence.level) = (site, Some(config.level)));
         let group_metrics = (metrics.log.clone(), metrics.groups.clone());
@@ -208,7 +229,7 @@ impl Node {
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()));
         tasks.spawn(keys.clone().keep(stopping.clone()));
         for group in groups.iter().filter(|group| matches!(group.id(), GroupId::Audit(_))) {
-            let key = config.keyring.log_key(&origin(identity.cluster, group.id()));
+            let key = config.keyring.log_key(&identity.epoch.origin(identity.cluster, group.id()));
             let key = key.map_err(|error| NodeError::Access(error.to_string()))?;
             let (witnesses, network) = (config.witnesses.clone(), env.open_network.clone());
             let publisher = Publisher::new(group.clone(), key, witnesses, network, metrics.publish.clone());
@@ -236,6 +257,24 @@ impl Node {
             entropy: env.entropy.clone(),
             caller: of_the_node(config.node, &config.port).map_err(|error| NodeError::Access(error.to_string()))?,
         };
+        let backups = env.vault.as_ref().map(|_| Backups::default());
+        if let Some((vault, backups)) = env.vault.clone().zip(backups.clone()) {
+            let keeper = Keeper {
+                groups: groups.clone(),
+                keys: keys.clone(),
+                vault,
+                schedule: config.backups,
+                work: env.work,
+                events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+                backups,
+                metrics: metrics.of_backups().map_err(unregistered)?,
+            };
+            tasks.spawn(keeper.keep(stopping.clone()));
+        }
+        tasks.spawn(metrics.vitals.clone().keep(groups.clone(), config.disk_reserve, stopping.clone()));
+        if let Some(gauges) = env.gauges.clone() {
+            tasks.spawn(metrics.vitals.clone().keep_reading((gauges, env.work), stopping.clone()));
+        }
         let started = Started {
             pipeline: pipeline.clone(),
             keys,
@@ -311,6 +350,8 @@ impl Node {
             replicas,
             pipeline,
             island,
+            backups,
+            journal: env.journal.clone(),
             passwords: Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone()),
             records,
             metrics: metrics.clone(),
@@ -351,7 +392,8 @@ impl Node {
         if let Some(http) = http {
             tasks.spawn(http::serve(http, metrics, api.clone(), stopping.clone().cancelled_owned()));
         }
-        tracing::info!(node = %config.node, cluster = %identity.cluster, %address, "node started");
+        let version = env!("CARGO_PKG_VERSION");
+        tracing::info!(event = "start", version, node = %config.node, cluster = %identity.cluster, %address, "node started");
         Ok(Self { groups, api, stopping, tasks, served, keepers, address, unserved })
     }
 
@@ -463,7 +505,14 @@ async fn identify(config: &Config, env: &Env, metrics: &Metrics) -> Result<Ident
         (None, Start::Known) => return Err(IdentityError::New { place: engine.place() }.into()),
         (None, Start::First { cluster, records_groups, .. }) => {
             let (key_check, groups) = (config.keyring.check(), groups_of(*records_groups));
-            Identity { format: Level::FIRST, cluster: *cluster, node: config.node, key_check, groups }
+            Identity {
+                format: Level::FIRST,
+                cluster: *cluster,
+                epoch: Epoch::FOUNDED,
+                node: config.node,
+                key_check,
+                groups,
+            }
         }
         (None, Start::Join(address)) => join(config, env, metrics, address).await?,
     };
@@ -485,13 +534,23 @@ fn ground(env: &Env, metrics: &Metrics) -> raft::network::Ground {
 async fn join(config: &Config, env: &Env, metrics: &Metrics, address: &str) -> Result<Identity, NodeError> {
     let failed = |reason: String| NodeError::Join { address: address.to_string(), reason };
     let key_check = config.keyring.check();
-    let nobody = ClusterId([0; 16]);
+    let nobody = (ClusterId([0; 16]), Epoch::FOUNDED);
     let router = Router::new(nobody, config.node, key_check, config.listen.clone(), ground(env, metrics));
-    let reply = router.describe(address, JOIN_DEADLINE).await.map_err(|status| failed(status.message().into()))?;
+    let end = tokio::time::Instant::now() + JOIN_DEADLINE;
+    let reply = loop {
+        match router.describe(address, JOIN_DEADLINE).await {
+            Err(status) if status.code() == tonic::Code::Unavailable && tokio::time::Instant::now() < end => {
+                tracing::info!(address, reason = status.message(), "the member is asked again");
+                tokio::time::sleep(JOIN_PAUSE).await;
+            }
+            reply => break reply.map_err(|status| failed(status.message().into()))?,
+        }
+    };
+    let epoch = <[u8; 16]>::try_from(reply.epoch.as_ref()).map_or(Epoch::FOUNDED, Epoch);
     let cluster = <[u8; 16]>::try_from(reply.cluster.as_ref()).map_err(|_| failed("it names no cluster".into()))?;
     let groups: Option<Vec<GroupId>> = reply.groups.iter().map(|number| GroupId::from_number(*number)).collect();
     let groups = groups.ok_or_else(|| failed("it has groups that this program does not know".into()))?;
-    Ok(Identity { format: Level::FIRST, cluster: ClusterId(cluster), node: config.node, key_check, groups })
+    Ok(Identity { format: Level::FIRST, cluster: ClusterId(cluster), epoch, node: config.node, key_check, groups })
 }
 
 async fn listen(network: &dyn Network, address: &str) -> Result<Box<dyn Listener>, NodeError> {
@@ -544,10 +603,11 @@ async fn serve(
             return;
         }
     };
-    let brakes = api.0.admission.brakes();
+    let (brakes, vitals) = (api.0.admission.brakes(), api.0.metrics.vitals.clone());
     let incoming = async_stream::stream! {
         loop {
             match listener.accept().await {
+                Ok(_) if !vitals.takes_connection() => {}
                 Ok((stream, remote)) => yield Ok::<_, std::io::Error>(Accepted::new(brakes.on(stream, &remote), remote)),
                 Err(error) => {
                     tracing::warn!(%error, "a connection was not accepted");
@@ -614,6 +674,8 @@ async fn serve(
         .add_service(bounded!(PlacementServer))
         .add_service(bounded!(UpgradesServer))
         .add_service(bounded!(SlotsServer))
+        .add_service(bounded!(BackupsServer))
+        .add_service(bounded!(WatchServer))
         .add_service(bounded!(SessionsServer))
         .add_service(bounded!(FoundingServer))
         .add_service(health)

@@ -10,10 +10,15 @@ use channel::{Files, Secured, Settings, root_key};
 use clap::Parser;
 use portcullis_node::config::{Arguments, Config};
 use portcullis_node::env::{Env, Network, SystemClock, Tcp};
-use portcullis_node::{Node, NodeError};
+use portcullis_node::gauges::SystemGauges;
+use portcullis_node::journal::Journal;
+use portcullis_node::traces::Traces;
+use portcullis_node::{Node, NodeError, backup};
 use rustix::mm::{MlockAllFlags, mlockall};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
+use tracing_subscriber::filter::{LevelFilter, Targets};
+use tracing_subscriber::prelude::*;
 
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
@@ -52,8 +57,30 @@ fn keep_memory_in_memory(lock: bool) -> Result<(), String> {
     mlockall(all).map_err(|error| format!("--lock-memory: {error}; {told}"))
 }
 
+/// The usual soft limit of 1,024 is for programs that use select(2); a node holds every file of its states open.
+fn allow_all_descriptors() {
+    let most = getrlimit(Resource::Nofile).maximum;
+    // Where it cannot be raised, the node watches the limit that it has.
+    let _ = setrlimit(Resource::Nofile, Rlimit { current: most, maximum: most });
+}
+
+/// From now on the log is written, each line with the call that it is of, and heard by the journal that is returned.
+fn listen(traces: Option<&Traces>) -> Journal {
+    let filter = tracing_subscriber::EnvFilter::try_from_env("PORTCULLIS_LOG")
+        .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new("info,openraft=error,tantivy=warn"));
+    let lines = tracing_subscriber::fmt::layer().json().with_current_span(false).with_writer(std::io::stderr);
+    let (journal, ours) = (Journal::default(), Targets::new().with_target("portcullis", LevelFilter::INFO));
+    tracing_subscriber::registry()
+        .with(lines.with_filter(filter))
+        .with(journal.listener(Arc::new(SystemClock)).with_filter(ours))
+        .with(Traces::listener(traces))
+        .init();
+    journal
+}
+
 fn main() -> ExitCode {
     give_pages_back_soon();
+    allow_all_descriptors();
     if let Some(text) = portcullis_node::config::version_asked() {
         use std::io::Write;
         return match writeln!(std::io::stdout(), "{text}") {
@@ -62,24 +89,30 @@ fn main() -> ExitCode {
         };
     }
     let words: Vec<String> = std::env::args().collect();
-    if let Some(code) = portcullis_node::inspect::asked(&words) {
+    if let Some(code) = portcullis_node::inspect::asked(&words).or_else(|| backup::command::asked(&words)) {
         return ExitCode::from(code);
     }
     let arguments = Arguments::parse();
-    let filter = tracing_subscriber::EnvFilter::try_from_env("PORTCULLIS_LOG")
-        .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new("info,openraft=error,tantivy=warn"));
-    tracing_subscriber::fmt().json().with_env_filter(filter).with_writer(std::io::stderr).init();
-    if let Err(error) = keep_memory_in_memory(arguments.lock_memory) {
-        tracing::error!(error, "the node does not start");
-        return ExitCode::FAILURE;
-    }
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
+            listen(None);
             tracing::error!(%error, "no runtime");
             return ExitCode::FAILURE;
         }
     };
+    let share = f64::from(arguments.traces_per_mille) / 1_000.0;
+    let traces =
+        runtime.block_on(async { arguments.traces.as_ref().map(|to| Traces::to(to, share, arguments.node_id)) });
+    let journal = listen(traces.as_ref().and_then(|traces| traces.as_ref().ok()));
+    if let Some(Err(error)) = &traces {
+        tracing::error!(%error, "--traces is refused");
+        return ExitCode::from(2);
+    }
+    if let Err(error) = keep_memory_in_memory(arguments.lock_memory) {
+        tracing::error!(error, "the node does not start");
+        return ExitCode::FAILURE;
+    }
     let roots = runtime.block_on(root_key::read(&arguments.key_file, arguments.key_service.as_deref()));
     let config = match roots.map_err(|error| error.to_string()) {
         Ok(roots) => arguments.validate(roots).map_err(|error| error.to_string()),
@@ -92,7 +125,7 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    match runtime.block_on(run(arguments, config)) {
+    match runtime.block_on(run(arguments, config, journal)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!(%error, "the node stopped");
@@ -101,18 +134,19 @@ fn main() -> ExitCode {
     }
 }
 
-async fn run(arguments: Arguments, mut config: Config) -> Result<(), NodeError> {
-    let network: Arc<dyn Network> = match files(&arguments) {
-        None => Arc::new(Tcp),
-        Some(files) => {
-            let settings = Settings { files, look_every: LOOK_EVERY, clock: Arc::new(SystemClock) };
-            let secured =
-                Secured::over(Arc::new(Tcp), settings).map_err(|error| NodeError::Channel(error.to_string()))?;
-            config.names = secured.names();
-            Arc::new(secured)
-        }
+async fn run(arguments: Arguments, mut config: Config, journal: Journal) -> Result<(), NodeError> {
+    let secure =
+        |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK_EVERY, clock: Arc::new(SystemClock) });
+    let secured =
+        files(&arguments).map(secure).transpose().map_err(|error| NodeError::Channel(error.to_string()))?.map(Arc::new);
+    config.names = secured.as_ref().map(|secured| secured.names()).unwrap_or_default();
+    let network = secured.clone().map_or(Arc::new(Tcp) as Arc<dyn Network>, |secured| secured);
+    let env = Env {
+        journal,
+        vault: arguments.backup_dir.clone().map(|dir| Arc::new(backup::Directory(dir)) as _),
+        gauges: Some(Arc::new(SystemGauges { data_dir: arguments.data_dir.clone(), secured })),
+        ..Env::production((&arguments.data_dir, &arguments.spool_dir), arguments.storage_memory, network)?
     };
-    let env = Env::production((&arguments.data_dir, &arguments.spool_dir), arguments.storage_memory, network)?;
     let node = Node::start(config, env).await?;
     tokio::select! {
         () = asked_to_stop(arguments.exit_with_stdin) => node.stop().await,

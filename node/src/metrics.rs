@@ -9,12 +9,15 @@ use prometheus::{
 use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, SECONDS};
 
 use crate::audit::{AuditMetrics, PublishMetrics};
+use crate::backup::BackupMetrics;
+use crate::config::Config;
 use crate::gate::{AccessMetrics, AdmissionMetrics, DenialMetrics, Seen, SpendingMetrics};
 use crate::island::IslandMetrics;
 use crate::keys::KeyMetrics;
 use crate::notices;
 use crate::passwords::Hashing;
 use crate::searches::Searches;
+use crate::vitals::Vitals;
 
 /// All metrics of a node.
 #[derive(Clone)]
@@ -35,6 +38,7 @@ pub struct Metrics {
     pub spending: SpendingMetrics,
     pub hashing: Hashing,
     pub keys: KeyMetrics,
+    pub vitals: Vitals,
     pub notices_lost: IntCounter,
     pub looks_back: IntGauge,
     calls: IntCounterVec,
@@ -65,6 +69,7 @@ impl Metrics {
             spending: SpendingMetrics::new(&registry)?,
             hashing: Hashing::new(searches.div_ceil(2), &registry)?,
             keys: KeyMetrics::new(&registry)?,
+            vitals: Vitals::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts that are still to look back.")?,
             calls: IntCounterVec::new(
@@ -88,6 +93,28 @@ impl Metrics {
         metrics.registry.register(Box::new(metrics.overridden.clone()))?;
         metrics.registry.register(Box::new(metrics.ready.clone()))?;
         Ok(metrics)
+    }
+
+    /// Says which node this is, for those who join its labels to other series.
+    pub fn introduce(&self, config: &Config) -> Result<(), prometheus::Error> {
+        let labels = [
+            ("node", config.node.to_string()),
+            ("version", env!("CARGO_PKG_VERSION").to_string()),
+            ("region", config.region.clone()),
+            ("zone", config.zone.clone()),
+            ("port", config.port.clone()),
+        ];
+        let options = Opts::new("portcullis_node_info", "1, with which node this is and where it stands.");
+        let info = IntGauge::with_opts(
+            labels.into_iter().fold(options, |options, (name, value)| options.const_label(name, value)),
+        )?;
+        info.set(1);
+        self.registry.register(Box::new(info))
+    }
+
+    /// Those of a node that keeps backups: on another one they would say that there is none.
+    pub fn of_backups(&self) -> Result<BackupMetrics, prometheus::Error> {
+        BackupMetrics::new(&self.registry)
     }
 
     /// A call ended.

@@ -61,7 +61,7 @@ impl Survey {
         let said = join_all(addresses.values().map(|address| router.describe(address, PROBE))).await;
         let (mut fit_islands, mut spooling, mut programs) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
         for ((node, address), said) in addresses.into_iter().zip(said) {
-            let said = said.ok().filter(|said| said.node == node.0 && said.cluster == router.cluster().0.as_slice());
+            let said = said.ok().filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
             let found = match said {
                 Some(said) => {
                     fit_islands.extend(said.has_spools.then_some(node));
@@ -134,7 +134,7 @@ impl Reconciler {
             Next::Wait(..) => return Ok(false),
             Next::Reached => {
                 directory.propose(&of_the_cluster(Command::PlacementReached(applied.id)), DEADLINE).await?;
-                tracing::info!("the placement is reached");
+                tracing::info!(event = "placement", "the placement is reached");
                 return Ok(false);
             }
         };
@@ -144,7 +144,7 @@ impl Reconciler {
         if !directory.leads() || open()? != Some(applied) {
             return Ok(false);
         }
-        tracing::info!(%group, %step, "a step of the placement");
+        tracing::info!(event = "placement", %group, %step, "a step of the placement");
         let step = match step {
             Step::AddLearner(node, address) => group::Step::AddLearner(node, address),
             Step::Promote(node) => group::Step::Promote(node),

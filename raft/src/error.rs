@@ -19,6 +19,11 @@ pub enum GroupError {
     /// Nothing was proposed; come again.
     #[error("{group} has too much to do")]
     Busy { group: GroupId },
+    /// Nothing was proposed: what is left of a member's disk is kept for what cannot wait.
+    #[error(
+        "the disk of node {node} is nearly full: lists, loads, images and moves are refused until there is room, or the node is removed"
+    )]
+    NoRoom { node: NodeId },
     /// The command is not one that may be proposed.
     #[error("a command for {group} does not fit: {reason}")]
     Refused { group: GroupId, reason: String },

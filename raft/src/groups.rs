@@ -12,6 +12,7 @@ use openraft::storage::{RaftLogReader, RaftLogStorage};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use crate::backup::Replica;
 use crate::beat::Beat;
 use crate::error::GroupError;
 use crate::group::Group;
@@ -202,6 +203,16 @@ impl Groups {
         self.0.groups.get(&id).and_then(OnceLock::get).ok_or(GroupError::NoReplica { group: id })
     }
 
+    /// A replica as a backup reads it.
+    pub fn for_backup(&self, group: &Group) -> Replica {
+        Replica { machine: group.machine().clone(), log: self.0.logs.store().clone() }
+    }
+
+    /// The longest sync of the log since this was last asked, the one that is under way included.
+    pub fn longest_sync(&self) -> Duration {
+        self.0.logs.longest_sync()
+    }
+
     /// All replicas.
     pub fn iter(&self) -> impl Iterator<Item = &Group> {
         self.0.groups.values().filter_map(OnceLock::get)
@@ -296,7 +307,7 @@ async fn refuse_log_that_went_back(
     let asked = others.map(|address| router.describe(address, WITNESS_DEADLINE));
     let mut acknowledged: BTreeMap<u32, u64> = BTreeMap::new();
     for reply in futures_util::future::join_all(asked).await.into_iter().flatten() {
-        if reply.cluster.as_ref() != router.cluster().0.as_slice() {
+        if !router.is_of_this_cluster(&reply) {
             continue;
         }
         for seen in reply.acknowledged {
@@ -344,13 +355,17 @@ async fn keep_snapshots(group: Group, timings: Timings, stopping: CancellationTo
 
 /// Keeps the group's metrics, what its members have acknowledged, and half-done changes of members.
 async fn watch(group: Group, stopping: CancellationToken, metrics: GroupMetrics) {
-    let mut tick = tokio::time::interval(LOOK);
+    let (mut tick, mut led_in) = (tokio::time::interval(LOOK), None);
     loop {
         tokio::select! {
             () = stopping.cancelled() => return,
             _ = tick.tick() => {}
         }
         metrics.observe(&group);
+        let term = group.status().term;
+        if group.leads() && led_in.replace(term) != Some(term) {
+            tracing::info!(event = "election", group = %group.id(), term, "this node leads");
+        }
         group.note_acknowledged();
         tokio::select! {
             () = stopping.cancelled() => return,

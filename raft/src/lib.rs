@@ -4,6 +4,7 @@
 //! A write goes `Group::propose` -> `LogStore::append` (one fsync for many) -> quorum -> `Machine::apply`
 //! (`model::decide`, one batch, then the answer). `Groups` holds all replicas of a node over one connection per peer.
 
+pub mod backup;
 mod beat;
 pub mod error;
 pub mod group;
@@ -13,6 +14,7 @@ pub mod machine;
 pub mod metrics;
 pub mod network;
 pub mod outbox;
+pub mod restore;
 pub mod routing;
 pub mod storage;
 mod succession;

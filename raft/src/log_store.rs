@@ -8,6 +8,7 @@ use std::fmt::Debug;
 use std::io;
 use std::ops::{Bound, RangeBounds};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use futures_util::Stream;
 use model::codec::{self, CodecError, Stored};
@@ -16,6 +17,7 @@ use model::known_bugs::{KnownBug, planted};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use tokio::sync::{mpsc, oneshot};
+use tokio::time::Instant;
 
 use crate::metrics::LogMetrics;
 use crate::storage::{Op, StorageError, Store, keys};
@@ -40,14 +42,35 @@ enum Waiting {
 pub struct Logs {
     store: Arc<dyn Store>,
     flush: mpsc::Sender<Waiting>,
+    pace: Arc<Mutex<Pace>>,
+}
+
+/// How long syncs take.
+#[derive(Default)]
+struct Pace {
+    under_way: Option<Instant>,
+    /// Since somebody asked.
+    longest: Duration,
 }
 
 impl Logs {
     /// Starts the flush worker over a store. It ends when the last log is dropped.
     pub fn start(store: Arc<dyn Store>, metrics: LogMetrics) -> Self {
         let (flush, waiting) = mpsc::channel(FLUSH_QUEUE_MAX);
-        tokio::spawn(flush_worker(store.clone(), waiting, metrics));
-        Self { store, flush }
+        let pace = Arc::<Mutex<Pace>>::default();
+        tokio::spawn(flush_worker(store.clone(), waiting, pace.clone(), metrics));
+        Self { store, flush, pace }
+    }
+
+    /// The store.
+    pub fn store(&self) -> &Arc<dyn Store> {
+        &self.store
+    }
+
+    /// The longest sync since this was last asked, the one that is under way included.
+    pub fn longest_sync(&self) -> Duration {
+        let mut pace = self.pace.lock().unwrap_or_else(PoisonError::into_inner);
+        std::mem::take(&mut pace.longest).max(pace.under_way.map(|begun| begun.elapsed()).unwrap_or_default())
     }
 
     /// The log of one group.
@@ -66,11 +89,20 @@ fn stopped() -> io::Error {
     io::Error::other("the log's flush worker has stopped")
 }
 
-async fn flush_worker(store: Arc<dyn Store>, mut waiting: mpsc::Receiver<Waiting>, metrics: LogMetrics) {
+async fn flush_worker(
+    store: Arc<dyn Store>,
+    mut waiting: mpsc::Receiver<Waiting>,
+    pace: Arc<Mutex<Pace>>,
+    metrics: LogMetrics,
+) {
+    let pace = || pace.lock().unwrap_or_else(PoisonError::into_inner);
     let mut company = Vec::new();
     while waiting.recv_many(&mut company, FLUSH_QUEUE_MAX).await > 0 {
-        let begun = tokio::time::Instant::now();
+        let begun = Instant::now();
+        pace().under_way = Some(begun);
         let result = store.sync().await;
+        let longest = pace().longest.max(begun.elapsed());
+        *pace() = Pace { under_way: None, longest };
         metrics.synced(company.len(), begun.elapsed());
         metrics.queue.set(waiting.len() as i64);
         if let Err(error) = &result {

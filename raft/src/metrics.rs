@@ -8,9 +8,9 @@ use prometheus::{
 
 use crate::group::{Group, Role};
 
-/// Seconds: from a memory write to a stalled disk.
+/// Seconds: from a memory write to a stalled disk, with the bounds that are promised of a lane.
 pub const SECONDS: &[f64] =
-    &[0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0];
+    &[0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.025, 0.05, 0.1, 0.15, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0];
 
 /// The log's syncs.
 #[derive(Clone)]

@@ -54,7 +54,7 @@ pub async fn keep(groups: Groups, heartbeat: Duration) {
 
 /// Stands for election in the place of a leader, unless a voter before this one does within his `turn`.
 async fn stand(group: &Group, vote: Vote, (leader, voters): (NodeId, &BTreeSet<NodeId>), turn: Duration) {
-    tracing::info!(group = %group.id(), %leader, "the leader's process is gone");
+    tracing::info!(event = "election", group = %group.id(), %leader, "the leader's process is gone");
     let raft = group.raft();
     // To a node that is not named, a hand-over says no more than that the lease is over. A group that has stopped says so itself.
     drop(raft.handle_transfer_leader(TransferLeaderRequest::new(vote, leader.0, None)).await);

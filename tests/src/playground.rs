@@ -44,6 +44,8 @@ pub struct PlaygroundOptions {
     pub rate_factor: Option<u32>,
     /// Each node's directory lies on a disk of its own that forgets what was not synced when its power is cut.
     pub forgetful: bool,
+    /// Each node keeps backups.
+    pub backups: bool,
     /// By which all its processes run, and its command line.
     pub clock: Option<MovedClock>,
 }
@@ -57,6 +59,7 @@ impl Default for PlaygroundOptions {
             restart: false,
             rate_factor: None,
             forgetful: false,
+            backups: false,
             clock: None,
         }
     }
@@ -117,6 +120,9 @@ impl Playground {
         command.arg("--records-groups").arg(self.options.records_groups.to_string());
         if let Some(factor) = self.options.rate_factor {
             command.arg("--rate-factor").arg(factor.to_string());
+        }
+        if self.options.backups {
+            command.arg("--backups");
         }
         if self.options.restart {
             command.arg("--restart");

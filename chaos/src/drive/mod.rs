@@ -23,6 +23,7 @@ use crate::process::Process;
 use crate::rng::{Rng, mix};
 use crate::sight::{Sight, Violation};
 use crate::trace::Trace;
+use crate::vault::Vault;
 use crate::wire::{Connections, HostSide, wire};
 use crate::workload::operator::{Order, Orders};
 use crate::workload::{self, Means, Office};
@@ -82,6 +83,8 @@ pub struct Run {
     pub steady: Vec<Steady>,
     /// By node, when its machine stood still, from and to.
     pub stood: BTreeMap<u64, Vec<(u64, u64)>>,
+    /// By node, where it kept backups.
+    pub vaults: BTreeMap<u64, Vault>,
     /// Whether all came right in time, so that the clients went home.
     pub closed: bool,
     pub subjects: Arc<Vec<generator::Subject>>,
@@ -158,11 +161,26 @@ pub fn run(world: World, trace: Trace) -> Run {
     let stood = driver.nodes.iter().map(|(id, node)| (*id, node.stood.clone())).collect();
     let closed = driver.closed_ms.is_some();
     driver.end();
-    let Driver { trace, history, sight, steady, office, .. } = driver;
+    let Driver { trace, history, sight, steady, office, vaults, .. } = driver;
     drop(sim);
     let real_ms = begun.elapsed().as_millis() as u64;
     let (subjects, travellers) = (office.subjects, office.travellers);
-    Run { world, trace, history, sight, stands, queues, indexes, steady, stood, closed, subjects, travellers, real_ms }
+    Run {
+        world,
+        trace,
+        history,
+        sight,
+        stands,
+        queues,
+        indexes,
+        steady,
+        stood,
+        vaults,
+        closed,
+        subjects,
+        travellers,
+        real_ms,
+    }
 }
 
 struct Driver {
@@ -174,6 +192,7 @@ struct Driver {
     orders: Orders,
     connections: Connections,
     nodes: BTreeMap<u64, NodeHost>,
+    vaults: BTreeMap<u64, Vault>,
     clients: Vec<Process>,
     rng: Rng,
     faults: std::collections::VecDeque<Fault>,
@@ -219,6 +238,7 @@ impl Driver {
         Self {
             rng: Rng::new(world.seed, 4),
             faults: world.faults.iter().cloned().collect(),
+            vaults: (1..=2).filter(|_| world.backed_up).map(|node| (node, Vault::new(trace.clone()))).collect(),
             world,
             trace,
             history,
@@ -363,6 +383,7 @@ impl Driver {
         if self.world.has_spools(id) {
             env.spools = node.disk.spools();
         }
+        env.vault = self.vaults.get(&id).map(|vault| Arc::new(vault.clone()) as _);
         let queues = std::mem::take(&mut node.slot.inside().queues);
         node.slot = Slot::default();
         node.slot.inside().queues = queues;

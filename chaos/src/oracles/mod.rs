@@ -25,6 +25,7 @@ mod notices;
 mod outbox_once;
 mod overridden;
 mod powers;
+mod restored;
 mod same_answer;
 mod same_state;
 mod sealed;
@@ -116,7 +117,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         evidence: &evidence,
         powers: &powers,
     };
-    let oracles: [(&'static str, Judge); 27] = [
+    let oracles: [(&'static str, Judge); 28] = [
         ("SameState", same_state::judge),
         ("Durable", durable::judge),
         ("Sealed", sealed::judge),
@@ -139,6 +140,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Islands", islands::judge),
         ("Links", links::judge),
         ("Moved", moved::judge),
+        ("Restored", restored::judge),
         ("Notices", notices::judge),
         ("Dated", dated::judge),
         ("Available", available::judge),

@@ -7,6 +7,7 @@ use model::audit::checkpoint::Checkpoint as Signed;
 use model::audit::merkle::Hash;
 use model::audit::note::Note;
 use model::audit::shard::{YearEnd, named};
+use model::ids::Epoch;
 use serde::{Deserialize, Serialize};
 
 use super::chain::Chain;
@@ -104,7 +105,10 @@ impl Remembered {
     fn kept(note: &[u8]) -> Result<Self, String> {
         let note = Note::parse(note).map_err(|error| error.to_string())?;
         let Signed { origin, size, root } = Signed::parse(&note.text).map_err(|error| error.to_string())?;
-        let log = origin.trim_start_matches(ORIGINS_BEGIN).to_string();
+        // Whatever its epoch: a restored log is held against what was seen of the one before it.
+        let is_epoch = |(at, part): &(usize, &str)| *at == 1 && part.parse::<Epoch>().is_ok();
+        let parts = origin.trim_start_matches(ORIGINS_BEGIN).split('/').enumerate().filter(|part| !is_epoch(part));
+        let log = parts.map(|(_, part)| part).collect::<Vec<_>>().join("/");
         Ok(Self { path: None, logs: [(log, Checkpoint { size, root })].into() })
     }
 
@@ -154,6 +158,19 @@ pub fn beside(context: &Path) -> PathBuf {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_kept_checkpoint_is_of_its_log_in_any_epoch() {
+        use model::audit::note::{SignatureKind, SignerKey};
+        let (cluster, key) =
+            (model::ids::ClusterId([7; 16]), SignerKey::new("log", SignatureKind::Log, &[1; 32]).expect("named"));
+        for epoch in [Epoch::FOUNDED, Epoch([1; 16])] {
+            let origin = named(&epoch.origin(cluster, model::ids::GroupId::Audit(0)), 2027);
+            let kept = Remembered::kept(Signed { origin, size: 5, root: [7; 32] }.signed(&key).to_string().as_bytes())
+                .expect("reads");
+            assert_eq!(kept.get(&cluster.to_string(), "audit-0/2027"), Some(Checkpoint { size: 5, root: [7; 32] }));
+        }
+    }
 
     #[test]
     fn checkpoints_come_back_and_a_damaged_file_is_never_an_empty_one() {

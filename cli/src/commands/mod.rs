@@ -13,6 +13,7 @@ pub mod audit_search;
 pub mod audit_shown;
 pub mod audit_tail;
 pub mod audit_verify;
+pub mod backup;
 pub mod batch;
 pub mod cluster;
 pub mod completion;
@@ -62,6 +63,7 @@ pub mod subject_read;
 pub mod table;
 pub mod table_file;
 pub mod upgrade;
+pub mod watch;
 pub mod witness;
 pub mod zone;
 
@@ -103,6 +105,10 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Disclosure(command) => disclosure::run(&globals, *command).await,
         Command::Document(command) => document::run(&globals, command).await,
         Command::Cluster(command) => cluster::run(&globals, command).await,
+        Command::Top(args) => watch::top(&globals, args).await,
+        Command::Doctor(args) => watch::doctor(&globals, args).await,
+        Command::Events(args) => watch::events(&globals, args).await,
+        Command::Backup(command) => backup::run(&globals, command).await,
         Command::Slots(command) => slots::run(&globals, command).await,
         Command::Upgrade(command) => upgrade::run(&globals, command).await,
         Command::Placement(command) => placement::run(&globals, command).await,

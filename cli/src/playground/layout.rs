@@ -51,6 +51,9 @@ pub struct Layout {
     /// Without certificates, and so without a gate.
     #[serde(default)]
     pub plain_text: bool,
+    /// Whether its nodes keep backups.
+    #[serde(default)]
+    pub backups: bool,
     /// Times the usual rates: one of its people stands for many.
     #[serde(default = "rate_factor_default")]
     pub rate_factor: u32,
@@ -130,6 +133,9 @@ impl Dir {
     pub fn spools(&self, id: u64) -> [PathBuf; 2] {
         ["a", "b"].map(|device| self.0.join(format!("spool-{id}{device}")))
     }
+    pub fn backups(&self, id: u64) -> PathBuf {
+        self.0.join(format!("backup-{id}"))
+    }
     pub fn log(&self, id: u64) -> PathBuf {
         self.node(id).join("log")
     }
@@ -158,7 +164,16 @@ impl Layout {
             .collect();
         let (cluster_id, plain_text) = (ClusterId(entropy.sixteen()), false);
         let rate_factor = RATE_FACTOR;
-        let layout = Self { format: FORMAT, cluster_id, records_groups, nodes, witnesses, plain_text, rate_factor };
+        let layout = Self {
+            format: FORMAT,
+            backups: false,
+            cluster_id,
+            records_groups,
+            nodes,
+            witnesses,
+            plain_text,
+            rate_factor,
+        };
         let mut key = [0; 32];
         entropy.fill(&mut key);
         write_secret(&dir.key(), &(to_hex(&key) + "\n"))?;

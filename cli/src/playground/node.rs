@@ -76,6 +76,9 @@ pub fn arguments(dir: &Dir, layout: &Layout, node: &NodeLayout, join: Option<&st
             ("--tls-crl", text(dir.pki().join("revoked.pem"))),
         ]);
     }
+    if layout.backups {
+        arguments.extend([("--backup-dir", text(dir.backups(node.id))), ("--backup-log-seconds", "1".to_string())]);
+    }
     if !layout.witnesses.is_empty() {
         let every = "1".to_string();
         arguments.extend([("--witnesses", text(dir.audit_policy())), ("--witness-every", every)]);

@@ -163,6 +163,10 @@ impl Supervisor {
             let other = others().find(|other| self.running.contains_key(&other.id)).or_else(|| others().next());
             other.map(|other| other.grpc.clone()).unwrap_or_default()
         });
+        if layout.backups {
+            std::fs::create_dir_all(dir.backups(node.id))
+                .map_err(|error| CliError::path(&dir.backups(node.id), error))?;
+        }
         let arguments = arguments(dir, layout, node, join.as_deref());
         self.generation += 1;
         let running =

@@ -9,6 +9,8 @@ use serde::Serialize;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Status {
     pub cluster_id: String,
+    /// Of a cluster that was restored from backups.
+    pub epoch: Option<String>,
     /// Whose view this is.
     pub node: u64,
     pub version: String,
@@ -48,16 +50,26 @@ pub struct Node {
     pub node: u64,
     pub address: String,
     pub reachable: bool,
+    /// What is wrong with its machine.
+    pub ailments: Vec<String>,
 }
 
 impl From<v1::StatusResponse> for Status {
     fn from(message: v1::StatusResponse) -> Self {
-        let v1::StatusResponse { cluster_id, node, version, groups, nodes, ready } = message;
+        let v1::StatusResponse { cluster_id, node, version, groups, nodes, ready, epoch } = message;
         let nodes = nodes
             .into_iter()
-            .map(|v1::NodeStatus { node, address, reachable }| Node { node, address, reachable })
+            .map(|v1::NodeStatus { node, address, reachable, ailments }| Node { node, address, reachable, ailments })
             .collect();
-        Self { cluster_id, node, version, ready, groups: groups.into_iter().map(Group::from).collect(), nodes }
+        Self {
+            cluster_id,
+            epoch: super::optional(epoch),
+            node,
+            version,
+            ready,
+            groups: groups.into_iter().map(Group::from).collect(),
+            nodes,
+        }
     }
 }
 
@@ -131,7 +143,12 @@ impl Status {
         text.push('\n');
         for node in &self.nodes {
             let reachable = if node.reachable { "reachable" } else { "NOT REACHABLE" };
-            let _ = writeln!(text, "node {:<4} {:<22} {reachable}", node.node, node.address);
+            let ailments: String =
+                node.ailments.iter().map(|ailment| format!(", {}", ailment.to_uppercase())).collect();
+            let _ = writeln!(text, "node {:<4} {:<22} {reachable}{ailments}", node.node, node.address);
+        }
+        if let Some(epoch) = &self.epoch {
+            let _ = writeln!(text, "\nIt was restored from backups; its epoch is {epoch}.");
         }
         text
     }

@@ -1,6 +1,7 @@
 //! Answers as they are printed: JSON by serde, text by `to_text`. The JSON is a contract; fields are only ever added.
 
 pub mod answer;
+pub mod backup;
 pub mod cluster;
 pub mod crossing;
 pub mod disclosure;

@@ -152,6 +152,8 @@ crate::coded! {
         153 "late-hit" => LateHit,
         /// Reading of the late hits of a port.
         154 "late-hit-list" => LateHitList,
+        /// The cluster was made anew of backups: one for each who signed the plan, which is its text.
+        160 "restore" => Restore,
     }
 }
 

@@ -346,6 +346,14 @@ impl Note {
         Ok(Self { text: format!("{text}\n"), signatures })
     }
 
+    /// The same of a text that nobody may have signed yet, and that has no blank line of its own.
+    pub fn signed_or_not(text: String) -> Result<Self, NoteError> {
+        if text.contains("\n\n") {
+            return Self::parse(text.as_bytes());
+        }
+        Ok(Self { text: format!("{}\n", text.trim_end()), signatures: Vec::new() })
+    }
+
     /// The note with one signature more, unless that key signed already.
     pub fn with(mut self, signature: Signature) -> Self {
         if !self.signatures.iter().any(|one| one.name == signature.name && one.id == signature.id) {

@@ -17,7 +17,7 @@ use model::audit::trust::{Trust, Witness};
 use model::audit::witness::AddCheckpoint;
 use model::command::Command;
 use model::command::publish::Publish;
-use prometheus::{IntCounterVec, IntGauge, Opts, Registry};
+use prometheus::{IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::outbox::of_the_cluster;
@@ -39,6 +39,8 @@ pub struct PublishMetrics {
     witnessed: IntGauge,
     split: IntGauge,
     failed: IntCounterVec,
+    unpublished: IntGaugeVec,
+    away: IntGauge,
 }
 
 impl PublishMetrics {
@@ -48,7 +50,13 @@ impl PublishMetrics {
         let witnessed = "Leaves of the newest checkpoint that a witness cosigned, as this node has it.";
         let split = "1 once the replicas of the audit log were found to have no common history: it grows no more.";
         let failed = "Checkpoints that were not signed or not cosigned, by the reason.";
+        let unpublished = "1 for why no checkpoint is published now, where this node leads the audit log.";
         let metrics = Self {
+            unpublished: IntGaugeVec::new(Opts::new("portcullis_audit_unpublished", unpublished), &["reason"])?,
+            away: IntGauge::new(
+                "portcullis_audit_witnesses_away",
+                "Witnesses that did not cosign when this leader last asked.",
+            )?,
             published: IntGauge::new("portcullis_audit_published_leaves", published)?,
             witnessed: IntGauge::new("portcullis_audit_witnessed_leaves", witnessed)?,
             split: IntGauge::new("portcullis_audit_split", split)?,
@@ -58,7 +66,15 @@ impl PublishMetrics {
         registry.register(Box::new(metrics.witnessed.clone()))?;
         registry.register(Box::new(metrics.split.clone()))?;
         registry.register(Box::new(metrics.failed.clone()))?;
+        registry.register(Box::new(metrics.unpublished.clone()))?;
+        registry.register(Box::new(metrics.away.clone()))?;
         Ok(metrics)
+    }
+
+    fn holds_up(&self, reason: Option<&str>) {
+        for one in Unpublished::REASONS {
+            self.unpublished.with_label_values(&[one]).set(i64::from(reason == Some(one)));
+        }
     }
 
     fn shows(&self, published: &Published) {
@@ -115,6 +131,8 @@ enum Unpublished {
 }
 
 impl Unpublished {
+    const REASONS: [&str; 7] = ["group", "silent-replicas", "split", "alone", "turned-back", "disowned", "no-witness"];
+
     fn reason(&self) -> &'static str {
         match self {
             Self::Group(_) => "group",
@@ -208,6 +226,8 @@ impl Publisher {
                 self.metrics.shows(&published);
             }
             if !self.group.leads() {
+                self.metrics.holds_up(None);
+                self.metrics.away.set(0);
                 continue;
             }
             let round = tokio::select! {
@@ -215,6 +235,7 @@ impl Publisher {
                 round = self.round() => round,
             };
             let reason = round.as_ref().err().map(Unpublished::reason);
+            self.metrics.holds_up(reason);
             if let Err(error) = round {
                 self.metrics.failed.with_label_values(&[error.reason()]).inc();
                 // Said once, and counted each time.
@@ -418,6 +439,7 @@ impl Publisher {
                 Err(error) => asked.away.push(format!("{witness}: {error}")),
             }
         }
+        self.metrics.away.set(asked.away.len() as i64);
         Ok(asked)
     }
 

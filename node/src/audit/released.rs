@@ -117,6 +117,9 @@ impl NoRecordDataHere for v1::Drill {}
 impl NoRecordDataHere for v1::PlacementResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
 impl NoRecordDataHere for v1::SlotsResponse {}
+impl NoRecordDataHere for v1::BackupsResponse {}
+impl NoRecordDataHere for v1::ReportResponse {}
+impl NoRecordDataHere for v1::NodeEventsResponse {}
 
 impl<T> Released<T> {
     /// An answer about the cluster or its work, without record data.

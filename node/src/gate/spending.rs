@@ -71,6 +71,8 @@ impl SpendingMetrics {
             refused: IntCounterVec::new(Opts::new("portcullis_budget_refused_total", refused), &["way"])?,
         };
         registry.register(Box::new(metrics.waiting.clone()))?;
+        // From the start: of a counter that appears with its first count, nobody sees that it rose.
+        Way::ALL.iter().for_each(|way| metrics.spent.with_label_values(&[way.code()]).reset());
         registry.register(Box::new(metrics.spent.clone()))?;
         registry.register(Box::new(metrics.refused.clone()))?;
         Ok(metrics)
@@ -441,7 +443,11 @@ impl Spending {
             if counted.is_news {
                 self.0.metrics.spent.with_label_values(&[key.1.code()]).inc();
                 let way = key.1.code();
-                tracing::warn!(way, "a budget of distinct records is spent; the event `budget-spent` says whose");
+                tracing::warn!(
+                    event = "alarm",
+                    way,
+                    "a budget of distinct records is spent; the event `budget-spent` says whose"
+                );
             }
             lock(&self.0.known).remove(&key);
             if let Some(own) = lately.get_mut(&key) {

@@ -45,7 +45,12 @@ impl Island {
         let lead_in = sleep(Duration::from_millis(drill.from.since(clock.now()).min(DRILL_LEAD_IN_MS)));
         // The others are not the ones who are drilled.
         tokio::join!(groups.step_down(), lead_in);
-        tracing::warn!(scope = drill.scope, until = drill.until.rfc3339_seconds(), "cut off for a drill");
+        tracing::warn!(
+            event = "drill",
+            scope = drill.scope,
+            until = drill.until.rfc3339_seconds(),
+            "cut off for a drill"
+        );
         groups.router().cut_off(true);
         let opened = async {
             while self.alone_for() < ALONE {
@@ -63,7 +68,7 @@ impl Island {
             () = opened => {}
         }
         groups.router().cut_off(false);
-        tracing::warn!(scope = drill.scope, "the drill is over");
+        tracing::warn!(event = "drill", scope = drill.scope, "the drill is over");
     }
 
     /// Returns when a node outside the drill knows of a later word.

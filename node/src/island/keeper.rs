@@ -47,7 +47,7 @@ impl Island {
         let own = usize::from(opening.is_some());
         let places = self.0.spools.append(opening.into_iter().chain(events).collect()).await?;
         if !std::mem::replace(&mut *is_open, true) {
-            tracing::warn!("the island is open: primary queries are answered from this node's copy");
+            tracing::warn!(event = "island", "the island is open: primary queries are answered from this node's copy");
         }
         self.0.ground.metrics.events.inc_by(places.len() as u64);
         self.0.spooled.notify_one();
@@ -58,7 +58,7 @@ impl Island {
     async fn close(&self, code: &str) {
         let mut is_open = self.0.is_open.lock().await;
         if std::mem::take(&mut *is_open) {
-            tracing::warn!(why = code, "the island is closed");
+            tracing::warn!(event = "island", why = code, "the island is closed");
             let closing = self.own_event(EventKind::IslandClose, Some(code));
             // Spools that take nothing have said so.
             drop(self.0.spools.append(closing.into_iter().collect()).await);

@@ -56,6 +56,7 @@ pub struct IslandMetrics {
     alone: IntGauge,
     ready: IntGauge,
     spooled: IntGauge,
+    spool_limit: IntGauge,
     queue: IntGauge,
     events: IntCounter,
     incidents: IntCounter,
@@ -77,6 +78,10 @@ impl IslandMetrics {
             alone: gauge("portcullis_island_alone", "1 while a node with spools has no quorum in reach.")?,
             ready: gauge("portcullis_island_ready", "1 while spools and copy would let this node be an island.")?,
             spooled: gauge("portcullis_island_spooled", "Events in the spools that the audit log does not have yet.")?,
+            spool_limit: gauge(
+                "portcullis_island_spool_limit",
+                "Events at which the island closes; 0 without spools.",
+            )?,
             queue: gauge("portcullis_island_queue", "Events that wait for the spools.")?,
             events: counter("portcullis_island_events_total", "Events that were made durable in the spools.")?,
             incidents: counter(
@@ -250,7 +255,8 @@ impl Island {
 
     /// Tells metrics and peers how it stands.
     fn show(&self) {
-        let Ground { groups, metrics, .. } = &self.0.ground;
+        let Ground { groups, metrics, limits, .. } = &self.0.ground;
+        metrics.spool_limit.set(limits.spooled_max as i64);
         let ((spooled, _), ready) = (self.spooled(), self.closed().is_none());
         groups.router().present(|presence| (presence.has_spools, presence.spooled) = (ready, spooled));
         metrics.spooled.set(spooled as i64);

@@ -159,7 +159,7 @@ impl Mover {
             |order: &&Order| order.stopped || order.slots.iter().all(|slot| routing.taker(slot) == Some(order.to));
         if let Some(order) = order.filter(has_come).filter(|_| is_quiet) {
             directory.propose(&of_the_cluster(Command::MoveSettled(order.id)), DEADLINE).await?;
-            tracing::info!(to = %order.to, stopped = order.stopped, "the move is over");
+            tracing::info!(event = "move", to = %order.to, stopped = order.stopped, "the move is over");
         }
         Ok(false)
     }
@@ -191,7 +191,7 @@ impl Mover {
             Task::Adopt => {
                 let time = from.read(|state| state.position())?.time;
                 take(to, each(&moves, |id| Step::Adopt((id, time)))).await?;
-                tracing::info!(from = %from.id(), to = %to.id(), slots = moves.len(), "slots have moved");
+                tracing::info!(event = "move", from = %from.id(), to = %to.id(), slots = moves.len(), "slots have moved");
             }
             Task::CallOff => take(from, each(&moves, Step::CallOff)).await?,
             Task::Clear => take(to, each(&moves, Step::Clear)).await?,

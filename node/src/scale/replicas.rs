@@ -104,7 +104,7 @@ impl Starter {
             if self.groups.get(id).is_err() {
                 // The next start finds the group by this state, also where the directory has no quorum then.
                 directory.machine().flush().await?;
-                tracing::info!(group = %id, "a group was added");
+                tracing::info!(event = "move", group = %id, "a group was added");
             }
             let group = self.groups.add(id).await.map_err(NodeError::Groups)?;
             self.start(group)?;

@@ -2,7 +2,6 @@
 
 use model::access::function::Function;
 use model::audit::beside::Beside;
-use model::audit::checkpoint::origin;
 use model::audit::denied::{Denied, DeniedRecord};
 use model::audit::event::{ChangeKind, EventKind, EventPayload, ReleasedBy, Term, Window};
 use model::audit::leaf::{Leaf, StoredLeaf, receipt_of};
@@ -214,7 +213,12 @@ impl Api {
             Ok((year, shards, state.published_of(year)?))
         })?;
         let Published { latest, witnessed, split_at } = published;
-        let key = self.0.records.keys().ring().log_key(&origin(self.0.gate.cluster(), group.id()));
+        let key = self
+            .0
+            .records
+            .keys()
+            .ring()
+            .log_key(&self.0.groups.router().epoch().origin(self.0.gate.cluster(), group.id()));
         let key = key.map_err(|error| ApiError::Internal(error.to_string()))?.for_year(year);
         Ok(Released::without_record_data(message::PublishedResponse {
             group: group.id().to_string(),

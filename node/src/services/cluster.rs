@@ -5,11 +5,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::access::function::Function;
+use model::ailment::Ailments;
 use model::audit::event::{EventKind, Verdict};
 use model::command::{Command, Outcome};
 use model::data_key::{DataKey, KeySet, newest};
 use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::{GroupId, NodeId};
+use model::ids::{GroupId, NodeId, to_hex};
 use model::level::Level;
 use proto::v1 as message;
 use raft::error::GroupError;
@@ -104,15 +105,19 @@ impl Api {
         }
     }
 
-    async fn status(&self) -> Result<Released<message::StatusResponse>, ApiError> {
+    pub(super) async fn status(&self) -> Result<Released<message::StatusResponse>, ApiError> {
         let router = self.0.groups.router();
         let mut addresses = std::collections::BTreeMap::new();
         for group in self.0.groups.iter() {
             addresses.extend(group.status().addresses);
         }
         let probes = addresses.into_iter().map(|(node, address)| async move {
-            let reachable = node == router.me() || { router.describe(&address, PROBE).await.is_ok() };
-            message::NodeStatus { node: node.0, address, reachable }
+            let said = match node == router.me() {
+                true => Some(router.ailments_of(node)),
+                false => router.describe(&address, PROBE).await.ok().map(|said| Ailments(said.ailments)),
+            };
+            let ailments = said.unwrap_or_default().iter().map(|ailment| ailment.to_string()).collect();
+            message::NodeStatus { node: node.0, address, reachable: said.is_some(), ailments }
         });
         let nodes = futures_util::future::join_all(probes).await;
         Ok(Released::without_record_data(message::StatusResponse {
@@ -122,6 +127,7 @@ impl Api {
             groups: self.0.groups.iter().map(|group| self.group_status(group)).collect(),
             nodes,
             ready: self.ready(),
+            epoch: to_hex(router.epoch().told()),
         }))
     }
 
@@ -246,8 +252,12 @@ impl Api {
             let text = format!("no node answers at `{address}` ({}); start it with --join first", status.message());
             Invalid::new(field, text)
         })?;
-        if said.cluster != router.cluster().0.as_slice() {
-            return Err(Invalid::new(field, "the node there belongs to another cluster".into()).into());
+        if !router.is_of_this_cluster(&said) {
+            return Err(Invalid::new(
+                field,
+                "the node there belongs to another cluster, or to this one before or after a restore".into(),
+            )
+            .into());
         }
         let (node, known, (_, level)) = (NodeId(said.node), Level::told(said.level), self.levels()?);
         if known < level {

@@ -7,6 +7,7 @@ mod audit_cut;
 mod audit_prove;
 mod audit_search;
 mod audit_shown;
+mod backups;
 mod cluster;
 mod disclosed;
 mod documents;
@@ -37,6 +38,7 @@ mod shown;
 mod slots;
 mod subjects;
 mod upgrades;
+mod watch;
 
 /// The generated server: its answers are `Released`.
 #[allow(clippy::all, clippy::unwrap_used, missing_docs)]
@@ -49,6 +51,8 @@ use std::time::Duration;
 
 use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
+use model::admission::Priority;
+use model::ailment::Ailment;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
 use model::command::{Command, Outcome};
 use model::envelope::{Caller, Decision, Envelope};
@@ -71,12 +75,16 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::{Request, Response, Status};
+use tracing::field::Empty;
+use tracing::{Instrument, Span, debug_span};
 
 use crate::audit::{Answer, AuditError, Keeping, Pipeline, Released, Unreleased};
+use crate::backup::Backups;
 use crate::env::Work;
 use crate::error::ApiError;
 use crate::gate::{Admission, Admitted, Denials, Gate, Need, OpenStream, Spending, counts_as};
 use crate::island::{ALONE, Island};
+use crate::journal::Journal;
 use crate::metrics::Metrics;
 use crate::near::Colleagues;
 use crate::notices::Notices;
@@ -93,14 +101,17 @@ const DECISIONS_MAX: usize = 3;
 const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are no events: roots, sizes and hashes of the audit log, how the cluster stands, and the banner.
 /// They tell nothing of anybody, and monitors ask for them every second. Who is refused them is an event all the same.
-const WITHOUT_EVENT: [&str; 8] = [
+const WITHOUT_EVENT: [&str; 11] = [
     audit::CHECKPOINT.name,
     audit::PUBLISHED.name,
+    backups::STATUS.name,
     cluster::STATUS.name,
     islands::STATUS.name,
     placement::STATUS.name,
     slots::STATUS.name,
     upgrades::STATUS.name,
+    watch::REPORT.name,
+    watch::EVENTS.name,
     sessions::BANNER_READ.name,
 ];
 /// A stream on which nothing came for this long is ended.
@@ -121,6 +132,9 @@ pub struct Parts {
     pub pipeline: Pipeline,
     /// None: the node has no spools, or no gate.
     pub island: Option<Island>,
+    /// None: it keeps none.
+    pub backups: Option<Backups>,
+    pub journal: Journal,
     pub records: Records,
     pub passwords: Passwords,
     pub metrics: Metrics,
@@ -173,12 +187,13 @@ impl Api {
         request: Request<Q>,
         run: impl AsyncFnOnce(&Admitted, Q) -> Result<Released<T>, ApiError>,
     ) -> Result<Response<Released<T>>, Status> {
-        let counted = self.count(call);
+        let mut counted = self.count(call);
         let result = match self.admit(&request) {
             Err(error) => Err(error),
             Ok(mut admitted) => {
                 admitted.terms = request.get_ref().terms();
-                self.run_in_place(call, admitted, request.into_inner(), run).await
+                let span = counted.span(&admitted);
+                self.run_in_place(call, admitted, request.into_inner(), run).instrument(span).await
             }
         };
         counted.ended(&result);
@@ -201,7 +216,7 @@ impl Api {
         request: Q,
         run: impl AsyncFnOnce(&Admitted, Q) -> Result<Released<T>, ApiError>,
     ) -> Result<Released<T>, ApiError> {
-        let place = match self.0.admission.enter(call.need, &admitted).await {
+        let place = match self.0.admission.enter(call.need, &admitted).instrument(debug_span!("admission")).await {
             Ok(place) => place,
             Err(error) => return Err(self.refused(call, &admitted, error).await),
         };
@@ -226,13 +241,14 @@ impl Api {
 
     /// Counts a call: as gone if its future is dropped before it has ended.
     fn count(&self, call: Call) -> Counted<'_> {
-        Counted { api: self, call, begun: Instant::now(), outcome: "gone" }
+        Counted { api: self, call, begun: Instant::now(), outcome: "gone", span: Span::none() }
     }
 
     /// Lets a stream in; who may not is refused before anything is read, and the refusal is an event.
     async fn admit_stream<Q>(&self, call: Call, request: &Request<Q>) -> Result<(Admitted, OpenStream), Status> {
         let let_in = async {
             let mut admitted = self.admit(request)?;
+            self.refuse_stream_without_memory()?;
             let open = self.0.admission.open(&admitted).await?;
             match self.authorise(call, &mut admitted).await {
                 Ok(()) => Ok((admitted, open)),
@@ -245,6 +261,15 @@ impl Api {
         })
     }
 
+    /// Files of questions and lists are what holds memory and can wait; another node may have some.
+    fn refuse_stream_without_memory(&self) -> Result<(), ApiError> {
+        let router = self.0.groups.router();
+        match router.ailments_of(router.me()).has(Ailment::Memory) {
+            true => Err(ApiError::Overloaded { again: Duration::from_nanos(Priority::Batch.come_again()) }),
+            false => Ok(()),
+        }
+    }
+
     /// Who asks is whom his certificate names, and may do what the call needs.
     async fn authorise(&self, call: Call, admitted: &mut Admitted) -> Result<(), ApiError> {
         let island =
@@ -254,7 +279,7 @@ impl Api {
         if let Some(claimed) = &admitted.claimed {
             return Err(ApiError::OtherIdentity { claimed: claimed.to_string() });
         }
-        match (self.0.gate.authorise(admitted, call.need).await, mode) {
+        match (self.0.gate.authorise(admitted, call.need).instrument(debug_span!("gate")).await, mode) {
             (Err(ApiError::Group(GroupError::Unavailable { .. })), Mode::Closed(why)) => {
                 Err(AuditError::Closed(why).into())
             }
@@ -323,7 +348,10 @@ impl Api {
                     circumstances.micros = circumstances.micros.div_ceil(MISSED_MICROS).saturating_mul(MISSED_MICROS);
                 }
                 let recorded = self.0.pipeline.keep(self.keeping(admitted), header, &payload);
-                match tokio::time::timeout(REFUSAL_DEADLINE, recorded).await.unwrap_or(Err(AuditError::Late)) {
+                match tokio::time::timeout(REFUSAL_DEADLINE, recorded.instrument(debug_span!("audit")))
+                    .await
+                    .unwrap_or(Err(AuditError::Late))
+                {
                     Ok(_) => error,
                     Err(unrecorded) => unrecorded.into(),
                 }
@@ -351,7 +379,7 @@ impl Api {
                 tracing::info!(call = call.name, "the audit log did not take in time that a call failed");
             }
         };
-        drop(self.0.keepers.spawn_on(recorded, &runtime));
+        drop(self.0.keepers.spawn_on(recorded.in_current_span(), &runtime));
     }
 
     /// Releases an answer, within the request's time: what it then waits for is the audit log, and the caller reads that.
@@ -368,7 +396,8 @@ impl Api {
             Some(island) => Keeping::Either(island, &admitted.caller.port, ALONE.min(left / 2)),
             None => self.keeping(admitted),
         };
-        let released = tokio::time::timeout(left, self.0.pipeline.release(keeping, answer)).await;
+        let released =
+            tokio::time::timeout(left, self.0.pipeline.release(keeping, answer).instrument(debug_span!("audit"))).await;
         Ok(released.unwrap_or(Err(AuditError::Late))?)
     }
 
@@ -435,7 +464,8 @@ impl Api {
         let mut envelope = Envelope { request, caller, decision: None, time: UnixMillis(0), command, signature };
         for attempt in 1.. {
             envelope.decision = Some(self.decide(admitted)?);
-            let outcome = self.0.groups.get(group)?.propose(&envelope, admitted.left()?).await?;
+            let (replica, left) = (self.0.groups.get(group)?, admitted.left()?);
+            let outcome = replica.propose(&envelope, left).instrument(debug_span!("propose", %group)).await?;
             match outcome {
                 // Each attempt is an entry of the log: a clock that is far behind must not fill it.
                 Outcome::Refused(refusal)
@@ -550,23 +580,35 @@ struct Counted<'a> {
     call: Call,
     begun: Instant,
     outcome: &'static str,
+    span: Span,
 }
 
 impl Counted<'_> {
+    /// What ties the lines of the log, and the trace, to the id that the request has in the audit log. It names nobody.
+    fn span(&mut self, admitted: &Admitted) -> Span {
+        self.span = tracing::info_span!("call", otel.name = self.call.name, request = %admitted.request, code = Empty);
+        self.span.clone()
+    }
+
     fn ended<T>(mut self, result: &Result<T, ApiError>) {
         self.outcome = result.as_ref().err().map_or("ok", ApiError::code);
         if let Err(error) = result
             && !error.is_refusal()
             && error.again().is_none()
         {
-            tracing::info!(call = self.call.name, code = error.code(), %error, "a call failed");
+            self.span.in_scope(|| tracing::info!(call = self.call.name, code = error.code(), %error, "a call failed"));
         }
     }
 }
 
 impl Drop for Counted<'_> {
     fn drop(&mut self) {
-        self.api.0.metrics.called(self.call.name, self.outcome, self.begun.elapsed());
+        let (code, took) = (self.outcome, self.begun.elapsed());
+        self.api.0.metrics.called(self.call.name, code, took);
+        if code != "ok" {
+            self.span.record("code", code);
+        }
+        self.span.in_scope(|| tracing::debug!(call = self.call.name, code, ?took, "a call has ended"));
     }
 }
 

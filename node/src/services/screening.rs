@@ -27,6 +27,7 @@ use raft::routing::Share;
 use search::{Tables, travel_document};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
+use tracing::{Instrument, debug_span};
 
 use super::asked::Asked;
 use super::explain::EXPLAIN;
@@ -209,10 +210,14 @@ impl Api {
             let routing = match freshness {
                 Freshness::Local => self.routing()?,
                 Freshness::Linearizable => {
-                    self.0.groups.linearize(until.saturating_duration_since(Instant::now())).await?
+                    let barrier = self.0.groups.linearize(until.saturating_duration_since(Instant::now()));
+                    barrier.instrument(debug_span!("barrier")).await?
                 }
             };
-            let answers = routing.shares().map(|share| self.ask_group((admitted, share), asked, freshness, until));
+            let answers = routing.shares().map(|share| {
+                self.ask_group((admitted, share), asked, freshness, until)
+                    .instrument(debug_span!("search", group = %share.id()))
+            });
             let answers = join_all(answers).await;
             // An answer follows from its positions alone, so it takes each slot from the group that they give it to.
             if !answers.iter().flatten().any(|(found, _)| found.has_gained) {
@@ -418,10 +423,11 @@ impl Screening for Api {
                     admitted.request = api.0.gate.request_id();
                     admitted.at = api.0.gate.now();
                     admitted.terms = question.terms();
-                    let counted = api.count(BATCH);
+                    let mut counted = api.count(BATCH);
+                    let span = counted.span(&admitted);
                     let asked =
                         async |admitted: &Admitted, question| Api::screen(&api, BATCH.kind, admitted, question).await;
-                    let result = api.run(BATCH, admitted, question.clone(), asked).await;
+                    let result = api.run(BATCH, admitted, question.clone(), asked).instrument(span).await;
                     counted.ended(&result);
                     drop(place);
                     // Too much to do slows a batch and does not break it off.

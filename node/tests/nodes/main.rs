@@ -2,6 +2,7 @@
 
 #![allow(clippy::unwrap_used, clippy::expect_used, reason = "a failed expectation is the result of a test")]
 
+mod ailments;
 mod batch;
 mod budgets;
 mod clocks;

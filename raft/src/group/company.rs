@@ -142,7 +142,7 @@ mod tests {
         let metrics = PeerMetrics::new(&registry).expect("registers");
         let ground = Ground { network: Arc::new(Tcp), clock: Arc::new(Noon), metrics, start: 1 };
         let (me, address) = (NodeId(1), "n1:1".to_string());
-        let router = Router::new(ClusterId([1; 16]), me, Token([1; 16]), address.clone(), ground);
+        let router = Router::new((ClusterId([1; 16]), Default::default()), me, Token([1; 16]), address.clone(), ground);
         let metrics = (LogMetrics::new(&registry), GroupMetrics::new(&registry));
         let metrics = (metrics.0.expect("registers"), metrics.1.expect("registers"));
         let engine = Arc::new(MemoryEngine::default());

@@ -9,7 +9,7 @@ use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, RaftError};
 use proto::peer;
 
-use super::{Group, Role, status};
+use super::{Group, Role, Status, status};
 use crate::error::GroupError;
 use crate::types::{Config, Member};
 
@@ -194,15 +194,32 @@ impl Group {
         if status.role != Role::Leader {
             return true;
         }
-        let me = self.0.router.me();
-        let others = status.voters.iter().filter(|voter| **voter != me);
-        let Some(to) = others.max_by_key(|voter| {
-            let there = self.0.router.heard_within(**voter, HEARD_LATELY);
-            (there, status.matched.get(voter).copied(), std::cmp::Reverse(**voter))
-        }) else {
-            return false;
+        match self.successor(&status) {
+            Some((_, to)) => self.hand_over(to).await.is_ok(),
+            None => false,
+        }
+    }
+
+    /// The same, but only to a voter that is fit: without one it goes on. An error where that one did not take over.
+    pub async fn make_way(&self) -> Result<(), GroupError> {
+        let status = self.status();
+        match self.successor(&status).filter(|_| status.role == Role::Leader) {
+            Some((true, to)) => self.hand_over(to).await,
+            _ => Ok(()),
+        }
+    }
+
+    /// The other voter that is fittest to lead, and whether it is there, up to date and well.
+    fn successor(&self, status: &Status) -> Option<(bool, NodeId)> {
+        let router = &self.0.router;
+        let fitness = |voter: &NodeId| {
+            let (there, matched) = (router.heard_within(*voter, HEARD_LATELY), status.matched.get(voter).copied());
+            // A hand-over to one that is behind fails, and the group takes no writes until another is elected.
+            let has_caught_up = matched.is_some_and(|matched| matched + CATCH_UP_ENTRIES >= status.last_log);
+            (there, has_caught_up && router.ailments_of(*voter).is_well(), matched, std::cmp::Reverse(*voter))
         };
-        self.hand_over(*to).await.is_ok()
+        let (there, well, _, to) = status.voters.iter().filter(|voter| **voter != router.me()).map(fitness).max()?;
+        Some((there && well, to.0))
     }
 
     async fn hand_over(&self, to: NodeId) -> Result<(), GroupError> {

@@ -16,6 +16,7 @@ use std::future::Future;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::ailment::{Ailment, is_bulk};
 use model::codec;
 use model::command::{Command, Outcome};
 use model::envelope::Envelope;
@@ -70,6 +71,8 @@ struct Inner {
     changes: Mutex<()>,
     heard: std::sync::Mutex<age::Heard>,
     catching_up: std::sync::Mutex<purge::CatchingUp>,
+    /// The last entry that this node's backup has, and when it said so.
+    backed_up: std::sync::Mutex<Option<(u64, Instant)>>,
     /// What the others were seen to have of the committed log while this replica led.
     acknowledged: std::sync::Mutex<BTreeMap<NodeId, u64>>,
 }
@@ -93,6 +96,7 @@ impl Group {
             changes: Mutex::default(),
             heard: std::sync::Mutex::default(),
             catching_up: std::sync::Mutex::default(),
+            backed_up: std::sync::Mutex::default(),
             acknowledged: std::sync::Mutex::default(),
         }));
         if matches!(id, GroupId::Audit(_)) {
@@ -192,6 +196,9 @@ impl Group {
             self.step_down().await;
             return Err(self.unavailable(format!("the leader's clock is {ahead} ms ahead of its quorum's")));
         }
+        if let Some(node) = is_bulk(&envelope.command).then(|| self.member_without_room()).flatten() {
+            return Err(GroupError::NoRoom { node });
+        }
         envelope.time = self.0.router.clock().now();
         let bytes =
             codec::encode(&envelope).map_err(|error| GroupError::Refused { group, reason: error.to_string() })?;
@@ -218,6 +225,11 @@ impl Group {
             }
             Err(error) => Err(GroupError::Unknown { group, reason: error.to_string() }),
         }
+    }
+
+    /// Every member stores every entry, so one whose disk is full is enough.
+    fn member_without_room(&self) -> Option<NodeId> {
+        self.status().addresses.into_keys().find(|node| self.0.router.ailments_of(*node).has(Ailment::DiskFull))
     }
 
     fn clock_ahead_ms(&self) -> Option<u64> {
@@ -364,6 +376,7 @@ impl Group {
             fault::Kind::Unavailable => GroupError::Unavailable { group, reason: fault.text },
             fault::Kind::Busy => GroupError::Busy { group },
             fault::Kind::Refused => GroupError::Refused { group, reason: fault.text },
+            fault::Kind::NoRoom => GroupError::NoRoom { node: NodeId(fault.leader) },
         })
     }
 

@@ -52,13 +52,20 @@ impl Group {
         self.catching_up().0.remove(&member);
     }
 
-    /// Purges the log up to an index that a snapshot covers, or as far as members allow that catch up.
+    /// This node's backup needs the entries after an index. One that does not get on says so no more, and is waited for as long as a member.
+    pub fn keep_log_after(&self, index: u64) {
+        *self.0.backed_up.lock().unwrap_or_else(PoisonError::into_inner) = Some((index, Instant::now()));
+    }
+
+    /// Purges the log up to an index that a snapshot covers, or as far as the backup allows, and members that catch up.
     pub async fn purge(&self, upto: u64) -> Result<(), GroupError> {
         let status = self.status();
         if upto <= status.purged {
             return Ok(());
         }
         let upto = self.catching_up().allows(upto, &status.matched, Instant::now());
+        let backed_up = *self.0.backed_up.lock().unwrap_or_else(PoisonError::into_inner);
+        let upto = backed_up.filter(|(_, since)| since.elapsed() < KEPT_FOR).map_or(upto, |(index, _)| index.min(upto));
         if upto <= status.purged {
             return Ok(());
         }

@@ -2,6 +2,7 @@
 //! and only then the answers.
 
 mod islands;
+mod lanes;
 mod overlay;
 mod people;
 mod reached;
@@ -11,7 +12,7 @@ mod state;
 pub use people::Facts;
 pub use reached::Reached;
 pub(crate) use slots::Among;
-pub use state::{BodyRow, Fed, Page, State};
+pub use state::{BodyRow, Fed, Page, State, intact};
 
 use std::collections::BTreeMap;
 use std::io;
@@ -280,6 +281,14 @@ impl Machine {
     pub fn sending(&self, name: &str) -> Sending {
         *self.0.sending.lock().unwrap_or_else(PoisonError::into_inner).entry(name.to_string()).or_default() += 1;
         Sending { machine: self.clone(), name: name.to_string() }
+    }
+
+    /// Takes a checkpoint that is no snapshot, and says of which moment it is.
+    pub(crate) async fn checkpoint(&self, name: &str) -> Result<Position> {
+        self.flush().await?;
+        let position = self.0.position.lock().await;
+        self.0.store.checkpoint(name).await?;
+        Ok(position.clone())
     }
 
     fn snapshot_file(&self) -> String {

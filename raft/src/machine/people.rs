@@ -157,6 +157,16 @@ impl State<'_> {
         self.value(&keys::signing_key(user))
     }
 
+    /// All of them.
+    pub fn signing_keys(&self) -> Result<Vec<SigningKey>> {
+        let mut rows = Vec::new();
+        self.0.scan(keys::SIGNING_KEYS, &after_prefix(keys::SIGNING_KEYS), &mut |key, value| {
+            rows.push(decode(key, value));
+            true
+        })?;
+        rows.into_iter().collect()
+    }
+
     /// Since when everybody must sign; none: only who has a key.
     pub fn signatures(&self) -> Result<Option<Signatures>> {
         self.value(keys::SIGNATURES)

@@ -23,7 +23,6 @@ use model::image::StoredImage;
 use model::level::Level;
 use model::life::Mailbox;
 use model::limits::{OVERRIDES_MAX, PAGE_BYTES_MAX};
-use model::outbox::{Lane, Posted};
 use model::overrides::StoredOverride;
 use model::people::credential::Factors;
 use model::people::{Credential, Profile};
@@ -227,6 +226,13 @@ impl State<'_> {
         self.value(&keys::import(source))
     }
 
+    /// The same of so many sources, each with its name.
+    pub fn imports(&self, limit: usize) -> Result<Vec<(String, ImportState)>> {
+        let name = |key: &[u8]| String::from_utf8_lossy(&key[keys::IMPORTS.len()..]).trim_end_matches('\0').to_string();
+        let row = |key: &[u8], value: &[u8]| Ok((name(key), decode(key, value)?));
+        Ok(self.page((keys::IMPORTS, &after_prefix(keys::IMPORTS)), false, limit, row)?.rows)
+    }
+
     /// Records that carry a token.
     pub fn with_token(&self, token: Token, limit: usize) -> Result<Vec<(Dataset, RecordId)>> {
         let prefix = keys::tokens(token);
@@ -311,36 +317,6 @@ impl State<'_> {
     /// The log index up to which this replica's feed was trimmed.
     pub fn feed_trimmed(&self) -> Result<u64> {
         Ok(self.number(keys::FEED_TRIMMED)?.unwrap_or(0))
-    }
-
-    /// The oldest messages of the outbox in lanes that are wanted. Those of others are passed over unread, however many
-    /// they are.
-    pub fn outbox(&self, limit: usize, wanted: impl Fn(Lane) -> bool) -> Result<Vec<Posted>> {
-        let (mut rows, mut from) = (Vec::new(), keys::OUTBOX.to_vec());
-        loop {
-            let mut passed = None;
-            self.0.scan(&from, &after_prefix(keys::OUTBOX), &mut |key, value| {
-                passed = keys::lane_of(key).filter(|lane| !wanted(*lane));
-                if passed.is_none() {
-                    rows.push(decode(key, value));
-                }
-                passed.is_none() && rows.len() < limit
-            })?;
-            match passed {
-                Some(lane) => from = after_prefix(&keys::outbox_lane(lane)),
-                None => return rows.into_iter().collect(),
-            }
-        }
-    }
-
-    /// How many messages are in the outbox, counted up to a limit.
-    pub fn outbox_length(&self, limit: usize) -> Result<usize> {
-        let mut count = 0;
-        self.0.scan(keys::OUTBOX, &after_prefix(keys::OUTBOX), &mut |_, _| {
-            count += 1;
-            count < limit
-        })?;
-        Ok(count)
     }
 
     /// The years of the audit log, and how many events they have.
@@ -574,7 +550,7 @@ pub(super) fn decode<T: Stored>(key: &[u8], bytes: &[u8]) -> Result<T> {
 }
 
 /// Reads every row of a state; an error if one is not as it was written.
-pub(super) fn intact(state: State<'_>) -> Result<()> {
+pub fn intact(state: State<'_>) -> Result<()> {
     let mut result = Ok(());
     state.0.scan(&[0x10], &[0xff], &mut |key, value| {
         if keys::is_framed(key) {

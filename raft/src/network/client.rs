@@ -5,6 +5,7 @@ use std::io;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use model::ailment::Ailments;
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
@@ -199,6 +200,7 @@ impl RaftNetworkV2<Config> for GroupNetwork {
         }
         let reply = reply.map_err(|error| unreachable(&error))?;
         self.router.saw_clock(self.target, reply.clock_ms);
+        self.router.saw_ailments(self.target, Ailments(reply.ailments));
         reply.stamp.into_iter().for_each(|stamp| self.router.stamps().keep(self.target, stamp, Instant::now()));
         Ok(match reply.kind() {
             peer::append_reply::Kind::Success => AppendEntriesResponse::Success,

@@ -17,8 +17,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use crate::metrics::PeerMetrics;
+use model::ailment::Ailments;
 use model::certificate::CertificateName;
-use model::ids::{ClusterId, GroupId, NodeId, Token};
+use model::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
 use model::level::Level;
 use model::limits::MESSAGE_BYTES_MAX;
 use model::placement::Site;
@@ -34,6 +35,8 @@ pub const PEER_MESSAGE_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
 
 /// How a refusal ends by which a node learns that it is no member any more.
 const REMOVED: &str = "was removed from the cluster";
+/// What a peer has said of its ailments counts for so long.
+const AILMENTS_FRESH: Duration = Duration::from_secs(10);
 /// The call that asks who is there.
 const DESCRIBE: &str = "describe";
 
@@ -47,6 +50,7 @@ pub struct Presence {
     pub spooled: u64,
     /// The highest feature level that it knows, where that is not the newest.
     pub level: Option<Level>,
+    pub ailments: Ailments,
 }
 
 #[derive(Default)]
@@ -61,6 +65,7 @@ pub struct Router(Arc<Inner>);
 
 struct Inner {
     cluster: ClusterId,
+    epoch: Epoch,
     me: NodeId,
     key_check: Token,
     address: String,
@@ -72,6 +77,8 @@ struct Inner {
     channels: Mutex<Channels>,
     skew: Mutex<Skew>,
     presence: Mutex<Presence>,
+    /// What each peer last said is wrong with it.
+    ailments: Mutex<BTreeMap<NodeId, Ailments>>,
     cut_off: AtomicBool,
     removed: AtomicBool,
 }
@@ -87,13 +94,20 @@ pub struct Ground {
 
 impl Router {
     /// A router that speaks for a node.
-    pub fn new(cluster: ClusterId, me: NodeId, key_check: Token, address: String, ground: Ground) -> Self {
+    pub fn new(
+        (cluster, epoch): (ClusterId, Epoch),
+        me: NodeId,
+        key_check: Token,
+        address: String,
+        ground: Ground,
+    ) -> Self {
         let Ground { network, clock, metrics, start } = ground;
         let (channels, skew, stamps) =
             (Mutex::default(), Mutex::default(), Stamps::new(start, tokio::time::Instant::now()));
-        let (presence, cut_off, removed) = Default::default();
+        let (presence, ailments, cut_off, removed) = Default::default();
         Self(Arc::new(Inner {
             cluster,
+            epoch,
             me,
             key_check,
             address,
@@ -104,6 +118,7 @@ impl Router {
             channels,
             skew,
             presence,
+            ailments,
             cut_off,
             removed,
         }))
@@ -156,6 +171,30 @@ impl Router {
         self.0.cluster
     }
 
+    /// Which life of the cluster it is.
+    pub fn epoch(&self) -> Epoch {
+        self.0.epoch
+    }
+
+    /// Whether a peer that says this of itself is of this cluster, and of this life of it.
+    pub fn is_of_this_cluster(&self, said: &peer::DescribeReply) -> bool {
+        said.cluster == self.0.cluster.0.as_slice() && said.epoch == self.0.epoch.told()
+    }
+
+    /// What is wrong with this node, or with a peer that has answered it lately.
+    pub fn ailments_of(&self, node: NodeId) -> Ailments {
+        let mut all = self.0.ailments.lock().unwrap_or_else(PoisonError::into_inner);
+        if !self.heard_within(node, AILMENTS_FRESH) {
+            all.remove(&node);
+        }
+        let own = || self.0.presence.lock().unwrap_or_else(PoisonError::into_inner).ailments;
+        if node == self.0.me { own() } else { all.get(&node).copied().unwrap_or_default() }
+    }
+
+    fn saw_ailments(&self, peer: NodeId, ailments: Ailments) {
+        self.0.ailments.lock().unwrap_or_else(PoisonError::into_inner).insert(peer, ailments);
+    }
+
     /// What tells whether a peer has the same key.
     pub fn key_check(&self) -> Token {
         self.0.key_check
@@ -180,6 +219,7 @@ impl Router {
             group: group.number(),
             clock_ms: self.0.clock.now().0,
             key_check: self.0.key_check.0.to_vec().into(),
+            epoch: self.0.epoch.told().to_vec().into(),
         }
     }
 
@@ -211,6 +251,12 @@ impl Router {
     pub fn clock_ahead_ms(&self, voters: impl Iterator<Item = NodeId>) -> Option<u64> {
         let skew = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner);
         skew.ahead_ms(self.0.me, voters, self.0.clock.now().0, tokio::time::Instant::now())
+    }
+
+    /// How far this node's clock is from those of its peers, either way; None where that cannot be told.
+    pub fn clock_off_ms(&self) -> Option<u64> {
+        let skew = self.0.skew.lock().unwrap_or_else(PoisonError::into_inner);
+        skew.off_ms(self.0.clock.now().0, tokio::time::Instant::now())
     }
 
     /// Asks a peer who it is and what it knows of this node.

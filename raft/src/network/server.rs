@@ -24,6 +24,8 @@ use crate::types::{
 };
 
 const OTHER_KEY: &str = "the peer has another key: give all nodes the same --key-file";
+const OTHER_EPOCH: &str =
+    "the peer is of another epoch: one of the two was restored from backups, and the other must be stopped";
 /// One chunk of a snapshot must arrive within this time.
 const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
 
@@ -52,6 +54,10 @@ impl PeerService {
                 "this node belongs to cluster {}, the peer to {theirs}: one of them has a wrong address",
                 router.cluster()
             )));
+        }
+        if route.epoch != router.epoch().told() {
+            tracing::warn!(from = route.from, "refused a peer of another epoch");
+            return Err(Status::failed_precondition(OTHER_EPOCH));
         }
         if route.key_check.as_ref() != router.key_check().0.as_slice() {
             tracing::warn!(from = route.from, "refused a peer with another key");
@@ -149,6 +155,7 @@ fn fault_of(error: &GroupError) -> peer::Fault {
         GroupError::NotLeader { leader, .. } => (fault::Kind::NotLeader, leader.map_or(0, |leader| leader.0)),
         GroupError::Unknown { .. } => (fault::Kind::Unknown, 0),
         GroupError::Busy { .. } => (fault::Kind::Busy, 0),
+        GroupError::NoRoom { node } => (fault::Kind::NoRoom, node.0),
         GroupError::Refused { .. } => (fault::Kind::Refused, 0),
         _ => (fault::Kind::Unavailable, 0),
     };
@@ -183,6 +190,7 @@ impl Peer for PeerService {
             matched: matched.as_ref().map(log_id_to),
             vote: vote.as_ref().map(vote_to),
             clock_ms: self.groups.router().clock().now().0,
+            ailments: self.groups.router().ailments_of(self.groups.router().me()).0,
             stamp: Some(self.groups.router().stamps().give(Instant::now())),
         }))
     }
@@ -326,7 +334,8 @@ impl Peer for PeerService {
             .iter()
             .filter(|_| ours)
             .map(|group| peer::Acknowledged { group: group.id().number(), index: group.acknowledged_by(from) });
-        let Presence { site, has_spools, spooled, .. } = if ours { router.presence() } else { Presence::default() };
+        let Presence { site, has_spools, spooled, ailments, .. } =
+            if ours { router.presence() } else { Presence::default() };
         let drill = self.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.drill()));
         Ok(Response::new(peer::DescribeReply {
             region: site.region,
@@ -339,6 +348,8 @@ impl Peer for PeerService {
             cut_off: router.refuse_cut_off().is_err(),
             drill: drill.ok().flatten().map_or(0, |drill| drill.version),
             cluster: router.cluster().0.to_vec().into(),
+            epoch: router.epoch().told().to_vec().into(),
+            ailments: ailments.0,
             node: router.me().0,
             groups: self.groups.ids().map(GroupId::number).collect(),
             acknowledged: acknowledged.collect(),

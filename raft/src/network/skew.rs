@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use model::ailment::CLOCK_OFF_MS;
 use model::ids::NodeId;
 use tokio::time::Instant;
 
@@ -39,6 +40,22 @@ impl Skew {
     /// When a peer's clock was last seen.
     pub fn seen_at(&self, peer: NodeId) -> Option<Instant> {
         self.seen.get(&peer).map(|(_, at)| *at)
+    }
+
+    /// How far our clock, which shows `clock_ms`, is from most of the clocks that are known, ours among them. None where it takes one more
+    /// to tell: of two that differ, either may be the wrong one.
+    pub fn off_ms(&self, clock_ms: u64, now: Instant) -> Option<u64> {
+        let off = |(clock, at): &(u64, Instant)| {
+            let since = Some(now.saturating_duration_since(*at)).filter(|since| *since <= FRESH)?;
+            Some(clock.saturating_add(since.as_millis() as u64).abs_diff(clock_ms))
+        };
+        let mut offs: Vec<u64> = self.seen.values().filter_map(off).collect();
+        offs.sort_unstable();
+        match offs[..] {
+            [] => None,
+            [one] => Some(one).filter(|off| *off < CLOCK_OFF_MS),
+            _ => Some(offs[(offs.len() - 1) / 2]),
+        }
     }
 
     /// How far our clock, which shows `clock_ms`, is ahead of the median of the voters' clocks, ours among them. None where
@@ -121,6 +138,16 @@ mod tests {
             Some(63_000),
             "a clock that was set back"
         );
+    }
+
+    #[test]
+    fn a_clock_is_off_either_way_only_by_the_word_of_two_others() {
+        let (mut skew, now) = (Skew::default(), Instant::now());
+        assert_eq!(skew.off_ms(NOON, now), None);
+        skew.saw(NodeId(2), NOON, now);
+        assert_eq!([NOON + 5, NOON - 9_000].map(|own| skew.off_ms(own, now)), [Some(5), None]);
+        skew.saw(NodeId(3), NOON + 60_000, now);
+        assert_eq!([NOON + 5, NOON - 9_000].map(|own| skew.off_ms(own, now)), [Some(5), Some(9_000)]);
     }
 
     #[test]

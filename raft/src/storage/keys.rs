@@ -152,6 +152,8 @@ pub const CLUSTER: &[u8] = &[0x50];
 pub const RECORDS: &[u8] = &[0x11];
 /// Prefix of all versions of all records.
 pub const VERSIONS: &[u8] = &[0x12];
+/// Prefix of the newest imports of all sources.
+pub const IMPORTS: &[u8] = &[0x17];
 /// Prefix of the overrides of all records.
 pub const OVERRIDES: &[u8] = &[0x19];
 /// Prefix of the deadlines of all records.
@@ -160,6 +162,10 @@ pub const DEADLINES: &[u8] = &[0x1a];
 pub const IMAGES: &[u8] = &[0x1e];
 /// Prefix of the outbox.
 pub const OUTBOX: &[u8] = &[0x20];
+/// Prefix of the last numbers of lanes that begin in a group.
+pub const POSTED: &[u8] = &[0x21];
+/// Prefix of those of the lanes that lead to it.
+pub const CURSORS: &[u8] = &[0x22];
 /// Prefix of search's feed.
 pub const FEED: &[u8] = &[0x30];
 /// How far the feed was trimmed.
@@ -218,8 +224,16 @@ pub const ACCOUNTING: &[u8] = &[0x75];
 pub const SHOWN: &[u8] = &[0x78];
 /// The budgets that somebody put.
 pub const BUDGETS: &[u8] = &[0x79];
+/// Prefix of the keys that people sign with.
+pub const SIGNING_KEYS: &[u8] = &[0x7a];
+/// Prefix of the floors of accounts and agencies.
+pub const FLOORS: &[u8] = &[0x68];
 /// Since when everybody must sign what gives rights.
 pub const SIGNATURES: &[u8] = &[0x7b];
+
+/// Prefixes of what a restored cluster does not take over: what was published under the log's old name, what was ordered of the old nodes,
+/// and all sessions.
+pub const OF_AN_EPOCH: [&[u8]; 6] = [PUBLISHED, &[0x4f], DRILL, PLACEMENT, &[0x70], &[0x71]];
 
 /// The matching policies of a version.
 pub fn policies_of(version: u64) -> Vec<u8> {
@@ -341,7 +355,7 @@ pub fn outbox_lane(lane: Lane) -> Vec<u8> {
 pub fn outbox(lane: Lane, sequence: u64) -> Vec<u8> {
     key(0x20, &[&lane.from.0.to_be_bytes(), &lane.to.number().to_be_bytes(), &sequence.to_be_bytes()])
 }
-/// The lane of an outbox key.
+/// The lane of an outbox key, or of that of its last number.
 pub fn lane_of(key: &[u8]) -> Option<Lane> {
     let from = SlotId(u16::from_be_bytes(key.get(1..3)?.try_into().ok()?));
     let to = Destination::from_number(u32::from_be_bytes(key.get(3..7)?.try_into().ok()?))?;
@@ -358,6 +372,11 @@ pub fn cursor(lane: Lane) -> Vec<u8> {
     let Lane { from, to } = lane;
     let to: Destination = to;
     key(0x22, &[&to.number().to_be_bytes(), &from.0.to_be_bytes()])
+}
+/// The lane of a cursor's key.
+pub fn lane_of_cursor(key: &[u8]) -> Option<Lane> {
+    let to = Destination::from_number(u32::from_be_bytes(key.get(1..5)?.try_into().ok()?))?;
+    Some(Lane { from: SlotId(u16::from_be_bytes(key.get(5..7)?.try_into().ok()?)), to })
 }
 pub fn held(slot: SlotId) -> Vec<u8> {
     key(0x5d, &[&slot.0.to_be_bytes()])
@@ -539,7 +558,7 @@ pub fn credential(user: &UserId) -> Vec<u8> {
     of_code(CREDENTIALS, user.as_str())
 }
 pub fn signing_key(user: &UserId) -> Vec<u8> {
-    of_code(&[0x7a], user.as_str())
+    of_code(SIGNING_KEYS, user.as_str())
 }
 pub fn disclosure_case(id: RecordId) -> Vec<u8> {
     key(0x74, &[&id.0])
@@ -656,6 +675,7 @@ mod tests {
             let lane = Lane { from: SlotId(slot), to: Destination::Group(GroupId::Audit(0)) };
             prop_assert_eq!(outbox_sequence(&outbox(lane, number)), Some(number));
             prop_assert_eq!(lane_of(&outbox(lane, number)), Some(lane));
+            prop_assert_eq!((lane_of(&posted(lane)), lane_of_cursor(&cursor(lane))), (Some(lane), Some(lane)));
             prop_assert_eq!(feed_index(&feed(number, 1)), Some(number));
             prop_assert_eq!(leaf_index(&leaf(number)), Some(number));
         }

@@ -124,6 +124,23 @@ impl StoppedState {
     }
 }
 
+/// The process that runs on a node's directory, if one does, is who has locked this file.
+pub fn lock_file(root: &Path) -> PathBuf {
+    root.join("raft-log").join("LOCK")
+}
+
+/// Reads all logs and votes in the directory of a node that does not run; an error if one is not as it was written.
+pub fn check_logs(root: &Path) -> Result<()> {
+    let (path, mut options, mut result) = (root.join("raft-log"), Options::default(), Ok(()));
+    options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);
+    let db = DB::open_for_read_only(&options, &path, false).map_err(|error| broken("opening the log", &path, error))?;
+    StoppedState { db: Arc::new(db) }.scan(&[0], &[0xff], &mut |key, value| {
+        result = model::codec::check(value).map_err(|error| StorageError::of_codec(format!("key {key:02x?}"), error));
+        result.is_ok()
+    })?;
+    result
+}
+
 impl Engine for RocksEngine {
     fn log(&self) -> Result<Arc<dyn Store>> {
         let path = self.root.join("raft-log");

@@ -45,6 +45,11 @@ impl MovedClock {
         command.env("LD_PRELOAD", self.library()).env("MOVED_CLOCK", self.path("ahead"));
     }
 
+    /// The same as words of a shell, for one program of a script.
+    pub fn exported(&self) -> String {
+        format!("export LD_PRELOAD='{}' MOVED_CLOCK='{}'", self.library().display(), self.path("ahead").display())
+    }
+
     fn library(&self) -> PathBuf {
         self.path("clock.so")
     }

@@ -5,9 +5,11 @@
 
 mod access;
 mod admission;
+mod ailments;
 mod audit_case;
 mod audit_log;
 mod audit_questions;
+mod backup;
 mod bad_input;
 mod bad_node;
 mod batch;
@@ -17,6 +19,7 @@ mod budgets;
 mod channel;
 mod damage;
 mod disclosure;
+mod doctor;
 mod documents;
 mod evidence;
 mod explain;

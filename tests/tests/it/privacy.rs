@@ -4,6 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use client::v1;
+use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{TraceService, TraceServiceServer};
+use opentelemetry_proto::tonic::collector::trace::v1::{ExportTraceServiceRequest, ExportTraceServiceResponse};
 use portcullis_tests::{
     CsvList, Playground, PlaygroundOptions, a_year_from_now, program_with_flags, question_named, wanted,
 };
@@ -126,6 +128,60 @@ async fn no_name_and_no_number_of_a_person_is_in_a_log_or_in_the_clear_on_disk()
     assert_eq!(find_in(playground.said().as_bytes()), [""; 0], "said by the playground");
     // The search finds what it looks for.
     assert_eq!(find_in(&std::fs::read(playground.path("list.csv")).unwrap()).len(), 5);
+}
+
+/// A collector of OpenTelemetry.
+struct Collector(std::sync::mpsc::Sender<ExportTraceServiceRequest>);
+
+#[tonic::async_trait]
+impl TraceService for Collector {
+    async fn export(
+        &self,
+        request: tonic::Request<ExportTraceServiceRequest>,
+    ) -> tonic::Result<tonic::Response<ExportTraceServiceResponse>> {
+        self.0.send(request.into_inner()).unwrap();
+        Ok(tonic::Response::new(ExportTraceServiceResponse::default()))
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn t27_a_request_is_followed_by_its_id_through_trace_and_log_which_name_nobody() {
+    let (dir, (sender, sent)) = (tempfile::tempdir().unwrap(), std::sync::mpsc::channel());
+    let incoming = tonic::transport::server::TcpIncoming::bind(([127, 0, 0, 1], 0).into()).unwrap();
+    let flags = format!("--traces http://{} --traces-per-mille 1000", incoming.local_addr().unwrap());
+    tokio::spawn(
+        tonic::transport::Server::builder().serve_with_incoming(TraceServiceServer::new(Collector(sender)), incoming),
+    );
+    let program = program_with_flags(dir.path(), &flags);
+    let verbose = "export PORTCULLIS_LOG=warn,portcullis_node::services=debug\nexec";
+    std::fs::write(&program, std::fs::read_to_string(&program).unwrap().replacen("exec", verbose, 1)).unwrap();
+    let mut playground =
+        Playground::start_with(PlaygroundOptions { node_program: Some(program), ..PlaygroundOptions::default() });
+    workload(&playground).await;
+    let cli = playground.cli_of(1);
+    let answer = cli.json(&["screen", "--name", "Fjordlundsen", "--freshness", "linearizable"]);
+    let event =
+        cli.run(&["audit", "tail", "--receipt", answer["audit"]["receipt"].as_str().unwrap()]).ok().lines().remove(0);
+    let request = event["id"].as_str().unwrap();
+    playground.stop();
+
+    let log = playground.node_log(1);
+    assert!(log.lines().any(|line| line.contains(request) && line.contains("a call has ended")), "{event}: {log}");
+    let sent: Vec<_> = sent.try_iter().collect();
+    assert_eq!(find_in(format!("{sent:?}{log}").as_bytes()), [""; 0]);
+    let spans = sent.iter().flat_map(|it| &it.resource_spans).flat_map(|it| &it.scope_spans).flat_map(|it| &it.spans);
+    let steps = |parent: &[u8]| {
+        let mut steps: Vec<_> = spans.clone().filter(|span| span.parent_span_id == parent).collect();
+        steps.sort_by_key(|span| span.start_time_unix_nano);
+        steps.into_iter().map(|span| span.name.as_str()).collect::<Vec<_>>()
+    };
+    let call = spans.clone().find(|span| format!("{:?}", span.attributes).contains(request)).unwrap();
+    assert_eq!(
+        (call.name.as_str(), steps(&call.span_id)),
+        ("screen", vec!["admission", "gate", "barrier", "search", "search", "audit"])
+    );
+    assert!(spans.clone().any(|span| span.name == "lookout_create" && steps(&span.span_id).contains(&"propose")));
+    assert!(spans.clone().any(|span| format!("{:?}", span.attributes).contains("stale-version")));
 }
 
 /// Whether this process, and those that it starts, may lock memory without limit (CAP_IPC_LOCK).

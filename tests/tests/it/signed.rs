@@ -72,6 +72,7 @@ impl Bought {
             let (certificate, key) = (pki(format!("node-{from}.pem")), pki(format!("node-{from}.key")));
             let files = Files { certificate, key, authorities: pki("ca.pem".into()), revoked: Vec::new() };
             let route = peer::Route {
+                epoch: Default::default(),
                 cluster: self.cluster.0.to_vec().into(),
                 from,
                 to: leader,

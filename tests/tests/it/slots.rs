@@ -20,7 +20,7 @@ fn id_of(changed: &Value) -> String {
     changed["id"].as_str().unwrap().to_string()
 }
 
-fn create(cli: &Cli, name: &str, more: &[&str]) -> String {
+pub fn create(cli: &Cli, name: &str, more: &[&str]) -> String {
     id_of(
         &cli.json(
             &[&["lookout", "create", "--name", name, "--action", "refer", "--reason", "warrant 17"], more].concat(),
@@ -28,14 +28,19 @@ fn create(cli: &Cli, name: &str, more: &[&str]) -> String {
     )
 }
 
-/// Brings in a generated list of so many people.
-fn import(playground: &Playground, people: &str) -> Value {
-    let (cli, out) = (playground.cli(), playground.text_path(&format!("list-{people}")));
-    cli.run(&["generate", "lists", "--people", people, "--seed", "1", "--out", &out]).ok();
-    cli.json(&["import", "--format", "csv", "--source", "wanted", &format!("{out}/list.csv")])
+/// The file of a generated list of so many people.
+pub fn list(playground: &Playground, people: &str) -> String {
+    let out = playground.text_path(&format!("list-{people}"));
+    playground.cli().run(&["generate", "lists", "--people", people, "--seed", "1", "--out", &out]).ok();
+    format!("{out}/list.csv")
 }
 
-fn listed(cli: &Cli) -> Vec<String> {
+/// Brings such a one in.
+pub fn import(playground: &Playground, people: &str) -> Value {
+    playground.cli().json(&["import", "--format", "csv", "--source", "wanted", &list(playground, people)])
+}
+
+pub fn listed(cli: &Cli) -> Vec<String> {
     cli.run(&["lookout", "list", "--all"]).ok().lines().iter().map(id_of).collect()
 }
 
@@ -118,6 +123,7 @@ fn a_move_goes_on_when_its_mover_dies_is_stopped_half_way_and_undone_and_a_new_n
     assert_eq!(rest.iter().map(id_of).collect::<Vec<_>>(), all[250..], "a list goes on where it was");
 
     playground.restart(leader);
+    playground.wait_ready(leader);
     let address = playground.add_node(4, &[]);
     cli.json(&["placement", "apply", "--add", &address]);
     let slots = stopped["groups"][2]["slots"].as_str().unwrap();

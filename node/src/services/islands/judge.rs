@@ -129,7 +129,7 @@ impl Api {
         }
         if late_hits > 0 {
             self.0.metrics.island.late_hits.inc_by(late_hits);
-            tracing::warn!(late_hits, "an island had missed lookouts (`portcullis island late-hits`)");
+            tracing::warn!(event = "alarm", late_hits, "an island had missed lookouts (`portcullis island late-hits`)");
         }
         Ok(cases.len())
     }

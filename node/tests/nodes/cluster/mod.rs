@@ -10,6 +10,7 @@ use futures_util::Stream;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::principal::{ClassId, Principal};
+use model::ailment::Room;
 use model::envelope::Caller;
 use model::ids::{ClusterId, GroupId, NodeId, RequestId};
 use model::record::Dataset;
@@ -18,7 +19,7 @@ use model::time::{Clock, Entropy, UnixMillis};
 use portcullis_node::Node;
 use portcullis_node::config::{Capacity, Config, INDEX_LINGER, Start};
 use portcullis_node::cut::{Cut, Cuts};
-use portcullis_node::env::{Env, SystemClock, SystemEntropy};
+use portcullis_node::env::{Env, Gauges, SystemClock, SystemEntropy};
 use proto::transport::BoxFuture;
 use proto::v1;
 use raft::groups::Timings;
@@ -54,11 +55,24 @@ pub struct Disk {
     memory: MemoryEngine,
     open: watch::Sender<bool>,
     waiting: Arc<AtomicUsize>,
+    /// What its machine says that it has left.
+    pub room: watch::Sender<Room>,
+}
+
+impl Gauges for Disk {
+    fn room(&self) -> Room {
+        *self.room.borrow()
+    }
 }
 
 impl Disk {
     fn new() -> Self {
-        Self { memory: MemoryEngine::default(), open: watch::Sender::new(true), waiting: Arc::default() }
+        Self {
+            memory: MemoryEngine::default(),
+            open: watch::Sender::new(true),
+            waiting: Arc::default(),
+            room: Default::default(),
+        }
     }
 
     /// Holds up every sync that has not ended.
@@ -318,13 +332,20 @@ impl Cluster {
                 card_policies: Default::default(),
                 zone: "default".into(),
                 island: Default::default(),
+                bind: None,
+                backups: Default::default(),
+                disk_reserve: 0,
                 level: model::level::Level::NEWEST,
                 index_linger: INDEX_LINGER,
                 cuts: self.cuts.clone(),
                 witnesses: Default::default(),
             };
             let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-            let env = Env { clock: clock.clone(), ..Env::in_memory(Arc::new(disk.clone())) };
+            let env = Env {
+                clock: clock.clone(),
+                gauges: Some(Arc::new(disk.clone())),
+                ..Env::in_memory(Arc::new(disk.clone()))
+            };
             let node = runtime.block_on(Node::start(config, env)).unwrap();
             self.nodes.push(Some((node, runtime)));
         }

@@ -142,6 +142,7 @@ impl Cluster {
             for (node, address) in &self.members {
                 let channel = Channel::from_shared(format!("http://{address}")).unwrap().connect().await.unwrap();
                 let route = peer::Route {
+                    epoch: Default::default(),
                     cluster: CLUSTER.0.to_vec().into(),
                     from: if *node == NodeId(1) { 2 } else { 1 },
                     to: node.0,

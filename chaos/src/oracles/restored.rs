@@ -1,0 +1,154 @@
+//! Restored: a backup has all that was committed when it was asked for, whatever befell its node. What is restored of one moment has every
+//! version of every record up to there, in the group that answers for it, and has lost no event on its way. Groups of any moments, of any
+//! nodes, are made to agree: every lane goes on where its receiver stands.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use model::backup::{Plan, Wish};
+use model::ids::{GroupId, NodeId, SlotId};
+use model::outbox::{Destination, Lane};
+use model::scale::Holdings;
+use node::backup::{Archive, BackupError, Found, Picks, rehearse};
+use raft::restore::{RestoreError, Restoring};
+use raft::storage::memory::MemoryEngine;
+
+use super::{Case, Findings};
+use crate::host::keyring;
+use crate::rng::Rng;
+
+/// Restores of one moment in a run; each costs as much as a node's share of it.
+const MOMENTS: usize = 2;
+
+type Judged<T = ()> = Result<T, Box<dyn std::error::Error>>;
+
+pub(super) fn judge(case: &Case<'_>) -> Findings {
+    judged(case).err().map(|what| (case.run.trace.now_ms(), what.to_string())).into_iter().collect()
+}
+
+fn judged(case: &Case<'_>) -> Judged {
+    let (mut all, mut rng) = (Vec::new(), Rng::new(case.run.world.seed, 20));
+    // A backup is a copy of what its node has: damage there is found when it is restored.
+    for (node, vault) in case.run.vaults.iter().filter(|(node, _)| !case.seen.rotted(**node)) {
+        let archive = Archive { vault: Arc::new(vault.clone()), ring: Arc::new(keyring()) };
+        for name in archive.backups()? {
+            let (found, fault) = archive.find(&name)?;
+            let found = fault.map_or(Ok(found), Err)?.ok_or("a backup has no manifest")?;
+            found.verify()?;
+            for (digest, manifest) in &found.chain.0 {
+                let begun_ms = vault.begun_ms(*digest);
+                let lacks = |((group, index), at_ms): &(&(GroupId, u64), &u64)| {
+                    **at_ms < begun_ms && manifest.groups.get(group).is_some_and(|part| part.end.index < *index)
+                };
+                if let Some(((group, index), at_ms)) = case.seen.applied_at.iter().find(lacks) {
+                    return Err(format!(
+                        "{name} of node {node} lacks, at {begun_ms} ms, entry {index} of {group} of {at_ms} ms"
+                    )
+                    .into());
+                }
+            }
+            all.push(found);
+        }
+    }
+    let mut moment = |among: &[&Found]| {
+        let mut found = Found::clone(rng.pick(among)?);
+        found.chain.0.truncate(rng.between(1, found.chain.0.len() as u64) as usize);
+        Some(found)
+    };
+    // One of the first second may be of before the cluster was set up.
+    all.retain(|found| {
+        found.chain.state(GroupId::Directory).is_some_and(|state| state.at.is_some_and(|at| at.index > 10))
+    });
+    let groups = |found: &Found| {
+        found.chain.last().map(|(_, last)| last.groups.keys().copied().collect::<Vec<_>>()).unwrap_or_default()
+    };
+    for _ in 0..MOMENTS {
+        let Some(found) = moment(&all.iter().collect::<Vec<_>>()) else { return Ok(()) };
+        let (restored, plan) = restore(&groups(&found).into_iter().map(|group| (group, found.clone())).collect())??;
+        if let Some(lost) = plan.may_be_lost.iter().find(|sentence| sentence.contains("lost on their way")) {
+            return Err(format!("of one moment: {lost}").into());
+        }
+        has_all_records(case, &restored, &plan)?;
+        lanes_go_on(&restored)?;
+        case.run.trace.mark("a backup was restored");
+    }
+    let of_any = |group: GroupId| {
+        Some((group, moment(&all.iter().filter(|it| it.chain.state(group).is_some()).collect::<Vec<_>>())?))
+    };
+    let picks =
+        all.iter().map(groups).max_by_key(Vec::len).unwrap_or_default().into_iter().filter_map(of_any).collect();
+    match restore(&picks)? {
+        Err(BackupError::Restore(RestoreError::Slots(_))) if !case.seen.adoptions.is_empty() => {}
+        Err(BackupError::Refused(why)) if why.contains("under a key that the directory") => {}
+        restored => {
+            lanes_go_on(&restored?.0)?;
+            case.run.trace.mark("groups of different moments were restored");
+        }
+    }
+    Ok(())
+}
+
+fn restore(picks: &Picks) -> Judged<Result<(Restoring, Plan), BackupError>> {
+    let members = [(NodeId(1_000), "restored:1".to_string())].into();
+    let wish = Wish { reason: String::new(), planned: Default::default(), members, turned_back: BTreeMap::new() };
+    let runtime = tokio::runtime::Builder::new_current_thread().build()?;
+    Ok(runtime.block_on(rehearse(Arc::new(MemoryEngine::default()), picks, wish, &|_, _| {})))
+}
+
+fn holdings(restored: &Restoring) -> Judged<Holdings> {
+    let first = restored.read(GroupId::Directory, |state| state.slot_map())?.ok_or("there is no map of slots")?;
+    let moved = |group| Ok((group, Arc::new(restored.read(group, |state| state.moved())?)));
+    Ok(Holdings {
+        first,
+        groups: restored.groups().filter(|group| group.is_records()).map(moved).collect::<Judged<_>>()?,
+    })
+}
+
+fn has_all_records(case: &Case<'_>, restored: &Restoring, plan: &Plan) -> Judged {
+    let holdings = holdings(restored)?;
+    for ((id, version), seen) in case.seen.versions.iter().chain(&case.seen.beside) {
+        let owner = holdings.taker(id.slot()).ok_or_else(|| format!("nobody takes writes to slot {}", id.slot().0))?;
+        let is_due = plan.sources.get(&seen.group).is_some_and(|source| seen.index <= source.index);
+        if is_due && restored.read(owner, |state| state.version(seen.record.header.dataset, *id, *version))?.is_none() {
+            return Err(
+                format!("{owner} lacks version {version} of {id}, of entry {} of {}", seen.index, seen.group).into()
+            );
+        }
+    }
+    Ok(())
+}
+
+fn lanes_go_on(restored: &Restoring) -> Judged {
+    let holdings = holdings(restored)?;
+    let owner =
+        |slot: SlotId| if slot.0 < model::limits::SLOTS { holdings.taker(slot) } else { Some(GroupId::Directory) };
+    let receiver = |lane: Lane| match lane.to {
+        Destination::Group(group) => Some(group),
+        Destination::Slot(slot) => owner(slot),
+    };
+    // By lane: the receiver's cursor, the sender's last number, and the numbers that wait.
+    let mut lanes: BTreeMap<Lane, (u64, u64, Vec<u64>)> = BTreeMap::new();
+    for group in restored.groups() {
+        let (cursors, posted, waiting) = restored.read(group, |state| {
+            Ok((state.all_cursors()?, state.all_posted()?, state.outbox(usize::MAX, |_| true)?))
+        })?;
+        cursors
+            .into_iter()
+            .filter(|(lane, _)| receiver(*lane) == Some(group))
+            .for_each(|(lane, at)| lanes.entry(lane).or_default().0 = at);
+        posted
+            .into_iter()
+            .filter(|(lane, _)| owner(lane.from) == Some(group))
+            .for_each(|(lane, at)| lanes.entry(lane).or_default().1 = at);
+        waiting.into_iter().for_each(|posted| lanes.entry(posted.lane).or_default().2.push(posted.sequence));
+    }
+    let is_stuck = |(_, (cursor, posted, waiting)): &(Lane, (u64, u64, Vec<u64>))| {
+        cursor > posted || !waiting.iter().copied().filter(|number| number > cursor).eq(cursor + 1..=*posted)
+    };
+    match lanes.into_iter().find(is_stuck) {
+        Some((lane, (cursor, posted, waiting))) => {
+            Err(format!("{lane:?} was taken up to {cursor} and posted up to {posted}; {waiting:?} wait").into())
+        }
+        None => Ok(()),
+    }
+}

@@ -1,0 +1,83 @@
+//! Where a simulated node keeps its backups: a device that outlives its crashes, and knows when each manifest was asked for.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use model::backup::Digest;
+
+use crate::trace::Trace;
+
+/// The vault of one node; clones share it.
+#[derive(Clone)]
+pub struct Vault {
+    inner: Arc<Mutex<Inner>>,
+    trace: Trace,
+}
+
+#[derive(Default)]
+struct Inner {
+    files: BTreeMap<String, Vec<u8>>,
+    /// When a manifest was last read, as a node does before it adds to a backup.
+    looked_ms: u64,
+    /// That time, of each manifest that was written.
+    begun_ms: BTreeMap<Digest, u64>,
+}
+
+impl Vault {
+    /// An empty one.
+    pub fn new(trace: Trace) -> Self {
+        Self { inner: Arc::default(), trace }
+    }
+
+    fn inner(&self) -> MutexGuard<'_, Inner> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A true time before which its node had not begun to gather what a manifest has.
+    pub fn begun_ms(&self, manifest: Digest) -> u64 {
+        self.inner().begun_ms.get(&manifest).copied().unwrap_or(0)
+    }
+}
+
+fn is_manifest(name: &str) -> bool {
+    name.ends_with(".manifest")
+}
+
+impl node::backup::Vault for Vault {
+    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
+        let mut inner = self.inner();
+        let file = inner.files.get(name).cloned();
+        if file.is_some() && is_manifest(name) {
+            inner.looked_ms = self.trace.now_ms();
+        }
+        Ok(file)
+    }
+
+    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        let mut inner = self.inner();
+        if is_manifest(name) {
+            let looked_ms = inner.looked_ms;
+            inner.begun_ms.insert(Digest::of(bytes), looked_ms);
+        }
+        inner.files.insert(name.to_string(), bytes.to_vec());
+        Ok(())
+    }
+
+    fn list(&self, folder: &str) -> io::Result<Vec<String>> {
+        let inner = self.inner();
+        let within = |(own, file)| if folder.is_empty() { Some(own) } else { (own == folder).then_some(file) };
+        let names: BTreeSet<&str> =
+            inner.files.keys().filter_map(|name| name.split_once('/')).filter_map(within).collect();
+        Ok(names.into_iter().map(str::to_string).collect())
+    }
+
+    fn remove(&self, name: &str) -> io::Result<()> {
+        self.inner().files.retain(|own, _| own != name && own.split_once('/').is_none_or(|(folder, _)| folder != name));
+        Ok(())
+    }
+
+    fn place(&self) -> String {
+        "the vault".to_string()
+    }
+}

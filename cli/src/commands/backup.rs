@@ -1,0 +1,125 @@
+//! `backup`: how the nodes' backups stand, a new one now, and a person's signature under the plan of a restore.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use client::{Client, ClientError};
+use futures_util::future::join_all;
+use model::access::function::Function;
+use model::audit::note::Note;
+use model::backup::Plan;
+use model::limits::DEADLINE_MAX_MS;
+
+use crate::context::Globals;
+use crate::error::CliError;
+use crate::files::write_atomically;
+use crate::progress::Progress;
+use crate::signing_key;
+use crate::view::backup::{Approved, Backups, Kept};
+
+/// Between two looks at how far it is.
+const LOOK: Duration = Duration::from_millis(300);
+/// A node that says nothing within this time is not there.
+const REACH_MAX: Duration = Duration::from_secs(5);
+
+/// The commands about backups.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = HELP)]
+pub enum Command {
+    /// Of each node of the context: its newest backup, and up to when that is complete.
+    Status,
+    /// Have each node that keeps backups take a new one, and wait for them.
+    Now {
+        /// Wait for so long, and end with exit code 1 if one is not done by then. It goes on in any case.
+        #[arg(long, value_name = "SECONDS", default_value_t = 86_400)]
+        wait: u64,
+    },
+    /// Sign the plan of a restore with your signing key, once you have read what may be lost. It needs no cluster.
+    Approve {
+        /// As `portcullis-node restore plan` printed it; the signature is added to the file.
+        plan: PathBuf,
+        /// Sign it. Without this it is shown alone.
+        #[arg(long)]
+        accept_the_loss: bool,
+    },
+}
+
+const HELP: &str = "A node that was started with --backup-dir backs up by itself: all states once a day, and the logs every few seconds.
+`portcullis-node backup --help` checks backups, and `portcullis-node restore --help` makes a new cluster of them.
+
+Examples:
+  portcullis backup status
+  portcullis backup now
+  portcullis backup approve plan.txt --accept-the-loss
+JSON: {\"nodes\":[{\"endpoint\",\"node\"|null,\"keeps\",\"newest\"|null,\"begun\"|null,\"complete_until\"|null,\"oldest\"|null,\"failure\"|null}]}";
+
+/// Runs one of them.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    let backups = match command {
+        Command::Status => status(&globals.client_for(Function::ClusterStatus)?).await?,
+        Command::Now { wait } => now(&globals.client_for(Function::ClusterAdministration)?, wait).await?,
+        Command::Approve { plan, accept_the_loss } => return approve(globals, &plan, accept_the_loss),
+    };
+    globals.output.show(&backups, Backups::to_text)
+}
+
+fn endpoint(node: &Client) -> String {
+    node.config().endpoints.concat()
+}
+
+/// Fails where no node answers.
+async fn status(client: &Client) -> Result<Backups, CliError> {
+    let nodes = client.per_endpoint(REACH_MAX);
+    let mut answers = join_all(nodes.iter().map(Client::backup_status)).await;
+    if answers.iter().all(Result::is_err) {
+        answers.pop().transpose()?;
+    }
+    let kept = |(node, answer): (&Client, Result<_, ClientError>)| Kept::of(endpoint(node), answer);
+    Ok(Backups { nodes: nodes.iter().zip(answers).map(kept).collect() })
+}
+
+async fn now(client: &Client, wait: u64) -> Result<Backups, CliError> {
+    let (before, nodes) = (status(client).await?, client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)));
+    let mut waiting = Vec::new();
+    for (node, _) in nodes.iter().zip(&before.nodes).filter(|(_, kept)| kept.keeps) {
+        waiting.push((node, node.take_backup().await?.now_ms));
+    }
+    if waiting.is_empty() {
+        return Err(CliError::Failed("no node that answers keeps backups: start one with --backup-dir".to_string()));
+    }
+    let (begun, mut progress) = (Instant::now(), Progress::new("backup", waiting.len() as u64));
+    for (done, (node, asked)) in (0..).zip(waiting) {
+        loop {
+            match node.backup_status().await {
+                Ok(told) if told.begun_ms >= asked => break,
+                Ok(told) if told.failed_ms >= asked => {
+                    return Err(CliError::Failed(format!("the backup of node {} failed: {}", told.node, told.failure)));
+                }
+                _ if begun.elapsed().as_secs() >= wait => {
+                    return Err(CliError::Failed(format!("not done after {wait} s: see `portcullis backup status`")));
+                }
+                _ => progress.set(done, || endpoint(node)),
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+    drop(progress);
+    status(client).await
+}
+
+fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliError> {
+    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    let mut note =
+        Note::signed_or_not(text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
+    let plan: Plan = serde_json::from_str(&note.text)
+        .map_err(|error| CliError::Usage(format!("{} is no plan of a restore: {error}", path.display())))?;
+    if is_accepted {
+        let missing = || CliError::Usage("the context names no signing key (`portcullis signing-key`)".to_string());
+        let signature = signing_key::read(&globals.acting()?.signing_key.ok_or_else(missing)?)?.sign(&note.text, 0);
+        note = note.with(signature);
+        note.signatures.sort_by(|one, other| one.name.cmp(&other.name));
+        write_atomically(path, note.to_string().as_bytes())?;
+    }
+    let signed_by = note.signatures.into_iter().map(|signature| signature.name).collect();
+    globals.output.show(&Approved { plan, signed_by }, Approved::to_text)
+}

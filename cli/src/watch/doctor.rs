@@ -1,0 +1,454 @@
+//! The rules of `portcullis doctor`: from what was seen to what is wrong and what to do. What was not seen is said, and never taken for well.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+
+use client::v1;
+use model::time::UnixMillis;
+use serde::{Deserialize, Serialize};
+
+use super::{Seen, best_view};
+
+const DAY_MS: u64 = 24 * 3_600_000;
+/// A certificate that ends within this time is to be renewed.
+const CERTIFICATE_MS: u64 = 7 * DAY_MS;
+/// A clock that differs by so much from the others is wrong, whatever the way of its answer took.
+const CLOCK_MS: i64 = 2_000;
+/// A replica, or an index, that lacks so many entries is far behind.
+const BEHIND_ENTRIES: u64 = 1_000;
+/// A copy of so many seconds is no longer one that answers.
+const COPY_SECONDS: f64 = 5.0;
+/// A backup that lacks so much has stopped.
+const BACKUP_MS: u64 = 30 * 60_000;
+/// Descriptors that a node needs at least: its states keep every file open, and a thousand handshakes may be under way.
+const DESCRIPTORS_LEAST: f64 = 4_096.0;
+/// Hundredths of its bound at which a spool is near it.
+const SPOOL_PERCENT: f64 = 80.0;
+
+/// How bad it is.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Severity {
+    /// Something is not served, or one more loss would stop it.
+    Fault,
+    /// It will be one if nobody acts.
+    Warning,
+}
+
+/// One thing that is wrong.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+pub struct Finding {
+    pub severity: Severity,
+    /// Stable, for scripts.
+    pub code: &'static str,
+    pub node: Option<u64>,
+    pub what: String,
+    pub remedy: &'static str,
+}
+
+/// All of them, the worst first.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]
+pub struct Diagnosis {
+    pub findings: Vec<Finding>,
+    /// What could not be looked at, and why.
+    pub unseen: Vec<String>,
+}
+
+/// What was seen of a cluster.
+#[derive(Debug, Clone, Default)]
+pub struct Cluster {
+    pub seen: Vec<Seen>,
+    /// Endpoints that did not answer, each with why.
+    pub silent: Vec<(String, String)>,
+    /// None: no node told it.
+    pub placement: Option<v1::PlacementResponse>,
+    /// A list that was not imported for so many days is stale.
+    pub list_days: u64,
+}
+
+/// What `portcullis-node inspect --check` says of a directory.
+#[derive(Debug, Clone, Deserialize)]
+pub struct Directory {
+    pub node: u64,
+    /// The process that runs on it.
+    pub in_use_by: Option<u32>,
+    /// By store, what is wrong with it.
+    pub damage: BTreeMap<String, String>,
+}
+
+impl Diagnosis {
+    fn fault(&mut self, code: &'static str, node: Option<u64>, what: String, remedy: &'static str) {
+        self.findings.push(Finding { severity: Severity::Fault, code, node, what, remedy });
+    }
+
+    fn warning(&mut self, code: &'static str, node: Option<u64>, what: String, remedy: &'static str) {
+        self.findings.push(Finding { severity: Severity::Warning, code, node, what, remedy });
+    }
+
+    /// Of a cluster that runs.
+    pub fn of_cluster(cluster: &Cluster) -> Self {
+        let mut found = Self::default();
+        found.members(cluster);
+        found.groups(&cluster.seen);
+        for seen in &cluster.seen {
+            found.machine(seen, &cluster.seen);
+            found.work(seen);
+        }
+        found.upkeep(cluster);
+        found.findings.sort();
+        found.findings.dedup();
+        found
+    }
+
+    /// Of the directory that a node, perhaps a certain one, is to start on.
+    pub fn of_directory(Directory { node, in_use_by, damage }: Directory, meant_for: Option<u64>) -> Self {
+        let mut found = Self::default();
+        if let Some(other) = meant_for.filter(|other| *other != node) {
+            let what = format!("the directory is that of node {node}, not of node {other}");
+            found.fault(
+                "shared-directory",
+                Some(other),
+                what,
+                "give each node a --data-dir of its own; never copy one",
+            );
+        }
+        if let Some(pid) = in_use_by {
+            found.unseen.push(format!("its stores were not read: process {pid} runs on them, and no second node can"));
+        }
+        for (store, reason) in damage {
+            let remedy = "check the device; remove the node and join a new one (`portcullis placement replace`), or restore if no other has it";
+            found.fault("corrupt-file", Some(node), format!("{store} is damaged: {reason}"), remedy);
+        }
+        found
+    }
+
+    /// Who is there, and who hears whom.
+    fn members(&mut self, Cluster { seen, silent, .. }: &Cluster) {
+        self.unseen.extend(silent.iter().map(|(endpoint, why)| format!("the node at {endpoint}: {why}")));
+        let members: BTreeMap<u64, &String> =
+            seen.iter().flat_map(|it| &it.now.status.nodes).map(|it| (it.node, &it.address)).collect();
+        for (node, address) in members {
+            let own = seen.iter().find(|it| it.node() == node);
+            if own.is_none() && !silent.iter().any(|(endpoint, _)| endpoint == address) {
+                self.unseen.push(format!("node {node} at {address} is not among the context's endpoints"));
+            }
+            let others = seen.iter().filter(|it| it.node() != node).flat_map(|it| &it.now.status.nodes);
+            let words: Vec<bool> = others.filter(|it| it.node == node).map(|it| it.reachable).collect();
+            if words.is_empty() || words.contains(&true) {
+                continue;
+            }
+            let votes = seen.iter().flat_map(|it| &it.now.status.groups).any(|group| group.voters.contains(&node));
+            let (code, role) = if votes { ("lost-voter", "votes") } else { ("lost-learner", "learns") };
+            let (what, remedy) = match own {
+                None => (
+                    "no other reaches it",
+                    "start it, and read its log; if it is gone for good, `portcullis placement replace`",
+                ),
+                Some(_) => ("it runs, and no other reaches it", "look at its line, the firewall and its certificate"),
+            };
+            self.fault(code, Some(node), format!("it {role} at {address}, and {what}"), remedy);
+        }
+        if seen.iter().map(|it| (&it.now.status.cluster_id, &it.now.status.epoch)).collect::<BTreeSet<_>>().len() > 1 {
+            let what = "the endpoints are of different clusters, or of before and after a restore".to_string();
+            self.fault(
+                "two-clusters",
+                None,
+                what,
+                "stop the old nodes and revoke their certificates, and mend the contexts",
+            );
+        }
+    }
+
+    fn groups(&mut self, seen: &[Seen]) {
+        let names: BTreeSet<&String> = seen.iter().flat_map(|it| &it.now.status.groups).map(|it| &it.group).collect();
+        for (best, group) in names.into_iter().filter_map(|name| best_view(seen, name)) {
+            let (name, label) = (&group.group, [("group", group.group.as_str())]);
+            if seen.iter().all(|it| it.now.samples.sum("group_has_leader", &label) == 0.0) {
+                let what = format!("{name} has no leader that is heard; its voters are {:?}", group.voters);
+                self.fault(
+                    "no-quorum",
+                    None,
+                    what,
+                    "bring a majority of them back; if they are gone for good, see `portcullis-node restore --help`",
+                );
+                continue;
+            }
+            let age = |node: u64| {
+                seen.iter()
+                    .find(|it| it.node() == node)
+                    .and_then(|it| it.now.samples.get("group_copy_age_seconds", &label))
+            };
+            let is_lost = |node: u64| best.now.status.nodes.iter().any(|it| it.node == node && !it.reachable);
+            for node in group.voters.iter().chain(&group.learners).copied().filter(|node| !is_lost(*node)) {
+                let lacks = group
+                    .lag
+                    .iter()
+                    .find(|lag| lag.node == node)
+                    .map_or(0, |lag| group.committed.saturating_sub(lag.matched));
+                let what = match age(node) {
+                    _ if lacks >= BEHIND_ENTRIES => format!("it lacks {lacks} entries of {name}"),
+                    Some(age) if !(0.0..COPY_SECONDS).contains(&age) => format!("its copy of {name} is not fresh"),
+                    _ => continue,
+                };
+                self.warning(
+                    "lagging-replica",
+                    Some(node),
+                    what,
+                    "wait if it has just come; else look at its line and its disk (`portcullis top`)",
+                );
+            }
+            let waiting = [&best.before, &best.now].map(|report| report.samples.sum("group_outbox_messages", &label));
+            if waiting.iter().all(|count| *count > 0.0) && best.rose("group_outbox_delivered_total", &label) == 0.0 {
+                let what = format!("{} messages of {name} wait, and none gets through", waiting[1]);
+                self.fault(
+                    "stuck-outbox",
+                    Some(best.node()),
+                    what,
+                    "mend the group that has no quorum, or whose log has split; nothing is lost meanwhile",
+                );
+            }
+        }
+    }
+
+    /// Disk, memory, descriptors, clock, certificate.
+    fn machine(&mut self, seen: &Seen, all: &[Seen]) {
+        let (node, samples) = (Some(seen.node()), &seen.now.samples);
+        let ails = |ailment| samples.sum("node_ailing", &[("ailment", ailment)]) > 0.0;
+        let of =
+            |resource| ["resource_used", "resource_limit"].map(|name| samples.sum(name, &[("resource", resource)]));
+        let mebibytes = |resource| of(resource).map(|bytes| bytes as u64 >> 20);
+        for resource in ["disk", "memory", "descriptors"].into_iter().filter(|resource| of(resource)[1] == 0.0) {
+            self.unseen.push(format!("the {resource} of node {}: its system does not tell", seen.node()));
+        }
+        if ails("disk-full") {
+            let [used, all] = mebibytes("disk");
+            let what = format!(
+                "{} MiB are free of its disk, less than its reserve; lists and loads are refused",
+                all.saturating_sub(used)
+            );
+            self.fault("disk-full", node, what, "make room or enlarge the device; delete nothing in its directory");
+        }
+        if ails("disk-slow") {
+            let what = "syncs of its log take more than half a second".to_string();
+            self.fault(
+                "disk-slow",
+                node,
+                what,
+                "look at the device and at who else uses it; it leads nothing meanwhile",
+            );
+        }
+        if ails("memory") {
+            let [used, all] = mebibytes("memory");
+            self.fault(
+                "memory",
+                node,
+                format!("it holds {used} of {all} MiB"),
+                "give it more, or restart it with a lower --storage-memory",
+            );
+        }
+        let [used, limit] = of("descriptors");
+        if ails("descriptors") || (1.0..DESCRIPTORS_LEAST).contains(&limit) {
+            let what = format!("it may open {limit} files and connections, and has {used}");
+            self.fault("descriptors", node, what, "raise its hard limit (LimitNOFILE=65536) and restart it");
+        }
+        // This machine's clock is one among them.
+        let mut clocks: Vec<i64> = all.iter().map(|it| it.now.ahead_ms).chain([0]).collect();
+        clocks.sort_by_key(|ahead| {
+            (all.iter().filter(|it| (it.now.ahead_ms - ahead).abs() >= CLOCK_MS).count(), ahead.abs())
+        });
+        let off = seen.now.ahead_ms - clocks[0];
+        if off.abs() >= CLOCK_MS || ails("clock") {
+            self.fault(
+                "wrong-clock",
+                node,
+                format!("its clock is {off:+} ms from the others"),
+                "mend its time service",
+            );
+        }
+        let ends = samples.sum("certificate_expiry_timestamp_seconds", &[]) as u64 * 1_000;
+        let issue =
+            "issue another (`portcullis pki issue`) and put it in place of the old one; it is read without a restart";
+        match seen.now.told.certificate_fault.as_str() {
+            "" if (1..seen.now.told.now_ms + CERTIFICATE_MS).contains(&ends) => {
+                self.warning(
+                    "stale-certificate",
+                    node,
+                    format!("its certificate ends at {}", UnixMillis(ends).rfc3339_seconds()),
+                    issue,
+                );
+            }
+            "" => {}
+            fault => {
+                self.fault("refused-certificate", node, format!("its peers refuse its certificate: {fault}"), issue)
+            }
+        }
+    }
+
+    /// Index, audit log, island.
+    fn work(&mut self, seen: &Seen) {
+        let (node, samples) = (Some(seen.node()), &seen.now.samples);
+        for (group, lag) in samples
+            .values("index_lag_entries", "group")
+            .iter()
+            .map(|group| (group, samples.sum("index_lag_entries", &[("group", group)])))
+        {
+            if lag as u64 >= BEHIND_ENTRIES {
+                let what = format!("its index of {group} lacks {lag} entries; questions find all, and are slow");
+                self.warning(
+                    "index-behind",
+                    node,
+                    what,
+                    "wait for the import or move to end, or slow it; else read its log",
+                );
+            }
+        }
+        let unpublished = samples.values("audit_unpublished", "reason");
+        let diverges =
+            ["alone", "split", "turned-back", "disowned"].into_iter().find(|reason| unpublished.contains(*reason));
+        if let Some(reason) = diverges.or((samples.sum("audit_split", &[]) > 0.0).then_some("split")) {
+            let what = format!("the audit log is not the same everywhere, and nothing is signed ({reason})");
+            self.fault(
+                "divergent-root",
+                None,
+                what,
+                "keep every node's directory as evidence; `portcullis audit verify` says who differs",
+            );
+        }
+        let (away, remedy) = (
+            samples.sum("audit_witnesses_away", &[]),
+            "look at the witnesses of --witnesses, and that they have the log's key",
+        );
+        if unpublished.contains("no-witness") {
+            self.fault(
+                "witness-unreachable",
+                node,
+                "too few witnesses answer, and no checkpoint is published".to_string(),
+                remedy,
+            );
+        } else if away > 0.0 {
+            self.warning("witness-unreachable", node, format!("{away} of its witnesses did not cosign"), remedy);
+        }
+        let [spooled, bound, alone, ready] =
+            ["spooled", "spool_limit", "alone", "ready"].map(|name| samples.sum(&format!("island_{name}"), &[]));
+        if bound > 0.0 && spooled * 100.0 >= bound * SPOOL_PERCENT {
+            let what = format!("its spools hold {spooled} of {bound} events; at that the island closes");
+            self.fault("spool-near-bound", node, what, "mend the line, or restart it with a higher --spool-events");
+        }
+        if bound > 0.0 && ready == 0.0 {
+            self.warning(
+                "island-not-ready",
+                node,
+                "it could not answer without its line".to_string(),
+                "`portcullis island status` says why",
+            );
+        } else if alone > 0.0 {
+            self.warning(
+                "island",
+                node,
+                "it answers as an island".to_string(),
+                "mend its line, and then read `portcullis island late-hits`",
+            );
+        }
+    }
+
+    /// Level, placement, lists, backups.
+    fn upkeep(&mut self, Cluster { seen, placement, list_days, .. }: &Cluster) {
+        let told = || seen.iter().map(|it| &it.now.told);
+        let (level, newest) =
+            (told().map(|it| it.level).max().unwrap_or(0), told().map(|it| it.known_level).max().unwrap_or(0));
+        let older: Vec<&Seen> = seen.iter().filter(|it| it.now.told.known_level < newest).collect();
+        for it in &older {
+            let what = format!("its program knows feature level {}, and others know {newest}", it.now.told.known_level);
+            self.warning(
+                "feature-level",
+                Some(it.node()),
+                what,
+                "finish the upgrade, or go back on all nodes (`portcullis upgrade status`)",
+            );
+        }
+        if older.is_empty() && level < newest {
+            let what = format!("the cluster is at feature level {level}, and its nodes know {newest}");
+            self.warning("feature-level", None, what, "`portcullis upgrade raise`, once the new program is trusted");
+        }
+        match placement {
+            None => self.unseen.push("the placement: no node told it".to_string()),
+            Some(placement) if !placement.waits.is_empty() => {
+                let what = format!("the placement goes no further: {}", placement.waits);
+                self.fault(
+                    "placement-stuck",
+                    None,
+                    what,
+                    "bring back whom it waits for, or `portcullis placement apply` anew",
+                );
+            }
+            Some(_) => {}
+        }
+        let Some(latest) = told().max_by_key(|it| it.lists.iter().map(|list| list.begun_ms.max(list.ended_ms)).max())
+        else {
+            return;
+        };
+        let age = |ms: u64| latest.now_ms.saturating_sub(ms);
+        for v1::ListImport { source, begun_ms, ended_ms } in &latest.lists {
+            let what = match ended_ms {
+                0 if age(*begun_ms) >= DAY_MS => format!(
+                    "the import of {source} that began at {} never ended",
+                    UnixMillis(*begun_ms).rfc3339_seconds()
+                ),
+                1.. if age(*ended_ms) >= list_days * DAY_MS => {
+                    format!("{source} was last imported at {}", UnixMillis(*ended_ms).rfc3339_seconds())
+                }
+                _ => continue,
+            };
+            self.warning(
+                "stale-list",
+                None,
+                what,
+                "look at what feeds it, and import it again: whoever was added since is not found",
+            );
+        }
+        let kept = || told().filter_map(|it| it.backups.as_ref()).filter(|backups| backups.keeps);
+        if let Some(backups) = kept().find(|backups| !backups.warning.is_empty()) {
+            self.fault(
+                "unrestorable-backup",
+                None,
+                backups.warning.clone(),
+                "put their keys on record now; after a loss nobody can",
+            );
+        }
+        let remedy = "give a node --backup-dir; `portcullis backup status` says why one fails";
+        match kept().map(|backups| backups.complete_ms).max() {
+            None => self.warning("missing-backup", None, "no node that answered keeps backups".to_string(), remedy),
+            Some(0) => self.fault("missing-backup", None, "there is no backup yet".to_string(), remedy),
+            Some(ms) if age(ms) >= BACKUP_MS => self.fault(
+                "missing-backup",
+                None,
+                format!("the backups end at {}", UnixMillis(ms).rfc3339_seconds()),
+                remedy,
+            ),
+            Some(_) => {}
+        }
+    }
+
+    /// How many of the findings are faults.
+    pub fn faults(&self) -> usize {
+        self.findings.iter().filter(|finding| finding.severity == Severity::Fault).count()
+    }
+
+    /// Each finding with its remedy, and what was not seen.
+    pub fn to_text(&self) -> String {
+        let mut text = String::new();
+        for Finding { severity, code, node, what, remedy } in &self.findings {
+            let (word, node) = (
+                if *severity == Severity::Fault { "FAULT" } else { "warning" },
+                node.map(|node| format!(", node {node}")),
+            );
+            let _ = writeln!(text, "{word} {code}{}: {what}\n    -> {remedy}", node.unwrap_or_default());
+        }
+        self.unseen.iter().for_each(|unseen| text += &format!("not seen: {unseen}\n"));
+        text + match (self.findings.is_empty(), self.unseen.is_empty()) {
+            (true, true) => "Nothing is wrong that these checks can find.",
+            (true, false) => "Nothing is wrong with what was seen; not all was.",
+            (false, _) => "",
+        }
+    }
+}

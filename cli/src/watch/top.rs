@@ -1,0 +1,196 @@
+//! One picture of the cluster: its nodes, its groups, and the calls since the picture before.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write;
+
+use serde::Serialize;
+
+use super::Seen;
+
+/// Outcomes of a call that are the cluster's fault and not the caller's.
+const FAILURES: [&str; 7] =
+    ["unavailable", "audit-unavailable", "island-closed", "outcome-unknown", "deadline", "busy", "internal"];
+/// The gauges of what waits at a node.
+const QUEUES: [&str; 5] = ["admission_waiting", "searches_waiting", "audit_queue", "group_proposals", "log_sync_queue"];
+
+/// The picture.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Frame {
+    pub time: String,
+    pub nodes: Vec<Node>,
+    /// Endpoints that do not answer.
+    pub silent: Vec<String>,
+    pub groups: Vec<Group>,
+    pub calls: Vec<Call>,
+}
+
+/// A node that answers.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Node {
+    pub node: u64,
+    pub endpoint: String,
+    /// `ready`, `island` or `not-ready`.
+    pub state: &'static str,
+    pub calls_per_second: f64,
+    /// By the name of the queue's metric.
+    pub waiting: BTreeMap<&'static str, u64>,
+    pub spooled: u64,
+    pub disk_free_bytes: Option<u64>,
+    pub memory_bytes: Option<u64>,
+    pub ailments: BTreeSet<String>,
+}
+
+/// A group, by the word of its leader, or else of the node that has most of it.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Group {
+    pub group: String,
+    pub leader: Option<u64>,
+    pub term: u64,
+    pub entries_per_second: f64,
+    /// By member, the entries that its leader does not know it to have.
+    pub lag: BTreeMap<u64, u64>,
+    pub outbox: u64,
+    /// Of the node whose index is furthest behind.
+    pub unindexed_entries: u64,
+}
+
+/// A call, over all nodes.
+#[derive(Debug, Clone, PartialEq, Serialize)]
+pub struct Call {
+    pub call: String,
+    pub per_second: f64,
+    pub failed_per_second: f64,
+    /// The bounds that half and 99 in 100 were within; None: beyond the highest.
+    pub p50_ms: Option<f64>,
+    pub p99_ms: Option<f64>,
+}
+
+impl Frame {
+    /// Of the nodes that answered.
+    pub fn of(time: String, seen: &[Seen], silent: Vec<String>) -> Self {
+        let groups: BTreeSet<&String> = seen.iter().flat_map(|it| &it.now.status.groups).map(|it| &it.group).collect();
+        let names: BTreeSet<String> = seen.iter().flat_map(|it| it.now.samples.values("calls_total", "call")).collect();
+        // Its own looks are not what it is to show.
+        let names = names.into_iter().filter(|name| name != "watch_report");
+        let mut calls: Vec<Call> = names.map(|name| call(seen, name)).filter(|call| call.per_second > 0.0).collect();
+        calls.sort_by(|one, other| other.per_second.total_cmp(&one.per_second));
+        let groups = groups.into_iter().filter_map(|name| group(seen, name)).collect();
+        Self { time, nodes: seen.iter().map(node).collect(), silent, groups, calls }
+    }
+
+    /// Three tables.
+    pub fn to_text(&self) -> String {
+        let mut text = format!(
+            "{}\n\n{:<5} {:<22} {:<10} {:>8} {:>8} {:>8} {:>10} {:>9}\n",
+            self.time, "node", "address", "state", "calls/s", "waiting", "spooled", "disk free", "memory"
+        );
+        let size = |bytes: Option<u64>, (unit, shift): (&str, u32)| {
+            bytes.map_or("?".to_string(), |bytes| format!("{} {unit}", bytes >> shift))
+        };
+        for Node {
+            node,
+            endpoint,
+            state,
+            calls_per_second: rate,
+            waiting,
+            spooled,
+            disk_free_bytes,
+            memory_bytes,
+            ailments,
+        } in &self.nodes
+        {
+            let (waiting, disk, memory) =
+                (waiting.values().sum::<u64>(), size(*disk_free_bytes, ("GiB", 30)), size(*memory_bytes, ("MiB", 20)));
+            let ailments: String = ailments.iter().map(|ailment| format!("  {}", ailment.to_uppercase())).collect();
+            let _ = writeln!(
+                text,
+                "{node:<5} {endpoint:<22} {state:<10} {rate:>8.1} {waiting:>8} {spooled:>8} {disk:>10} {memory:>9}{ailments}"
+            );
+        }
+        self.silent.iter().for_each(|endpoint| text += &format!("{:<5} {endpoint:<22} DOES NOT ANSWER\n", "?"));
+        let _ = writeln!(
+            text,
+            "\n{:<12} {:>6} {:>5} {:>10} {:>7} {:>10}  behind (node: entries)",
+            "group", "leader", "term", "entries/s", "outbox", "unindexed"
+        );
+        for Group { group, leader, term, entries_per_second: rate, lag, outbox, unindexed_entries: unindexed } in
+            &self.groups
+        {
+            let leader = leader.map_or("NONE".to_string(), |leader| leader.to_string());
+            let lag: String =
+                lag.iter().filter(|(_, lag)| **lag > 0).map(|(node, lag)| format!("  {node}: {lag}")).collect();
+            let _ = writeln!(text, "{group:<12} {leader:>6} {term:>5} {rate:>10.1} {outbox:>7} {unindexed:>10}{lag}");
+        }
+        let _ = writeln!(text, "\n{:<28} {:>8} {:>9} {:>10} {:>10}", "call", "calls/s", "failed/s", "p50 ms", "p99 ms");
+        for Call { call, per_second, failed_per_second, p50_ms, p99_ms } in &self.calls {
+            let [p50, p99] = [p50_ms, p99_ms].map(|bound| bound.map_or("more".to_string(), |ms| format!("<= {ms}")));
+            let _ = writeln!(text, "{call:<28} {per_second:>8.1} {failed_per_second:>9.1} {p50:>10} {p99:>10}");
+        }
+        text
+    }
+}
+
+fn node(seen: &Seen) -> Node {
+    let samples = &seen.now.samples;
+    let of = |name, resource| samples.get(name, &[("resource", resource)]).map(|bytes| bytes as u64);
+    let is_island = samples.sum("island_alone", &[]) > 0.0 && samples.sum("island_ready", &[]) > 0.0;
+    Node {
+        node: seen.node(),
+        endpoint: seen.endpoint.clone(),
+        state: if is_island {
+            "island"
+        } else if seen.now.status.ready {
+            "ready"
+        } else {
+            "not-ready"
+        },
+        calls_per_second: seen.rate("calls_total", &[]) - seen.rate("calls_total", &[("call", "watch_report")]),
+        waiting: QUEUES.into_iter().map(|queue| (queue, samples.sum(queue, &[]) as u64)).collect(),
+        spooled: samples.sum("island_spooled", &[]) as u64,
+        disk_free_bytes: of("resource_limit", "disk")
+            .zip(of("resource_used", "disk"))
+            .map(|(all, used)| all.saturating_sub(used)),
+        memory_bytes: of("resource_used", "memory"),
+        ailments: samples.values("node_ailing", "ailment"),
+    }
+}
+
+fn group(seen: &[Seen], name: &str) -> Option<Group> {
+    let label = [("group", name)];
+    let (best, status) = super::best_view(seen, name)?;
+    let is_led = best.now.samples.sum("group_has_leader", &label) > 0.0;
+    Some(Group {
+        group: name.to_string(),
+        leader: is_led.then_some(status.leader),
+        term: status.term,
+        entries_per_second: best.rate("group_applied_entries_total", &label),
+        lag: status.lag.iter().map(|lag| (lag.node, status.committed.saturating_sub(lag.matched))).collect(),
+        outbox: best.now.samples.sum("group_outbox_messages", &label) as u64,
+        unindexed_entries: seen
+            .iter()
+            .map(|it| it.now.samples.sum("index_lag_entries", &label) as u64)
+            .max()
+            .unwrap_or(0),
+    })
+}
+
+fn call(seen: &[Seen], name: String) -> Call {
+    let label = ("call", name.as_str());
+    let rate = |labels: &[(&str, &str)]| seen.iter().map(|it| it.rate("calls_total", labels)).sum::<f64>();
+    let within =
+        |bound: &str| seen.iter().map(|it| it.rose("call_seconds_bucket", &[label, ("le", bound)])).sum::<f64>();
+    let bounds: BTreeSet<String> =
+        seen.iter().flat_map(|it| it.now.samples.values("call_seconds_bucket", "le")).collect();
+    let quantile = |part: f64| {
+        let holding = bounds.iter().filter(|bound| within(bound) >= within("+Inf") * part);
+        let seconds = holding.filter_map(|bound| bound.parse::<f64>().ok()).filter(|seconds| seconds.is_finite());
+        seconds.min_by(f64::total_cmp).map(|seconds| (seconds * 1e6).round() / 1e3)
+    };
+    Call {
+        per_second: rate(&[label]),
+        failed_per_second: FAILURES.iter().map(|outcome| rate(&[label, ("outcome", outcome)])).sum(),
+        p50_ms: quantile(0.5),
+        p99_ms: quantile(0.99),
+        call: name.clone(),
+    }
+}

@@ -1,0 +1,147 @@
+"""Dashboards, rules and the table of metrics against a playground that a real Prometheus scrapes."""
+
+import json
+import os
+import re
+import signal
+import socket
+import subprocess
+import urllib.error
+import urllib.parse
+import urllib.request
+
+import yaml
+
+from .common import BIN, K8S, ROOT, Failed, eventually, need, need_programs, none, run, scratch, started
+from .rules import RULES, all_rules
+
+# Series that appear with their first event, which a cluster that is well does not have. These come when nodes are killed,
+OF_AN_OUTAGE = ("ALERTS", 'outcome="failed"', 'outcome=~"unavailable')
+# and of these it is shown only that the program has the name, and the operator guide the labels.
+UNPROVOKED = (
+    "portcullis_admission_refused_total",
+    "portcullis_audit_publish_failures_total",
+    "portcullis_budgets_spent_total",
+    "portcullis_reseal_failed_total",
+)
+SELECTOR = re.compile(r"\b(?:(?:job:)?portcullis_[\w:]+|ALERTS|up)\b(?:\{.*?\})?", re.S)
+GUIDE = ROOT / "docs/operator-guide.md"
+
+
+def get(url):
+    return urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url, timeout=30).read().decode()
+
+
+def ask(prometheus, query):
+    try:
+        answer = get(f"http://{prometheus}/api/v1/query?" + urllib.parse.urlencode({"query": query}))
+    except urllib.error.HTTPError as error:
+        raise Failed(f"{query}: {error.read().decode()}") from None
+    return [series["metric"] for series in json.loads(answer)["data"]["result"]]
+
+
+def panel_queries():
+    for path in sorted(K8S.glob("monitoring/dashboards/*.json")):
+        for target in (target for panel in json.loads(path.read_text())["panels"] for target in panel["targets"]):
+            yield target["expr"].replace("$job", "portcullis").replace("$node", ".*").replace("$__rate_interval", "1m")
+
+
+def all_answer(prometheus, excused, only=("",)):
+    """Every panel has a line with the labels that it is grouped by, and every selector of a panel or rule has a series."""
+    due = lambda query: any(part in query for part in only) and not any(part in query for part in excused)
+    panels, faults = list(panel_queries()), []
+    for query in filter(due, panels):
+        grouped = re.match(r"(?:histogram_quantile\S* )?\w+ by \((.*?)\)", query)
+        labels = set(grouped[1].split(", ")) - {"le"} if grouped else set()
+        if not any(labels <= set(series) for series in ask(prometheus, query)):
+            faults.append(f"no answer to {query}")
+    selectors = {it for query in panels + [rule["expr"] for rule in all_rules()] for it in SELECTOR.findall(query)}
+    none(faults + [f"no series {it}" for it in filter(due, selectors) if not ask(prometheus, it)])
+    return len(list(filter(due, panels)))
+
+
+def documented():
+    """The operator guide's table: kind and labels by name."""
+    table = {}
+    for names, kinds, labels in re.findall(r"^\| (`portcullis_[^|]*)\| ([^|]*)\|([^|]*)\|", GUIDE.read_text(), re.M):
+        names, kinds = re.findall(r"`(\w+)`", names), re.findall(r"\w+", kinds)
+        table |= {name: (kind, set(re.findall(r"\w+", labels))) for name, kind in zip(names, kinds * len(names))}
+    return table
+
+
+def reference_faults(texts):
+    table, program, served = documented(), (BIN / "portcullis-node").read_bytes(), "".join(texts)
+    for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", served, re.M):
+        labels = set(re.findall(r'(\w+)="', re.search(rf"^{name}(?:_count)?[{{ ].*", served, re.M)[0]))
+        if table.get(name) != (kind, labels):
+            yield f"the operator guide's table does not have {name} as a {kind} with labels {sorted(labels)}"
+    yield from (f"the node has no {name}" for name in [*table, *UNPROVOKED] if name.encode() not in program)
+    # A misspelt value, or one among several, finds nothing and is not missed.
+    known = set(re.findall(r'[`"]([\w.-]+)[`"]', GUIDE.read_text() + served))
+    for query in [*panel_queries(), *(rule["expr"] for rule in all_rules())]:
+        for selector in SELECTOR.findall(query):
+            if (name := re.sub(r"_(bucket|count)$", "", selector.partition("{")[0])).startswith("portcullis_"):
+                for label, values in re.findall(r'(\w+)=~?"(.*?)"', selector):
+                    if label not in ("job", "instance", "le"):
+                        if label not in table.get(name, ("", ()))[1] or not set(values.split("|")) <= known:
+                            yield f"neither served nor in the operator guide: {label}={values} of {name}"
+
+
+def free_address():
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        return f"127.0.0.1:{probe.getsockname()[1]}"
+
+
+def playground():
+    need("prometheus")
+    need_programs()
+    with scratch() as work:
+        command = [BIN / "portcullis", "playground", "--backups", "--data-dir", work / "data", "--ready-file", work / "ready.json"]
+        with started(work / "playground.log", *command):
+            nodes = eventually(lambda: json.loads((work / "ready.json").read_text()))["nodes"]
+            scraped = {"job_name": "portcullis", "static_configs": [{"targets": [node["http"] for node in nodes]}]}
+            often = {"scrape_interval": "2s", "evaluation_interval": "2s"}
+            (work / "prometheus.yml").write_text(yaml.safe_dump({"global": often, "rule_files": [str(RULES)], "scrape_configs": [scraped]}))
+            address = free_address()
+            flags = [f"--config.file={work}/prometheus.yml", f"--storage.tsdb.path={work}/series", f"--web.listen-address={address}"]
+            with started(work / "prometheus.log", "prometheus", *flags):
+                return well_ill_and_well(work, nodes, address)
+
+
+def well_ill_and_well(work, nodes, prometheus):
+    portcullis = [BIN / "portcullis", "--context", work / "data/context.json"]
+
+    def firing():
+        return {series["alertname"] for series in ask(prometheus, 'ALERTS{alertstate="firing"}')}
+
+    run(*portcullis, "generate", "border", "--people", "500", "--out", work / "border")
+    run(*portcullis, "replay", work / "border", "--concurrency", "4")
+    run(*portcullis, "screen", "--name", "Test Question")
+    # He may not, so a denial is counted.
+    subprocess.run([*portcullis, "--as", "auditor", "screen", "--name", "Test Question"], capture_output=True)
+    answered = eventually(lambda: all_answer(prometheus, OF_AN_OUTAGE + UNPROVOKED))
+    none(f"{alert} fires on a cluster that is well" for alert in firing())
+    texts = [get(f"http://{node['http']}/metrics") for node in nodes]
+
+    # The rules are those that are shipped, so this takes as long as they wait.
+    for node in nodes[1:]:
+        os.kill(node["pid"], signal.SIGKILL)
+    outage = {"PortcullisNodeDown", "PortcullisNoLeader", "PortcullisNodeNotReady"}
+    expected = outage | {"PortcullisQuestionsFail"}
+
+    def asked_in_vain():
+        subprocess.run([*portcullis, "screen", "--name", "Test Question"], capture_output=True)
+        none(f"{alert} does not fire" for alert in expected - firing())
+
+    eventually(asked_in_vain, 420)
+    answered += all_answer(prometheus, UNPROVOKED, only=OF_AN_OUTAGE)
+    texts.append(get(f"http://{nodes[0]['http']}/metrics"))
+    for node in nodes[1:]:
+        run(*portcullis, "playground", "restart-node", str(node["id"]))
+    eventually(lambda: none(f"{alert} goes on" for alert in outage & firing()))
+    none(reference_faults(texts))
+    return (
+        f"{answered} of {len(list(panel_queries()))} queries of panels answer and the rules find their series; with two nodes killed "
+        f"{', '.join(sorted(expected))} fired; the operator guide's table is what nodes serve\n"
+        f"  known by name and labels alone, since they need other faults: {', '.join(UNPROVOKED)}"
+    )

@@ -1,0 +1,189 @@
+"""Manifests, the container file and units, without running them."""
+
+import functools
+import json
+import re
+import shutil
+import subprocess
+
+import yaml
+
+from .common import BIN, K8S, ROOT, Skipped, need, need_programs, none, run, scratch
+
+# Kubernetes supports its three newest minor versions; the schemas' package, which scripts/setup pins, says which these are.
+SUPPORTED = 3
+OPERATORS = "monitoring.coreos.com/v1"
+
+
+def need_kustomize():
+    need("kubectl")
+    version = json.loads(run("kubectl", "version", "--client", "--output=json")).get("kustomizeVersion", "v0")
+    if int(re.match(r"v(\d+)", version)[1]) < 5:
+        raise Skipped("this kubectl has no kustomize 5: 1.27 or newer is needed")
+
+
+@functools.cache
+def overlays():
+    need_kustomize()
+    return {path.name: list(yaml.safe_load_all(run("kubectl", "kustomize", path))) for path in sorted(K8S.glob("overlays/*"))}
+
+
+def of_kind(objects, *kinds):
+    return [it for it in objects if it["kind"] in kinds]
+
+
+def template(workload):
+    return (workload["spec"]["jobTemplate"] if workload["kind"] == "CronJob" else workload)["spec"]["template"]
+
+
+def schemas():
+    try:
+        from kubernetes_validate import utils
+    except ModuleNotFoundError:
+        raise Skipped("Python has no kubernetes-validate (scripts/setup --full)") from None
+    versions = list(dict.fromkeys(map(utils.major_minor, utils.all_versions())))[-SUPPORTED:]
+    objects = {json.dumps(it): it for built in overlays().values() for it in built if it["apiVersion"] != OPERATORS}
+    faults = []
+    for it in objects.values():
+        for version in versions:
+            try:
+                utils.validate(it, version, strict=True)
+            except (utils.ValidationError, utils.SchemaNotFoundError) as error:
+                faults.append(f"{utils.kn(it)} in {version}: {error.message}")
+    none(faults)
+    return f"{len(objects)} objects of {', '.join(overlays())} fit {', '.join(versions)}; not the operator's two kinds, for lack of a schema"
+
+
+def selects(selector, labels):
+    expressions = selector.get("matchExpressions", [])
+    return selector.get("matchLabels", {}).items() <= labels.items() and all(
+        it["operator"] == "In" and labels.get(it["key"]) in it["values"] for it in expressions
+    )
+
+
+def pod_rules(pod):
+    outer = pod.get("securityContext", {})
+    yield "not root", outer.get("runAsNonRoot") and outer.get("runAsUser")
+    yield "seccomp", outer.get("seccompProfile") == {"type": "RuntimeDefault"}
+    yield "nothing of the host", not any(pod.get(key) for key in ("hostNetwork", "hostPID", "hostIPC"))
+    yield "no token", pod.get("automountServiceAccountToken") is False
+    yield "plain volumes", all(set(it) <= {"name", "secret", "configMap", "persistentVolumeClaim"} for it in pod["volumes"])
+    locked = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
+    for container in pod["containers"] + pod.get("initContainers", []):
+        yield "a read-only root, no capabilities, no escalation", container.get("securityContext") == locked
+        for bound in ("requests", "limits"):
+            yield bound, {"cpu", "memory"} <= set(container.get("resources", {}).get(bound, {}))
+        yield "an image of a version", re.search(r":\d[^/]*$", container["image"])
+
+
+def cluster_rules(objects):
+    sets = of_kind(objects, "StatefulSet")
+    nodes = [template(it)["metadata"]["labels"] for it in sets]
+    pods = [template(it)["metadata"]["labels"] for it in of_kind(objects, "StatefulSet", "CronJob")]
+    chosen = lambda selector: [labels for labels in pods if selects(selector, labels)]
+    (namespace,), (budget,) = of_kind(objects, "Namespace"), of_kind(objects, "PodDisruptionBudget")
+    yield "restricted pods", namespace["metadata"]["labels"].get("pod-security.kubernetes.io/enforce") == "restricted"
+    yield "one node away at most", budget["spec"].get("maxUnavailable") == 1 and chosen(budget["spec"]["selector"]) == nodes
+    closed = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
+    yield "a network that is closed", closed in [it["spec"] for it in of_kind(objects, "NetworkPolicy")]
+    yield "services of all nodes", all(chosen({"matchLabels": it["spec"]["selector"]}) == nodes for it in of_kind(objects, "Service"))
+    regions = [template(it)["metadata"]["annotations"]["portcullis/region"] for it in sets]
+    yield "no region with half of the voters", len(set(regions)) == 1 or max(map(regions.count, regions)) * 2 < len(regions)
+    claims = [it["persistentVolumeClaim"]["claimName"] for job in of_kind(objects, "CronJob")
+              for it in template(job)["spec"]["volumes"] if "persistentVolumeClaim" in it]
+    yield "each backup is verified", claims == [f"backup-{it['metadata']['name']}-0" for it in sets]
+    for it, labels in zip(sets, nodes):
+        pod, name = template(it)["spec"], f"node-{labels['portcullis/node']}"
+        yield "one pod, restarted by hand", it["spec"]["replicas"] == 1 and it["spec"]["updateStrategy"]["type"] == "OnDelete"
+        yield "its own certificate", it["metadata"]["name"] == name == pod["volumes"][0]["secret"]["secretName"]
+        yield "spread over all nodes", all(chosen(by["labelSelector"]) == nodes for by in pod.get("topologySpreadConstraints", []))
+
+
+def policies():
+    faults = []
+    for overlay, objects in overlays().items():
+        faults += [f"{overlay}: {rule}" for rule, holds in cluster_rules(objects) if not holds]
+        for it in of_kind(objects, "StatefulSet", "CronJob"):
+            faults += [f"{overlay}, {it['metadata']['name']}: {rule}" for rule, holds in pod_rules(template(it)["spec"]) if not holds]
+    if not re.search(r"^USER [1-9]", (K8S / "Containerfile").read_text().rpartition("\nFROM")[2], re.M):
+        faults.append("Containerfile: not root, by number")
+    none(f"does not hold in {fault}" for fault in faults)
+    return "no root, read-only roots, limits, a closed network, one node away at most"
+
+
+def units():
+    need("systemd-analyze")
+    with scratch() as work:
+        for unit in K8S.glob("systemd/*"):
+            # It wants to find the program.
+            (work / unit.name).write_text(unit.read_text().replace("/usr/local/bin/portcullis-node", shutil.which("true")))
+        # Of a key that it does not know it only warns.
+        said = subprocess.run(["systemd-analyze", "verify", *work.iterdir()], capture_output=True, text=True)
+        none(line for line in said.stderr.splitlines() if said.returncode or "portcullis" in line)
+        for service in work.glob("*.service"):
+            run("systemd-analyze", "security", "--offline=true", "--threshold=25", service)
+    return "systemd-analyze takes them, and rates their exposure at 2.5 of 10 at most"
+
+
+@functools.cache
+def usage(program, *words):
+    done = subprocess.run([BIN / program, *words, "--help"], capture_output=True, text=True)
+    return "" if done.returncode else done.stdout
+
+
+def unknown(line):
+    """What the programs do not know of a command line."""
+    program, *words = line.split()
+    path = []
+    # `portcullis-node` does not list its commands; what follows a command of `portcullis` may be an argument.
+    for word in words:
+        if not re.fullmatch(r"[a-z][a-z-]*", word):
+            break
+        if program == "portcullis-node" or "<COMMAND>" in usage(program, *path).partition("Usage:")[2].split("\n")[0]:
+            path.append(word)
+    if not usage(program, *path):
+        return [f"there is no `{program} {' '.join(path)}`"]
+    flags = re.findall(r"(?<= )--[a-z-]+", line)
+    return [f"`{' '.join([program, *path])}` has no {flag}" for flag in flags if not re.search(rf"{flag}(?![\w-])", usage(program, *path))]
+
+
+def wiring(objects):
+    """Ports and files of an overlay that lead nowhere. That probes and metrics answer under their paths is shown by `pods`."""
+    for it in of_kind(objects, "StatefulSet", "CronJob"):
+        (container,) = template(it)["spec"]["containers"]
+        line = " ".join(container["command"] + container["args"])
+        yield from unknown(line)
+        mounts = tuple(mount["mountPath"] + "/" for mount in container["volumeMounts"])
+        yield from (f"{path} is on no volume" for path in re.findall(r"=(/\S+)", line) if not f"{path}/".startswith(mounts))
+        if it["kind"] == "StatefulSet":
+            ports = {name: int(re.search(rf"--{flag}=\S*:(\d+)", line)[1]) for name, flag in (("grpc", "bind"), ("http", "http"))}
+            if not re.search(rf"--listen=\S*:{ports['grpc']} ", line):
+                yield "a node tells another port than it binds"
+            if ports != {port["name"]: port["containerPort"] for port in container["ports"]}:
+                yield f"the ports of the container are not {ports}"
+    for service in of_kind(objects, "Service"):
+        yield from (f"no node listens on {it}" for it in service["spec"]["ports"] if ports.get(it["targetPort"]) != it["port"])
+    for policy in of_kind(objects, "NetworkPolicy"):
+        opened = {port["port"] for rule in policy["spec"].get("ingress", []) for port in rule["ports"]}
+        if opened and opened != set(ports.values()):
+            yield f"the network policy opens {opened}"
+    for monitor in of_kind(objects, "ServiceMonitor"):
+        found = [it for it in of_kind(objects, "Service") if selects(monitor["spec"]["selector"], it["metadata"]["labels"])]
+        if len(found) != 1 or monitor["spec"]["endpoints"][0]["port"] not in [port["name"] for port in found[0]["spec"]["ports"]]:
+            yield "the service monitor finds no port"
+    if f"EXPOSE {ports['grpc']} {ports['http']}\n" not in (K8S / "Containerfile").read_text():
+        yield "the container file exposes other ports"
+
+
+def names():
+    need_programs()
+    faults = [fault for objects in overlays().values() for fault in wiring(objects)]
+    lines = [line for unit in K8S.glob("systemd/*.service")
+             for line in re.findall(r"^ExecStart=\S*/(.*)", unit.read_text().replace("\\\n", ""), re.M)]
+    pages = [(ROOT / "docs" / page).read_text() for page in ("runbooks.md", "install.md")]
+    lines += [line for page in pages for line in re.findall(r"`(portcullis(?:-node)?\s[^`]*)`", page)]
+    lines += [f"portcullis-node {flag}" for page in pages for flag in re.findall(r"`(--[a-z-]+)[^`]*`", page)]
+    program = (BIN / "portcullis-node").read_bytes()
+    faults += [f"the node has no {name}" for page in pages for name in re.findall(r"`(portcullis_\w+)", page) if name.encode() not in program]
+    none(faults + [fault for line in lines for fault in unknown(line)])
+    return f"the programs know the flags, ports and files of all overlays, and {len(lines)} commands and flags of units and pages"

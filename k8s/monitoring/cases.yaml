@@ -1,0 +1,135 @@
+# Unit tests of rules.yaml, which `k8s/check alerts` hands to promtool. Values are in promtool's notation, one a minute; a series is of
+# node `a` unless it says otherwise. Each case changes the series of a cluster that is well and names, by minute, ALL alerts that fire.
+well:
+  up: 1x90
+  up{instance="b"}: 1x90
+  portcullis_ready: 1x90
+  portcullis_calls_total{call="inspect",outcome="ok"}: 0+10000x90
+  portcullis_call_seconds_count{call="inspect"}: 0+10000x90
+  portcullis_call_seconds_bucket{call="inspect",le="0.15"}: 0+9950x90
+  portcullis_group_has_leader{group="audit-0"}: 1x90
+  portcullis_group_has_leader{group="audit-0",instance="b"}: 1x90
+  portcullis_group_leader{group="audit-0"}: 1x5 0x5 1x80
+  portcullis_group_copy_age_seconds{group="audit-0"}: 0.2x90
+  portcullis_group_outbox_messages{group="directory"}: 3x90
+  portcullis_group_outbox_delivered_total{group="directory"}: 0+5x90
+  portcullis_index_lag_entries{group="records-0"}: 20x90
+  portcullis_node_ailing{ailment="clock"}: 0x90
+  portcullis_resource_used{resource="disk"}: 80x90
+  portcullis_resource_limit{resource="disk"}: 100x90
+  portcullis_backup_timestamp_seconds: 0+60x90
+  portcullis_backup_base_timestamp_seconds: 1x90
+  portcullis_backup_failures_total: 2x90
+  portcullis_certificate_expiry_timestamp_seconds: 2592000x90
+  portcullis_audit_split: 0x90
+  portcullis_audit_queue: 100x90
+  portcullis_island_alone: 0x90
+  portcullis_island_ready: 0x90
+  portcullis_island_spooled: 0x90
+  portcullis_late_hits_total: 1x90
+  portcullis_island_incidents_total: 1x90
+  portcullis_signatures_refused_total: 0x90
+  portcullis_policy_errors_total: 0x90
+  portcullis_second_looks_differ_total: 0x90
+
+cases:
+  all is well:
+    fires: {5: [], 45: [], 90: []}
+  mistakes of callers are no failures:
+    series: {'portcullis_calls_total{call="inspect",outcome="invalid"}': 0+500x90}
+    fires: {45: []}
+  one question in 100 fails for twenty minutes:
+    series: {'portcullis_calls_total{call="inspect",outcome="unavailable"}': 0x10 100+100x19 2000x60}
+    fires: {10: [], 18: [QuestionsFail critical], 40: [QuestionsFail warning], 70: []}
+  one in 1,000 fails all the time:
+    series: {'portcullis_calls_total{call="screen",outcome="busy"}': 0+10x90}
+    fires: {10: [], 60: [QuestionsFail warning]}
+  half are slow for twenty minutes:
+    series: {'portcullis_call_seconds_bucket{call="inspect",le="0.15"}': 0+10000x10 105000+5000x19 210000+10000x59}
+    fires: {10: [], 22: [QuestionsSlow critical], 40: [QuestionsSlow warning], 70: []}
+  a tenth are slow all the time:
+    series: {'portcullis_call_seconds_bucket{call="inspect",le="0.15"}': 0+9000x90}
+    fires: {10: [], 60: [QuestionsSlow warning]}
+  a copy is never fresh, then fresh, then old:
+    series: {'portcullis_group_copy_age_seconds{group="audit-0"}': -1x4 0x4 70+60x9}
+    fires: {3: [CopyOld warning], 8: [], 13: [CopyOld warning]}
+  one node knows no leader, then none does:
+    series:
+      portcullis_ready: 1x4 0x9
+      portcullis_group_has_leader{group="audit-0"}: 1x4 0x9
+      portcullis_group_has_leader{group="audit-0",instance="b"}: 1x9 0x4
+    fires: {5: [], 8: [NodeNotReady warning], 11: [NodeNotReady warning, NoLeader critical]}
+  one node is down, then both:
+    series: {up: 1x4 0x9, 'up{instance="b"}': 1x9 0x4}
+    fires: {5: [], 7: [NodeDown warning], 12: [NodeDown warning, NoNodeAnswers critical]}
+  one node is no target any more, then neither:
+    series: {up: 1x9 stale, 'up{instance="b"}': 1x29 stale}
+    fires: {15: [], 25: [NodeMissing warning], 35: [NoNodeAnswers critical]}
+  leaders come and go:
+    series: {'portcullis_group_leader{group="audit-0"}': 0 1 0 1 0 1 0 1 0 1 0 1 0 1 0x30}
+    fires: {6: [], 14: [LeadersChange warning], 30: []}
+  an outbox stops:
+    series: {'portcullis_group_outbox_delivered_total{group="directory"}': 0+5x10 50x30}
+    fires: {15: [], 25: [OutboxStuck warning]}
+  an index falls behind:
+    series: {'portcullis_index_lag_entries{group="records-0"}': 2000+100x30}
+    fires: {5: [], 15: [IndexBehind warning]}
+  batches find no place, then lanes:
+    series:
+      portcullis_admission_refused_total{priority="batch",why="place"}: 0+9x30
+      portcullis_admission_refused_total{priority="primary",why="place"}: 1x10 9+9x19
+    fires: {10: [], 15: [LanesRefused critical]}
+  a clock is wrong:
+    series: {'portcullis_node_ailing{ailment="clock"}': 0x4 1x9}
+    fires: {6: [], 8: [NodeAiling warning]}
+  a disk fills:
+    series: {'portcullis_resource_used{resource="disk"}': 80+0.5x30}
+    fires: {15: [], 25: [ResourceLow warning]}
+  there is no certificate, then one of five days, then of one:
+    series: {portcullis_certificate_expiry_timestamp_seconds: 0x4 432000x4 86400x4}
+    fires: {3: [], 7: [CertificateEnds warning], 12: [CertificateEnds warning, CertificateEnds critical]}
+  a record does not open:
+    series: {'portcullis_reseal_failed_total{group="records-0"}': _x5 1x30}
+    fires: {3: [], 30: [DataDamaged critical]}
+  a backup stops:
+    series: {portcullis_backup_timestamp_seconds: -600x90, portcullis_backup_failures_total: 0+6x90}
+    fires: {10: [], 20: [BackupBehind warning, BackupFails warning], 85: [BackupBehind warning, BackupFails warning, NoBackup critical]}
+  the base is old:
+    series: {portcullis_backup_base_timestamp_seconds: -100000x90}
+    fires: {20: [BackupBehind warning]}
+  no node has a directory for backups:
+    series: {portcullis_backup_timestamp_seconds: _, portcullis_backup_base_timestamp_seconds: _}
+    fires: {20: [], 35: [NoBackup critical]}
+  the audit log splits:
+    series: {portcullis_audit_split: 0x4 1x4}
+    fires: {4: [], 5: [AuditSplit critical]}
+  a witness has seen more:
+    series: {'portcullis_audit_publish_failures_total{reason="turned-back"}': _x5 1x30}
+    fires: {3: [], 30: [AuditDisputed critical]}
+  a witness is away:
+    series: {'portcullis_audit_publish_failures_total{reason="witness-away"}': 0+6x40 240x40}
+    fires: {20: [], 35: [AuditNotWitnessed warning], 60: []}
+  events pile up:
+    series: {portcullis_audit_queue: 0+1000x8}
+    fires: {5: [], 7: [AuditQueueLong critical]}
+  a port is cut off, and its spools stay afterwards:
+    series: {portcullis_island_alone: 0x4 1x19 0x30, portcullis_island_spooled: 0x4 10+10x19 200x30}
+    fires: {20: [Island critical], 30: [], 40: [SpoolsStuck warning]}
+  spools drain slowly:
+    series: {portcullis_island_spooled: 900-10x60}
+    fires: {30: []}
+  a spool is lost:
+    series: {portcullis_island_ready: 1x4 0x30, portcullis_island_spool_limit: 1000x35}
+    fires: {10: [], 20: [IslandNotReady warning]}
+  an island missed somebody and an event:
+    series: {portcullis_late_hits_total: 0x4 1x30, portcullis_island_incidents_total: 0x9 1x30}
+    fires: {6: [LateHit critical], 11: [LateHit critical, IslandIncident critical], 30: []}
+  a member forges:
+    series: {portcullis_signatures_refused_total: 0x4 1x60}
+    fires: {4: [], 60: [UnsignedGrant critical]}
+  policies fail, and later disagree:
+    series: {portcullis_policy_errors_total: 0x4 1x60, portcullis_second_looks_differ_total: 0x29 1x30}
+    fires: {6: [PolicyFault warning], 25: [], 31: [PolicyFault warning]}
+  a first budget is spent, and later a second:
+    series: {'portcullis_budgets_spent_total{way="desk"}': _x5 1x24 2x30}
+    fires: {3: [], 6: [BudgetSpent warning], 25: [], 31: [BudgetSpent warning]}

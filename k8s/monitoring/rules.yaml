@@ -1,0 +1,278 @@
+# Recording and alert rules, as a plain rule file of Prometheus. `k8s/generate` makes the operator's resource of it.
+# A cluster is a job whose name begins with `portcullis`. `critical` is worth waking somebody; `warning` waits for the day.
+# Thresholds that are no objective are first guesses: change them when you know your load.
+groups:
+  - name: portcullis-objectives
+    rules:
+      # A question is one of a lane or a desk. One that is refused for the caller's own sake was answered.
+      - record: job:portcullis_questions:rate5m
+        expr: sum by (job) (rate(portcullis_calls_total{call=~"inspect|screen"}[5m]))
+      - record: job:portcullis_questions_failed:rate5m
+        expr: |
+          sum by (job) (rate(portcullis_calls_total{call=~"inspect|screen",
+            outcome=~"unavailable|audit-unavailable|audit-split|island-closed|outcome-unknown|deadline|busy|internal"}[5m]))
+          or 0 * job:portcullis_questions:rate5m
+      - record: job:portcullis_questions_slow:rate5m
+        expr: |
+          sum by (job) (rate(portcullis_call_seconds_count{call=~"inspect|screen"}[5m]))
+          - sum by (job) (rate(portcullis_call_seconds_bucket{call=~"inspect|screen", le="0.15"}[5m]))
+
+      # At 14.4 times the allowed share an hour spends 2 % of 30 days' budget; at 6 times six hours spend 5 %.
+      # The short window ends the alert soon after its cause.
+      - alert: PortcullisQuestionsFail
+        expr: |
+          sum_over_time(job:portcullis_questions_failed:rate5m[1h]) / sum_over_time(job:portcullis_questions:rate5m[1h]) > 14.4 * 0.0001
+          and job:portcullis_questions_failed:rate5m / job:portcullis_questions:rate5m > 14.4 * 0.0001
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the last hour's questions failed; 0.01 % may."
+          runbook: docs/runbooks.md#portcullisquestionsfail
+      - alert: PortcullisQuestionsFail
+        expr: |
+          sum_over_time(job:portcullis_questions_failed:rate5m[6h]) / sum_over_time(job:portcullis_questions:rate5m[6h]) > 6 * 0.0001
+          and sum_over_time(job:portcullis_questions_failed:rate5m[30m]) / sum_over_time(job:portcullis_questions:rate5m[30m]) > 6 * 0.0001
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of six hours' questions failed; 0.01 % may."
+          runbook: docs/runbooks.md#portcullisquestionsfail
+      - alert: PortcullisQuestionsSlow
+        expr: |
+          sum_over_time(job:portcullis_questions_slow:rate5m[1h]) / sum_over_time(job:portcullis_questions:rate5m[1h]) > 14.4 * 0.01
+          and job:portcullis_questions_slow:rate5m / job:portcullis_questions:rate5m > 14.4 * 0.01
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the last hour's questions were slow; 1 % may be."
+          runbook: docs/runbooks.md#portcullisquestionsslow
+      - alert: PortcullisQuestionsSlow
+        expr: |
+          sum_over_time(job:portcullis_questions_slow:rate5m[6h]) / sum_over_time(job:portcullis_questions:rate5m[6h]) > 6 * 0.01
+          and sum_over_time(job:portcullis_questions_slow:rate5m[30m]) / sum_over_time(job:portcullis_questions:rate5m[30m]) > 6 * 0.01
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of six hours' questions were slow; 1 % may be."
+          runbook: docs/runbooks.md#portcullisquestionsslow
+      - alert: PortcullisCopyOld
+        expr: max by (job, instance) (portcullis_group_copy_age_seconds > 60 or portcullis_group_copy_age_seconds < 0)
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} may lack lookouts that are older than a minute."
+          runbook: docs/runbooks.md#portculliscopyold
+
+  - name: portcullis-cluster
+    rules:
+      - alert: PortcullisNoLeader
+        expr: max by (job, group) (portcullis_group_has_leader) == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.group }} has no leader."
+          runbook: docs/runbooks.md#portcullisnoleader
+      - alert: PortcullisNoNodeAnswers
+        expr: max by (job) (up{job=~"portcullis.*"}) == 0 or absent(up{job=~"portcullis.*"})
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node can be scraped."
+          runbook: docs/runbooks.md#portcullisnonodeanswers
+      - alert: PortcullisNodeDown
+        expr: up{job=~"portcullis.*"} == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot be scraped."
+          runbook: docs/runbooks.md#portcullisnodedown
+      # A pod that is not scheduled is no target, and so is never down.
+      - alert: PortcullisNodeMissing
+        expr: count by (job) (up{job=~"portcullis.*"}) < max_over_time(count by (job) (up{job=~"portcullis.*"})[1d:5m])
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "There are fewer nodes than within the last day."
+          runbook: docs/runbooks.md#portcullisnodemissing
+      - alert: PortcullisNodeNotReady
+        expr: portcullis_ready == 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} runs and is not ready."
+          runbook: docs/runbooks.md#portcullisnodenotready
+      - alert: PortcullisLeadersChange
+        expr: sum by (job, group) (changes(portcullis_group_leader[15m])) > 12
+        labels: {severity: warning}
+        annotations:
+          summary: "The lead of {{ $labels.group }} changes again and again."
+          runbook: docs/runbooks.md#portcullisleaderschange
+      - alert: PortcullisOutboxStuck
+        expr: portcullis_group_outbox_messages > 0 unless rate(portcullis_group_outbox_delivered_total[5m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.group }} delivers nothing to other groups."
+          runbook: docs/runbooks.md#portcullisoutboxstuck
+      - alert: PortcullisIndexBehind
+        expr: portcullis_index_lag_entries > 1000
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The index of {{ $labels.group }} on {{ $labels.instance }} is {{ $value }} entries behind."
+          runbook: docs/runbooks.md#portcullisindexbehind
+      - alert: PortcullisLanesRefused
+        expr: rate(portcullis_admission_refused_total{priority="primary", why="place"}[2m]) > 0
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} has no place for questions at primary."
+          runbook: docs/runbooks.md#portcullislanesrefused
+
+  - name: portcullis-machines
+    rules:
+      - alert: PortcullisNodeAiling
+        expr: portcullis_node_ailing == 1
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} ails: {{ $labels.ailment }}."
+          runbook: docs/runbooks.md#portcullisnodeailing
+      - alert: PortcullisResourceLow
+        expr: portcullis_resource_used / (portcullis_resource_limit > 0) > 0.85
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.resource }}."
+          runbook: docs/runbooks.md#portcullisresourcelow
+      - alert: PortcullisCertificateEnds
+        expr: (portcullis_certificate_expiry_timestamp_seconds > 0) - time() < 10 * 86400
+        labels: {severity: warning}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+          runbook: docs/runbooks.md#portculliscertificateends
+      - alert: PortcullisCertificateEnds
+        expr: (portcullis_certificate_expiry_timestamp_seconds > 0) - time() < 2 * 86400
+        labels: {severity: critical}
+        annotations:
+          summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+          runbook: docs/runbooks.md#portculliscertificateends
+      - alert: PortcullisDataDamaged
+        expr: portcullis_reseal_failed_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Records of {{ $labels.group }} do not open on {{ $labels.instance }}."
+          runbook: docs/runbooks.md#portcullisdatadamaged
+      - alert: PortcullisNoBackup
+        expr: count by (job) (portcullis_ready) unless on (job) time() - portcullis_backup_timestamp_seconds < 3600
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node has a backup of the last hour."
+          runbook: docs/runbooks.md#portcullisnobackup
+      # The log is shipped every 10 s and a base is taken every 24 hours, unless the nodes are told otherwise.
+      - alert: PortcullisBackupBehind
+        expr: time() - portcullis_backup_timestamp_seconds > 600 or time() - portcullis_backup_base_timestamp_seconds > 26 * 3600
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The backup of {{ $labels.instance }} is behind."
+          runbook: docs/runbooks.md#portcullisbackupbehind
+      - alert: PortcullisBackupFails
+        expr: increase(portcullis_backup_failures_total[10m]) > 0
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} fails to write its backup."
+          runbook: docs/runbooks.md#portcullisbackupfails
+
+  - name: portcullis-audit
+    rules:
+      - alert: PortcullisAuditSplit
+        expr: max by (job) (portcullis_audit_split) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "The replicas of the audit log have no common log."
+          runbook: docs/runbooks.md#portcullisauditsplit
+      - alert: PortcullisAuditDisputed
+        expr: portcullis_audit_publish_failures_total{reason=~"turned-back|disowned|alone"} > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "The audit log is not the one that others have seen: {{ $labels.reason }}."
+          runbook: docs/runbooks.md#portcullisauditdisputed
+      - alert: PortcullisAuditNotWitnessed
+        expr: sum by (job, reason) (rate(portcullis_audit_publish_failures_total{reason=~"silent-replicas|group|no-witness|witness-away"}[10m])) > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "Checkpoints are not signed or cosigned: {{ $labels.reason }}."
+          runbook: docs/runbooks.md#portcullisauditnotwitnessed
+      # Half of what it holds.
+      - alert: PortcullisAuditQueueLong
+        expr: portcullis_audit_queue > 4096
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} events wait for the audit log on {{ $labels.instance }}."
+          runbook: docs/runbooks.md#portcullisauditqueuelong
+
+  - name: portcullis-islands
+    rules:
+      - alert: PortcullisIsland
+        expr: portcullis_island_alone == 1
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} is cut off."
+          runbook: docs/runbooks.md#portcullisisland
+      # The gauge is 0 on a node without spools, too: hence only those that have been ready.
+      - alert: PortcullisIslandNotReady
+        expr: portcullis_island_ready == 0 and portcullis_island_spool_limit > 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} would not answer if it were cut off."
+          runbook: docs/runbooks.md#portcullisislandnotready
+      - alert: PortcullisSpoolsStuck
+        expr: portcullis_island_spooled > 0 and portcullis_island_alone == 0 and delta(portcullis_island_spooled[5m]) >= 0
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has its line back and does not hand its events over."
+          runbook: docs/runbooks.md#portcullisspoolsstuck
+      - alert: PortcullisLateHit
+        expr: increase(portcullis_late_hits_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} let somebody pass who was looked for."
+          runbook: docs/runbooks.md#portcullislatehit
+      - alert: PortcullisIslandIncident
+        expr: increase(portcullis_island_incidents_total[15m]) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "What {{ $labels.instance }} handed over has a gap or a fork."
+          runbook: docs/runbooks.md#portcullisislandincident
+
+  - name: portcullis-gate
+    rules:
+      - alert: PortcullisUnsignedGrant
+        expr: portcullis_signatures_refused_total > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} refused an entry that gave rights without a signature."
+          runbook: docs/runbooks.md#portcullisunsignedgrant
+      - alert: PortcullisPolicyFault
+        expr: increase(portcullis_policy_errors_total[15m]) > 0 or increase(portcullis_second_looks_differ_total[15m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Access policies fail on {{ $labels.instance }}, or disagree with labels."
+          runbook: docs/runbooks.md#portcullispolicyfault
+      # The counter appears with its first event, which `increase` does not see.
+      - alert: PortcullisBudgetSpent
+        expr: |
+          increase(portcullis_budgets_spent_total[15m]) > 0
+          or (portcullis_budgets_spent_total > 0 unless portcullis_budgets_spent_total offset 15m)
+        labels: {severity: warning}
+        annotations:
+          summary: "Somebody was shown as many records as a day allows ({{ $labels.way }})."
+          runbook: docs/runbooks.md#portcullisbudgetspent

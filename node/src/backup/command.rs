@@ -1,0 +1,368 @@
+//! `portcullis-node backup` and `portcullis-node restore`: what is done with backups where no cluster runs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::Write;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use clap::Parser;
+use model::audit::note::Note;
+use model::backup::{FORMAT, Manifest, Plan, Wish};
+use model::ids::{GroupId, NodeId};
+use model::limits::CLOCK_AHEAD_MAX_MS;
+use model::seal::Keyring;
+use model::time::{Clock, UnixMillis};
+use raft::backup::Replica;
+use raft::restore::RestoreError;
+use raft::storage::Engine;
+use raft::storage::rocks::{Limits, RocksEngine};
+use serde_json::json;
+
+use super::restore::{NO_SIGNERS, can_be_approved};
+use super::take::Writer;
+use super::{Archive, BackupError, Directory, Found, Result, carry_out, pick, refused, rehearse};
+use crate::config::members_of;
+use crate::env::{SystemClock, Work};
+use crate::identity::Identity;
+
+/// Mebibytes for the stores that are read or made.
+const MEMORY_MIB: u32 = 256;
+
+/// Who signed for one loss has not signed for a later one.
+const PLAN_GOOD_MS: u64 = 3 * 24 * 3_600_000;
+
+const EXIT_CODES: &str = "Exit codes: 0 done, 1 failed, 2 wrong usage or refused, 3 a backup or a store is damaged.";
+
+const RESTORE: &str = "A restore makes a new cluster of new nodes; the old one is not touched, and must be stopped.
+
+  portcullis-node restore plan --from /backup/1 --key-file cluster.key --scratch /srv/trial \\
+      --members 11=10.0.0.1:7000,12=10.0.0.2:7000,13=10.0.0.3:7000 --reason 'the site is lost' > plan.txt
+  portcullis backup approve plan.txt --accept-the-loss      # by two persons, one after the other
+  portcullis-node restore apply plan.txt --from /backup/1 --key-file cluster.key --node-id 11 --data-dir /srv/node
+
+Then start each node on its directory, without --cluster-id and --join.";
+
+#[derive(Debug, Parser)]
+#[command(name = "portcullis-node", after_help = EXIT_CODES)]
+enum Command {
+    /// Check backups, and make one of a node that has stopped.
+    #[command(subcommand, after_help = EXIT_CODES)]
+    Backup(Backup),
+    /// Make a new cluster of backups.
+    #[command(subcommand, after_help = RESTORE)]
+    Restore(Restore),
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Backup {
+    /// Read every byte of every backup, and hold it against what the cluster signed.
+    ///
+    /// Prints JSON, a line for each: {"place","backup","node","salvaged","from","complete_until","bytes","ok","error"}.
+    #[command(after_help = EXIT_CODES)]
+    Verify {
+        #[command(flatten)]
+        from: From,
+    },
+    /// Make a backup of all that a node has which does not run: where a majority is lost for good, restore from those of the others.
+    #[command(after_help = EXIT_CODES)]
+    Salvage {
+        /// Directory of that node
+        #[arg(long, value_name = "DIR")]
+        data_dir: PathBuf,
+        /// An empty directory for the backup
+        #[arg(long, value_name = "DIR")]
+        to: PathBuf,
+        /// Leave out a group that is damaged there; it is restored from another backup
+        #[arg(long, value_name = "GROUP")]
+        without: Vec<GroupId>,
+        #[command(flatten)]
+        key: Key,
+    },
+}
+
+#[derive(Debug, clap::Subcommand)]
+enum Restore {
+    /// Restore for a trial, and print the plan that two persons are to sign, with what may be lost. It is the test of a backup, too.
+    #[command(after_help = RESTORE)]
+    Plan {
+        #[command(flatten)]
+        from: From,
+        /// An empty directory with room for all data; it is left empty
+        #[arg(long, value_name = "DIR")]
+        scratch: PathBuf,
+        /// The nodes of the new cluster, with numbers that the old one never had, as 11=HOST:PORT,12=HOST:PORT
+        #[arg(long, value_parser = members_of)]
+        members: BTreeMap<NodeId, String>,
+        /// Why; it will stand in the audit log
+        #[arg(long)]
+        reason: String,
+        /// Turn the records back to this time, such as 2027-01-31T12:00:00Z; accounts and the audit log never are
+        #[arg(long, value_name = "TIME", value_parser = time)]
+        until: Option<UnixMillis>,
+        /// Turn back this records group alone; may be given several times
+        #[arg(long, requires = "until")]
+        group: Vec<GroupId>,
+        /// Use nothing that was written after this time: to get before an object that is damaged
+        #[arg(long, value_name = "TIME", value_parser = time)]
+        ignore_after: Option<UnixMillis>,
+    },
+    /// Make the directory of one node of a plan. Every node must be given the very same file.
+    ///
+    /// Prints JSON: {"cluster","epoch","node","log_key"}; witnesses and auditors are to be given that key.
+    #[command(after_help = RESTORE)]
+    Apply {
+        /// The plan, signed by two
+        plan: PathBuf,
+        #[command(flatten)]
+        from: From,
+        /// Which of the plan's members it is
+        #[arg(long)]
+        node_id: u64,
+        /// An empty directory
+        #[arg(long, value_name = "DIR")]
+        data_dir: PathBuf,
+    },
+}
+
+#[derive(Debug, clap::Args)]
+struct Key {
+    /// File with the cluster's root key
+    #[arg(long, value_name = "FILE")]
+    key_file: PathBuf,
+    /// Socket of the key service's plugin, where one keeps it
+    #[arg(long, value_name = "SOCKET")]
+    key_service: Option<PathBuf>,
+}
+
+#[derive(Debug, clap::Args)]
+struct From {
+    /// The --backup-dir of a node, or a copy of it; of several, each group is taken from the one that has most of it
+    #[arg(long, value_name = "DIR", required = true)]
+    from: Vec<PathBuf>,
+    #[command(flatten)]
+    key: Key,
+}
+
+fn time(text: &str) -> std::result::Result<UnixMillis, String> {
+    UnixMillis::read("time", text).map_err(|error| error.reason)
+}
+
+/// Tells the operator; nobody may be there to read it.
+fn say(text: impl std::fmt::Display) {
+    let _ = writeln!(std::io::stderr(), "{text}");
+}
+
+fn print(text: impl std::fmt::Display) -> Result<()> {
+    at(Path::new("standard output"), writeln!(std::io::stdout(), "{text}"))
+}
+
+fn at<T>(path: &Path, result: std::io::Result<T>) -> Result<T> {
+    result.map_err(|source| BackupError::Io { place: path.display().to_string(), source })
+}
+
+/// Runs the command where the command line asks for one of them; the exit code then.
+pub fn asked(arguments: &[String]) -> Option<u8> {
+    arguments.get(1).filter(|word| ["backup", "restore"].contains(&word.as_str()))?;
+    let command = match Command::try_parse_from(arguments) {
+        Ok(command) => command,
+        Err(error) => {
+            let _ = error.print();
+            return Some(u8::try_from(error.exit_code()).unwrap_or(2));
+        }
+    };
+    let runtime = at(Path::new("runtime"), tokio::runtime::Builder::new_current_thread().enable_all().build());
+    let Err(error) = runtime.and_then(|runtime| runtime.block_on(run(command))) else { return Some(0) };
+    say(format!("error: {error}"));
+    Some(match error {
+        BackupError::Io { .. } | BackupError::Group(_) => 1,
+        BackupError::Refused(_) | BackupError::Restore(RestoreError::Slots(_)) => 2,
+        BackupError::Damaged { .. } | BackupError::Storage(_) | BackupError::Restore(_) => 3,
+    })
+}
+
+async fn run(command: Command) -> Result<()> {
+    match command {
+        Command::Backup(Backup::Verify { from }) => verify(&from.archives().await?),
+        Command::Backup(Backup::Salvage { data_dir, to, without, key }) => {
+            salvage(&data_dir, to, &without, key.ring().await?).await
+        }
+        Command::Restore(Restore::Plan { from, scratch, members, reason, until, group, ignore_after }) => {
+            let found = gather(&from.archives().await?, ignore_after)?;
+            let mut wish = Wish { reason, planned: SystemClock.now(), members, turned_back: BTreeMap::new() };
+            if let Some(until) = until {
+                let all = found.iter().flat_map(|found| &found.chain.0).flat_map(|(_, it)| it.groups.keys().copied());
+                let all: BTreeSet<GroupId> = all.filter(|group| group.is_records()).collect();
+                wish = wish.turning_back(&if group.is_empty() { all } else { group.into_iter().collect() }, until);
+            }
+            let (picks, place) = (pick(&found, &wish)?, Empty::at(scratch)?);
+            let rehearsed = rehearse(place.engine()?, &picks, wish, &begins).await;
+            let plan =
+                rehearsed.and_then(|(restoring, plan)| match restoring.read(GroupId::Directory, can_be_approved)? {
+                    true => Ok(plan),
+                    false => Err(refused(format!("the backup is whole, and {NO_SIGNERS}"))),
+                });
+            place.clear()?;
+            print(serde_json::to_string_pretty(&plan?).map_err(refused)?)
+        }
+        Command::Restore(Restore::Apply { plan, from, node_id, data_dir }) => {
+            let (note, ring) = (read_plan(&plan)?, from.key.ring().await?);
+            let (found, place) = (gather(&from.archives().await?, None)?, Empty::at(data_dir)?);
+            let done = carry_out((place.engine()?, NodeId(node_id)), (&found, &ring), &note, &begins).await;
+            let (plan, epoch) = done.or_else(|error| place.clear().and(Err(error)))?;
+            let key = ring.log_key(&epoch.origin(plan.cluster, GroupId::Audit(0))).map_err(refused)?.verifier();
+            print(json!({ "cluster": plan.cluster, "epoch": epoch, "node": node_id, "log_key": key.to_string() }))
+        }
+    }
+}
+
+fn begins(group: GroupId, found: &Found) {
+    let bytes: u64 = found.chain.state(group).iter().flat_map(|state| &state.files).map(|file| file.length).sum();
+    let (place, logs) = (found.archive.vault.place(), found.chain.parts(group).flat_map(|part| &part.log).count());
+    say(format!(
+        "{group}: {} MiB of state and {logs} pieces of log from {place}/{}",
+        bytes.div_ceil(1 << 20),
+        found.name
+    ));
+}
+
+impl Key {
+    async fn ring(&self) -> Result<Keyring> {
+        let roots = channel::root_key::read(&self.key_file, self.key_service.as_deref()).await.map_err(refused)?;
+        Ok(Keyring::of(roots))
+    }
+}
+
+impl From {
+    async fn archives(&self) -> Result<Vec<Archive>> {
+        let ring = Arc::new(self.key.ring().await?);
+        Ok(self
+            .from
+            .iter()
+            .map(|dir| Archive { vault: Arc::new(Directory(dir.clone())), ring: ring.clone() })
+            .collect())
+    }
+}
+
+/// A directory that held nothing, so that all in it is ours.
+struct Empty(PathBuf);
+
+impl Empty {
+    fn at(path: PathBuf) -> Result<Self> {
+        at(&path, std::fs::create_dir_all(&path))?;
+        let place = Self(path);
+        match place.entries()?.is_empty() {
+            true => Ok(place),
+            false => Err(refused(format!("{} is not empty; nothing was changed", place.0.display()))),
+        }
+    }
+
+    fn entries(&self) -> Result<Vec<String>> {
+        let names = at(&self.0, super::Vault::list(&Directory(self.0.clone()), ""))?;
+        // A device of its own has this.
+        Ok(names.into_iter().filter(|name| name != "lost+found").collect())
+    }
+
+    fn engine(&self) -> Result<Arc<dyn Engine>> {
+        Ok(Arc::new(RocksEngine::new(&self.0, Limits::of(MEMORY_MIB))?))
+    }
+
+    fn clear(&self) -> Result<()> {
+        self.entries()?.iter().try_for_each(|name| at(&self.0, super::Vault::remove(&Directory(self.0.clone()), name)))
+    }
+}
+
+fn read_plan(path: &Path) -> Result<Note> {
+    let text = at(path, std::fs::read_to_string(path))?;
+    let note = Note::signed_or_not(text).map_err(refused)?;
+    let plan: Plan =
+        serde_json::from_str(&note.text).map_err(|error| refused(format!("{} is no plan: {error}", path.display())))?;
+    // The audit log's time goes on from there, and never back.
+    if plan.wish.planned > SystemClock.now().after(CLOCK_AHEAD_MAX_MS) {
+        return Err(refused(format!(
+            "the plan is of {}, which this machine's clock has not come to",
+            plan.wish.planned
+        )));
+    }
+    if SystemClock.now().since(plan.wish.planned) > PLAN_GOOD_MS {
+        return Err(refused(format!("the plan is of {}, and is good for three days: make it anew", plan.wish.planned)));
+    }
+    Ok(note)
+}
+
+/// All backups as far as they are whole, and not written after a time.
+fn gather(archives: &[Archive], ignore_after: Option<UnixMillis>) -> Result<Vec<Found>> {
+    let mut all = Vec::new();
+    for archive in archives {
+        for name in archive.backups()? {
+            let (found, fault) = archive.find(&name)?;
+            fault.iter().for_each(|fault| say(format!("warning: {fault}; it is not used, nor what follows it")));
+            all.extend(found);
+        }
+    }
+    for Found { chain, .. } in &mut all {
+        let is_late = |(_, manifest): &(_, Manifest)| ignore_after.is_some_and(|after| manifest.time > after);
+        chain.0.truncate(chain.0.iter().position(is_late).unwrap_or(usize::MAX));
+    }
+    all.retain(|found| found.chain.last().is_some());
+    Ok(all)
+}
+
+fn verify(archives: &[Archive]) -> Result<()> {
+    let mut first_fault = None;
+    for archive in archives {
+        let (place, names) = (archive.vault.place(), archive.backups()?);
+        if names.is_empty() {
+            return Err(refused(format!("{place} holds no backup")));
+        }
+        for name in names {
+            let (found, fault) = archive.find(&name)?;
+            let bytes = fault.map_or_else(|| found.as_ref().map_or(Ok(0), Found::verify), Err);
+            let manifests = found.as_ref().map_or(&[][..], |found| &found.chain.0);
+            let (first, last) = (manifests.first().map(|(_, it)| it), manifests.last().map(|(_, it)| it));
+            print(json!({
+                "place": place,
+                "backup": name,
+                "node": first.map(|first| first.node),
+                "salvaged": first.map(|first| first.salvaged),
+                "from": first.map(|first| first.time.rfc3339()),
+                "complete_until": last.map(|last| last.time.rfc3339()),
+                "bytes": bytes.as_ref().ok(),
+                "ok": bytes.is_ok(),
+                "error": bytes.as_ref().err().map(ToString::to_string),
+            }))?;
+            first_fault = first_fault.or(bytes.err());
+        }
+    }
+    first_fault.map_or(Ok(()), Err)
+}
+
+async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Keyring) -> Result<()> {
+    let identity = Identity::of_directory(data_dir).map_err(refused)?;
+    let engine: Arc<dyn Engine> = Arc::new(RocksEngine::new(data_dir, Limits::of(MEMORY_MIB))?);
+    identity.expect_key(&*engine, ring.check()).map_err(refused)?;
+    // The file may have no other.
+    ring.put_in_force(ring.root_marks().last().map_or(0, |newest| newest.id));
+    // A node that runs holds its lock.
+    let log = engine.log()?;
+    let archive = Archive { vault: Arc::new(Directory(Empty::at(to)?.0)), ring: Arc::new(ring) };
+    let writer = Writer { name: archive.next()?, archive, work: Work::Threads, got_on: &|_| {} };
+    let (mut left, mut groups) = (BTreeSet::from_iter(identity.groups.iter().copied()), BTreeMap::new());
+    while let Some(group) = left.pop_first() {
+        if without.contains(&group) {
+            continue;
+        }
+        let replica = Replica::stopped(&engine, log.clone(), group)?;
+        if group == GroupId::Directory {
+            left.extend(replica.read(|state| state.scale())?.added());
+        }
+        let Some(part) = writer.all_of(&replica).await? else { continue };
+        say(format!("{group}: up to entry {} of term {}", part.end.index, part.end.term));
+        groups.insert(group, part);
+    }
+    let Identity { cluster, epoch, node, .. } = identity;
+    let (time, root_key) = (SystemClock.now(), writer.archive.ring.in_force());
+    let manifest =
+        Manifest { format: FORMAT, cluster, epoch, node, previous: None, time, salvaged: true, root_key, groups };
+    writer.archive.seal(&writer.name, 0, &manifest)?;
+    verify(&[writer.archive])
+}

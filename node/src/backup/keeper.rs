@@ -1,0 +1,365 @@
+//! Keeps a running node's backup: the states when they are due or asked for, and between those the entries that were applied.
+
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::backup::{Digest, FORMAT, Manifest, Mark, Part};
+use model::envelope::Caller;
+use model::ids::{GroupId, RequestId};
+use model::known_bugs::{KnownBug, planted};
+use model::time::{Entropy, UnixMillis};
+use prometheus::{Gauge, IntCounter, Registry};
+use raft::groups::Groups;
+use tokio::sync::Notify;
+use tokio_util::sync::CancellationToken;
+
+use super::take::{Writer, beside, ends};
+use super::{Archive, Result, Schedule, Vault, refused};
+use crate::audit::Pipeline;
+use crate::env::Work;
+use crate::keys::Keys;
+
+/// How long a group may take to say what it has committed.
+const DEADLINE: Duration = Duration::from_secs(10);
+/// The longest pause before states are tried again: each attempt reads all of them.
+const AGAIN_MAX: Duration = Duration::from_secs(600);
+
+/// What is counted of backups, on a node that keeps some.
+#[derive(Clone)]
+pub struct BackupMetrics {
+    begun: Gauge,
+    complete: Gauge,
+    failures: IntCounter,
+    written: IntCounter,
+}
+
+impl BackupMetrics {
+    /// Registers them.
+    pub fn new(registry: &Registry) -> std::result::Result<Self, prometheus::Error> {
+        let metrics = Self {
+            begun: Gauge::new(
+                "portcullis_backup_base_timestamp_seconds",
+                "When the newest backup of the states was begun.",
+            )?,
+            complete: Gauge::new(
+                "portcullis_backup_timestamp_seconds",
+                "All that was acknowledged before is in the backup.",
+            )?,
+            failures: IntCounter::new("portcullis_backup_failures_total", "Attempts at a backup that failed.")?,
+            written: IntCounter::new("portcullis_backup_written_bytes_total", "Bytes written into backups.")?,
+        };
+        registry.register(Box::new(metrics.begun.clone()))?;
+        registry.register(Box::new(metrics.complete.clone()))?;
+        registry.register(Box::new(metrics.failures.clone()))?;
+        registry.register(Box::new(metrics.written.clone()))?;
+        Ok(metrics)
+    }
+}
+
+/// How a node's backups stand.
+#[derive(Debug, Clone, Default)]
+pub struct Standing {
+    /// The name of the newest, and when it was begun.
+    pub newest: Option<(String, UnixMillis)>,
+    pub complete: UnixMillis,
+    pub oldest: UnixMillis,
+    /// When the last attempt was begun and why it failed, if it did.
+    pub failure: Option<(UnixMillis, String)>,
+}
+
+/// What the services have of the keeper; clones share it.
+#[derive(Clone, Default)]
+pub struct Backups {
+    standing: Arc<Mutex<Standing>>,
+    asked: Arc<Notify>,
+}
+
+impl Backups {
+    /// How they stand.
+    pub fn standing(&self) -> Standing {
+        self.standing.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Has a new one begun as soon as none is under way.
+    pub fn ask(&self) {
+        self.asked.notify_one();
+    }
+}
+
+/// The backup that is added to.
+struct Open {
+    name: String,
+    begun: UnixMillis,
+    manifests: usize,
+    last: (Digest, Manifest),
+}
+
+/// Keeps the backups of a node.
+pub struct Keeper {
+    pub groups: Groups,
+    pub keys: Keys,
+    pub vault: Arc<dyn Vault>,
+    pub schedule: Schedule,
+    pub work: Work,
+    /// How its events are recorded.
+    pub events: (Pipeline, Arc<dyn Entropy>, Caller),
+    pub backups: Backups,
+    pub metrics: BackupMetrics,
+}
+
+impl Keeper {
+    /// Until the node stops.
+    pub async fn keep(self, stopping: CancellationToken) {
+        let work = async {
+            let (mut open, mut is_known) = (None, false);
+            let (mut is_wanted, mut pause, mut again) = (false, Duration::ZERO, tokio::time::Instant::now());
+            loop {
+                let begun = self.now();
+                let round = async {
+                    self.claim().await?;
+                    if !is_known {
+                        (open, is_known) = (self.take_up().await?, true);
+                    }
+                    let added = self.add_logs(&mut open).await;
+                    let is_due = is_wanted || open.as_ref().is_none_or(|open| self.is_due(open));
+                    if !is_due || tokio::time::Instant::now() < again {
+                        return added.map(|()| !is_due);
+                    }
+                    // Nothing is read of the states while a group could not end their backup.
+                    self.barrier().await?;
+                    // Again: one that started at the same moment may have come later than the look before.
+                    self.claim().await?;
+                    let taken = self.take_states(open.as_ref()).await;
+                    // Also of an attempt that failed, or the device would fill with them.
+                    let pruned = self.prune().await;
+                    pause = if taken.is_ok() {
+                        Duration::ZERO
+                    } else {
+                        (pause * 2).max(self.schedule.logs_every).min(AGAIN_MAX)
+                    };
+                    again = tokio::time::Instant::now() + pause;
+                    (open, is_wanted) = (Some(taken?), false);
+                    pruned.map(|()| true)
+                };
+                match round.await {
+                    Ok(true) => self.change(|standing| standing.failure = None),
+                    Ok(false) => {}
+                    Err(error) => {
+                        tracing::error!(%error, "the backup does not get on");
+                        self.metrics.failures.inc();
+                        self.change(|standing| standing.failure = Some((begun, error.to_string())));
+                    }
+                }
+                if tokio::time::timeout(self.schedule.logs_every, self.backups.asked.notified()).await.is_ok() {
+                    (is_wanted, again) = (true, tokio::time::Instant::now());
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    fn now(&self) -> UnixMillis {
+        self.groups.router().clock().now()
+    }
+
+    fn archive(&self) -> Archive {
+        Archive { vault: self.vault.clone(), ring: self.keys.ring() }
+    }
+
+    fn change(&self, change: impl FnOnce(&mut Standing)) {
+        let mut standing = self.backups.standing.lock().unwrap_or_else(PoisonError::into_inner);
+        change(&mut standing);
+        let seconds = |time: UnixMillis| Duration::from_millis(time.0).as_secs_f64();
+        self.metrics.begun.set(standing.newest.as_ref().map_or(0.0, |(_, begun)| seconds(*begun)));
+        self.metrics.complete.set(seconds(standing.complete));
+    }
+
+    fn is_due(&self, open: &Open) -> bool {
+        Duration::from_millis(self.now().since(open.begun)) >= self.schedule.states_every
+    }
+
+    async fn claim(&self) -> Result<()> {
+        let (archive, router) = (self.archive(), self.groups.router());
+        let owner = format!("node {} of cluster {} in epoch {}\n", router.me(), router.cluster(), router.epoch());
+        beside(self.work, move || archive.claim(&owner)).await
+    }
+
+    /// The newest backup of before this start, if it can be added to.
+    async fn take_up(&self) -> Result<Option<Open>> {
+        let archive = self.archive();
+        let newest =
+            beside(self.work, move || archive.backups()?.last().map(|name| archive.find(name)).transpose()).await?;
+        self.prune().await?;
+        let Some((Some(mut found), None)) = newest else { return Ok(None) };
+        let (begun, manifests) =
+            (found.chain.0.first().map(|(_, first)| first.time).unwrap_or_default(), found.chain.0.len());
+        let open = found.chain.0.pop().filter(|(_, last)| !last.salvaged).map(|last| Open {
+            name: found.name,
+            begun,
+            manifests,
+            last,
+        });
+        open.iter().for_each(|open| self.stands_at(open, open.last.1.time));
+        Ok(open)
+    }
+
+    async fn prune(&self) -> Result<()> {
+        let (archive, Schedule { keep, states_every, .. }) = (self.archive(), self.schedule);
+        let before = self.now().before(states_every.as_millis() as u64 * keep as u64);
+        let kept = beside(self.work, move || archive.prune(keep, before)).await?;
+        self.change(|standing| standing.oldest = kept.last().map(|oldest| oldest.time).unwrap_or_default());
+        Ok(())
+    }
+
+    fn stands_at(&self, open: &Open, complete: UnixMillis) {
+        self.keep_logs(&ends(&open.last.1.groups));
+        self.change(|standing| {
+            (standing.newest, standing.complete) = (Some((open.name.clone(), open.begun)), complete)
+        });
+    }
+
+    fn keep_logs(&self, after: &BTreeMap<GroupId, Option<Mark>>) {
+        for (group, mark) in self.groups.iter().filter_map(|group| Some((group, after.get(&group.id())?))) {
+            group.keep_log_after(mark.map_or(0, |mark| mark.index));
+        }
+    }
+
+    /// Waits until all that was acknowledged is applied here, and says before which time. Of the messages between groups, all that a state had
+    /// forgotten by then is at its receiver.
+    async fn barrier(&self) -> Result<UnixMillis> {
+        let time = self.now();
+        for group in self.groups.iter().filter(|_| !planted(KnownBug::BackupWithoutBarrier)) {
+            group.linearize(DEADLINE).await?;
+        }
+        Ok(time)
+    }
+
+    /// The entries of each group after these, up to one moment. None: a log has them no more, or there is another group by now.
+    async fn logs(&self, writer: &Writer<'_>, after: &BTreeMap<GroupId, Option<Mark>>) -> Result<Option<Manifest>> {
+        let (time, directory) = (self.barrier().await?, self.groups.get(GroupId::Directory)?);
+        let (mut cuts, mut groups) = (Vec::new(), BTreeMap::new());
+        for group in self.groups.iter().filter(|group| group.id() != directory.id()).chain([directory]) {
+            // The directory last: it has every key that the others' entries are sealed under, and knows every group that they name.
+            if group.id() == directory.id() && !planted(KnownBug::BackupWithoutBarrier) {
+                directory.linearize(DEADLINE).await?;
+            }
+            let replica = self.groups.for_backup(group);
+            cuts.push((replica.applied()?, replica));
+        }
+        for ((applied, tree), replica) in cuts {
+            let Some((after, end)) = after.get(&replica.group()).zip(applied) else { return Ok(None) };
+            let (log, reached) = writer.log(&replica, *after, end.index).await?;
+            if reached != applied {
+                return Ok(None);
+            }
+            groups.insert(replica.group(), Part { state: None, log, end, tree });
+        }
+        let (router, root_key) = (self.groups.router(), writer.archive.ring.in_force());
+        let (cluster, epoch, node) = (router.cluster(), router.epoch(), router.me());
+        let is_whole = directory.read(|state| state.scale())?.added().all(|group| groups.contains_key(&group));
+        Ok(is_whole.then_some(Manifest {
+            format: FORMAT,
+            cluster,
+            epoch,
+            node,
+            previous: None,
+            time,
+            salvaged: false,
+            root_key,
+            groups,
+        }))
+    }
+
+    async fn seal(&self, writer: &Writer<'_>, number: usize, manifest: Manifest) -> Result<(Digest, Manifest)> {
+        let (archive, name) = (writer.archive.clone(), writer.name.clone());
+        beside(self.work, move || Ok((archive.seal(&name, number, &manifest)?, manifest))).await
+    }
+
+    /// Adds what was applied since to the open backup; or closes that, where it cannot go on.
+    async fn add_logs(&self, open: &mut Option<Open>) -> Result<()> {
+        let archive = self.archive();
+        open.take_if(|open| open.last.1.root_key != archive.ring.in_force());
+        if let Some(Open { name, manifests, last: (digest, _), .. }) = open {
+            // Somebody may have emptied the directory, or put another device there.
+            let (archive, name, number, digest) = (archive.clone(), name.clone(), *manifests - 1, *digest);
+            if !beside(self.work, move || archive.holds(&name, number, digest)).await? {
+                *open = None;
+                self.change(|standing| *standing = Standing::default());
+            }
+        }
+        let Some(backup) = open else { return Ok(()) };
+        let got_on = |written| self.metrics.written.inc_by(written);
+        let writer = Writer { archive, name: backup.name.clone(), work: self.work, got_on: &got_on };
+        let Some(manifest) = self.logs(&writer, &ends(&backup.last.1.groups)).await? else {
+            tracing::info!(backup = backup.name, "the backup cannot be added to; a new one is begun");
+            *open = None;
+            return Ok(());
+        };
+        let complete = manifest.time;
+        if manifest.groups.values().any(|part| !part.log.is_empty()) {
+            let manifest = Manifest { previous: Some(backup.last.0), ..manifest };
+            backup.last = self.seal(&writer, backup.manifests, manifest).await?;
+            backup.manifests += 1;
+        }
+        self.stands_at(backup, complete);
+        Ok(())
+    }
+
+    /// Begins a new backup. The one before can go on if that fails.
+    async fn take_states(&self, before: Option<&Open>) -> Result<Open> {
+        let (begun, archive) = (self.now(), self.archive());
+        let name = beside(self.work, {
+            let archive = archive.clone();
+            move || archive.next()
+        })
+        .await?;
+        let replicas: Vec<_> = self.groups.iter().map(|group| self.groups.for_backup(group)).collect();
+        let mut needed = BTreeMap::new();
+        for replica in &replicas {
+            needed.insert(replica.group(), replica.applied()?.0);
+        }
+        needed.extend(before.into_iter().flat_map(|before| ends(&before.last.1.groups)));
+        self.keep_logs(&needed);
+        let got_on = |written| {
+            self.metrics.written.inc_by(written);
+            self.keep_logs(&needed);
+        };
+        let (writer, mut states) = (Writer { archive, name, work: self.work, got_on: &got_on }, BTreeMap::new());
+        for replica in &replicas {
+            states.insert(replica.group(), writer.state(replica).await?);
+        }
+        let after = states.iter().map(|(group, state)| (*group, state.at)).collect();
+        let changed = || refused("a group was added or was sent a snapshot meanwhile; it is tried again");
+        let mut manifest = self.logs(&writer, &after).await?.ok_or_else(changed)?;
+        manifest.groups.iter_mut().for_each(|(group, part)| part.state = states.remove(group));
+        let open = Open { last: self.seal(&writer, 0, manifest).await?, name: writer.name, begun, manifests: 1 };
+        self.stands_at(&open, open.last.1.time);
+        tracing::info!(event = "backup", backup = open.name, "a backup was taken");
+        self.record(&open).await;
+        Ok(open)
+    }
+
+    /// That there is a copy of everything is an event. The backup stands whether the log takes it or not.
+    async fn record(&self, open: &Open) {
+        let (pipeline, entropy, caller) = &self.events;
+        let terms = [
+            ("backup", open.name.clone()),
+            ("place", self.vault.place()),
+            ("manifest_sha256", open.last.0.to_string()),
+        ];
+        let payload = EventPayload {
+            terms: terms.map(|(field, value)| Term { field: field.to_string(), value }).into(),
+            ..EventPayload::default()
+        };
+        let id = RequestId::new(self.now(), entropy.sixteen());
+        let header = EventHeader {
+            verdict: Verdict::Changed.number(),
+            ..EventHeader::new(EventKind::Administration, id, caller, id.time())
+        };
+        if let Err(error) = pipeline.record(header, &payload).await {
+            tracing::warn!(%error, backup = open.name, "the audit log was not told of a backup");
+        }
+    }
+}

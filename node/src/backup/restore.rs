@@ -1,0 +1,282 @@
+//! From backups to a plan, and from a plan that two have signed to the stores of a new node. A plan is made by restoring: what it says is
+//! what was found, and whoever carries it out must find the same.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Verdict};
+use model::audit::note::Note;
+use model::backup::{Digest, FORMAT, Manifest, Moment, Plan, Source, Wish, choose, may_approve};
+use model::certificate::{Bearer, CertificateName};
+use model::data_key::DATA_KEY_FIRST;
+use model::envelope::Caller;
+use model::ids::{Epoch, GroupId, NodeId, RequestId};
+use model::limits::PAGE_MAX;
+use model::people::Profile;
+use model::seal::{Keyring, Scope};
+use raft::machine::State;
+use raft::restore::{Losses, Restoring};
+use raft::storage::Engine;
+
+use super::{Found, Result, refused};
+use crate::identity::Identity;
+
+const AUDIT: GroupId = GroupId::Audit(0);
+
+/// What an operator is told where [`can_be_approved`] says no.
+pub const NO_SIGNERS: &str = "nobody could approve a restore: it takes two in standing with signing keys on record (`portcullis signing-key`), \
+    one with cluster-administration and another with that or audit-read";
+
+/// The backup that each group is restored from.
+pub type Picks = BTreeMap<GroupId, Found>;
+
+fn lasts<'a>(found: impl IntoIterator<Item = &'a Found>) -> impl Iterator<Item = &'a Manifest> {
+    found.into_iter().filter_map(|found| found.chain.last()).map(|(_, last)| last)
+}
+
+fn refuse_mixed<'a>(found: impl IntoIterator<Item = &'a Found>) -> Result<()> {
+    match lasts(found).map(|last| (last.cluster, last.epoch)).collect::<BTreeSet<_>>().len() {
+        0 | 1 => Ok(()),
+        _ => {
+            Err(refused("these are backups of different clusters, or of before and after a restore: name those of one"))
+        }
+    }
+}
+
+/// Chooses among backups, which must all be of one life of one cluster.
+pub fn pick(found: &[Found], wish: &Wish) -> Result<Picks> {
+    refuse_mixed(found)?;
+    let chosen = |group: &GroupId| {
+        let chain = choose(found.iter().map(|found| &found.chain), *group, wish.until(*group))?;
+        Some((*group, found.iter().find(|found| std::ptr::eq(&found.chain, chain))?.clone()))
+    };
+    Ok(lasts(found)
+        .flat_map(|last| last.groups.keys())
+        .collect::<BTreeSet<_>>()
+        .into_iter()
+        .filter_map(chosen)
+        .collect())
+}
+
+/// The backups that a plan names, each up to its manifest, whatever was added since.
+fn picks_of(found: &[Found], plan: &Plan) -> Result<Picks> {
+    let named = |(group, source): (&GroupId, &Source)| {
+        let upto = |found: &Found| {
+            let (at, mut found) =
+                (found.chain.0.iter().position(|(digest, _)| *digest == source.manifest)?, found.clone());
+            found.chain.0.truncate(at + 1);
+            Some((*group, found))
+        };
+        let missing =
+            || refused(format!("no --from has the backup of node {} that the plan names for {group}", source.node));
+        found.iter().find_map(upto).ok_or_else(missing)
+    };
+    plan.sources.iter().map(named).collect()
+}
+
+/// Restores the groups into an engine that holds nothing, up to where a new epoch would begin, and says what came of it. `begins` is told of
+/// each group.
+pub async fn rehearse(
+    engine: Arc<dyn Engine>,
+    picks: &Picks,
+    wish: Wish,
+    begins: &dyn Fn(GroupId, &Found),
+) -> Result<(Restoring, Plan)> {
+    refuse_mixed(picks.values())?;
+    let lacking = |group: GroupId| match wish.until(group) {
+        Some(until) => refused(format!("no backup of {group} is as old as {until}")),
+        None => refused(format!("there is no backup of {group}")),
+    };
+    let (_, last) = picks
+        .get(&GroupId::Directory)
+        .and_then(|found| found.chain.last())
+        .ok_or_else(|| lacking(GroupId::Directory))?;
+    let (mut restoring, mut sources) = (Restoring::new(engine)?, BTreeMap::new());
+    // The audit log first, which gets most messages.
+    for (group, found) in picks.iter().rev() {
+        let Some((manifest, last)) = found.chain.last() else { continue };
+        begins(*group, found);
+        let open = |object| found.archive.get(&found.name, object).map_err(|error| error.to_string());
+        let index = restoring.take(*group, (&found.chain, &open), wish.until(*group)).await?;
+        let heard = if last.salvaged { restoring.read(*group, |state| state.position())?.time } else { last.time };
+        let complete_until = Moment(wish.until(*group).map_or(heard, |until| until.min(heard)));
+        sources.insert(
+            *group,
+            Source { node: last.node, manifest: *manifest, salvaged: last.salvaged, complete_until, index },
+        );
+    }
+    let (cluster, scale, nodes) =
+        restoring.read(GroupId::Directory, |state| Ok((state.cluster()?, state.scale()?, state.nodes()?)))?;
+    let groups = crate::config::groups_of(cluster.map_or(0, |cluster| cluster.records_groups));
+    for group in groups.iter().copied().filter(|group| !picks.contains_key(group)) {
+        match scale.added().any(|added| added == group) {
+            true => restoring.take_empty(group)?,
+            false => return Err(lacking(group)),
+        }
+    }
+    if let Some(group) = wish.turned_back.keys().find(|group| !group.is_records() || !groups.contains(group)) {
+        return Err(refused(format!("{group} is no records group of this cluster, and only those are turned back")));
+    }
+    if let Some(old) = nodes.iter().find(|old| wish.members.contains_key(&old.node)) {
+        let above = nodes.iter().map(|old| old.node.0).max().unwrap_or(0);
+        return Err(refused(format!(
+            "node {} was one of the old cluster: number the new ones above {above}",
+            old.node
+        )));
+    }
+    refuse_lost_keys(&restoring, &sources)?;
+    let losses = restoring.mend()?;
+    let (audit, may_be_lost) = (restoring.read(AUDIT, raft::backup::tree)?, in_words(&wish, &sources, losses));
+    Ok((
+        restoring,
+        Plan { restore: FORMAT, cluster: last.cluster, epoch: last.epoch, wish, sources, audit, may_be_lost },
+    ))
+}
+
+/// A directory that is of another moment than a group may lack a key that its records are sealed under.
+fn refuse_lost_keys(restoring: &Restoring, sources: &BTreeMap<GroupId, Source>) -> Result<()> {
+    let Some(directory) = sources.get(&GroupId::Directory) else { return Ok(()) };
+    let known: BTreeSet<u32> =
+        restoring.read(GroupId::Directory, |state| state.data_keys())?.iter().map(|key| key.id).collect();
+    let is_apart = |source: &Source| source.salvaged || source.manifest != directory.manifest;
+    for (group, _) in sources.iter().filter(|(group, source)| group.is_records() && is_apart(source)) {
+        let mut next = Some(Vec::new());
+        while let Some(from) = next {
+            let bodies;
+            (bodies, next) = restoring.read(*group, |state| state.bodies(&from, PAGE_MAX))?;
+            if bodies.iter().any(|body| body.sealed.key >= DATA_KEY_FIRST && !known.contains(&body.sealed.key)) {
+                let until = directory.complete_until.0;
+                return Err(refused(format!(
+                    "{group} has records under a key that the directory of {until} lacks: name a later backup, or turn them back to then"
+                )));
+            }
+        }
+    }
+    Ok(())
+}
+
+/// Whether a directory has two with signing keys who may approve a restore, or no accounts at all. Afterwards nobody can be given one.
+pub fn can_be_approved(directory: State<'_>) -> raft::storage::Result<bool> {
+    let (now, mut signers) = (directory.position()?.time, Vec::new());
+    for key in directory.signing_keys()? {
+        let facts = directory.profile(&key.user)?.map(|profile| directory.facts_of(&profile, now)).transpose()?;
+        signers.extend(facts.flatten().map(|facts| facts.principal));
+    }
+    Ok(may_approve(&signers, now) || directory.profiles(None, 1)?.rows.is_empty())
+}
+
+/// What those who sign must know.
+fn in_words(wish: &Wish, sources: &BTreeMap<GroupId, Source>, Losses { events, undone, links }: Losses) -> Vec<String> {
+    let of_group = |(group, Source { node, salvaged, complete_until: Moment(time), .. }): (&GroupId, &Source)| {
+        let what = match group {
+            GroupId::Directory => "changes of accounts and rights; whoever was suspended or revoked since is no longer",
+            GroupId::Records(_) => "lookouts, records and crossings",
+            GroupId::Audit(_) => "events, also of answers that were given; their receipts prove nothing any more",
+        };
+        let doubt = match (wish.until(*group), salvaged) {
+            (Some(_), _) => ". It is turned back on purpose".to_string(),
+            (None, true) => {
+                format!(". That is the last that node {node} had heard; it may have some that were never acknowledged")
+            }
+            (None, false) => String::new(),
+        };
+        format!("{group}, after {time}: {what}{doubt}.")
+    };
+    let counted = [
+        (events, "events of changes that are restored were lost on their way to the audit log."),
+        (undone, "events in the audit log tell of changes that are not restored."),
+        (links, "links may be known at one end alone."),
+    ];
+    let counted = counted.into_iter().filter(|(count, _)| *count > 0).map(|(count, what)| format!("{count} {what}"));
+    let always = "All sessions end. What islands have not handed over stays in their spools.".to_string();
+    sources.iter().map(of_group).chain(counted).chain([always]).collect()
+}
+
+/// Makes a new node of the plan in a signed note, in an engine that holds nothing. Returns the plan, and the epoch that begins.
+pub async fn carry_out(
+    (engine, node): (Arc<dyn Engine>, NodeId),
+    (found, ring): (&[Found], &Keyring),
+    note: &Note,
+    begins: &dyn Fn(GroupId, &Found),
+) -> Result<(Plan, Epoch)> {
+    let plan: Plan = serde_json::from_str(&note.text).map_err(|error| refused(format!("this is no plan: {error}")))?;
+    // The epoch is the digest of the note: one approval is to give one.
+    if !note.signatures.is_sorted_by(|one, next| one.name < next.name) {
+        return Err(refused("the signatures of the plan are not in the order of their names, each once"));
+    }
+    if !plan.wish.members.contains_key(&node) {
+        return Err(refused(format!("node {node} is not among the members of the plan")));
+    }
+    let (restoring, again) = rehearse(engine.clone(), &picks_of(found, &plan)?, plan.wish.clone(), begins).await?;
+    if again != plan {
+        return Err(refused("the backups do not give what the plan says: make it anew, with this program"));
+    }
+    let (register, mut ring) = (restoring.read(GroupId::Directory, |state| state.root_register())?, ring.clone());
+    register.fault(&ring.root_marks()).map_or(Ok(()), |fault| Err(refused(fault)))?;
+    ring.put_in_force(register.in_force);
+    let first = plan.wish.members.keys().next().copied().unwrap_or(node);
+    let mut callers = vec![crate::of_the_node(first, crate::config::NO_PORT).map_err(refused)?];
+    let signers = approved_by(&restoring, &plan, note)?;
+    if !signers.is_empty() {
+        callers =
+            signers.into_iter().map(|it| Caller { user: it.user, agency: it.agency, ..callers[0].clone() }).collect();
+    }
+    let events = callers.iter().map(|caller| event(&ring, (&plan, note), caller)).collect::<Result<_>>()?;
+    let (groups, mut format): (Vec<GroupId>, _) = (restoring.groups().collect(), Default::default());
+    for group in &groups {
+        format = restoring.read(*group, |state| state.level())?.max(format);
+    }
+    restoring.begin(&plan.wish.members, (plan.wish.planned, events)).await?;
+    let epoch = Epoch(Digest::of(note.to_string().as_bytes()).sixteen());
+    // Last: without it no node starts on what a restore has left that broke off.
+    Identity { format, cluster: plan.cluster, epoch, node, key_check: ring.check(), groups }
+        .write(&*engine)
+        .map_err(refused)?;
+    Ok((plan, epoch))
+}
+
+/// Those who signed, by the keys and rights that the restored directory has of them; nobody where it has no accounts at all.
+fn approved_by(restoring: &Restoring, plan: &Plan, note: &Note) -> Result<Vec<Profile>> {
+    let (now, accounts) =
+        restoring.read(GroupId::Directory, |state| Ok((state.position()?.time, state.profiles(None, 1)?.rows)))?;
+    let (mut signers, mut principals) = (Vec::new(), Vec::new());
+    for signature in &note.signatures {
+        let unknown =
+            || refused(format!("the signature of {} is not by his key on record, or not of this plan", signature.name));
+        let Ok(Bearer::User(user)) =
+            signature.name.replace("%2B", "+").parse::<CertificateName>().map(|name| name.bearer)
+        else {
+            return Err(unknown());
+        };
+        let (key, profile) =
+            restoring.read(GroupId::Directory, |state| Ok((state.signing_key(&user)?, state.profile(&user)?)))?;
+        let has_signed = key.and_then(|key| key.verifier(plan.cluster)).is_some_and(|key| key.verify(note).is_ok());
+        let profile = profile.filter(|_| has_signed).ok_or_else(unknown)?;
+        principals.extend(
+            restoring.read(GroupId::Directory, |state| state.facts_of(&profile, now))?.map(|facts| facts.principal),
+        );
+        signers.push(profile);
+    }
+    if !accounts.is_empty() && !may_approve(&principals, now) {
+        return Err(refused(
+            "two persons in standing must sign the plan (`portcullis backup approve`): one with cluster-administration, and another with \
+             that or audit-read",
+        ));
+    }
+    Ok(signers)
+}
+
+/// The same on every node, so nothing in it is drawn.
+fn event(ring: &Keyring, (plan, note): (&Plan, &Note), caller: &Caller) -> Result<EventDraft> {
+    let id = RequestId::new(plan.wish.planned, Digest::of(format!("{note}{}", caller.user).as_bytes()).sixteen());
+    let header = EventHeader {
+        verdict: Verdict::Changed.number(),
+        ..EventHeader::new(EventKind::Restore, id, caller, plan.wish.planned)
+    };
+    let payload = EventPayload { text: Some(note.to_string()), ..EventPayload::default() };
+    Ok(EventDraft {
+        header,
+        payload: ring.seal_alike(Scope::Event(id.0), &payload.to_cbor()).map_err(refused)?,
+        tokens: Vec::new(),
+    })
+}

@@ -1,0 +1,94 @@
+//! Writing the parts of a backup: of a node that runs, and of one that has stopped.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use model::backup::{Digest, File, Mark, Part, State};
+use model::ids::GroupId;
+use raft::backup::{Checkpoint, Replica};
+use sha2::{Digest as _, Sha256};
+
+use super::archive::{Archive, OBJECTS};
+use super::{BackupError, Result, refused};
+use crate::env::Work;
+
+/// Writes into one backup, a mebibyte at a time.
+pub(super) struct Writer<'a> {
+    pub archive: Archive,
+    pub name: String,
+    pub work: Work,
+    /// Is told of each object how many bytes had to be written for it.
+    pub got_on: &'a (dyn Fn(u64) + Sync),
+}
+
+/// Does what blocks where such work runs.
+pub(super) async fn beside<T: Send + 'static>(
+    work: Work,
+    step: impl FnOnce() -> Result<T> + Send + 'static,
+) -> Result<T> {
+    work.run(step).await.unwrap_or_else(|| Err(refused("a step of the backup broke off")))
+}
+
+impl Writer<'_> {
+    /// The state of a replica as it is now.
+    pub async fn state(&self, replica: &Replica) -> Result<State> {
+        let checkpoint = Arc::new(replica.checkpoint().await?);
+        let files = self.files(&checkpoint).await;
+        checkpoint.release().await?;
+        Ok(State { files: files?, ..checkpoint.state.clone() })
+    }
+
+    async fn files(&self, checkpoint: &Arc<Checkpoint>) -> Result<Vec<File>> {
+        let mut files = Vec::new();
+        for file in &checkpoint.files.files {
+            let (mut objects, mut offset, mut hash) = (Vec::new(), 0, Sha256::new());
+            while offset < file.length {
+                let (archive, checkpoint, name) = (self.archive.clone(), checkpoint.clone(), file.name.clone());
+                let step = move || {
+                    let chunk = checkpoint.chunk(&name, offset)?;
+                    Ok((archive.put(OBJECTS, &chunk)?, chunk.len() as u64, hash.chain_update(chunk)))
+                };
+                let ((object, written), length, so_far) = beside(self.work, step).await?;
+                (self.got_on)(written);
+                objects.push(object);
+                (offset, hash) = (if length == 0 { file.length } else { offset + length }, so_far);
+            }
+            if <[u8; 32]>::from(hash.finalize()) != file.sha256 {
+                return Err(BackupError::Damaged {
+                    place: file.name.clone(),
+                    reason: "it read otherwise a moment ago".into(),
+                });
+            }
+            files.push(File { name: file.name.clone(), length: file.length, sha256: Digest(file.sha256), objects });
+        }
+        Ok(files)
+    }
+
+    /// The entries of a replica after one, up to an index or as far as they follow each other; and the last that there is then.
+    pub async fn log(&self, replica: &Replica, after: Option<Mark>, upto: u64) -> Result<(Vec<Digest>, Option<Mark>)> {
+        let (mut objects, mut end) = (Vec::new(), after);
+        while end.is_none_or(|end| end.index < upto) {
+            let (archive, replica, name) = (self.archive.clone(), replica.clone(), self.name.clone());
+            let step =
+                move || replica.segment(end, upto)?.map(|it| Ok((archive.put(&name, &it.bytes)?, it.end))).transpose();
+            let Some(((object, written), last)) = beside(self.work, step).await? else { break };
+            (self.got_on)(written);
+            objects.push(object);
+            end = Some(last);
+        }
+        Ok((objects, end))
+    }
+
+    /// All that the replica of a node which has stopped holds; None: nothing.
+    #[cfg(feature = "rocksdb")]
+    pub async fn all_of(&self, replica: &Replica) -> Result<Option<Part>> {
+        let (state, (_, tree)) = (self.state(replica).await?, replica.applied()?);
+        let (log, end) = self.log(replica, state.at, u64::MAX).await?;
+        Ok(end.map(|end| Part { state: Some(state), log, end, tree }))
+    }
+}
+
+/// The last entry of each group that a manifest has.
+pub(super) fn ends(groups: &BTreeMap<GroupId, Part>) -> BTreeMap<GroupId, Option<Mark>> {
+    groups.iter().map(|(group, part)| (*group, Some(part.end))).collect()
+}

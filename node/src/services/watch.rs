@@ -1,0 +1,62 @@
+//! What this node tells an operator of itself. It waits for no quorum and for no audit log: it is asked when they are gone.
+
+use model::audit::event::EventKind;
+use model::ids::GroupId;
+use model::limits::PAGE_MAX;
+use model::time::UnixMillis;
+use proto::v1 as message;
+use tonic::{Request, Response, Status};
+
+use super::v1::watch_server::Watch;
+use super::{Api, Call};
+use crate::audit::Released;
+use crate::error::ApiError;
+use crate::gate::Need;
+
+pub(super) const REPORT: Call = Call { name: "watch_report", kind: EventKind::Administration, need: Need::Status };
+pub(super) const EVENTS: Call = Call { name: "watch_events", kind: EventKind::Administration, need: Need::Status };
+
+impl Api {
+    async fn report(&self) -> Result<Released<message::ReportResponse>, ApiError> {
+        let (status, router) = (Api::status(self).await?.into_body(), self.0.groups.router());
+        // Every records group is told of every import.
+        let imports = self.0.groups.get(GroupId::Records(0))?.read(|state| state.imports(PAGE_MAX))?;
+        let list = |(source, import): (String, model::command::import::ImportState)| message::ListImport {
+            source,
+            begun_ms: import.begun.0,
+            ended_ms: import.ended.unwrap_or_default().0,
+        };
+        self.0.metrics.set_ready(status.ready);
+        Ok(Released::without_record_data(message::ReportResponse {
+            status: Some(status),
+            metrics: self.0.metrics.text().map_err(|error| ApiError::Internal(error.to_string()))?,
+            level: self.0.groups.get(GroupId::Directory)?.read(|state| state.level())?.0.into(),
+            known_level: router.level().0.into(),
+            lists: imports.into_iter().map(list).collect(),
+            certificate_fault: self.0.metrics.vitals.certificate_fault().unwrap_or_default(),
+            backups: Some(self.backups()?),
+            now_ms: router.clock().now().0,
+        }))
+    }
+}
+
+#[tonic::async_trait]
+impl Watch for Api {
+    async fn report(
+        &self,
+        request: Request<message::ReportRequest>,
+    ) -> Result<Response<Released<message::ReportResponse>>, Status> {
+        self.serve(REPORT, request, async |_, _| Api::report(self).await).await
+    }
+
+    async fn events(
+        &self,
+        request: Request<message::NodeEventsRequest>,
+    ) -> Result<Response<Released<message::NodeEventsResponse>>, Status> {
+        self.serve(EVENTS, request, async |_, request| {
+            let (node, events) = (self.0.groups.router().me().0, self.0.journal.since(UnixMillis(request.since_ms)));
+            Ok(Released::without_record_data(message::NodeEventsResponse { node, events }))
+        })
+        .await
+    }
+}

@@ -1,0 +1,79 @@
+//! A node whose machine ails gives way before it does harm, and the others go on.
+
+use model::ailment::{Ailment, Room, Use};
+use model::ids::NodeId;
+use proto::v1;
+use tokio::io::AsyncReadExt;
+
+use crate::cluster::people::{Person, call};
+use crate::cluster::{Cluster, DEADLINE, create, steps, until};
+
+const SHORT: Option<Use> = Some(Use { used: 950, limit: 1_000 });
+
+/// By the word of another: one whose disk stands still cannot write down that it leads no more, and does not say so before.
+fn leads(cluster: &Cluster, node: usize) -> bool {
+    cluster.node(node % 3 + 1).groups().iter().any(|group| group.status().leader == Some(NodeId(node as u64)))
+}
+
+fn has(cluster: &Cluster, node: usize, ailment: Ailment) -> bool {
+    cluster.node(node).groups().router().ailments_of(NodeId(node as u64)).has(ailment)
+}
+
+/// Makes a node ail that leads, writes through another until that one leads nothing, and mends it.
+fn makes_way(cluster: &Cluster, ailment: Ailment, (harm, mend): (impl Fn(usize), impl Fn(usize))) {
+    let ill = (1..=3).find(|node| leads(cluster, *node)).unwrap();
+    harm(ill);
+    cluster.run(ill % 3 + 1, async |channel| {
+        let officer = Person::new(&channel, "officer");
+        let writes =
+            async || call!(&officer, lookouts_client::LookoutsClient.create(create("Persis Almqvist"))).is_ok();
+        until("it has made way", async || writes().await && has(cluster, ill, ailment) && !leads(cluster, ill)).await;
+        for _ in 0..10 {
+            until("the others take writes", writes).await;
+        }
+        assert!(!leads(cluster, ill));
+        mend(ill);
+        until("it is well again", async || !has(cluster, ill, ailment)).await;
+    });
+}
+
+#[test]
+fn a_leader_whose_disk_stands_still_makes_way_and_the_others_write() {
+    let cluster = Cluster::start();
+    makes_way(&cluster, Ailment::DiskSlow, (|node| cluster.disk(node).shut(), |node| cluster.disk(node).open()));
+}
+
+#[test]
+fn t26_a_leader_whose_clock_is_a_minute_behind_makes_way() {
+    let cluster = Cluster::start();
+    let put = |ms| {
+        let cluster = &cluster;
+        move |node| cluster.clock(node).put_ahead(ms)
+    };
+    makes_way(&cluster, Ailment::Clock, (put(-60_000), put(0)));
+}
+
+#[test]
+fn a_node_that_is_short_takes_no_batch_and_no_connection_and_answers_the_lane() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |channel| {
+        let officer = Person::new(&channel, "officer");
+        let question = || v1::ScreenRequest { name: "Nobody Inparticular".into(), ..Default::default() };
+        call!(&officer, screening_client::ScreeningClient.screen(question())).unwrap();
+        cluster.disk(1).room.send_replace(Room { disk: None, memory: SHORT, descriptors: SHORT });
+        until("it knows", async || has(&cluster, 1, Ailment::Memory) && !leads(&cluster, 1)).await;
+
+        let (_send, rows) = steps::<v1::BatchRequest>();
+        let refused = call!(&officer, screening_client::ScreeningClient.batch(rows)).map(drop).unwrap_err();
+        assert_eq!(refused.code(), tonic::Code::ResourceExhausted, "{refused}");
+        let mut new = tokio::net::TcpStream::connect(cluster.node(1).address()).await.unwrap();
+        let said = tokio::time::timeout(DEADLINE, new.read(&mut [0; 1])).await.unwrap();
+        assert_eq!(said.unwrap_or(0), 0, "it is closed without a word");
+        call!(&officer, screening_client::ScreeningClient.screen(question())).unwrap();
+
+        cluster.disk(1).room.send_replace(Room::default());
+        until("it is well again", async || !has(&cluster, 1, Ailment::Memory)).await;
+        let (_send, rows) = steps::<v1::BatchRequest>();
+        call!(&officer, screening_client::ScreeningClient.batch(rows)).unwrap();
+    });
+}

@@ -1,0 +1,136 @@
+//! What a backup reads of a replica, running or stopped: a checkpoint of its state, and the entries after it.
+
+use std::sync::Arc;
+
+use model::backup::{self, Digest, Mark, Tree};
+use model::codec;
+use model::ids::GroupId;
+use prometheus::Registry;
+
+use crate::machine::{Machine, Sending, State};
+use crate::metrics::GroupMetrics;
+use crate::storage::{CHUNK_BYTES_MAX, Engine, Manifest, Result, StateStore, StorageError, Store, keys};
+use crate::types::{StoredEntry, StoredLogId};
+
+/// The name of the checkpoint. One that a crash has left goes with the next snapshot.
+const CHECKPOINT: &str = "backup";
+
+impl From<StoredLogId> for Mark {
+    fn from(StoredLogId { term, node, index }: StoredLogId) -> Self {
+        Self { term, node, index }
+    }
+}
+
+/// A state and its log.
+#[derive(Clone)]
+pub struct Replica {
+    pub(crate) machine: Machine,
+    pub(crate) log: Arc<dyn Store>,
+}
+
+/// A state as it was at one entry, kept until this is released.
+pub struct Checkpoint {
+    /// Without its files.
+    pub state: backup::State,
+    pub files: Manifest,
+    store: Arc<dyn StateStore>,
+    _kept: Sending,
+}
+
+/// Entries that follow each other.
+pub struct Segment {
+    /// The stored form of each, after its length in four bytes.
+    pub bytes: Vec<u8>,
+    pub end: Mark,
+}
+
+/// The state machine of a group whose replica does not run.
+pub(crate) fn stopped(engine: &Arc<dyn Engine>, group: GroupId) -> Result<Machine> {
+    let metrics = GroupMetrics::new(&Registry::new()).map_err(|error| StorageError::Snapshot(error.to_string()))?;
+    Machine::open(group, engine.clone(), metrics)
+}
+
+impl Replica {
+    /// Of a node that does not run.
+    pub fn stopped(engine: &Arc<dyn Engine>, log: Arc<dyn Store>, group: GroupId) -> Result<Self> {
+        Ok(Self { machine: stopped(engine, group)?, log })
+    }
+
+    /// Its group.
+    pub fn group(&self) -> GroupId {
+        self.machine.group()
+    }
+
+    /// Reads its state at one moment.
+    pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> Result<T>) -> Result<T> {
+        self.machine.read(read)
+    }
+
+    /// The last entry that it has applied, and of an audit group its log then.
+    pub fn applied(&self) -> Result<(Option<Mark>, Option<Tree>)> {
+        let is_audit = matches!(self.group(), GroupId::Audit(_));
+        self.read(|state| Ok((state.position()?.applied.map(Mark::from), is_audit.then(|| tree(state)).transpose()?)))
+    }
+
+    /// Takes a checkpoint; one at a time.
+    pub async fn checkpoint(&self) -> Result<Checkpoint> {
+        let (store, kept) = (self.machine.store().clone(), self.machine.sending(CHECKPOINT));
+        let position = self.machine.checkpoint(CHECKPOINT).await?;
+        let state = backup::State { at: position.applied.map(Mark::from), time: position.time, files: Vec::new() };
+        Ok(Checkpoint { state, files: store.manifest(CHECKPOINT).await?, store, _kept: kept })
+    }
+
+    /// The entries that follow one, or the first, up to an index: about a mebibyte of them. None: the log has no such entry (any more).
+    pub fn segment(&self, after: Option<Mark>, upto: u64) -> Result<Option<Segment>> {
+        let (group, mut bytes, mut end, mut damage) = (self.group(), Vec::new(), after, None);
+        let from = keys::entry(group, after.map_or(0, |after| after.index + 1));
+        self.log.scan(&from, &keys::entry(group, upto.saturating_add(1)), &mut |_, row| {
+            let Ok(entry) = codec::decode::<StoredEntry>(row).map_err(|error| damage = Some(error)) else {
+                return false;
+            };
+            let mark = Mark::from(entry.id);
+            // Behind a snapshot that was installed there may be entries of a leader before it.
+            if !end.map_or(mark.index <= 1, |end| mark.index == end.index + 1 && mark > end) {
+                return false;
+            }
+            bytes.extend((row.len() as u32).to_be_bytes());
+            bytes.extend_from_slice(row);
+            end = Some(mark);
+            bytes.len() < CHUNK_BYTES_MAX
+        })?;
+        match damage {
+            Some(error) => Err(StorageError::of_codec(format!("the log of {group}"), error)),
+            None => Ok(end.filter(|_| !bytes.is_empty()).map(|end| Segment { bytes, end })),
+        }
+    }
+}
+
+impl Checkpoint {
+    /// A mebibyte at most of one of its files.
+    pub fn chunk(&self, file: &str, offset: u64) -> Result<Vec<u8>> {
+        self.store.read_chunk(CHECKPOINT, file, offset)
+    }
+
+    /// Gives back the room that it takes.
+    pub async fn release(&self) -> Result<()> {
+        self.store.remove_checkpoint(CHECKPOINT).await
+    }
+}
+
+/// An audit log as it is.
+pub fn tree(state: State<'_>) -> Result<Tree> {
+    let size = state.shards()?.size();
+    Ok(Tree { size, root: Digest(state.root_at(size)?.unwrap_or_default()) })
+}
+
+/// The stored entries of a segment; None: these bytes are none.
+pub(crate) fn entries(mut segment: &[u8]) -> Option<Vec<&[u8]>> {
+    let mut entries = Vec::new();
+    while !segment.is_empty() {
+        let (length, rest) = segment.split_first_chunk()?;
+        let (entry, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize)?;
+        entries.push(entry);
+        segment = rest;
+    }
+    Some(entries)
+}

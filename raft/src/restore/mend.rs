@@ -1,0 +1,117 @@
+//! Reads what the restored groups say of slots and lanes, and writes what `model::backup` makes of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use model::backup::{mend_lane, mend_slot};
+use model::ids::{GroupId, SlotId};
+use model::known_bugs::{KnownBug, planted};
+use model::outbox::{Destination, Lane, Posted};
+use model::scale::{Held, Holdings};
+use model::slots::SlotSet;
+
+use super::{RestoreError, Restoring, Result, encoded, unfit};
+use crate::storage::{Op, after_prefix, keys};
+
+/// What the groups did not agree on.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Losses {
+    /// Events of changes that are restored, which the audit log lacks and will not get.
+    pub events: u64,
+    /// Events in the audit log of changes that are not restored.
+    pub undone: u64,
+    /// Words to the ends of links that were lost on their way, or whose link is.
+    pub links: u64,
+}
+
+/// What all groups together know of a lane.
+#[derive(Default)]
+struct Known {
+    cursor: u64,
+    posted: u64,
+    /// In an outbox, with its group.
+    waiting: Vec<(GroupId, Posted)>,
+}
+
+impl Restoring {
+    /// Makes the groups agree; all must have been taken.
+    pub fn mend(&mut self) -> Result<Losses> {
+        let owners = self.mend_slots()?;
+        // The directory's lanes begin beyond all slots.
+        let owner = |slot: SlotId| owners.get(&slot).copied().unwrap_or(GroupId::Directory);
+        let mut forgotten: BTreeMap<Lane, BTreeMap<u64, Posted>> = BTreeMap::new();
+        for (_, posted) in std::mem::take(&mut self.forgotten) {
+            forgotten.entry(posted.lane).or_default().insert(posted.sequence, posted);
+        }
+        let mut losses = Losses::default();
+        for (lane, Known { cursor, posted, waiting }) in self.lanes(&owner)? {
+            let mut known = forgotten.remove(&lane).unwrap_or_default();
+            known.extend(waiting.iter().map(|(_, posted)| (posted.sequence, posted.clone())));
+            let mended = mend_lane(cursor, posted, known);
+            match lane.to {
+                Destination::Group(GroupId::Audit(_)) => {
+                    (losses.events, losses.undone) = (losses.events + mended.lost, losses.undone + mended.ahead);
+                }
+                Destination::Slot(_) if owners.contains_key(&lane.from) => losses.links += mended.lost + mended.ahead,
+                // Floors: a decision that one would have refused has lapsed long since.
+                _ => {}
+            }
+            if (cursor == posted && waiting.is_empty()) || planted(KnownBug::LanesNotMended) {
+                continue;
+            }
+            for group in waiting.into_iter().map(|(group, _)| group).collect::<BTreeSet<_>>() {
+                let all = keys::outbox_lane(lane);
+                self.machine(group)?.store().write(vec![Op::DeleteRange(all.clone(), after_prefix(&all))])?;
+            }
+            let mut batch = vec![Op::Put(keys::posted(lane), mended.posted.to_be_bytes().to_vec())];
+            for posted in &mended.outbox {
+                batch.push(Op::Put(keys::outbox(lane, posted.sequence), encoded(posted)?));
+            }
+            self.machine(owner(lane.from))?.store().write(batch)?;
+        }
+        Ok(losses)
+    }
+
+    /// Returns the group that each slot has then.
+    fn mend_slots(&self) -> Result<BTreeMap<SlotId, GroupId>> {
+        let first = self.read(GroupId::Directory, |state| state.slot_map())?;
+        let first = first.ok_or_else(|| unfit(GroupId::Directory, "it is of a cluster that was not set up yet"))?;
+        let mut holdings = Holdings { first, groups: BTreeMap::new() };
+        for group in self.groups().filter(|group| group.is_records()) {
+            holdings.groups.insert(group, Arc::new(self.read(group, |state| state.moved())?));
+        }
+        let (index, mut owners) = (self.first_entry()?.index, BTreeMap::new());
+        for slot in SlotSet::all().iter() {
+            let mut held: BTreeMap<GroupId, Held> =
+                holdings.groups.keys().map(|group| (*group, holdings.held(*group, slot))).collect();
+            owners.extend(mend_slot(&mut held, index).map(|owner| (slot, owner)));
+            for (group, held) in held.into_iter().filter(|(group, held)| *held != holdings.held(*group, slot)) {
+                self.machine(group)?.store().write(vec![Op::Put(keys::held(slot), encoded(&held)?)])?;
+            }
+        }
+        let without: SlotSet = SlotSet::all().iter().filter(|slot| !owners.contains_key(slot)).collect();
+        if without.is_empty() { Ok(owners) } else { Err(RestoreError::Slots(without.into())) }
+    }
+
+    /// Every lane that was ever used. Of a slot its owner alone is believed.
+    fn lanes(&self, owner: &dyn Fn(SlotId) -> GroupId) -> Result<BTreeMap<Lane, Known>> {
+        let mut lanes: BTreeMap<Lane, Known> = BTreeMap::new();
+        for group in self.groups() {
+            let (posted, cursors, waiting) = self.read(group, |state| {
+                Ok((state.all_posted()?, state.all_cursors()?, state.outbox(usize::MAX, |_| true)?))
+            })?;
+            let receives = |lane: &Lane| match lane.to {
+                Destination::Group(to) => to == group,
+                Destination::Slot(slot) => owner(slot) == group,
+            };
+            for (lane, posted) in posted.into_iter().filter(|(lane, _)| owner(lane.from) == group) {
+                lanes.entry(lane).or_default().posted = posted;
+            }
+            for (lane, cursor) in cursors.into_iter().filter(|(lane, _)| receives(lane)) {
+                lanes.entry(lane).or_default().cursor = cursor;
+            }
+            waiting.into_iter().for_each(|posted| lanes.entry(posted.lane).or_default().waiting.push((group, posted)));
+        }
+        Ok(lanes)
+    }
+}

@@ -1,0 +1,250 @@
+//! Makes the stores of a new node of backups (decision 57): each group's state is put in place and its entries are applied again, the groups are
+//! made to agree (`mend`), and all are given new members. Whoever does so with the same backups ends with the same states.
+
+mod mend;
+
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::Arc;
+
+use model::audit::event::EventDraft;
+use model::backup::{Chain, Digest, Mark, Tree};
+use model::codec::{self, Stored};
+use model::command::Command;
+use model::command::append::AppendEvents;
+use model::envelope::Envelope;
+use model::ids::{GroupId, NodeId};
+use model::limits::OUTBOX_BATCH_MAX;
+use model::outbox::{Destination, Lane, Posted};
+use model::slots::SlotSet;
+use model::time::UnixMillis;
+use openraft::EntryPayload;
+use openraft::storage::RaftStateMachine;
+
+pub use mend::Losses;
+
+use crate::backup::{entries, stopped};
+use crate::machine::{Machine, State, intact};
+use crate::outbox::of_the_cluster;
+use crate::storage::{Engine, Manifest, Op, SnapshotFile, StorageError, Store, after_prefix, keys};
+use crate::types::{Entry, Members, Proposal, StoredLogId, StoredVote, decode_entry};
+
+/// The log of each epoch begins at the next multiple of this, so that no position means two things: not in an answer, nor in its event.
+const EPOCH_ENTRIES: u64 = 1 << 32;
+/// Bytes of messages that are kept although their senders have forgotten them, the newest. Those of one moment are all that a backup needs.
+const FORGOTTEN_BYTES_MAX: usize = 64 << 20;
+
+/// Why nothing is restored.
+#[derive(Debug, thiserror::Error)]
+pub enum RestoreError {
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    #[error("{0}")]
+    Object(String),
+    #[error("the backup of {group} is not what its manifests say: {reason}")]
+    Unfit { group: GroupId, reason: String },
+    #[error(
+        "no group has the slots {0}: they moved between the moments that two groups are of; turn all records groups back to the same time"
+    )]
+    Slots(Box<SlotSet>),
+}
+
+type Result<T> = std::result::Result<T, RestoreError>;
+
+/// Gives the opened bytes of an object, or says in words why not.
+pub type Open<'a> = dyn Fn(Digest) -> std::result::Result<Vec<u8>, String> + Sync + 'a;
+
+/// Stores that are being restored.
+pub struct Restoring {
+    engine: Arc<dyn Engine>,
+    log: Arc<dyn Store>,
+    groups: BTreeMap<GroupId, Machine>,
+    /// Messages that left an outbox while entries were applied again: their receiver may be of a moment before.
+    forgotten: VecDeque<(usize, Posted)>,
+    forgotten_bytes: usize,
+}
+
+impl Restoring {
+    /// Over an engine that holds nothing.
+    pub fn new(engine: Arc<dyn Engine>) -> Result<Self> {
+        let log = engine.log()?;
+        Ok(Self { engine, log, groups: BTreeMap::new(), forgotten: VecDeque::new(), forgotten_bytes: 0 })
+    }
+
+    /// The groups that are there so far.
+    pub fn groups(&self) -> impl Iterator<Item = GroupId> {
+        self.groups.keys().copied()
+    }
+
+    /// Reads one of them.
+    pub fn read<T>(&self, group: GroupId, read: impl FnOnce(State<'_>) -> crate::storage::Result<T>) -> Result<T> {
+        Ok(self.machine(group)?.read(read)?)
+    }
+
+    fn machine(&self, group: GroupId) -> Result<&Machine> {
+        self.groups.get(&group).ok_or_else(|| unfit(group, "there is none"))
+    }
+
+    /// Takes a group that has nothing.
+    pub fn take_empty(&mut self, group: GroupId) -> Result<()> {
+        self.groups.insert(group, stopped(&self.engine, group)?);
+        Ok(())
+    }
+
+    /// Takes a group from a chain: all of it, or what was entered up to a time. Returns the index of its last entry. Receivers of many messages
+    /// are best taken first: what they have need not be kept for them.
+    pub async fn take(
+        &mut self,
+        group: GroupId,
+        (chain, open): (&Chain, &Open<'_>),
+        until: Option<UnixMillis>,
+    ) -> Result<u64> {
+        let state = chain.state(group).ok_or_else(|| unfit(group, "it has no state"))?;
+        self.install(group, state, open).await?;
+        let mut machine = stopped(&self.engine, group)?;
+        let (mut at, mut is_cut) = (state.at, false);
+        for object in chain.parts(group).flat_map(|part| &part.log) {
+            let (segment, mut batch) = (open(*object).map_err(RestoreError::Object)?, Vec::new());
+            for stored in entries(&segment).ok_or_else(|| unfit(group, "an object holds no entries"))? {
+                let entry = decode_entry(stored).map_err(|error| unfit(group, error))?;
+                let envelope = envelope_of(&entry).map_err(|error| unfit(group, error))?;
+                is_cut = until.zip(envelope.as_ref()).is_some_and(|(until, envelope)| envelope.time > until);
+                if is_cut {
+                    break;
+                }
+                if at.is_some_and(|at| entry.log_id.index != at.index + 1) {
+                    return Err(unfit(group, format!("entries before {} are missing", entry.log_id.index)));
+                }
+                if let Some(Command::Acknowledge(acknowledged)) = envelope.map(|envelope| envelope.command) {
+                    apply(&mut machine, std::mem::take(&mut batch)).await?;
+                    self.keep_forgotten(&machine, &acknowledged.lanes)?;
+                }
+                at = Some(StoredLogId::from(entry.log_id).into());
+                batch.push(entry);
+            }
+            apply(&mut machine, batch).await?;
+            if is_cut {
+                break;
+            }
+        }
+        if let Some(last) = chain.parts(group).last().filter(|_| !is_cut) {
+            let root = |tree: Tree| machine.read(|state| Ok(state.root_at(tree.size)? == Some(tree.root.0)));
+            if at != Some(last.end) || last.tree.map(root).transpose()? == Some(false) {
+                return Err(unfit(group, "it ends with another entry, or another audit log"));
+            }
+        }
+        self.groups.insert(group, machine);
+        Ok(at.map_or(0, |at| at.index))
+    }
+
+    /// Puts a state in place as a snapshot that was received is, with the same checks of every file and row.
+    async fn install(&self, group: GroupId, state: &model::backup::State, open: &Open<'_>) -> Result<()> {
+        let file = |file: &model::backup::File| SnapshotFile {
+            name: file.name.clone(),
+            length: file.length,
+            sha256: file.sha256.0,
+        };
+        let (store, manifest) = (self.engine.state(group)?, Manifest { files: state.files.iter().map(file).collect() });
+        store.received(&manifest).await?;
+        for (number, file) in state.files.iter().enumerate() {
+            let mut offset = 0;
+            for object in &file.objects {
+                let bytes = open(*object).map_err(RestoreError::Object)?;
+                store.receive(&manifest, number, offset, &bytes)?;
+                offset += bytes.len() as u64;
+            }
+        }
+        let announced = state.at;
+        let check = move |state: State<'_>| match state.position()?.applied.map(Mark::from) {
+            found if found == announced => intact(state),
+            found => Err(StorageError::Snapshot(format!("it is at {found:?}, announced was {announced:?}"))),
+        };
+        store.verify(&manifest, Arc::new(move |reader| check(State(reader)))).await?;
+        Ok(store.install(&manifest).await?)
+    }
+
+    /// Keeps what a group is about to forget of these lanes, unless its receiver is known to have it.
+    fn keep_forgotten(&mut self, sender: &Machine, lanes: &[(Lane, u64)]) -> Result<()> {
+        for (lane, acknowledged) in lanes {
+            let receiver = if let Destination::Group(to) = lane.to { self.groups.get(&to) } else { None };
+            let cursor = receiver.map(|receiver| receiver.read(|state| state.cursor(*lane))).transpose()?.unwrap_or(0);
+            for posted in
+                sender.read(|state| state.posted_between(*lane, cursor + 1..=*acknowledged, OUTBOX_BATCH_MAX))?
+            {
+                let bytes = encoded(&posted)?.len();
+                self.forgotten_bytes += bytes;
+                self.forgotten.push_back((bytes, posted));
+            }
+        }
+        while self.forgotten_bytes > FORGOTTEN_BYTES_MAX {
+            self.forgotten_bytes -= self.forgotten.pop_front().map_or(self.forgotten_bytes, |(bytes, _)| bytes);
+        }
+        Ok(())
+    }
+
+    /// The entry that all groups begin the new epoch with.
+    fn first_entry(&self) -> Result<StoredLogId> {
+        let (mut term, mut index) = (0, 0);
+        for machine in self.groups.values() {
+            let applied = machine.read(|state| state.position())?.applied;
+            (term, index) = applied.map_or((term, index), |at| (at.term.max(term), at.index.max(index)));
+        }
+        Ok(StoredLogId { term: term + 1, node: 0, index: (index / EPOCH_ENTRIES + 1) * EPOCH_ENTRIES })
+    }
+
+    /// Begins the new epoch of groups that were mended: these are the voters of each, nobody is logged on, nothing of the audit log is
+    /// published yet under its new name, and these are its first events.
+    pub async fn begin(
+        self,
+        members: &BTreeMap<NodeId, String>,
+        (time, events): (UnixMillis, Vec<EventDraft>),
+    ) -> Result<()> {
+        let first = self.first_entry()?;
+        let addresses: BTreeMap<u64, String> =
+            members.iter().map(|(node, address)| (node.0, address.clone())).collect();
+        let members = Members { voters: vec![addresses.keys().copied().collect()], addresses };
+        for (group, mut machine) in self.groups {
+            // A group's floors may be above a directory that is older, and would refuse for good; all that they were for has lapsed.
+            let of_the_old = keys::OF_AN_EPOCH.into_iter().chain((group != GroupId::Directory).then_some(keys::FLOORS));
+            machine
+                .store()
+                .write(of_the_old.map(|prefix| Op::DeleteRange(prefix.to_vec(), after_prefix(prefix))).collect())?;
+            if group == GroupId::Audit(0) {
+                let envelope =
+                    Envelope { time, ..of_the_cluster(Command::AppendEvents(AppendEvents { events: events.clone() })) };
+                let payload = EntryPayload::Normal(Proposal(encoded(&envelope)?.into()));
+                apply(&mut machine, vec![Entry { log_id: first.into(), payload }]).await?;
+            }
+            let mut position = machine.read(|state| state.position())?;
+            (position.applied, position.members, position.members_at) =
+                (Some(first), Some(members.clone()), Some(first));
+            machine.store().write(vec![Op::Put(keys::APPLIED.to_vec(), encoded(&position)?)])?;
+            machine.flush().await?;
+            let vote = StoredVote { term: first.term + 1, node: 0, committed: false };
+            self.log.write(vec![
+                Op::Put(keys::vote(group), encoded(&vote)?),
+                Op::Put(keys::purged(group), encoded(&first)?),
+            ])?;
+        }
+        Ok(self.log.sync().await?)
+    }
+}
+
+fn envelope_of(entry: &Entry) -> std::result::Result<Option<Envelope>, codec::CodecError> {
+    match &entry.payload {
+        EntryPayload::Normal(Proposal(bytes)) => codec::decode(bytes).map(Some),
+        EntryPayload::Blank | EntryPayload::Membership(_) => Ok(None),
+    }
+}
+
+async fn apply(machine: &mut Machine, entries: Vec<Entry>) -> Result<()> {
+    let entries = futures_util::stream::iter(entries.into_iter().map(|entry| Ok((entry, None))));
+    machine.apply(entries).await.map_err(|error| unfit(machine.group(), error))
+}
+
+fn encoded<T: Stored>(value: &T) -> Result<Vec<u8>> {
+    Ok(codec::encode(value).map_err(|error| StorageError::of_codec("what is restored".into(), error))?)
+}
+
+fn unfit(group: GroupId, reason: impl ToString) -> RestoreError {
+    RestoreError::Unfit { group, reason: reason.to_string() }
+}

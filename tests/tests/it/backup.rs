@@ -1,0 +1,380 @@
+//! A cluster is made anew of its backups, or of what a minority has left, by two who sign for what may be lost; and is never taken for the old
+//! one.
+
+use std::process::{Command, Output};
+use std::sync::Arc;
+use std::time::Duration;
+
+use channel::{Files, Secured, Settings};
+use model::ids::from_hex;
+use model::time::{Clock, UnixMillis};
+use portcullis_tests::{
+    Cli, Playground, PlaygroundOptions, Program, SystemClock, binary, copy_dir, files_below, free_port, get, wait_for,
+};
+use proto::peer::{self, peer_client::PeerClient};
+use proto::transport::Tcp;
+use serde_json::{Value, json};
+
+use crate::slots::{create, import, listed};
+
+const SOUGHT: &str = "Ottilie Vandermolen";
+const SOON: Duration = Duration::from_secs(120);
+
+fn backed_up() -> Playground {
+    Playground::start_with(PlaygroundOptions { backups: true, ..PlaygroundOptions::default() })
+}
+
+fn local() -> String {
+    format!("127.0.0.1:{}", free_port())
+}
+
+/// Runs `portcullis-node` with the cluster's key; a word that begins with `@` is a path of the test.
+fn offline(playground: &Playground, words: &str) -> Output {
+    let word = |word: &str| word.strip_prefix('@').map_or(word.to_string(), |path| playground.text_path(path));
+    let words = words.split_whitespace().chain(["--key-file", "@data/cluster.key"]).map(word);
+    Command::new(binary("portcullis-node")).args(words).output().unwrap()
+}
+
+#[track_caller]
+fn done(output: Output) -> String {
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8(output.stdout).unwrap()
+}
+
+#[track_caller]
+fn fails(output: Output, code: i32, part: &str) {
+    let said = String::from_utf8_lossy(&output.stderr);
+    assert!(output.status.code() == Some(code) && said.contains(part), "{}: {said}", output.status);
+}
+
+/// Waits until the backup of node 1 has all that was acknowledged so far.
+fn wait_for_backup(playground: &Playground) {
+    let now = SystemClock.now();
+    wait_for("the backup has it", SOON, || {
+        let status = playground.cli_of(1).json(&["backup", "status"]);
+        UnixMillis::read("time", status["nodes"][0]["complete_until"].as_str()?).ok().filter(|until| *until > now)
+    });
+}
+
+/// A restore onto nodes from 11 on.
+struct Restore<'a> {
+    playground: &'a Playground,
+    /// What tells its files from those of another.
+    name: &'a str,
+    from: &'a str,
+    addresses: Vec<String>,
+}
+
+impl Restore<'_> {
+    fn plan(&self, flags: &str) -> Value {
+        let members: Vec<String> = (11..).zip(&self.addresses).map(|(id, address)| format!("{id}={address}")).collect();
+        let words = format!(
+            "restore plan {} --scratch @scratch --members {} --reason test {flags}",
+            self.from,
+            members.join(",")
+        );
+        let plan = done(offline(self.playground, &words));
+        assert_eq!(files_below(&self.playground.path("scratch")).len(), 0);
+        std::fs::write(self.playground.path(self.name), &plan).unwrap();
+        serde_json::from_str(&plan).unwrap()
+    }
+
+    fn signed_by(&self, user: &str) {
+        self.playground.cli_as(user).json(&[
+            "backup",
+            "approve",
+            &self.playground.text_path(self.name),
+            "--accept-the-loss",
+        ]);
+    }
+
+    fn apply(&self, id: u64) -> Output {
+        offline(
+            self.playground,
+            &format!("restore apply @{0} {1} --node-id {id} --data-dir @{0}-{id}", self.name, self.from),
+        )
+    }
+
+    /// Starts a node, and says where it tells whether it is ready.
+    fn node(&self, id: u64, address: &str, more: &[&str]) -> (Program, String) {
+        let (path, http, id) = (|name: &str| self.playground.text_path(name), local(), id.to_string());
+        if !self.playground.path(&format!("data/pki/node-{id}.pem")).exists() {
+            Cli::new().json(&["pki", "issue", &path("data/pki"), "node", "--id", &id, "--host", "127.0.0.1"]);
+        }
+        let flags = [
+            ("--node-id", id.clone()),
+            ("--listen", address.to_string()),
+            ("--http", http.clone()),
+            ("--data-dir", path(&format!("{}-{id}", self.name))),
+            ("--key-file", path("data/cluster.key")),
+            ("--rate-factor", "1000".to_string()),
+            ("--tls-certificate", path(&format!("data/pki/node-{id}.pem"))),
+            ("--tls-key", path(&format!("data/pki/node-{id}.key"))),
+            ("--tls-ca", path("data/pki/ca.pem")),
+        ];
+        let words = flags
+            .into_iter()
+            .flat_map(|(flag, value)| [flag.to_string(), value])
+            .chain(more.iter().map(|it| it.to_string()));
+        let log = self.playground.path(&format!("{}-{id}.log", self.name));
+        (Program::start("portcullis-node", &words.collect::<Vec<_>>(), &log), http)
+    }
+
+    /// Has two sign, makes all nodes and starts them. Returns them, and a command line that believes the new log's key alone.
+    fn carried_out(&self) -> (Vec<Program>, Cli) {
+        ["administrator", "auditor"].into_iter().for_each(|user| self.signed_by(user));
+        let made = (11..).zip(&self.addresses).map(|(id, _)| serde_json::from_str(&done(self.apply(id))).unwrap());
+        let made: Vec<Value> = made.collect();
+        let policy = self.playground.text_path(&format!("{}.policy", self.name));
+        std::fs::write(&policy, format!("log {}\nquorum none\n", made[0]["log_key"].as_str().unwrap())).unwrap();
+        let (nodes, https): (Vec<_>, Vec<_>) =
+            (11..).zip(&self.addresses).map(|(id, address)| self.node(id, address, &[])).unzip();
+        wait_for("the restored nodes are ready", SOON, || {
+            https.iter().all(|http| get(http, "/readyz").0 == 200).then_some(())
+        });
+        let context = portcullis_tests::Context::read(&self.playground.path("data/context.json"));
+        let context =
+            context.with(self.name, "endpoints", json!(self.addresses)).with(self.name, "audit_policy", json!(policy));
+        let cli = Cli::with_context(&context.path);
+        assert_eq!(cli.json(&["cluster", "status"])["epoch"], made[0]["epoch"]);
+        (nodes, cli)
+    }
+}
+
+/// What node 11 says to node 3 of the old cluster, whose certificate nobody has revoked.
+#[tokio::main]
+async fn as_old_node(playground: &Playground, address: &str, cluster: &str) -> String {
+    let pki = |name: &str| playground.path(&format!("data/pki/{name}"));
+    let files = Files {
+        certificate: pki("node-3.pem"),
+        key: pki("node-3.key"),
+        authorities: pki("ca.pem"),
+        revoked: Vec::new(),
+    };
+    let network =
+        Secured::over(Arc::new(Tcp), Settings { files, look_every: SOON, clock: Arc::new(SystemClock) }).unwrap();
+    let route = Some(peer::Route { cluster: from_hex(cluster).unwrap().into(), from: 3, to: 11, ..Default::default() });
+    let mut node = PeerClient::new(proto::transport::channel(Arc::new(network), address, None, SOON).unwrap());
+    node.read_index(peer::ReadIndexRequest { route }).await.unwrap_err().message().to_string()
+}
+
+/// Writes to every group; each change must come to the audit log, which must verify under its new name.
+fn goes_on(cli: &Cli) {
+    for number in 0..8 {
+        let id = create(cli, &format!("Casimir Oyelaran {number}"), &[]);
+        let events = || cli.run(&["audit", "search", "--record", &id, "--kind", "create"]).ok().lines();
+        wait_for("the change is in the audit log", SOON, || events().pop());
+    }
+    assert_eq!(cli.json(&["audit", "verify"])["ok"], true);
+}
+
+#[test]
+fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_old_one() {
+    let playground = backed_up();
+    let cli = playground.cli();
+    import(&playground, "300");
+    let request = model::ids::RequestId::new(SystemClock.now(), [7; 16]).to_string();
+    let once = ["--document", "P7654321", "--request-id", &request];
+    let (sought, friend) = (create(&cli, SOUGHT, &once), create(&cli, "Casimir Thwaite", &[]));
+    assert!(cli.json(&["backup", "now"])["nodes"].as_array().unwrap().iter().all(|node| node["newest"].is_string()));
+    // These are in no state that was backed up, but in the logs after it.
+    cli.json(&["link", "add", &sought, &friend, "--kind", "associate", "--evidence", "seen together"]);
+    playground.kill(1);
+    let later = create(&cli, "Persis Almqvist", &[]);
+    playground.restart(1);
+    playground.wait_ready(1);
+    let known = |cli: &Cli| {
+        let ask = |question: &[&str]| {
+            cli.json(&[&["screen", "--freshness", "linearizable"], question].concat())["hits"].clone()
+        };
+        let links = cli.json(&["link", "show", &sought])["nodes"].clone();
+        (listed(cli), ask(&["--name", "Otilie Vandermolen"]), ask(&["--document", "P7654321"]), links)
+    };
+    let before = known(&cli);
+    let receipt = cli.json(&["screen", "--name", SOUGHT])["audit"]["receipt"].as_str().unwrap().to_string();
+    assert!(before.0.contains(&later) && before.1[0]["id"] == sought && before.3.as_array().unwrap().len() == 2);
+    wait_for_backup(&playground);
+    (1..=2).for_each(|node| playground.kill(node));
+
+    let addresses = vec![local(), local(), local()];
+    let restore = Restore { playground: &playground, name: "plan", from: "--from @data/backup-1", addresses };
+    let old_number = "restore plan --from @data/backup-1 --scratch @scratch --members 2=a:1 --reason test";
+    fails(offline(&playground, old_number), 2, "number the new ones above 3");
+    let plan = restore.plan("");
+    assert_eq!(plan["may_be_lost"].as_array().unwrap().len(), 5, "a line for each group, and sessions: {plan}");
+    for signer in ["administrator", "administrator", "officer"] {
+        fails(restore.apply(11), 2, "two persons");
+        restore.signed_by(signer);
+    }
+    fails(restore.apply(11), 2, "two persons");
+    restore.signed_by("auditor");
+    let signed = std::fs::read_to_string(playground.path("plan")).unwrap();
+    std::fs::write(playground.path("plan"), signed.replace("\"test\"", "\"other\"")).unwrap();
+    fails(restore.apply(11), 2, "not of this plan");
+    let lines: Vec<&str> = signed.lines().collect();
+    std::fs::write(playground.path("plan"), format!("{signed}{}\n", lines[lines.len() - 1])).unwrap();
+    fails(restore.apply(11), 2, "each once");
+    restore.plan("");
+    let (_nodes, restored) = restore.carried_out();
+    fails(restore.apply(11), 2, "is not empty");
+
+    assert_eq!(known(&restored), before);
+    assert_eq!(create(&restored, SOUGHT, &once), sought, "a request that is sent again is remembered");
+    assert_eq!(restored.json(&["audit", "shown", "--receipt", &receipt])["compared"], "same");
+    let events = restored.run(&["audit", "search", "--kind", "restore"]).ok().lines();
+    assert_eq!(events.iter().map(|event| event["user"].clone()).collect::<Vec<_>>(), ["administrator", "auditor"]);
+    assert_eq!(events[0]["text"], std::fs::read_to_string(playground.path("plan")).unwrap());
+    goes_on(&restored);
+    restored
+        .run(&["audit", "verify", "--policy", &playground.text_path("data/audit.policy")])
+        .fails(6, &["does not name"]);
+    restored.run(&["cluster", "add-node", "3", &playground.node(3).grpc]).fails(2, &["never used again"]);
+    let refusal = as_old_node(&playground, &restore.addresses[0], plan["cluster"].as_str().unwrap());
+    assert!(refusal.contains("another epoch"), "{refusal}");
+
+    let address = local();
+    let (_joined, http) = restore.node(14, &address, &["--join", &restore.addresses[2]]);
+    wait_for("it listens", SOON, || (get(&http, "/livez").0 == 200).then_some(()));
+    restored.json(&["cluster", "add-node", "14", &address]);
+    wait_for("a new member of the restored cluster is ready", SOON, || (get(&http, "/readyz").0 == 200).then_some(()));
+}
+
+#[test]
+fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_are_not() {
+    let mut playground = backed_up();
+    let cli = playground.cli();
+    import(&playground, "100");
+    let before = listed(&cli);
+    // Nodes and test have one clock.
+    wait_for_backup(&playground);
+    let until = SystemClock.now().rfc3339();
+    wait_for_backup(&playground);
+    let mistakes: Vec<String> = (0..16).map(|number| create(&cli, &format!("Tancred Bell {number}"), &[])).collect();
+    cli.json(&["suspend", "supervisor", "--cause", "sco"]);
+    cli.json(&["slots", "add-group", "records-2"]);
+    cli.json(&["slots", "move", "--to", "records-2", "--slots", "0-9", "--rate", "20000"]);
+    let of_first = cli.json(&["slots", "status"])["groups"][0]["slots"]
+        .as_str()
+        .unwrap()
+        .parse::<model::slots::SlotSet>()
+        .unwrap();
+    wait_for_backup(&playground);
+    playground.kill_all();
+
+    let plan = |flags: &str| {
+        format!("restore plan --from @data/backup-1 --scratch @scratch --members 11=a:1 --reason test {flags}")
+    };
+    fails(offline(&playground, &plan("--until 2020-01-01")), 2, "is as old as");
+    fails(offline(&playground, &plan(&format!("--until {until} --group directory"))), 2, "only those are turned back");
+    fails(offline(&playground, &plan(&format!("--until {until} --group records-2"))), 2, "no group has the slots 0-9");
+    let is_of_first = |id: &&String| of_first.contains(id.parse::<model::ids::RecordId>().unwrap().slot());
+    for (name, group, stay) in
+        [("all", "", Vec::new()), ("one", "--group records-0", mistakes.iter().filter(|id| !is_of_first(id)).collect())]
+    {
+        let restore =
+            Restore { playground: &playground, name, from: "--from @data/backup-1", addresses: vec![local()] };
+        let plan = restore.plan(&format!("--until {until} {group}"));
+        assert!(plan["may_be_lost"].to_string().contains("tell of changes that are not restored"), "{plan}");
+        let (_nodes, restored) = restore.carried_out();
+        let (mut now, mut expected) =
+            (listed(&restored), [before.clone(), stay.into_iter().cloned().collect()].concat());
+        [&mut now, &mut expected].into_iter().for_each(|ids| ids.sort());
+        assert_eq!(now, expected, "{name}");
+        assert_eq!(
+            restored.run(&["audit", "search", "--record", &mistakes[0], "--kind", "create"]).ok().lines().len(),
+            1
+        );
+        restored.run(&["--as", "supervisor", "screen", "--name", SOUGHT]).fails(7, &["SUSPEND"]);
+        goes_on(&restored);
+        let moved = restored.json(&["slots", "move", "--to", "records-2", "--slots", "0-99", "--rate", "20000"]);
+        assert_eq!((&moved["groups"][2]["slots"], listed(&restored).len()), (&json!("0-99"), now.len() + 8));
+    }
+}
+
+#[test]
+fn a_minority_is_salvaged_and_each_group_is_taken_from_who_has_most_of_it() {
+    let mut playground = Playground::start();
+    let cli = playground.cli();
+    cli.run(&["backup", "now"]).fails(1, &["--backup-dir"]);
+    import(&playground, "100");
+    playground.caught_up();
+    playground.kill(1);
+    create(&cli, SOUGHT, &[]);
+    let all = listed(&cli);
+    fails(offline(&playground, "backup salvage --data-dir @data/node-2 --to @salvage-2"), 3, "lock");
+    playground.kill_all();
+    for node in [1, 2] {
+        done(offline(&playground, &format!("backup salvage --data-dir @data/node-{node} --to @salvage-{node}")));
+    }
+    let restore = Restore {
+        playground: &playground,
+        name: "plan",
+        from: "--from @salvage-2 --from @salvage-1",
+        addresses: vec![local()],
+    };
+    let plan = restore.plan("");
+    assert_eq!(plan["sources"]["audit-0"]["node"], 2, "{plan}");
+    assert!(plan["may_be_lost"][0].as_str().unwrap().contains("never acknowledged"), "{plan}");
+    let (_nodes, restored) = restore.carried_out();
+    assert_eq!(listed(&restored), all);
+    goes_on(&restored);
+}
+
+#[test]
+fn a_backup_is_sealed_adds_what_is_new_begins_anew_where_it_was_taken_away_and_no_damage_is_restored() {
+    let playground = backed_up();
+    let cli = playground.cli_of(1);
+    import(&playground, "1500");
+    create(&cli, SOUGHT, &[]);
+    let written = || {
+        cli.json(&["backup", "now"]);
+        files_below(&playground.path("data/backup-1/objects"))
+            .iter()
+            .map(|file| file.metadata().unwrap().len())
+            .sum::<u64>()
+    };
+    let (first, second) = (written(), written());
+    assert!(second - first < first / 2, "{first} bytes, then {second}");
+    let copy = playground.path("copy");
+    playground.kill(1);
+    copy_dir(&playground.path("data/backup-1"), &copy);
+    playground.restart(1);
+    playground.wait_ready(1);
+    wait_for_backup(&playground);
+    std::fs::rename(playground.path("data/backup-1"), playground.path("away")).unwrap();
+    wait_for("it says so", SOON, || cli.json(&["backup", "status"])["nodes"][0]["failure"].as_str().map(drop));
+    cli.run(&["backup", "now"]).fails(1, &["backup-1"]);
+    std::fs::create_dir(playground.path("data/backup-1")).unwrap();
+    assert_eq!(cli.json(&["backup", "now"])["nodes"][0]["failure"], Value::Null);
+
+    let lines = done(offline(&playground, "backup verify --from @copy"));
+    assert!(lines.lines().count() >= 3 && lines.lines().all(|line| line.contains("\"ok\":true")), "{lines}");
+    for file in files_below(&copy) {
+        let bytes = std::fs::read(&file).unwrap();
+        let has = |word: &str| bytes.windows(word.len()).any(|part| part == word.as_bytes());
+        assert!(!["Vandermolen", "control-officer", "rocksdb"].into_iter().any(has), "{}", file.display());
+    }
+    let largest =
+        files_below(&copy.join("objects")).into_iter().max_by_key(|file| file.metadata().unwrap().len()).unwrap();
+    let mut bytes = std::fs::read(&largest).unwrap();
+    bytes[100] ^= 1;
+    std::fs::write(&largest, bytes).unwrap();
+    fails(offline(&playground, "backup verify --from @copy"), 3, "has not the digest");
+    files_below(&copy.join("objects")).iter().for_each(|file| std::fs::write(file, "rot").unwrap());
+    fails(
+        offline(&playground, "restore plan --from @copy --scratch @scratch --members 11=a:1 --reason test"),
+        3,
+        "has not the digest",
+    );
+}
+
+#[test]
+fn a_node_that_joins_waits_for_a_member_that_is_starting() {
+    let playground = Playground::start();
+    playground.kill(1);
+    let new = Restore { playground: &playground, name: "new", from: "", addresses: Vec::new() };
+    let (node, http) = new.node(4, &local(), &["--join", &playground.node(1).grpc]);
+    wait_for("it finds nobody there", SOON, || node.said().contains("asked again").then_some(()));
+    playground.restart(1);
+    wait_for("it has joined", SOON, || (get(&http, "/livez").0 == 200).then_some(()));
+}

@@ -112,6 +112,28 @@ fn passes(ledger: &mut Ledger, seed: u64) -> Result<bool> {
     Ok(passed)
 }
 
+/// The world in which a bug was once found, where few drawn ones come to it.
+fn kept_world(bug: KnownBug) -> Option<&'static str> {
+    (bug == KnownBug::LeaderAlwaysFresh)
+        .then_some(include_str!("../scenarios/a-leader-whose-disk-was-slow-called-its-copy-fresh.json"))
+}
+
+/// The oracle that catches a bug in a world which passes without it.
+fn caught_in(world: &str, bug: KnownBug) -> Result<Option<String>> {
+    let jobs = [Some(bug.name().to_string()), None].map(|bug| Job { seed: 0, bug, world: Some(world.to_string()) });
+    let (mut caught, mut passes) = (None, false);
+    pool::run(jobs.into_iter(), |job, outcome| {
+        match job.bug {
+            Some(_) => {
+                caught = outcome.broken.iter().map(|it| it.promise.clone()).find(|it| aims(bug).contains(&it.as_str()))
+            }
+            None => passes = outcome.passed(),
+        }
+        true
+    })?;
+    Ok(caught.filter(|_| passes))
+}
+
 /// Runs the bugs of these names, or all of them, or as many as are to be rotated; true if each was caught.
 pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
     let mut bugs = Vec::new();
@@ -130,6 +152,10 @@ pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
     let mut all = true;
     let mut ledger = Ledger::open()?;
     for bug in bugs {
+        if let Some(promise) = kept_world(bug).map(|world| caught_in(world, bug)).transpose()?.flatten() {
+            writeln!(out, "{bug}: caught by {promise} in the world in which it was found")?;
+            continue;
+        }
         let mut caught: Option<(u64, String)> = None;
         let (mut trouble, mut others) = (Ok(()), Vec::new());
         let jobs = (1..=SEEDS_MAX).map(|seed| Job { seed, bug: Some(bug.name().to_string()), world: None });

@@ -267,7 +267,7 @@ impl Diagnosis {
         }
         let ends = samples.sum("certificate_expiry_timestamp_seconds", &[]) as u64 * 1_000;
         let issue =
-            "issue another (`portcullis pki issue`) and put it in place of the old one; it is read without a restart";
+            "issue another (`portcullis pki rotate`) and put it in place of the old one; it is read without a restart";
         match seen.now.told.certificate_fault.as_str() {
             "" if (1..seen.now.told.now_ms + CERTIFICATE_MS).contains(&ends) => {
                 self.warning(

@@ -45,13 +45,7 @@ impl State<'_> {
 
     /// All agreements of an agency: their number is bounded where they are drafted.
     pub fn agreements(&self, agency: &AgencyId) -> Result<Vec<Agreement>> {
-        let prefix = keys::agreements(agency);
-        let mut rows = Vec::new();
-        self.0.scan(&prefix, &after_prefix(&prefix), &mut |key, value| {
-            rows.push(decode(key, value));
-            rows.len() < AGREEMENTS_MAX
-        })?;
-        rows.into_iter().collect()
+        self.rows_under(&keys::agreements(agency), AGREEMENTS_MAX)
     }
 
     /// A memorandum.
@@ -159,12 +153,7 @@ impl State<'_> {
 
     /// All of them.
     pub fn signing_keys(&self) -> Result<Vec<SigningKey>> {
-        let mut rows = Vec::new();
-        self.0.scan(keys::SIGNING_KEYS, &after_prefix(keys::SIGNING_KEYS), &mut |key, value| {
-            rows.push(decode(key, value));
-            true
-        })?;
-        rows.into_iter().collect()
+        self.rows_under(keys::SIGNING_KEYS, usize::MAX)
     }
 
     /// Since when everybody must sign; none: only who has a key.

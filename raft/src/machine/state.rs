@@ -171,13 +171,7 @@ impl State<'_> {
 
     /// The overrides of a record, in order of id: all of them, since their number is bounded where they are recorded.
     pub fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>> {
-        let prefix = keys::overrides(dataset, id);
-        let mut rows = Vec::new();
-        self.0.scan(&prefix, &after_prefix(&prefix), &mut |key, value| {
-            rows.push(decode(key, value));
-            rows.len() < OVERRIDES_MAX
-        })?;
-        rows.into_iter().collect()
+        self.rows_under(&keys::overrides(dataset, id), OVERRIDES_MAX)
     }
 
     /// The bytes of an image.
@@ -504,14 +498,19 @@ impl State<'_> {
         self.value(&keys::table_version(name, version))
     }
 
-    /// The keys of data, in order of id.
-    pub fn data_keys(&self) -> Result<Vec<DataKey>> {
+    /// The first rows whose keys begin so, in their order.
+    pub(super) fn rows_under<T: Stored>(&self, prefix: &[u8], limit: usize) -> Result<Vec<T>> {
         let mut rows = Vec::new();
-        self.0.scan(keys::DATA_KEYS, &after_prefix(keys::DATA_KEYS), &mut |key, value| {
+        self.0.scan(prefix, &after_prefix(prefix), &mut |key, value| {
             rows.push(decode(key, value));
-            true
+            rows.len() < limit
         })?;
         rows.into_iter().collect()
+    }
+
+    /// The keys of data, in order of id.
+    pub fn data_keys(&self) -> Result<Vec<DataKey>> {
+        self.rows_under(keys::DATA_KEYS, usize::MAX)
     }
 
     /// What is known of root keys.
@@ -531,12 +530,7 @@ impl State<'_> {
 
     /// The nodes that the directory knows.
     pub fn nodes(&self) -> Result<Vec<NodeInfo>> {
-        let mut rows = Vec::new();
-        self.0.scan(keys::NODES, &after_prefix(keys::NODES), &mut |key, value| {
-            rows.push(decode(key, value));
-            true
-        })?;
-        rows.into_iter().collect()
+        self.rows_under(keys::NODES, usize::MAX)
     }
 }
 

@@ -1,6 +1,7 @@
 //! A replica of one group, as the rest of the node uses it: propose, read, change members, ask how it stands.
 
 mod age;
+mod barrier;
 mod company;
 mod members;
 mod purge;
@@ -25,11 +26,10 @@ use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
 use model::level::Level;
 use model::limits::{CLOCK_AHEAD_MAX_MS, COMMAND_BYTES_MAX};
-use openraft::ReadPolicy;
 use openraft::async_runtime::WatchReceiver;
-use openraft::errors::{ClientWriteError, LinearizableReadError, RaftError};
+use openraft::errors::{ClientWriteError, RaftError};
 use proto::peer::{self, fault};
-use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
+use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, mpsc};
 use tokio::time::Instant;
 
 use crate::error::GroupError;
@@ -65,7 +65,8 @@ struct Inner {
     router: Router,
     proposals: Arc<Semaphore>,
     proposals_kib: Arc<Semaphore>,
-    barrier: mpsc::Sender<oneshot::Sender<Result<u64, GroupError>>>,
+    barrier: mpsc::Sender<barrier::Waiting>,
+    read_requests: std::sync::Mutex<BTreeMap<NodeId, Arc<barrier::Requests>>>,
     company: mpsc::Sender<company::Waiting>,
     transfer: Arc<Mutex<()>>,
     changes: Mutex<()>,
@@ -81,7 +82,7 @@ impl Group {
     pub(crate) fn new(raft: Raft, machine: Machine, router: Router) -> Self {
         let (barrier, waiting) = mpsc::channel(BARRIERS_MAX);
         let id = machine.group();
-        tokio::spawn(barrier_worker(id, raft.clone(), waiting));
+        tokio::spawn(barrier::worker(id, raft.clone(), waiting));
         let (company, events) = mpsc::channel(PROPOSALS_MAX);
         let group = Self(Arc::new(Inner {
             id,
@@ -91,6 +92,7 @@ impl Group {
             proposals: Arc::new(Semaphore::new(PROPOSALS_MAX)),
             proposals_kib: Arc::new(Semaphore::new(PROPOSALS_KIB_MAX)),
             barrier,
+            read_requests: std::sync::Mutex::default(),
             company,
             transfer: Arc::default(),
             changes: Mutex::default(),
@@ -275,31 +277,6 @@ impl Group {
         .await
     }
 
-    /// Waits until this replica has applied everything that was acknowledged before the call (Linearizable).
-    pub async fn linearize(&self, deadline: Duration) -> Result<u64, GroupError> {
-        if planted(KnownBug::FollowerServesLinearizable) {
-            return Ok(self.status().applied);
-        }
-        let begun = Instant::now();
-        let index = self.at_leader(deadline, ATTEMPT, false, async |leader, left| match leader {
-            None => self.read_index_here().await,
-            Some((node, address)) => {
-                let request = peer::ReadIndexRequest { route: Some(self.0.router.route(self.0.id, node)) };
-                let reply = self
-                    .0
-                    .router
-                    .call("read_index", (&address, Some(node)), left, async |mut peer| peer.read_index(request).await)
-                    .await;
-                let reply = reply.map_err(|status| self.lost(status))?;
-                self.fault(reply.fault)?;
-                Ok(reply.index)
-            }
-        });
-        let index = index.await?;
-        self.applied(index, deadline.saturating_sub(begun.elapsed())).await?;
-        Ok(index)
-    }
-
     /// Waits until an entry is applied here.
     pub async fn applied(&self, index: u64, deadline: Duration) -> Result<(), GroupError> {
         let mut progress = self.0.machine.progress();
@@ -308,16 +285,6 @@ impl Group {
             Ok(Ok(_)) => Ok(()),
             _ => Err(self.unavailable(format!("entry {index} is not applied here in time"))),
         }
-    }
-
-    /// The position that a linearizable read must have applied, by the leader's word; calls that wait share one round.
-    pub async fn read_index_here(&self) -> Result<u64, GroupError> {
-        if planted(KnownBug::ReadWithoutQuorum) && self.leads() {
-            return Ok(self.status().applied);
-        }
-        let (answer, index) = oneshot::channel();
-        self.0.barrier.try_send(answer).map_err(|_| GroupError::Busy { group: self.0.id })?;
-        index.await.unwrap_or_else(|_| Err(self.unavailable("the replica has stopped")))
     }
 
     /// Takes a snapshot now, up to which the log may be purged. Returns its index.
@@ -433,27 +400,6 @@ impl Group {
                 });
             }
             tokio::time::sleep(pause).await;
-        }
-    }
-}
-
-async fn barrier_worker(
-    group: GroupId,
-    raft: Raft,
-    mut waiting: mpsc::Receiver<oneshot::Sender<Result<u64, GroupError>>>,
-) {
-    let mut company = Vec::new();
-    while waiting.recv_many(&mut company, BARRIERS_MAX).await > 0 {
-        let result = match raft.get_read_log_id(ReadPolicy::ReadIndex).await {
-            Ok((read, _)) => Ok(read.index()),
-            Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
-                Err(GroupError::NotLeader { group, leader: forward.leader_id.map(NodeId) })
-            }
-            Err(error) => Err(GroupError::Unavailable { group, reason: error.to_string() }),
-        };
-        for one in company.drain(..) {
-            // Whoever asked may have gone.
-            drop(one.send(result.clone()));
         }
     }
 }

@@ -1,0 +1,140 @@
+//! The read barrier: a replica learns from its leader how far the log was committed when a read began, and waits until it has come so far.
+//! Reads that wait together share the request to the leader, and there the round to its followers.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, PoisonError};
+use std::time::Duration;
+
+use model::ids::{GroupId, NodeId};
+use model::known_bugs::{KnownBug, planted};
+use openraft::ReadPolicy;
+use openraft::errors::{LinearizableReadError, RaftError};
+use proto::peer;
+use tokio::sync::{Mutex, mpsc, oneshot};
+use tokio::time::Instant;
+
+use super::{ATTEMPT, BARRIERS_MAX, Group};
+use crate::error::GroupError;
+use crate::types::Raft;
+
+/// A read that waits at the leader.
+pub(super) type Waiting = oneshot::Sender<Result<u64, GroupError>>;
+
+/// The requests to one leader, one at a time. A read takes the answer of any that was sent after it began, and never of the one that was under
+/// way: the leader may have answered that one before a write that the reader knows of.
+#[derive(Default)]
+pub(super) struct Requests {
+    sent: AtomicU64,
+    /// The number of the last one that was answered, from 1, and its index.
+    answered: Mutex<(u64, u64)>,
+}
+
+impl Requests {
+    async fn share<E>(&self, request: impl Future<Output = Result<u64, E>>) -> Result<u64, E> {
+        let before = self.sent.load(Ordering::SeqCst);
+        let mut answered = self.answered.lock().await;
+        if answered.0 <= before {
+            let number = self.sent.fetch_add(1, Ordering::SeqCst) + 1;
+            *answered = (number, request.await?);
+        }
+        Ok(answered.1)
+    }
+}
+
+impl Group {
+    /// Waits until this replica has applied everything that was acknowledged before the call (Linearizable).
+    pub async fn linearize(&self, deadline: Duration) -> Result<u64, GroupError> {
+        if planted(KnownBug::FollowerServesLinearizable) {
+            return Ok(self.status().applied);
+        }
+        let begun = Instant::now();
+        let index = self.at_leader(deadline, ATTEMPT, false, async |leader, left| match leader {
+            None => self.read_index_here().await,
+            Some((node, address)) => self.requests_to(node).share(self.read_index_at(node, &address, left)).await,
+        });
+        let index = index.await?;
+        self.applied(index, deadline.saturating_sub(begun.elapsed())).await?;
+        Ok(index)
+    }
+
+    /// Nobody who has heard of a new leader waits behind a request to the old one.
+    fn requests_to(&self, leader: NodeId) -> Arc<Requests> {
+        self.0.read_requests.lock().unwrap_or_else(PoisonError::into_inner).entry(leader).or_default().clone()
+    }
+
+    async fn read_index_at(&self, node: NodeId, address: &str, left: Duration) -> Result<u64, GroupError> {
+        let request = peer::ReadIndexRequest { route: Some(self.0.router.route(self.0.id, node)) };
+        let ask = self
+            .0
+            .router
+            .call("read_index", (address, Some(node)), left, async |mut peer| peer.read_index(request).await);
+        let reply = ask.await.map_err(|status| self.lost(status))?;
+        self.fault(reply.fault)?;
+        Ok(reply.index)
+    }
+
+    /// The position that a linearizable read must have applied, by the leader's word; calls that wait share one round.
+    pub async fn read_index_here(&self) -> Result<u64, GroupError> {
+        if planted(KnownBug::ReadWithoutQuorum) && self.leads() {
+            return Ok(self.status().applied);
+        }
+        let (answer, index) = oneshot::channel();
+        self.0.barrier.try_send(answer).map_err(|_| GroupError::Busy { group: self.0.id })?;
+        index.await.unwrap_or_else(|_| Err(self.unavailable("the replica has stopped")))
+    }
+}
+
+/// Makes the leader's rounds.
+pub(super) async fn worker(group: GroupId, raft: Raft, mut waiting: mpsc::Receiver<Waiting>) {
+    let mut company = Vec::new();
+    while waiting.recv_many(&mut company, BARRIERS_MAX).await > 0 {
+        let result = match raft.get_read_log_id(ReadPolicy::ReadIndex).await {
+            Ok((read, _)) => Ok(read.index()),
+            Err(RaftError::APIError(LinearizableReadError::ForwardToLeader(forward))) => {
+                Err(GroupError::NotLeader { group, leader: forward.leader_id.map(NodeId) })
+            }
+            Err(error) => Err(GroupError::Unavailable { group, reason: error.to_string() }),
+        };
+        for one in company.drain(..) {
+            // Whoever asked may have gone.
+            drop(one.send(result.clone()));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::future::ready;
+    use std::pin::pin;
+
+    use futures_util::FutureExt;
+
+    use super::*;
+
+    #[test]
+    fn reads_share_a_request_that_is_sent_after_they_began_and_never_the_one_under_way() {
+        let (requests, (answer, under_way)) = (Requests::default(), oneshot::channel());
+        let mut first = pin!(requests.share(under_way));
+        let (mut second, mut third) =
+            (pin!(requests.share(ready(Ok::<_, ()>(8)))), pin!(requests.share(ready(Err(())))));
+        assert!((&mut first).now_or_never().is_none());
+        assert_eq!(((&mut second).now_or_never(), (&mut third).now_or_never()), (None, None));
+        answer.send(7).expect("it waits");
+        assert_eq!(first.now_or_never(), Some(Ok(7)));
+        assert_eq!((second.now_or_never(), third.now_or_never()), (Some(Ok(8)), Some(Ok(8))));
+        assert_eq!(requests.share(ready(Ok::<_, ()>(9))).now_or_never(), Some(Ok(9)), "a later read asks anew");
+    }
+
+    #[test]
+    fn who_waited_for_a_request_that_failed_or_was_given_up_sends_his_own() {
+        let requests = Requests::default();
+        let mut given_up = Box::pin(requests.share(std::future::pending::<Result<u64, ()>>()));
+        let (mut fails, mut last) = (pin!(requests.share(ready(Err(())))), pin!(requests.share(ready(Ok::<_, ()>(3)))));
+        assert_eq!(
+            [(&mut given_up).now_or_never(), (&mut fails).now_or_never(), (&mut last).now_or_never()],
+            [None; 3]
+        );
+        drop(given_up);
+        assert_eq!((fails.now_or_never(), last.now_or_never()), (Some(Err(())), Some(Ok(3))));
+    }
+}

@@ -30,7 +30,7 @@ Answers go to stdout, everything else to stderr. With --output json an answer is
 #[derive(Debug, Parser)]
 #[command(
     name = "portcullis",
-    version,
+    version = concat!(env!("CARGO_PKG_VERSION"), " (build: ", env!("PORTCULLIS_BUILD"), ")"),
     about = ABOUT,
     after_help = format!("{EXAMPLES}\n\n{}", crate::error::EXIT_CODES),
     after_long_help = format!("{EXAMPLES}\n\n{}\n\n{}", crate::context::CONTEXT_HELP, crate::error::EXIT_CODES),

@@ -1,4 +1,4 @@
-"""Dashboards, rules and the table of metrics against a playground that a real Prometheus scrapes."""
+"""Dashboards and rules against a playground that a real Prometheus scrapes."""
 
 import json
 import os
@@ -17,7 +17,7 @@ from .rules import RULES, all_rules
 
 # Series that appear with their first event, which a cluster that is well does not have. These come when nodes are killed,
 OF_AN_OUTAGE = ("ALERTS", 'outcome="failed"', 'outcome=~"unavailable')
-# and of these it is shown only that the program has the name, and the operator guide the labels.
+# and of these it is shown only that the reference has name and labels.
 UNPROVOKED = (
     "portcullis_admission_refused_total",
     "portcullis_audit_publish_failures_total",
@@ -25,7 +25,7 @@ UNPROVOKED = (
     "portcullis_reseal_failed_total",
 )
 SELECTOR = re.compile(r"\b(?:(?:job:)?portcullis_[\w:]+|ALERTS|up)\b(?:\{.*?\})?", re.S)
-GUIDE = ROOT / "docs/operator-guide.md"
+REFERENCE, GUIDE = ROOT / "docs/metrics.md", ROOT / "docs/operator-guide.md"
 
 
 def get(url):
@@ -60,31 +60,19 @@ def all_answer(prometheus, excused, only=("",)):
     return len(list(filter(due, panels)))
 
 
-def documented():
-    """The operator guide's table: kind and labels by name."""
-    table = {}
-    for names, kinds, labels in re.findall(r"^\| (`portcullis_[^|]*)\| ([^|]*)\|([^|]*)\|", GUIDE.read_text(), re.M):
-        names, kinds = re.findall(r"`(\w+)`", names), re.findall(r"\w+", kinds)
-        table |= {name: (kind, set(re.findall(r"\w+", labels))) for name, kind in zip(names, kinds * len(names))}
-    return table
-
-
 def reference_faults(texts):
-    table, program, served = documented(), (BIN / "portcullis-node").read_bytes(), "".join(texts)
-    for name, kind in re.findall(r"^# TYPE (\w+) (\w+)", served, re.M):
-        labels = set(re.findall(r'(\w+)="', re.search(rf"^{name}(?:_count)?[{{ ].*", served, re.M)[0]))
-        if table.get(name) != (kind, labels):
-            yield f"the operator guide's table does not have {name} as a {kind} with labels {sorted(labels)}"
-    yield from (f"the node has no {name}" for name in [*table, *UNPROVOKED] if name.encode() not in program)
+    rows = re.findall(r"^\| `(\w+)` \| \w+ \|([^|]*)\|", REFERENCE.read_text(), re.M)
+    table = {name: re.findall(r"\w+", labels) for name, labels in rows}
+    yield from (f"the node has no {name}" for name in UNPROVOKED if name not in table)
     # A misspelt value, or one among several, finds nothing and is not missed.
-    known = set(re.findall(r'[`"]([\w.-]+)[`"]', GUIDE.read_text() + served))
+    known = set(re.findall(r'[`"]([\w.-]+)[`"]', REFERENCE.read_text() + GUIDE.read_text() + "".join(texts)))
     for query in [*panel_queries(), *(rule["expr"] for rule in all_rules())]:
         for selector in SELECTOR.findall(query):
             if (name := re.sub(r"_(bucket|count)$", "", selector.partition("{")[0])).startswith("portcullis_"):
                 for label, values in re.findall(r'(\w+)=~?"(.*?)"', selector):
                     if label not in ("job", "instance", "le"):
-                        if label not in table.get(name, ("", ()))[1] or not set(values.split("|")) <= known:
-                            yield f"neither served nor in the operator guide: {label}={values} of {name}"
+                        if label not in table.get(name, ()) or not set(values.split("|")) <= known:
+                            yield f"neither served nor documented: {label}={values} of {name}"
 
 
 def free_address():
@@ -142,6 +130,6 @@ def well_ill_and_well(work, nodes, prometheus):
     none(reference_faults(texts))
     return (
         f"{answered} of {len(list(panel_queries()))} queries of panels answer and the rules find their series; with two nodes killed "
-        f"{', '.join(sorted(expected))} fired; the operator guide's table is what nodes serve\n"
+        f"{', '.join(sorted(expected))} fired\n"
         f"  known by name and labels alone, since they need other faults: {', '.join(UNPROVOKED)}"
     )

@@ -38,7 +38,8 @@ pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
 #[command(
     name = "portcullis-node",
     after_help = "`portcullis-node inspect --help`: what the directory of a node holds that does not run.\n\
-    `portcullis-node backup --help`, `portcullis-node restore --help`: check backups, and make a new cluster of them.\n\n\
+    `portcullis-node backup --help`, `portcullis-node restore --help`: check backups, and make a new cluster of them.\n\
+    `portcullis-node metrics`: the name and meaning of every metric.\n\n\
     Exit codes: 0 stopped as asked, 1 failed, 2 wrong usage, 3 damaged or unusable data directory, 4 data directory of another node or cluster, or another key."
 )]
 pub struct Arguments {
@@ -156,7 +157,7 @@ pub struct Arguments {
     pub searches: Option<usize>,
     /// Questions, readings and batches that are served at a time at most, lowered by itself where answers become slow;
     /// 32 for each processor if left out
-    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=65_536))]
+    #[arg(long, value_name = "N", env = "PORTCULLIS_SERVED_AT_ONCE", value_parser = clap::value_parser!(u32).range(1..=65_536))]
     pub served_at_once: Option<u32>,
     /// Times the usual rates of users and agencies (20 questions a second of one person) and their budgets of distinct records;
     /// for clusters where one stands for many, such as playgrounds. Without certificates there are neither
@@ -409,20 +410,21 @@ fn read_ceremony(path: &Path) -> Result<Ceremony, ConfigError> {
     Ok(Ceremony { digest: digest.ok_or_else(|| bad("expected 64 hexadecimal digits".into()))? })
 }
 
-/// The answer to `--version`, which names the features the program was built with: text, or JSON with `--output json`.
+/// The answer to `--version`, which names the build and its features: text, or JSON with `--output json`.
 pub fn version_asked() -> Option<String> {
     let arguments: Vec<String> = std::env::args().skip(1).collect();
     if !arguments.iter().any(|argument| argument == "--version" || argument == "-V") {
         return None;
     }
-    let version = env!("CARGO_PKG_VERSION");
+    let (version, build) = (env!("CARGO_PKG_VERSION"), env!("PORTCULLIS_BUILD"));
     let features = [("rocksdb", cfg!(feature = "rocksdb")), ("known-bugs", model::known_bugs::COMPILED_IN)];
     let features: Vec<&str> = features.iter().filter(|(_, on)| *on).map(|(name, _)| *name).collect();
     let json = arguments.windows(2).any(|pair| pair[0] == "--output" && pair[1] == "json");
     Some(if json {
-        serde_json::json!({ "name": "portcullis-node", "version": version, "features": features }).to_string()
+        serde_json::json!({ "name": "portcullis-node", "version": version, "build": build, "features": features })
+            .to_string()
     } else {
-        format!("portcullis-node {version} (features: {})", features.join(", "))
+        format!("portcullis-node {version} (build: {build}; features: {})", features.join(", "))
     })
 }
 

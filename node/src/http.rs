@@ -16,24 +16,12 @@ use proto::transport::{Listener, Stream};
 use raft::error::GroupError;
 use raft::group::Group;
 
-use crate::metrics::Metrics;
 use crate::services::Api;
 use crate::vitals::Vitals;
 
-#[derive(Clone)]
-struct Shared {
-    metrics: Metrics,
-    api: Api,
-}
-
 /// Serves until `stop` ends.
-pub async fn serve(
-    listener: Box<dyn Listener>,
-    metrics: Metrics,
-    api: Api,
-    stop: impl Future<Output = ()> + Send + 'static,
-) {
-    let listener = Accepting(listener, metrics.vitals.clone());
+pub async fn serve(listener: Box<dyn Listener>, api: Api, stop: impl Future<Output = ()> + Send + 'static) {
+    let listener = Accepting(listener, api.0.metrics.vitals.clone());
     let router = Router::new()
         .route("/metrics", get(metrics_text))
         .route("/livez", get(livez))
@@ -43,7 +31,7 @@ pub async fn serve(
         .route("/audit/{group}/tile/{*path}", get(first_tile))
         .route("/audit/{group}/{year}/checkpoint", get(checkpoint))
         .route("/audit/{group}/{year}/tile/{*path}", get(tile))
-        .with_state(Shared { metrics, api });
+        .with_state(api);
     if let Err(error) = axum::serve(listener, router).with_graceful_shutdown(stop).await {
         tracing::error!(%error, "the HTTP server ended");
     }
@@ -74,22 +62,21 @@ impl axum::serve::Listener for Accepting {
     }
 }
 
-async fn metrics_text(State(shared): State<Shared>) -> Result<String, StatusCode> {
-    shared.metrics.set_ready(shared.api.ready());
-    shared.metrics.text().map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
+async fn metrics_text(State(api): State<Api>) -> Result<String, StatusCode> {
+    api.metrics_text().map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
 }
 
 async fn livez() -> &'static str {
     "alive\n"
 }
 
-async fn readyz(State(shared): State<Shared>) -> (StatusCode, &'static str) {
-    if shared.api.ready() { (StatusCode::OK, "ready\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "not ready\n") }
+async fn readyz(State(api): State<Api>) -> (StatusCode, &'static str) {
+    if api.ready() { (StatusCode::OK, "ready\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "not ready\n") }
 }
 
-fn audit_group(shared: &Shared, name: &str) -> Result<Group, StatusCode> {
+fn audit_group(api: &Api, name: &str) -> Result<Group, StatusCode> {
     let id: GroupId = name.parse().map_err(|_| StatusCode::NOT_FOUND)?;
-    let group = shared.api.0.groups.get(id).map_err(|_| StatusCode::NOT_FOUND)?;
+    let group = api.0.groups.get(id).map_err(|_| StatusCode::NOT_FOUND)?;
     if matches!(id, GroupId::Audit(_)) { Ok(group.clone()) } else { Err(StatusCode::NOT_FOUND) }
 }
 
@@ -98,15 +85,15 @@ fn failed(error: GroupError) -> StatusCode {
     StatusCode::INTERNAL_SERVER_ERROR
 }
 
-async fn first_checkpoint(shared: State<Shared>, Path(group): Path<String>) -> Result<impl IntoResponse, StatusCode> {
-    checkpoint_of(&shared, &group, FIRST_YEAR)
+async fn first_checkpoint(api: State<Api>, Path(group): Path<String>) -> Result<impl IntoResponse, StatusCode> {
+    checkpoint_of(&api, &group, FIRST_YEAR)
 }
 
 async fn checkpoint(
-    shared: State<Shared>,
+    api: State<Api>,
     Path((group, year)): Path<(String, String)>,
 ) -> Result<impl IntoResponse, StatusCode> {
-    checkpoint_of(&shared, &group, later_year(&year)?)
+    checkpoint_of(&api, &group, later_year(&year)?)
 }
 
 /// A year that stands in an origin.
@@ -116,31 +103,31 @@ fn later_year(text: &str) -> Result<u16, StatusCode> {
 }
 
 /// The newest checkpoint of a year with cosignatures, else the newest.
-fn checkpoint_of(shared: &Shared, group: &str, year: u16) -> Result<impl IntoResponse + use<>, StatusCode> {
-    let published = audit_group(shared, group)?.read(|state| state.published_of(year)).map_err(failed)?;
+fn checkpoint_of(api: &Api, group: &str, year: u16) -> Result<impl IntoResponse + use<>, StatusCode> {
+    let published = audit_group(api, group)?.read(|state| state.published_of(year)).map_err(failed)?;
     let noted = published.witnessed.or(published.latest).ok_or(StatusCode::NOT_FOUND)?;
     let headers = [(header::CONTENT_TYPE, "text/plain; charset=utf-8"), (header::CACHE_CONTROL, "no-store")];
     Ok((headers, noted.note))
 }
 
 async fn first_tile(
-    shared: State<Shared>,
+    api: State<Api>,
     Path((group, path)): Path<(String, String)>,
 ) -> Result<impl IntoResponse, StatusCode> {
-    tile_of(&shared, &group, FIRST_YEAR, &path)
+    tile_of(&api, &group, FIRST_YEAR, &path)
 }
 
 async fn tile(
-    shared: State<Shared>,
+    api: State<Api>,
     Path((group, year, path)): Path<(String, String, String)>,
 ) -> Result<impl IntoResponse, StatusCode> {
-    tile_of(&shared, &group, later_year(&year)?, &path)
+    tile_of(&api, &group, later_year(&year)?, &path)
 }
 
 /// A tile of hashes. Leaves are for auditors, who sign on for them.
-fn tile_of(shared: &Shared, group: &str, year: u16, path: &str) -> Result<impl IntoResponse + use<>, StatusCode> {
+fn tile_of(api: &Api, group: &str, year: u16, path: &str) -> Result<impl IntoResponse + use<>, StatusCode> {
     let tile = Tile::parse(path).filter(|tile| tile.kind != Kind::Entries).ok_or(StatusCode::NOT_FOUND)?;
-    let hashes = audit_group(shared, group)?.read(|state| state.tile(year, &tile)).map_err(failed)?;
+    let hashes = audit_group(api, group)?.read(|state| state.tile(year, &tile)).map_err(failed)?;
     let headers = [(header::CONTENT_TYPE, "application/octet-stream")];
     Ok((headers, hashes.ok_or(StatusCode::NOT_FOUND)?.concat()))
 }

@@ -23,7 +23,7 @@ mod island;
 pub mod journal;
 mod keys;
 mod level;
-mod metrics;
+pub mod metrics;
 mod near;
 mod notices;
 mod passwords;
@@ -390,7 +390,7 @@ impl Node {
         let clock = env.clock.clone();
         tasks.spawn(serve(listener, groups.clone(), api.clone(), clock, stopping.clone(), unserved.clone()));
         if let Some(http) = http {
-            tasks.spawn(http::serve(http, metrics, api.clone(), stopping.clone().cancelled_owned()));
+            tasks.spawn(http::serve(http, api.clone(), stopping.clone().cancelled_owned()));
         }
         let version = env!("CARGO_PKG_VERSION");
         tracing::info!(event = "start", version, node = %config.node, cluster = %identity.cluster, %address, "node started");

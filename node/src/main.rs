@@ -1,6 +1,6 @@
 //! portcullis-node: reads the command line, starts the node, waits for a signal.
 
-use std::io::Read;
+use std::io::{Read, Write};
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitCode};
 use std::sync::Arc;
@@ -12,6 +12,7 @@ use portcullis_node::config::{Arguments, Config};
 use portcullis_node::env::{Env, Network, SystemClock, Tcp};
 use portcullis_node::gauges::SystemGauges;
 use portcullis_node::journal::Journal;
+use portcullis_node::metrics::Metrics;
 use portcullis_node::traces::Traces;
 use portcullis_node::{Node, NodeError, backup};
 use rustix::mm::{MlockAllFlags, mlockall};
@@ -78,17 +79,20 @@ fn listen(traces: Option<&Traces>) -> Journal {
     journal
 }
 
+fn say(text: &str) -> ExitCode {
+    writeln!(std::io::stdout(), "{text}").map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
+}
+
 fn main() -> ExitCode {
     give_pages_back_soon();
     allow_all_descriptors();
     if let Some(text) = portcullis_node::config::version_asked() {
-        use std::io::Write;
-        return match writeln!(std::io::stdout(), "{text}") {
-            Ok(()) => ExitCode::SUCCESS,
-            Err(_) => ExitCode::FAILURE,
-        };
+        return say(&text);
     }
     let words: Vec<String> = std::env::args().collect();
+    if words.get(1).is_some_and(|word| word == "metrics") {
+        return Metrics::reference().map_or(ExitCode::FAILURE, |text| say(text.trim_end()));
+    }
     if let Some(code) = portcullis_node::inspect::asked(&words).or_else(|| backup::command::asked(&words)) {
         return ExitCode::from(code);
     }

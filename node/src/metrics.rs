@@ -3,10 +3,8 @@
 use std::time::Duration;
 
 use model::ids::GroupId;
-use prometheus::{
-    HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, TextEncoder,
-};
-use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, SECONDS};
+use prometheus::{HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, TextEncoder};
+use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, Registry, SECONDS};
 
 use crate::audit::{AuditMetrics, PublishMetrics};
 use crate::backup::BackupMetrics;
@@ -18,6 +16,14 @@ use crate::notices;
 use crate::passwords::Hashing;
 use crate::searches::Searches;
 use crate::vitals::Vitals;
+
+const REFERENCE_HEAD: &str = "\
+# Metrics
+
+Written by `portcullis-node metrics`. A node serves them on `/metrics`; `group` is `directory`, `records-N` or `audit-N`. A counter with
+labels appears with its first event, and those of backups only with `--backup-dir`. What to watch is in the
+[operator guide](operator-guide.md#metrics).
+";
 
 /// All metrics of a node.
 #[derive(Clone)]
@@ -45,13 +51,14 @@ pub struct Metrics {
     seconds: HistogramVec,
     overridden: IntCounter,
     ready: IntGauge,
+    info: IntGaugeVec,
 }
 
 impl Metrics {
     /// A registry with every metric.
     /// `searches` is how many questions search at a time.
     pub fn new(searches: usize) -> Result<Self, prometheus::Error> {
-        let registry = Registry::new();
+        let registry = Registry::default();
         let seconds = HistogramOpts::new("portcullis_call_seconds", "Time of a call, audit included.");
         let metrics = Self {
             log: LogMetrics::new(&registry)?,
@@ -75,7 +82,7 @@ impl Metrics {
             calls: IntCounterVec::new(
                 Opts::new(
                     "portcullis_calls_total",
-                    "Calls by name and outcome: ok, a stable error code, or gone if the client left.",
+                    "Calls by name and outcome: `ok`, a stable error code, or `gone` if the client left.",
                 ),
                 &["call", "outcome"],
             )?,
@@ -85,8 +92,13 @@ impl Metrics {
                 "Hits that left with the mark of an override: people who were not stopped again.",
             )?,
             ready: IntGauge::new("portcullis_ready", "1 while every group has a leader and this node serves.")?,
+            info: IntGaugeVec::new(
+                Opts::new("portcullis_node_info", "1, with which node this is and where it stands."),
+                &["node", "version", "region", "zone", "port"],
+            )?,
             registry,
         };
+        metrics.registry.register(Box::new(metrics.info.clone()))?;
         metrics.registry.register(Box::new(metrics.looks_back.clone()))?;
         metrics.registry.register(Box::new(metrics.calls.clone()))?;
         metrics.registry.register(Box::new(metrics.seconds.clone()))?;
@@ -96,20 +108,16 @@ impl Metrics {
     }
 
     /// Says which node this is, for those who join its labels to other series.
-    pub fn introduce(&self, config: &Config) -> Result<(), prometheus::Error> {
-        let labels = [
-            ("node", config.node.to_string()),
-            ("version", env!("CARGO_PKG_VERSION").to_string()),
-            ("region", config.region.clone()),
-            ("zone", config.zone.clone()),
-            ("port", config.port.clone()),
-        ];
-        let options = Opts::new("portcullis_node_info", "1, with which node this is and where it stands.");
-        let info = IntGauge::with_opts(
-            labels.into_iter().fold(options, |options, (name, value)| options.const_label(name, value)),
-        )?;
-        info.set(1);
-        self.registry.register(Box::new(info))
+    pub fn introduce(&self, Config { node, region, zone, port, .. }: &Config) -> Result<(), prometheus::Error> {
+        let labels = [&node.to_string(), env!("CARGO_PKG_VERSION"), region, zone, port];
+        self.info.get_metric_with_label_values::<&str>(&labels).map(|info| info.set(1))
+    }
+
+    /// docs/metrics.md: every metric that a node may have.
+    pub fn reference() -> Result<String, prometheus::Error> {
+        let all = Self::new(1)?;
+        all.of_backups()?;
+        Ok(format!("{REFERENCE_HEAD}\n{}", all.registry.reference()))
     }
 
     /// Those of a node that keeps backups: on another one they would say that there is none.
@@ -184,12 +192,16 @@ impl SearchMetrics {
         }
     }
 
-    /// The index covers the log up to an entry.
-    pub fn indexed(&self, group: GroupId, covered: u64, lag: u64, records: usize) {
+    /// So many records were written to the index.
+    pub fn indexed(&self, group: GroupId, records: usize) {
+        self.records.with_label_values(&[&group.to_string()]).inc_by(records as u64);
+    }
+
+    /// The index covers the log up to an entry, and lacks so many.
+    pub fn covers(&self, group: GroupId, covered: u64, lag: u64) {
         let group = group.to_string();
         self.covered.with_label_values(&[&group]).set(covered as i64);
         self.lag.with_label_values(&[&group]).set(lag as i64);
-        self.records.with_label_values(&[&group]).inc_by(records as u64);
     }
 
     /// Changes that a question had to match from the feed.

@@ -12,9 +12,10 @@ use model::life::NoticeKind;
 use model::limits::{NOTICES_BATCH_MAX, NOTICES_QUEUE_MAX};
 use model::record::StoredRecord;
 use model::screen::Hit;
-use prometheus::{IntCounter, Registry};
+use prometheus::IntCounter;
 use raft::error::GroupError;
 use raft::groups::Groups;
+use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -44,7 +45,8 @@ pub struct Notices {
 
 /// The metric of what was lost.
 pub fn lost(registry: &Registry) -> Result<IntCounter, prometheus::Error> {
-    let help = "Notices of questions that did not reach who created the lookout.";
+    let help =
+        "Notices of questions that did not reach who created the lookout, and new lookouts that could not look back.";
     let lost = IntCounter::new("portcullis_notices_lost_total", help)?;
     registry.register(Box::new(lost.clone()))?;
     Ok(lost)

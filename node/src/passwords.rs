@@ -12,7 +12,8 @@ use model::people::Party;
 use model::people::credential::Factors;
 use model::seal::{Scope, SealError, Sealed};
 use model::totp::{CodeDigest, CodeSecret, SECRET_BYTES};
-use prometheus::{IntGauge, Registry};
+use prometheus::IntGauge;
+use raft::metrics::Registry;
 use tokio::sync::Semaphore;
 
 use crate::env::Work;
@@ -177,7 +178,7 @@ mod tests {
     const LONG: Duration = Duration::from_secs(60);
 
     fn passwords(key: u8) -> Passwords {
-        let hashing = Hashing::new(1, &Registry::new()).expect("registers");
+        let hashing = Hashing::new(1, &Registry::default()).expect("registers");
         Passwords::new(Keys::for_records(Keyring::single(1, [key; 32])), Work::Threads, hashing)
     }
 
@@ -239,7 +240,7 @@ mod tests {
 
     #[tokio::test]
     async fn who_waits_too_long_for_a_place_is_refused_and_no_longer_counted() {
-        let hashing = Hashing::new(1, &Registry::new()).expect("registers");
+        let hashing = Hashing::new(1, &Registry::default()).expect("registers");
         let held = hashing.places.clone().acquire_owned().await.expect("free");
         let late = hashing.run(Work::Threads, Duration::from_millis(10), || ()).await;
         assert!(matches!(late, Err(ApiError::Overloaded { again: BUSY })));

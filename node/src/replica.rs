@@ -121,6 +121,11 @@ impl Replica {
         self.0.group.machine().progress().borrow().applied.saturating_sub(self.covered())
     }
 
+    /// Sets the gauges of the index. It is not left to the indexer: one that hangs or fails would say for ever that it lacks nothing.
+    pub fn measure(&self) {
+        self.0.metrics.covers(self.0.group.id(), self.covered(), self.behind());
+    }
+
     /// Whether questions by name are answered: the state has come to where the index is, and continues it.
     pub fn answers(&self) -> bool {
         let (covered, reaches) = (self.covered(), self.reaches());

@@ -4,7 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use prometheus::{IntGauge, Registry};
+use prometheus::IntGauge;
+use raft::metrics::Registry;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::error::{ApiError, BUSY};
@@ -54,7 +55,7 @@ mod tests {
 
     #[tokio::test]
     async fn who_waits_too_long_is_refused_and_no_longer_counted() {
-        let searches = Searches::new(1, &Registry::new()).expect("registers");
+        let searches = Searches::new(1, &Registry::default()).expect("registers");
         let place = searches.enter(Duration::from_secs(1)).await.expect("free");
         let late = searches.enter(Duration::from_millis(10)).await;
         assert!(matches!(late, Err(ApiError::Overloaded { .. })));

@@ -1,23 +1,33 @@
 //! Sends the spans of some calls to a collector of OpenTelemetry: where a call's time went, between admission, gate, groups, search and audit.
 //! Spans alone are sent and no lines of the log, so a trace has names of calls and groups, request ids, error codes and times (T27).
 
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 
 use opentelemetry::KeyValue;
 use opentelemetry::trace::TracerProvider;
 use opentelemetry_otlp::{ExporterBuildError, SpanExporter, WithExportConfig};
 use opentelemetry_sdk::Resource;
-use opentelemetry_sdk::trace::{Sampler, SdkTracerProvider};
-use tracing::Subscriber;
+use opentelemetry_sdk::trace::SdkTracerProvider;
+use tracing::subscriber::Interest;
+use tracing::{Metadata, Subscriber};
 use tracing_subscriber::Layer;
-use tracing_subscriber::filter::{LevelFilter, filter_fn};
+use tracing_subscriber::filter::{DynFilterFn, LevelFilter};
+use tracing_subscriber::layer::Context;
 use tracing_subscriber::registry::LookupSpan;
 
+/// The span that a trace begins with.
+const CALL: &str = "call";
+/// The golden ratio of 2^64: its multiples spread evenly, so calls that take turns are all traced alike.
+const STRIDE: u64 = 0x9e37_79b9_7f4a_7c15;
 /// For the last spans, when the node stops.
 const LAST_WAIT: Duration = Duration::from_secs(2);
 
 /// The way to a collector. At most 2,048 spans wait for it; others are dropped, and no call waits.
-pub struct Traces(SdkTracerProvider);
+pub struct Traces {
+    provider: SdkTracerProvider,
+    share: f64,
+}
 
 impl Traces {
     /// Of a share of a node's calls, by OTLP over gRPC. It must be called within a runtime, which outlives it.
@@ -27,18 +37,27 @@ impl Traces {
             KeyValue::new("service.instance.id", node.to_string()),
             KeyValue::new("service.version", env!("CARGO_PKG_VERSION")),
         ]);
-        let provider = SdkTracerProvider::builder()
-            .with_sampler(Sampler::ParentBased(Box::new(Sampler::TraceIdRatioBased(share))))
-            .with_resource(resource.build());
-        Ok(Self(provider.with_batch_exporter(exporter).build()))
+        let provider =
+            SdkTracerProvider::builder().with_resource(resource.build()).with_batch_exporter(exporter).build();
+        Ok(Self { provider, share })
     }
 
-    /// What hears the spans; without traces nothing does, and they cost nothing.
+    /// What hears the spans. Calls are chosen here and not by OpenTelemetry's sampler, which is asked only after a span was made for it: so it
+    /// never hears of the others.
     pub fn listener<S: Subscriber + for<'a> LookupSpan<'a>>(traces: Option<&Self>) -> impl Layer<S> + use<S> {
         let level = if traces.is_some() { LevelFilter::DEBUG } else { LevelFilter::OFF };
-        let ours = filter_fn(move |it| it.is_span() && it.target().starts_with("portcullis_") && *it.level() <= level);
+        let is_ours =
+            move |it: &Metadata<'_>| it.is_span() && it.target().starts_with("portcullis_") && *it.level() <= level;
+        let (turn, chosen) = (AtomicU64::new(0), (traces.map_or(0.0, |traces| traces.share) * u64::MAX as f64) as u64);
+        let ours = DynFilterFn::new(move |it: &Metadata<'_>, context: &Context<'_, S>| match it.name() {
+            _ if !is_ours(it) => false,
+            CALL => turn.fetch_add(STRIDE, Ordering::Relaxed) <= chosen,
+            _ => context.lookup_current().is_some(),
+        });
+        let ours =
+            ours.with_callsite_filter(move |it| if is_ours(it) { Interest::sometimes() } else { Interest::never() });
         let layer = traces.map(|traces| {
-            let layer = tracing_opentelemetry::layer().with_tracer(traces.0.tracer("portcullis"));
+            let layer = tracing_opentelemetry::layer().with_tracer(traces.provider.tracer("portcullis"));
             layer.with_location(false).with_threads(false).with_target(false).with_tracked_inactivity(false)
         });
         layer.with_filter(ours.with_max_level_hint(level))
@@ -47,7 +66,7 @@ impl Traces {
 
 impl Drop for Traces {
     fn drop(&mut self) {
-        if let Err(error) = self.0.shutdown_with_timeout(LAST_WAIT) {
+        if let Err(error) = self.provider.shutdown_with_timeout(LAST_WAIT) {
             tracing::warn!(%error, "the last traces were not sent");
         }
     }

@@ -6,9 +6,10 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::ailment::{Ailment, Ailments, Examination, Room, Signs, Use};
-use prometheus::{IntCounter, IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{IntCounter, IntGauge, IntGaugeVec, Opts};
 use raft::group::Group;
 use raft::groups::Groups;
+use raft::metrics::Registry;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -47,10 +48,10 @@ impl Vitals {
             accepted: AtomicU64::new(0),
             used: gauge(
                 "portcullis_resource_used",
-                "Bytes of disk and memory, and descriptors, that are taken.",
+                "Bytes of `disk` and `memory`, and `descriptors`, that are taken.",
                 "resource",
             )?,
-            limit: gauge("portcullis_resource_limit", "How many of them there are.", "resource")?,
+            limit: gauge("portcullis_resource_limit", "How much of each resource there is.", "resource")?,
             ailing: gauge("portcullis_node_ailing", "1 for what is wrong with this node's machine.", "ailment")?,
             turned_away: IntCounter::new(
                 "portcullis_connections_refused_total",

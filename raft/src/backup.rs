@@ -5,10 +5,9 @@ use std::sync::Arc;
 use model::backup::{self, Digest, Mark, Tree};
 use model::codec;
 use model::ids::GroupId;
-use prometheus::Registry;
 
 use crate::machine::{Machine, Sending, State};
-use crate::metrics::GroupMetrics;
+use crate::metrics::{GroupMetrics, Registry};
 use crate::storage::{CHUNK_BYTES_MAX, Engine, Manifest, Result, StateStore, StorageError, Store, keys};
 use crate::types::{StoredEntry, StoredLogId};
 
@@ -46,7 +45,7 @@ pub struct Segment {
 
 /// The state machine of a group whose replica does not run.
 pub(crate) fn stopped(engine: &Arc<dyn Engine>, group: GroupId) -> Result<Machine> {
-    let metrics = GroupMetrics::new(&Registry::new()).map_err(|error| StorageError::Snapshot(error.to_string()))?;
+    let metrics = GroupMetrics::new(&Registry::default()).map_err(|error| StorageError::Snapshot(error.to_string()))?;
     Machine::open(group, engine.clone(), metrics)
 }
 

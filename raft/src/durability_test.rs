@@ -9,12 +9,11 @@ use model::ids::GroupId;
 use openraft::EntryPayload;
 use openraft::storage::{IOFlushed, RaftLogReader, RaftLogStorage};
 use openraft::type_config::TypeConfigExt;
-use prometheus::Registry;
 use proto::transport::BoxFuture;
 use tokio::sync::{Semaphore, watch};
 
 use crate::log_store::{LogStore, Logs};
-use crate::metrics::LogMetrics;
+use crate::metrics::{LogMetrics, Registry};
 use crate::storage::memory::MemoryEngine;
 use crate::storage::{Batch, Before, Engine, Op, Reader, Result, Store, keys};
 use crate::types::{Config, Entry, LeaderId, LogId, StoredVote, Vote};
@@ -34,7 +33,7 @@ fn vote(term: u64) -> Vote {
 
 /// The log of a group over a store.
 fn log_over(store: Arc<dyn Store>) -> LogStore {
-    Logs::start(store, LogMetrics::new(&Registry::new()).expect("registers")).group(GROUP)
+    Logs::start(store, LogMetrics::new(&Registry::default()).expect("registers")).group(GROUP)
 }
 
 fn open(engine: &MemoryEngine) -> LogStore {

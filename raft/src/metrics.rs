@@ -1,9 +1,13 @@
 //! Metrics of groups and logs. One registry a node; labels are group names, never anything of a person.
 
+use std::collections::BTreeMap;
+use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use prometheus::core::Collector;
+use prometheus::proto::MetricFamily;
 use prometheus::{
-    GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
+    GaugeVec, Histogram, HistogramOpts, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts,
 };
 
 use crate::group::{Group, Role};
@@ -11,6 +15,40 @@ use crate::group::{Group, Role};
 /// Seconds: from a memory write to a stalled disk, with the bounds that are promised of a lane.
 pub const SECONDS: &[f64] =
     &[0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.025, 0.05, 0.1, 0.15, 0.25, 0.5, 1.0, 2.5, 5.0, 10.0];
+
+/// The metrics of a node; clones share them. Unlike Prometheus' own, it can tell of those that have no series yet.
+#[derive(Clone, Default)]
+pub struct Registry {
+    series: prometheus::Registry,
+    /// By name, its row of the reference.
+    rows: Arc<Mutex<BTreeMap<String, String>>>,
+}
+
+impl Registry {
+    /// Takes a metric; one of the same name is an error.
+    pub fn register(&self, metric: Box<dyn Collector>) -> Result<(), prometheus::Error> {
+        for (described, family) in metric.desc().into_iter().zip(metric.collect()) {
+            let (name, kind) = (&described.fq_name, format!("{:?}", family.get_field_type()).to_lowercase());
+            let constant = described.const_label_pairs.iter().map(|pair| pair.name());
+            let labels: Vec<&str> = described.variable_labels.iter().map(String::as_str).chain(constant).collect();
+            let row = format!("| `{name}` | {kind} | {} | {} |\n", labels.join(", "), described.help);
+            self.rows.lock().unwrap_or_else(PoisonError::into_inner).insert(name.clone(), row);
+        }
+        self.series.register(metric)
+    }
+
+    /// Those that have series, as they stand.
+    pub fn gather(&self) -> Vec<MetricFamily> {
+        self.series.gather()
+    }
+
+    /// All of them, as a table in Markdown.
+    pub fn reference(&self) -> String {
+        let rows = self.rows.lock().unwrap_or_else(PoisonError::into_inner);
+        rows.values()
+            .fold("| metric | kind | labels | meaning |\n| --- | --- | --- | --- |\n".into(), |text, row| text + row)
+    }
+}
 
 /// The log's syncs.
 #[derive(Clone)]
@@ -58,8 +96,10 @@ pub struct PeerMetrics {
 impl PeerMetrics {
     /// Registers the metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let options =
-            Opts::new("portcullis_peer_calls_total", "Calls to other nodes, by name and outcome: ok or failed.");
+        let options = Opts::new(
+            "portcullis_peer_calls_total",
+            "Calls to other nodes: `append` (entries), `heartbeat`, `propose`, `read_index`, `vote` and others; `ok` or `failed`.",
+        );
         let metrics = Self { calls: IntCounterVec::new(options, &["call", "outcome"])? };
         registry.register(Box::new(metrics.calls.clone()))?;
         Ok(metrics)
@@ -115,11 +155,11 @@ impl GroupMetrics {
             snapshots: counter("portcullis_group_snapshots_total", "Snapshots taken.")?,
             unsigned: IntCounter::new(
                 "portcullis_signatures_refused_total",
-                "Entries that give rights and were refused here, since a member proposed them without their giver's signature.",
+                "Entries that give rights and were refused here, since a member proposed them without their giver's signature; must stay 0.",
             )?,
             event_entries: IntCounter::new(
                 "portcullis_audit_entries_total",
-                "Log entries that carried events of answers, counted where they were proposed.",
+                "Log entries that carried events of answers, counted where they were proposed: compare sums over all nodes.",
             )?,
             leader: gauge("portcullis_group_leader", "1 where this node leads the group.", &["group"])?,
             role: gauge("portcullis_group_role", "1 for what this replica is in the group.", &["group", "role"])?,

@@ -9,11 +9,10 @@ use openraft::OptionalSend;
 use openraft::StorageError as RaftStorageError;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::testing::log::{StoreBuilder, Suite};
-use prometheus::Registry;
 
 use crate::log_store::{LogStore, Logs};
 use crate::machine::Machine;
-use crate::metrics::{GroupMetrics, LogMetrics};
+use crate::metrics::{GroupMetrics, LogMetrics, Registry};
 use crate::storage::memory::MemoryEngine;
 use crate::storage::{Engine, conformance};
 use crate::types::{Config, LogId, SnapshotFiles, SnapshotMeta, StoredMembership};
@@ -85,7 +84,7 @@ impl RaftSnapshotBuilder<Config> for Carrying {
 struct Fresh<F>(F);
 
 fn open(engine: Arc<dyn Engine>) -> (LogStore, Carrying) {
-    let registry = Registry::new();
+    let registry = Registry::default();
     let group = GroupId::Records(0);
     let logs = Logs::start(engine.log().expect("opens"), LogMetrics::new(&registry).expect("registers"));
     let metrics = GroupMetrics::new(&registry).expect("registers");

@@ -10,8 +10,9 @@ use model::envelope::Caller;
 use model::ids::{GroupId, RequestId};
 use model::known_bugs::{KnownBug, planted};
 use model::time::{Entropy, UnixMillis};
-use prometheus::{Gauge, IntCounter, Registry};
+use prometheus::{Gauge, IntCounter};
 use raft::groups::Groups;
+use raft::metrics::Registry;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
@@ -41,7 +42,7 @@ impl BackupMetrics {
         let metrics = Self {
             begun: Gauge::new(
                 "portcullis_backup_base_timestamp_seconds",
-                "When the newest backup of the states was begun.",
+                "When the newest backup of the states was begun; 0 until the first.",
             )?,
             complete: Gauge::new(
                 "portcullis_backup_timestamp_seconds",

@@ -15,8 +15,9 @@ use model::limits::{
     PASSWORD_TRIES, PASSWORD_TRY_MS, QUESTION_RATE, RATES_MAX, STREAMS_MAX, SYSTEM_RATE, USER_STREAMS_MAX, WRITE_RATE,
 };
 use model::time::{Clock, Entropy};
-use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
 use proto::transport::Remote;
+use raft::metrics::Registry;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -74,16 +75,22 @@ impl AdmissionMetrics {
         let by_priority = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["priority"]);
         let refused = Opts::new(
             "portcullis_admission_refused_total",
-            "Requests that were told to come later, by priority: beyond a rate, without a place, or one stream too many.",
+            "Requests that were told to come later: beyond a `rate` or that of an `agency`, without a `place`, too many `streams` or `passwords`.",
         );
         let metrics = Self {
-            waiting: by_priority("portcullis_admission_waiting", "Requests that wait for a place.")?,
+            waiting: by_priority(
+                "portcullis_admission_waiting",
+                "Requests that wait for a place; 1,024 of a priority at most.",
+            )?,
             in_service: by_priority("portcullis_admission_in_service", "Requests that hold a place.")?,
             places: IntGauge::new("portcullis_admission_places", "Places for questions, reading and batches now.")?,
             refused: IntCounterVec::new(refused, &["priority", "why"])?,
             paused: IntGauge::new("portcullis_excess_waiting", "Refusals beyond a rate that are held back a moment.")?,
             braked: IntCounter::new("portcullis_flood_pauses_total", "Pauses in reading from who keeps to no rate.")?,
-            streams: IntGauge::new("portcullis_admission_streams", "Streams of rows and lists that are open.")?,
+            streams: IntGauge::new(
+                "portcullis_admission_streams",
+                "Streams of rows and lists that are open; 128 at most, 8 of a user.",
+            )?,
         };
         for gauges in [&metrics.waiting, &metrics.in_service] {
             registry.register(Box::new(gauges.clone()))?;

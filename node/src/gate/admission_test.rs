@@ -26,7 +26,7 @@ fn asks(user: &str, purpose: &str) -> Admitted {
 }
 
 fn admission(places: usize, rate_factor: Option<u32>) -> Admission {
-    let metrics = AdmissionMetrics::new(&Registry::new()).expect("registers");
+    let metrics = AdmissionMetrics::new(&Registry::default()).expect("registers");
     Admission::new(Capacity { questions: (places, places, places), ..Capacity::of(places, rate_factor) }, metrics)
 }
 

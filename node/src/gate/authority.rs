@@ -21,9 +21,10 @@ use model::session::{
     Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
 };
 use model::time::UnixMillis;
-use prometheus::{IntCounter, IntCounterVec, Opts, Registry};
+use prometheus::{IntCounter, IntCounterVec, Opts};
 use raft::error::GroupError;
 use raft::group::Group;
+use raft::metrics::Registry;
 use tokio::time::Instant;
 
 use super::alone::Alone;

@@ -14,8 +14,9 @@ use model::known_bugs::{KnownBug, planted};
 use model::limits::{DENIALS_MAX, DENIALS_QUEUE_MAX};
 use model::people::scores::DenialKind;
 use model::time::{Clock, Entropy, UnixMillis};
-use prometheus::{IntCounter, IntGauge, Registry};
+use prometheus::{IntCounter, IntGauge};
 use raft::group::Group;
+use raft::metrics::Registry;
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 

@@ -8,7 +8,8 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use access::{Bundle, Object, Request};
 use model::access::labels::Labels;
 use model::access::principal::Principal;
-use prometheus::{IntCounter, Registry};
+use prometheus::IntCounter;
+use raft::metrics::Registry;
 
 use super::known::Known;
 
@@ -125,7 +126,7 @@ mod tests {
     #[test]
     fn one_look_in_so_many_is_taken_twice_and_a_difference_is_counted() {
         let bundle = Bundle::built_in().expect("right");
-        let looks = SecondLooks::new(&Registry::new()).expect("registers");
+        let looks = SecondLooks::new(&Registry::default()).expect("registers");
         let due = (0..3 * EVERY).filter(|_| looks.is_due()).count();
         assert_eq!(due, 3);
         for (visible, owner, differ) in [(true, "CBP", 0), (false, "ICE", 0), (true, "ICE", 1), (false, "CBP", 2)] {

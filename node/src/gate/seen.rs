@@ -9,8 +9,9 @@ use model::command::Command;
 use model::command::people::session::SeenSessions;
 use model::limits::{SEEN_MAX, SEEN_QUEUE_MAX};
 use model::time::UnixMillis;
-use prometheus::{IntGauge, Registry};
+use prometheus::IntGauge;
 use raft::group::Group;
+use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
 use tokio_util::sync::CancellationToken;
 

@@ -24,9 +24,10 @@ use model::limits::{
 };
 use model::people::Agency;
 use model::time::UnixMillis;
-use prometheus::{IntCounterVec, IntGauge, Opts, Registry};
+use prometheus::{IntCounterVec, IntGauge, Opts};
 use raft::error::GroupError;
 use raft::group::Group;
+use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
@@ -62,8 +63,7 @@ impl SpendingMetrics {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let spent =
             "Budgets of distinct records that were spent by answers of this node: an alarm, and an audit event each.";
-        let refused =
-            "Answers that were refused, shown in part or slowed since a budget of distinct records was spent.";
+        let refused = "Answers that were refused (`desk`), shown in part (`lane`) or slowed (`vetting`) since a budget of distinct records was spent.";
         let waiting = "Answers of which the directory is still to be told whose records they showed.";
         let metrics = Self {
             waiting: IntGauge::new("portcullis_shown_queue", waiting)?,

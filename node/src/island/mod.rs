@@ -20,9 +20,10 @@ use model::known_bugs::{KnownBug, planted};
 use model::level::Level;
 use model::limits::AUDIT_QUEUE_MAX;
 use model::time::{Clock, Entropy, UnixMillis};
-use prometheus::{IntCounter, IntGauge, Registry};
+use prometheus::{IntCounter, IntGauge};
 use raft::group::Group;
 use raft::groups::Groups;
+use raft::metrics::Registry;
 use raft::storage::{Engine, StorageError};
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio::time::Instant;
@@ -82,7 +83,7 @@ impl IslandMetrics {
                 "portcullis_island_spool_limit",
                 "Events at which the island closes; 0 without spools.",
             )?,
-            queue: gauge("portcullis_island_queue", "Events that wait for the spools.")?,
+            queue: gauge("portcullis_island_queue", "Events that wait for the spools; 8,192 at most.")?,
             events: counter("portcullis_island_events_total", "Events that were made durable in the spools.")?,
             incidents: counter(
                 "portcullis_island_incidents_total",

@@ -20,9 +20,10 @@ use model::record::Dataset;
 use model::root_register::RootFault;
 use model::seal::{Keyring, Scope, SealError, Sealed};
 use model::time::{Clock, Entropy};
-use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
+use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
 use raft::error::GroupError;
 use raft::group::Group;
+use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -101,7 +102,7 @@ impl Keys {
     /// Keys that stay as they are, for whoever opens what was sealed with them.
     pub fn fixed(ring: Keyring) -> Result<Self, prometheus::Error> {
         let (clock, entropy) = (Arc::new(SystemClock), Arc::new(SystemEntropy));
-        let (ring, metrics) = (RwLock::new(Arc::new(ring)), KeyMetrics::new(&Registry::new())?);
+        let (ring, metrics) = (RwLock::new(Arc::new(ring)), KeyMetrics::new(&Registry::default())?);
         Ok(Self(Arc::new(Inner { ring, directory: None, clock, entropy, metrics })))
     }
 

@@ -81,13 +81,13 @@ impl Replica {
         if due.records.is_empty() {
             // Nothing is trimmed for it: the feed goes only as far as what the index has made durable.
             self.0.index.unchanged_to(due.applied);
-            self.0.metrics.indexed(group.id(), due.applied, 0, 0);
+            self.0.metrics.indexed(group.id(), 0);
             return Ok(None);
         }
         let changes: Result<Vec<_>, _> = due.records.iter().map(|(id, record)| self.change(*id, record)).collect();
         let changes = changes?;
         self.0.index.write(&changes, due.upto).map_err(|error| ApiError::Internal(error.to_string()))?;
-        self.0.metrics.indexed(group.id(), due.upto, due.applied.saturating_sub(due.upto), changes.len());
+        self.0.metrics.indexed(group.id(), changes.len());
         self.0.metrics.held(group.id(), self.0.index.views().counts());
         Ok(Some(Commit { installs, upto: due.upto, more: due.more }))
     }

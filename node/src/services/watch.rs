@@ -12,11 +12,19 @@ use super::{Api, Call};
 use crate::audit::Released;
 use crate::error::ApiError;
 use crate::gate::Need;
+use crate::replica::Replica;
 
 pub(super) const REPORT: Call = Call { name: "watch_report", kind: EventKind::Administration, need: Need::Status };
 pub(super) const EVENTS: Call = Call { name: "watch_events", kind: EventKind::Administration, need: Need::Status };
 
 impl Api {
+    /// The node's metrics as they are now, in the text format of Prometheus.
+    pub fn metrics_text(&self) -> Result<String, prometheus::Error> {
+        self.0.metrics.set_ready(self.ready());
+        self.0.replicas.all().iter().for_each(Replica::measure);
+        self.0.metrics.text()
+    }
+
     async fn report(&self) -> Result<Released<message::ReportResponse>, ApiError> {
         let (status, router) = (Api::status(self).await?.into_body(), self.0.groups.router());
         // Every records group is told of every import.
@@ -26,10 +34,9 @@ impl Api {
             begun_ms: import.begun.0,
             ended_ms: import.ended.unwrap_or_default().0,
         };
-        self.0.metrics.set_ready(status.ready);
         Ok(Released::without_record_data(message::ReportResponse {
             status: Some(status),
-            metrics: self.0.metrics.text().map_err(|error| ApiError::Internal(error.to_string()))?,
+            metrics: self.metrics_text().map_err(|error| ApiError::Internal(error.to_string()))?,
             level: self.0.groups.get(GroupId::Directory)?.read(|state| state.level())?.0.into(),
             known_level: router.level().0.into(),
             lists: imports.into_iter().map(list).collect(),

@@ -116,12 +116,11 @@ mod tests {
     use model::ids::{AgencyId, ClusterId, GroupId, NodeId, PortId, Purpose, RequestId, Token, UserId};
     use model::seal::Sealed;
     use model::time::{Clock, UnixMillis};
-    use prometheus::Registry;
     use proto::transport::Tcp;
 
     use super::*;
     use crate::groups::{Groups, StartError, Timings};
-    use crate::metrics::{GroupMetrics, LogMetrics, PeerMetrics};
+    use crate::metrics::{GroupMetrics, LogMetrics, PeerMetrics, Registry};
     use crate::network::{Ground, Router};
     use crate::storage::memory::MemoryEngine;
     use crate::types::Seeded;
@@ -138,7 +137,7 @@ mod tests {
 
     /// The audit group of a cluster of one node.
     async fn alone() -> Groups {
-        let registry = Registry::new();
+        let registry = Registry::default();
         let metrics = PeerMetrics::new(&registry).expect("registers");
         let ground = Ground { network: Arc::new(Tcp), clock: Arc::new(Noon), metrics, start: 1 };
         let (me, address) = (NodeId(1), "n1:1".to_string());

@@ -1,9 +1,10 @@
 //! What a node tells those who watch it: every metric with samples, and whether it is alive and ready.
 
+use std::process::Command;
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{CsvList, Playground, question_named, wait_for, wanted};
+use portcullis_tests::{CsvList, Playground, binary, question_named, wait_for, wanted, workspace_root};
 
 const GROUPS: [&str; 4] = ["directory", "records-0", "records-1", "audit-0"];
 
@@ -101,6 +102,16 @@ fn missing(samples: &[Sample]) -> Option<String> {
     check().err()
 }
 
+fn reference() -> String {
+    std::fs::read_to_string(workspace_root().join("docs/metrics.md")).unwrap()
+}
+
+#[test]
+fn the_reference_is_what_the_program_writes() {
+    let written = Command::new(binary("portcullis-node")).arg("metrics").output().unwrap().stdout;
+    assert_eq!(reference(), String::from_utf8_lossy(&written), "run: portcullis-node metrics >docs/metrics.md");
+}
+
 #[tokio::test(flavor = "multi_thread")]
 async fn every_node_shows_groups_calls_queues_and_index_and_whether_it_is_ready() {
     let playground = Playground::start();
@@ -137,6 +148,9 @@ async fn every_node_shows_groups_calls_queues_and_index_and_whether_it_is_ready(
             }
             lack.is_none().then_some(text)
         });
+        for (name, kind) in complete.lines().filter_map(|line| line.strip_prefix("# TYPE ")?.split_once(' ')) {
+            assert!(reference().contains(&format!("| `{name}` | {kind} |")), "{name}");
+        }
         // Labels name calls, codes and groups, never anything of a person.
         assert!(!complete.contains("Measured") && !complete.contains("M0000001"), "{complete}");
         assert_eq!(playground.http(node, "/livez").0, 200);

@@ -171,3 +171,12 @@ pub fn free_port() -> u16 {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port");
     listener.local_addr().expect("an address").port()
 }
+
+/// Makes a library of C that a process can load before all others.
+pub(crate) fn compile_library(text: &str, library: &Path) {
+    let source = library.with_extension("c");
+    std::fs::write(&source, text).expect("writes");
+    let mut compile = Command::new("cc");
+    compile.args(["-shared", "-fPIC", "-O2", "-o"]).arg(library).arg(source).arg("-ldl");
+    assert!(compile.status().expect("a C compiler, which RocksDB needs, too").success());
+}

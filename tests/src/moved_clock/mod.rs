@@ -10,6 +10,7 @@ use model::time::{Clock, UnixMillis};
 use tempfile::TempDir;
 
 use crate::SystemClock;
+use crate::process::compile_library;
 
 const SOURCE: &str = include_str!("clock.c");
 
@@ -21,11 +22,7 @@ impl MovedClock {
     /// A clock that shows this time now, as RFC 3339 writes it, and goes on from there.
     pub fn at(time: &str) -> Self {
         let clock = Self(Arc::new(tempfile::tempdir().expect("a directory")));
-        let source = clock.path("clock.c");
-        std::fs::write(&source, SOURCE).expect("writes");
-        let mut compile = Command::new("cc");
-        compile.args(["-shared", "-fPIC", "-O2", "-o"]).arg(clock.library()).arg(source).arg("-ldl");
-        assert!(compile.status().expect("a C compiler, which RocksDB needs, too").success());
+        compile_library(SOURCE, &clock.library());
         clock.set(time);
         clock
     }

@@ -1,14 +1,20 @@
-//! An operator finds out what is wrong: faults are planted in real nodes, and `doctor` names each. Its rules for those that take long to plant
-//! are tested on reports, in `cli/src/watch/doctor_test.rs`.
+//! An operator finds out what is wrong: faults are planted in real nodes, and `doctor` names each. That each is found alone, and the bounds
+//! of its rules, are tested on reports, in `cli/src/watch/doctor_test.rs`.
 
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use client::v1;
+use futures_util::future::try_join_all;
 use model::time::Clock;
-use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions, SystemClock, binary, files_below, wait_for};
+use portcullis_tests::{
+    Cli, IllMachine, MovedClock, Playground, PlaygroundOptions, SystemClock, binary, copy_dir, files_below, wait_for,
+    wanted,
+};
 use serde_json::Value;
 
+use crate::islands::{authorise, status_when};
 use crate::slots::{create, import};
 
 const SOON: Duration = Duration::from_secs(90);
@@ -40,12 +46,30 @@ fn finds(cli: &Cli, flags: &[&str], planted: &[&str]) -> Value {
     })
 }
 
+/// A playground whose nodes begin with these lines, each with his number; they lie in a directory.
+fn planted(dir: &Path, lines: &[(u64, &str)], options: PlaygroundOptions) -> Playground {
+    lines.iter().for_each(|(node, lines)| std::fs::write(dir.join(node.to_string()), lines).unwrap());
+    Playground::start_with(PlaygroundOptions { node_program: Some(plantable(dir)), ..options })
+}
+
+/// The command line with the endpoints of all nodes, also of those that were added.
+fn of_all(playground: &Playground) -> Cli {
+    let endpoints = playground.nodes().into_iter().map(|node| node.grpc).collect();
+    Cli::with_context(&playground.context().with("all", "endpoints", endpoints).path)
+}
+
+/// Waits until it finds none of these.
+fn finds_no(cli: &Cli, gone: &[&str]) {
+    wait_for(&format!("the doctor finds none of {gone:?}"), SOON, || {
+        let found = codes(&cli.run(&["doctor"]).lines().pop()?);
+        gone.iter().all(|one| !found.iter().any(|code| code.starts_with(one))).then_some(())
+    });
+}
+
 #[test]
 fn a_cluster_that_is_well_is_called_so_and_faults_of_machines_certificates_and_members_are_named() {
     let dir = tempfile::tempdir().unwrap();
-    let options =
-        PlaygroundOptions { backups: true, node_program: Some(plantable(dir.path())), ..PlaygroundOptions::default() };
-    let playground = Playground::start_with(options);
+    let playground = planted(dir.path(), &[], PlaygroundOptions { backups: true, ..PlaygroundOptions::default() });
     let (cli, pki) = (playground.cli(), playground.text_path("data/pki"));
     import(&playground, "20");
     wait_for("nothing is wrong", SOON, || {
@@ -83,11 +107,8 @@ fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
         "for word; do shift; case $word in */audit.policy) word='{}' ;; esac; set -- \"$@\" \"$word\"; done\n",
         policy.display()
     );
-    (1..=3).for_each(|node| std::fs::write(dir.path().join(node.to_string()), &other_witnesses).unwrap());
-    let playground = Playground::start_with(PlaygroundOptions {
-        node_program: Some(plantable(dir.path())),
-        ..PlaygroundOptions::default()
-    });
+    let playground =
+        planted(dir.path(), &[1, 2, 3].map(|node| (node, &*other_witnesses)), PlaygroundOptions::default());
     let cli = playground.cli();
     finds(&cli, &[], &["missing-backup null", "witness-unreachable"]);
 
@@ -136,4 +157,102 @@ fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
     std::fs::write(&table, bytes).unwrap();
     let damaged = finds(&Cli::new(), &["--data-dir", &home], &[&format!("corrupt-file {leader}")]);
     assert!(damaged["findings"][0]["what"].as_str().unwrap().starts_with("audit-0 is damaged"), "{damaged}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disk_that_hangs_is_named_with_what_lags_for_it_and_so_are_short_memory_and_a_placement_that_cannot_go_on() {
+    let (dir, voter, learner) = (tempfile::tempdir().unwrap(), IllMachine::default(), IllMachine::default());
+    let options = PlaygroundOptions { records_groups: 1, ..PlaygroundOptions::default() };
+    let playground = planted(dir.path(), &[(2, &voter.exported()), (4, &learner.exported())], options);
+    playground.cli().json(&["placement", "apply", "--add", &playground.add_node(4, &[])]);
+    let (cli, client) = (of_all(&playground), playground.client());
+    let faults = ["index-behind 2", "disk-slow 4", "lagging-replica 4", "memory 2"];
+    finds_no(&cli, &faults);
+
+    voter.hang("/indexes/");
+    learner.hang("/node-4/");
+    for round in 0..40 {
+        let create = |number| {
+            let lookout = Some(wanted("Persis Almqvist", &format!("H{round:03}{number:03}")));
+            client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() })
+        };
+        try_join_all((0..30).map(create)).await.unwrap();
+    }
+    voter.shrink_memory(16);
+    let found = finds(&cli, &[], &faults);
+    assert!(!codes(&found).iter().any(|code| code.ends_with(" 1") || code.ends_with(" 3")), "{found}");
+    voter.mend();
+    finds_no(&cli, &["index-behind", "memory"]);
+
+    // It cannot have caught up, so it cannot have been given a vote.
+    playground.cli().json(&["placement", "apply", "--remove", "3", "--wait", "0"]);
+    playground.kill(4);
+    let found = finds(&cli, &[], &["placement-stuck null"]);
+    assert!(found.to_string().contains("node 4"), "{found}");
+}
+
+#[test]
+fn an_upgrade_half_done_and_a_log_that_was_turned_back_are_named() {
+    let dir = tempfile::tempdir().unwrap();
+    let older = [1, 2, 3].map(|node| (node, "flags='--feature-level 2'"));
+    let mut playground = planted(dir.path(), &older, PlaygroundOptions::default());
+    let (cli, faults) = (playground.cli(), ["feature-level 1", "feature-level 2", "divergent-root null"]);
+    finds_no(&cli, &["feature-level", "divergent-root"]);
+    playground.stop();
+    (1..=3).for_each(|node| copy_dir(&playground.node_dir(node), &dir.path().join(format!("copy-{node}"))));
+
+    playground.start_again();
+    let size_of = |which: &str| cli.json(&["audit", "checkpoint"])[which]["size"].as_u64();
+    let copied = wait_for("a checkpoint", SOON, || size_of("latest"));
+    wait_for("the witnesses have seen more than the copies hold", SOON, || {
+        cli.json(&["screen", "--name", "Ottilie Vandermolen"]);
+        size_of("witnessed").filter(|size| *size > copied + 30)
+    });
+    playground.stop();
+    for node in 1..=3 {
+        std::fs::remove_dir_all(playground.node_dir(node)).unwrap();
+        std::fs::rename(dir.path().join(format!("copy-{node}")), playground.node_dir(node)).unwrap();
+    }
+    std::fs::remove_file(dir.path().join("3")).unwrap();
+    playground.start_again();
+    finds(&cli, &[], &faults);
+}
+
+#[test]
+fn spools_that_fill_and_an_outbox_that_the_audit_log_does_not_take_are_named() {
+    let dir = tempfile::tempdir().unwrap();
+    let options = PlaygroundOptions { records_groups: 1, ..PlaygroundOptions::default() };
+    let playground = planted(dir.path(), &[(7, "flags='--spool-events 40'")], options);
+    let [a, b, c] = [4, 5, 6].map(|node| playground.add_node(node, &["--region", "west"]));
+    let at_the_port = playground.add_node(7, &["--port", "2404"]);
+    let added = [&a, &b, &c, &at_the_port].map(|address| format!("--add={address}"));
+    let apply = ["placement", "apply", "--audit-region", "west"].into_iter().chain(added.iter().map(String::as_str));
+    let placed = playground.cli().json(&apply.collect::<Vec<_>>());
+    let (cli, inland) = (of_all(&playground), playground.cli_of(1));
+    let port = Cli::with_context(&playground.path("data/context-port-2404.json"));
+    create(&inland, "Ottilie Vandermolen", &[]);
+    authorise(&port);
+    finds_no(&cli, &["spool-near-bound", "stuck-outbox", "island"]);
+
+    inland.json(&["drill", "start", "--port", "2404", "--for", "10m"]);
+    status_when(&port, "the spools are nearly full", |status| {
+        port.run(&["screen", "--name", "Ottilie Vandermolen"]);
+        status["spooled"].as_u64() >= Some(32)
+    });
+    finds(&cli, &[], &["spool-near-bound 7", "island"]);
+
+    // Two of the audit log's voters, without whom the other groups keep their quorum.
+    let votes = |node: &u64| {
+        let groups = placed["groups"].as_array().unwrap().iter();
+        groups.filter(|group| group["voters"].as_array().unwrap().contains(&Value::from(*node))).count()
+    };
+    let mut west = [4, 5, 6];
+    west.sort_by_key(votes);
+    west[..2].iter().for_each(|node| playground.kill(*node));
+    create(&inland, "Casimir Oyelaran-Thwaite", &[]);
+    let found = finds(&cli, &[], &["stuck-outbox", "no-quorum null"]);
+    assert!(
+        found.to_string().contains("audit-0 has no leader") && found.to_string().contains("of records-0 wait"),
+        "{found}"
+    );
 }

@@ -34,14 +34,14 @@ fn with_a_port() -> (Playground, Cli) {
     (playground, port)
 }
 
-fn status_when(cli: &Cli, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
+pub fn status_when(cli: &Cli, what: &str, is_so: impl Fn(&Value) -> bool) -> Value {
     wait_for(what, SOON, || {
         let ran = cli.run(&["island", "status"]);
         (ran.code == Some(0)).then(|| ran.json()).filter(&is_so)
     })
 }
 
-fn authorise(port: &Cli) {
+pub fn authorise(port: &Cli) {
     port.json(&["island", "authorise", "--hours", "2"]);
     status_when(port, "the port has heard of it", |status| status["authorisations"][0]["port"] == "2404");
 }

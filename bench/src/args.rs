@@ -5,6 +5,8 @@ use std::path::PathBuf;
 use clap::{Parser, ValueEnum};
 use serde::Serialize;
 
+use crate::phases::etcd::Work;
+
 const HELP: &str = "\
 Starts a cluster with `portcullis playground`, imports a synthetic list and measures. Each client is a closed loop over the
 client library with connections of its own; clients begin at different nodes. Nothing here passes or fails by time: errors
@@ -37,6 +39,7 @@ Phases run in this order, whatever the order of the flag:
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
   etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
+  day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
 
 A run on tmpfs measures no disk: the report names the file system of the data directory.";
 
@@ -61,6 +64,7 @@ pub enum Phase {
     Lane,
     Slots,
     Etcd,
+    Day,
 }
 
 /// The form of the report on stdout.
@@ -75,9 +79,9 @@ pub enum Form {
 
 /// Measures a local cluster of three nodes.
 #[derive(Debug, Parser)]
-#[command(name = "portcullis-bench", version, after_help = HELP)]
+#[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, slots and etcd if left out.
+    /// What to measure; everything but lane, slots, etcd and day if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -103,7 +107,7 @@ pub struct Args {
     /// Of `slots`: rows that are copied in a second.
     #[arg(long, value_name = "ROWS", default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub move_rate: u32,
-    /// Persons of the phase lane, who cross on one day; a tenth as many are looked for.
+    /// Persons of the phases lane and day, who cross on one day; a tenth as many are looked for.
     #[arg(long, default_value_t = 1_000_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub persons: u32,
     /// Crossings on record of each of them, a week apart.
@@ -112,6 +116,12 @@ pub struct Args {
     /// Inspections a second of the phase lane.
     #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "50,500", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub rates: Vec<u32>,
+    /// Minutes that the phase day takes for its 24 hours.
+    #[arg(long, default_value_t = 12, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=600))]
+    pub minutes: u64,
+    /// Where the phase day draws its picture.
+    #[arg(long, value_name = "FILE", default_value = "day.svg")]
+    pub picture: PathBuf,
     /// List, travellers and new lookouts follow from it.
     #[arg(long, default_value_t = 1, value_name = "N")]
     pub seed: u64,
@@ -127,6 +137,9 @@ pub struct Args {
     /// The command line to measure with; the one beside this program if left out.
     #[arg(long, value_name = "FILE")]
     pub portcullis: Option<PathBuf>,
+    /// What the phase etcd compares.
+    #[arg(long, value_enum, value_delimiter = ',', default_value = "read,barrier,write,list")]
+    pub work: Vec<Work>,
     /// The program of the phase etcd.
     #[arg(long, value_name = "FILE", default_value = "etcd")]
     pub etcd: PathBuf,
@@ -138,7 +151,7 @@ pub struct Args {
 impl Args {
     /// Whether a phase was asked for.
     pub fn wants(&self, phase: Phase) -> bool {
-        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots, Phase::Etcd].contains(&phase))
+        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots, Phase::Etcd, Phase::Day].contains(&phase))
             || self.phase.contains(&phase)
     }
 }

@@ -36,12 +36,26 @@ fn client_as(cluster: &Cluster, number: usize, who: (&str, &str)) -> Result<Clie
 pub fn client_within(
     cluster: &Cluster,
     number: usize,
+    who: (&str, &str),
+    deadline: Duration,
+) -> Result<Client, BenchError> {
+    connect(cluster, (cluster.endpoints(), number), who, deadline)
+}
+
+/// A client of one of the people that knows these nodes alone.
+pub fn client_at(cluster: &Cluster, endpoints: Vec<String>, who: (&str, &str)) -> Result<Client, BenchError> {
+    connect(cluster, (endpoints, 0), who, Duration::from_millis(DEADLINE_DEFAULT_MS))
+}
+
+fn connect(
+    cluster: &Cluster,
+    (endpoints, number): (Vec<String>, usize),
     (user, purpose): (&str, &str),
     deadline: Duration,
 ) -> Result<Client, BenchError> {
-    let mut config = Config::new(cluster.endpoints(), user, "CBP", "2404", purpose);
+    let entropy = Arc::new(Placed { first: (number % endpoints.len()) as u8, placed: AtomicBool::new(false) });
+    let mut config = Config::new(endpoints, user, "CBP", "2404", purpose);
     config.deadline = deadline;
-    let entropy = Arc::new(Placed { first: (number % cluster.nodes().len()) as u8, placed: AtomicBool::new(false) });
     let Some(files) = cluster.files(user) else {
         return Ok(Client::connect(config, Arc::new(Tcp), Arc::new(WallClock), entropy)?);
     };

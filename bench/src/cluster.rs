@@ -52,6 +52,8 @@ struct Layout {
 pub enum Manner {
     /// By certificate, at a thousand times the usual rates: one officer stands for all.
     Playground,
+    /// The same, and each node keeps backups.
+    BackedUp,
     /// By certificate, at the usual rates.
     UsualRates,
     /// Anybody: there are no certificates, and so there is no gate.
@@ -62,6 +64,7 @@ impl Manner {
     fn flags(self) -> &'static [&'static str] {
         match self {
             Self::Playground => &[],
+            Self::BackedUp => &["--backups"],
             Self::UsualRates => &["--rate-factor", "1"],
             Self::PlainText => &["--plain-text"],
         }
@@ -130,6 +133,12 @@ impl Cluster {
     /// The nodes.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
+    }
+
+    /// The program of a further node.
+    pub fn node_program(&self) -> Result<PathBuf, BenchError> {
+        let program = self.program.with_file_name("portcullis-node");
+        program.canonicalize().map_err(|error| BenchError::path(&program, error))
     }
 
     /// The context of the cluster.

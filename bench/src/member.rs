@@ -1,4 +1,4 @@
-//! A member of the measured cluster: it has entries made by who leads the audit log, as every node does.
+//! A member of the measured cluster: it asks who leads the audit log for entries and for read barriers, as every node does.
 
 use std::time::Duration;
 
@@ -21,6 +21,7 @@ pub const AUDIT_LOG: GroupId = GroupId::Audit(0);
 const CONNECT_MAX: Duration = Duration::from_secs(5);
 
 /// A node as the leader of the audit log hears it.
+#[derive(Clone)]
 pub struct Member {
     leader: PeerClient<Channel>,
     entry: peer::ProposeRequest,
@@ -47,6 +48,14 @@ impl Member {
         let channel = proto::transport::channel(network, &leader.grpc, None, CONNECT_MAX);
         let leader = PeerClient::new(channel.map_err(|error| BenchError::read(leader.grpc.as_str(), error))?);
         Ok(Self { leader, entry: peer::ProposeRequest { route: Some(route), envelope: envelope.into() } })
+    }
+
+    /// Has the leader make sure of its quorum, as it does before a linearizable read.
+    pub async fn passes_the_barrier(&self) -> Result<(), BenchError> {
+        let route = self.entry.route.clone().map(|route| peer::Route { clock_ms: WallClock.now().0, ..route });
+        let reply = self.leader.clone().read_index(peer::ReadIndexRequest { route }).await;
+        let fault = reply.map_err(|status| BenchError::read("the barrier", status))?.into_inner().fault;
+        fault.map_or(Ok(()), |fault| Err(BenchError::read("the barrier", format!("{fault:?}"))))
     }
 
     /// Has an entry made that carries no event: it goes the whole way of those that do, and the audit's tree stays as

@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::load::Load;
 use crate::machine::Header;
 use crate::phases::audit::Audited;
+use crate::phases::day::Day;
 use crate::phases::etcd::Beside;
 use crate::phases::failover::Failover;
 use crate::phases::flood::Flood;
@@ -42,6 +43,7 @@ pub struct Report {
     pub lane: Option<Lane>,
     pub slots: Vec<Span>,
     pub etcd: Vec<Beside>,
+    pub day: Option<Day>,
 }
 
 impl Report {
@@ -67,6 +69,7 @@ impl Report {
             lane: None,
             slots: Vec::new(),
             etcd: Vec::new(),
+            day: None,
         }
     }
 
@@ -93,5 +96,6 @@ impl Report {
             + audit
             + failover
             + self.lane.as_ref().map_or(0, Lane::errors)
+            + self.day.as_ref().map_or(0, Day::errors)
     }
 }

@@ -15,7 +15,7 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, etcd, failover, flood, gate, idle, import, lane, memory, overload, people, sign_on, slots, timing,
+    audit, day, etcd, failover, flood, gate, idle, import, lane, memory, overload, people, sign_on, slots, timing,
 };
 use crate::report::Report;
 use crate::sample::Sample;
@@ -92,6 +92,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Etcd) {
         run.etcd().await?;
+    }
+    if args.wants(Phase::Day) {
+        run.day().await?;
     }
     output.document(&run.report)?;
     Ok(run.report.errors())
@@ -231,9 +234,19 @@ impl Run<'_> {
 
     async fn etcd(&mut self) -> Result<(), BenchError> {
         let (cluster, dir) = (self.cluster("beside", RECORDS_GROUPS).await?, self.dir.join("etcd"));
-        let work = (&self.supply, &self.args.clients[..]);
+        let work = (&self.supply, &self.args.work[..], &self.args.clients[..]);
         self.report.etcd = etcd::measure(&cluster, (&self.args.etcd, &dir), work, self.times()).await?;
         self.output.text(&etcd::to_text(&self.report.etcd))
+    }
+
+    async fn day(&mut self) -> Result<(), BenchError> {
+        note("starting a cluster that keeps backups, and a port");
+        let mut cluster =
+            Cluster::start(&self.program, &self.dir.join("day"), RECORDS_GROUPS, Manner::BackedUp).await?;
+        let measured = day::measure(&mut cluster, &self.dir.join("border"), &self.supply, self.args).await?;
+        self.output.text(&day::to_text(&measured))?;
+        self.report.day = Some(measured);
+        Ok(())
     }
 
     async fn slots(&mut self, config: &Config) -> Result<(), BenchError> {

@@ -8,6 +8,7 @@ use std::process::Command;
 #[derive(Debug, Clone, Copy)]
 pub enum Signal {
     Interrupt,
+    Terminate,
     Kill,
 }
 
@@ -16,6 +17,7 @@ pub enum Signal {
 pub fn send(pid: u32, signal: Signal) {
     let number = match signal {
         Signal::Interrupt => libc::SIGINT,
+        Signal::Terminate => libc::SIGTERM,
         Signal::Kill => libc::SIGKILL,
     };
     // 0 and 1 would mean others than the process that was started.

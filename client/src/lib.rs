@@ -46,6 +46,7 @@ use model::time::{Clock, Entropy};
 pub use config::{Config, ConfigError};
 pub use error::{ClientError, ErrorKind, SLOW_DOWN};
 pub use import::{Acknowledged, Batch, Entry, IMPORT_BATCH_BYTES_MAX, ImportSession, entry_bytes};
+pub use primary::as_advised;
 pub use proto::transport::{Network, Tcp};
 pub use proto::{convert, metadata, v1};
 pub use receipt::{Receipt, Receipts};

@@ -37,3 +37,25 @@ impl Client {
         self.unary(self.read(), message, |channel, request| async move { stub(channel).queries(request).await }).await
     }
 }
+
+/// The decision of an officer who does as the answer to his question says: for those who play a day at the border.
+pub fn as_advised(question: v1::InspectRequest, answer: &v1::InspectResponse) -> v1::DisposeRequest {
+    let v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, .. } = question;
+    let let_go = if direction == "outbound" { "departed" } else { "admitted" };
+    let decided = |(traveller, answer): (v1::Traveller, &v1::TravellerAnswer)| v1::Disposition {
+        traveller: Some(traveller),
+        disposition: if answer.refer { "referred" } else { let_go }.to_string(),
+        referral: if answer.refer { answer.referral.clone() } else { String::new() },
+        ..v1::Disposition::default()
+    };
+    v1::DisposeRequest {
+        encounter: answer.encounter.clone(),
+        lane,
+        direction,
+        mode,
+        travellers: travellers.into_iter().zip(&answer.travellers).map(decided).collect(),
+        plate,
+        conveyance,
+        ..v1::DisposeRequest::default()
+    }
+}

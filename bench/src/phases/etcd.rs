@@ -20,8 +20,11 @@ use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
+use crate::member::{AUDIT_LOG, Member};
 use crate::output::{figure, note, table};
+use crate::phases::failover::leader;
 use crate::process::cpu_seconds;
+use crate::sample::Sample;
 use crate::settle::settle;
 use crate::work::Supply;
 
@@ -29,6 +32,11 @@ const START_MAX: Duration = Duration::from_secs(60);
 const DEADLINE: Duration = Duration::from_secs(10);
 /// Records that are read, over and over.
 const READ: usize = 256;
+/// Records of one list, and how many go together: into a batch of ours, and into a transaction of etcd, which takes no more.
+const LIST: (usize, usize, usize) = (1_024, 256, 128);
+/// Clients that send lists.
+const FEEDERS: u16 = 2;
+const REFUSED: &str = "portcullis_admission_refused_total";
 
 /// `PutRequest` of etcd's API, and without a value its `RangeRequest` of one key.
 #[derive(Clone, PartialEq, Message)]
@@ -39,19 +47,45 @@ struct Pair {
     value: Vec<u8>,
 }
 
-/// Of its answers, how many keys a range has.
+/// Its `TxnRequest` without conditions.
 #[derive(Clone, PartialEq, Message)]
-struct Counted {
-    #[prost(int64, tag = "4")]
-    count: i64,
+struct Transaction {
+    #[prost(message, repeated, tag = "2")]
+    success: Vec<Put>,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct Put {
+    #[prost(message, optional, tag = "2")]
+    pair: Option<Pair>,
+}
+
+/// What matters of its answers.
+#[derive(Clone, PartialEq, Message)]
+struct Told {
+    #[prost(message, optional, tag = "1")]
+    header: Option<Header>,
+    /// Of a range how many keys it has, and of the status who leads.
+    #[prost(uint64, tag = "4")]
+    number: u64,
+}
+
+#[derive(Clone, PartialEq, Message)]
+struct Header {
+    #[prost(uint64, tag = "2")]
+    member: u64,
 }
 
 /// What is done.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, clap::ValueEnum)]
 #[serde(rename_all = "kebab-case")]
 pub enum Work {
-    Write,
     Read,
+    /// At the leader, what precedes a linearizable read; of etcd that is the read of a key that it lacks.
+    Barrier,
+    Write,
+    /// A list in batches. Rate and processor time are of its records, the latency is of all of it.
+    List,
 }
 
 /// What one of the two did.
@@ -69,18 +103,25 @@ pub struct Beside {
     pub work: Work,
     pub clients: u16,
     pub ours: Side,
+    /// Attempts that found no place at one of our nodes, and were made again later.
+    pub refused: f64,
     pub etcd: Side,
 }
 
 /// A client of either, with a connection of its own.
 #[derive(Clone)]
 enum Asker {
-    Ours(Client),
-    Etcd(Channel),
+    Ours(Client, Box<Member>),
+    /// At some node, and at the leader.
+    Etcd(Channel, Channel),
 }
 
 fn failed(error: impl std::fmt::Display) -> BenchError {
     BenchError::Cluster(format!("etcd: {error}"))
+}
+
+fn new_key() -> Result<String, BenchError> {
+    Ok(format!("{:032x}", getrandom::u64().map_err(failed)?))
 }
 
 impl Asker {
@@ -88,35 +129,89 @@ impl Asker {
     async fn write(&self, supply: &Supply) -> Result<String, BenchError> {
         let lookout = supply.lookout();
         match self {
-            Self::Ours(client) => Ok(client.create_lookout(lookout).await?.id),
-            Self::Etcd(channel) => {
-                let key = format!("{:016x}", getrandom::u64().map_err(failed)?);
+            Self::Ours(client, _) => Ok(client.create_lookout(lookout).await?.id),
+            Self::Etcd(channel, _) => {
+                let key = new_key()?;
                 let pair = Pair { key: key.clone().into(), value: lookout.encode_to_vec() };
                 call(channel, "/etcdserverpb.KV/Put", pair).await.map(|_| key)
             }
         }
     }
 
+    async fn write_list(&self, supply: &Supply) -> Result<(), BenchError> {
+        let ((records, batch, transaction), name) = (LIST, new_key()?);
+        let entry =
+            |row| v1::ImportEntry { row, source_ref: format!("{name}-{row}"), lookout: supply.lookout().lookout };
+        let entries: Vec<v1::ImportEntry> = (1..=records as u64).map(entry).collect();
+        match self {
+            Self::Ours(client, _) => {
+                let (mut import, mut created) = (client.begin_import(&format!("list-{name}"), &name).await?, 0);
+                for entries in entries.chunks(batch) {
+                    created += import.send(entries.to_vec()).await?.map_or(0, |done| done.progress.created);
+                }
+                while let Some(done) = import.acknowledged().await? {
+                    created += done.progress.created;
+                }
+                import.finish().await?;
+                let lacks = || BenchError::Cluster(format!("{created} of {records} records of a list were created"));
+                (created == records as u64).then_some(()).ok_or_else(lacks)
+            }
+            Self::Etcd(channel, _) => {
+                let pair = |it: &v1::ImportEntry| Pair { key: it.source_ref.clone().into(), value: it.encode_to_vec() };
+                let all = entries.chunks(transaction).map(|entries| {
+                    let success = entries.iter().map(|entry| Put { pair: Some(pair(entry)) }).collect();
+                    call(channel, "/etcdserverpb.KV/Txn", Transaction { success })
+                });
+                try_join_all(all.collect::<Vec<_>>()).await.map(drop)
+            }
+        }
+    }
+
     async fn read(&self, key: &str) -> Result<(), BenchError> {
         match self {
-            Self::Ours(client) => {
+            Self::Ours(client, _) => {
                 Ok(client.get_lookout(v1::GetLookoutRequest { id: key.into(), version: 0 }).await.map(drop)?)
             }
-            Self::Etcd(channel) => {
-                let found =
-                    call(channel, "/etcdserverpb.KV/Range", Pair { key: key.into(), value: Vec::new() }).await?;
-                (found.count == 1).then_some(()).ok_or_else(|| failed("it lacks what it had acknowledged"))
-            }
+            Self::Etcd(channel, _) => (keys_at(channel, key).await? == 1)
+                .then_some(())
+                .ok_or_else(|| failed("it lacks what it had acknowledged")),
+        }
+    }
+
+    async fn pass_the_barrier(&self) -> Result<(), BenchError> {
+        match self {
+            Self::Ours(_, member) => member.passes_the_barrier().await,
+            Self::Etcd(_, leader) => keys_at(leader, "none").await.map(drop),
         }
     }
 }
 
-async fn call(channel: &Channel, path: &'static str, pair: Pair) -> Result<Counted, BenchError> {
-    let (mut grpc, mut request) = (tonic::client::Grpc::new(channel.clone()), tonic::Request::new(pair));
+async fn keys_at(channel: &Channel, key: &str) -> Result<u64, BenchError> {
+    Ok(call(channel, "/etcdserverpb.KV/Range", Pair { key: key.into(), value: Vec::new() }).await?.number)
+}
+
+async fn call(channel: &Channel, path: &'static str, message: impl Message + 'static) -> Result<Told, BenchError> {
+    let (mut grpc, mut request) = (tonic::client::Grpc::new(channel.clone()), tonic::Request::new(message));
     request.set_timeout(DEADLINE);
     grpc.ready().await.map_err(failed)?;
     let answer = grpc.unary(request, PathAndQuery::from_static(path), tonic_prost::ProstCodec::default()).await;
     Ok(answer.map_err(failed)?.into_inner())
+}
+
+fn connect(address: &str) -> Result<Channel, BenchError> {
+    proto::transport::channel(Arc::new(Tcp), address, None, DEADLINE).map_err(failed)
+}
+
+/// The node of etcd that leads, as soon as one does.
+async fn leading(addresses: &[String]) -> Result<&String, BenchError> {
+    let begun = Instant::now();
+    for address in addresses.iter().cycle().take_while(|_| begun.elapsed() < START_MAX) {
+        match call(&connect(address)?, "/etcdserverpb.Maintenance/Status", ()).await {
+            Ok(Told { header: Some(Header { member }), number }) if member == number => return Ok(address),
+            _ => tokio::time::sleep(Duration::from_millis(100)).await,
+        }
+    }
+    Err(failed("none of its nodes leads"))
 }
 
 /// Starts so many nodes of etcd, which end with what is returned; and says their addresses.
@@ -158,15 +253,11 @@ struct Count {
 }
 
 impl Contender {
-    /// When it takes writes, and has what is to be read.
+    /// When it has what is to be read.
     async fn ready(askers: Vec<Asker>, pids: Vec<u32>, supply: &Supply) -> Result<Self, BenchError> {
-        let (begun, mut keys) = (Instant::now(), Vec::new());
-        while keys.len() < READ {
-            match askers[keys.len() % askers.len()].write(supply).await {
-                Ok(key) => keys.push(key),
-                Err(error) if begun.elapsed() > START_MAX => return Err(error),
-                Err(_) => tokio::time::sleep(Duration::from_millis(100)).await,
-            }
+        let mut keys = Vec::new();
+        for asker in askers.iter().cycle().take(READ) {
+            keys.push(asker.write(supply).await?);
         }
         Ok(Self { askers, pids, keys: Arc::new(keys) })
     }
@@ -191,6 +282,8 @@ impl Contender {
                     let asked = Instant::now();
                     match work {
                         Work::Write => drop(asker.write(&supply).await?),
+                        Work::List => asker.write_list(&supply).await?,
+                        Work::Barrier => asker.pass_the_barrier().await?,
                         Work::Read => asker.read(&keys[(number + took.len()) % keys.len()]).await?,
                     }
                     took.push(asked.elapsed().as_micros() as u64);
@@ -207,12 +300,13 @@ impl Contender {
 }
 
 impl Side {
-    fn of(first: Count, second: Count) -> Self {
+    fn of(work: Work, first: Count, second: Count) -> Self {
         let took = first.took + second.took;
+        let done = took.len() as f64 * if work == Work::List { LIST.0 as f64 } else { 1.0 };
         Self {
-            per_second: took.len() as f64 / (first.seconds + second.seconds),
+            per_second: done / (first.seconds + second.seconds),
             latency_ms: Latency::of(&took),
-            processor_ms_each: (first.processor + second.processor) * 1e3 / took.len() as f64,
+            processor_ms_each: (first.processor + second.processor) * 1e3 / done,
         }
     }
 }
@@ -221,40 +315,47 @@ impl Side {
 pub async fn measure(
     cluster: &Cluster,
     (program, dir): (&Path, &Path),
-    (supply, clients): (&Arc<Supply>, &[u16]),
+    (supply, works, clients): (&Arc<Supply>, &[Work], &[u16]),
     (warm_up, time): (Duration, Duration),
 ) -> Result<Vec<Beside>, BenchError> {
-    let ((nodes, addresses), most) =
-        (start(program, dir, cluster.nodes().len())?, clients.iter().copied().max().unwrap_or(1));
-    let connect = |address: &String| {
-        proto::transport::channel(Arc::new(Tcp), address, None, DEADLINE).map(Asker::Etcd).map_err(failed)
-    };
-    let askers = addresses.iter().cycle().take(most.into()).map(connect).collect::<Result<_, _>>()?;
+    let most = usize::from(clients.iter().copied().fold(FEEDERS, u16::max));
+    let (nodes, addresses) = start(program, dir, cluster.nodes().len())?;
+    let leads = leading(&addresses).await?;
+    let askers = addresses.iter().cycle().take(most).map(|address| Ok(Asker::Etcd(connect(address)?, connect(leads)?)));
+    let askers = askers.collect::<Result<_, BenchError>>()?;
     let etcd = Contender::ready(askers, nodes.iter().filter_map(Child::id).collect(), supply).await?;
-    let askers = (0..most.into()).map(|number| client(cluster, number).map(Asker::Ours)).collect::<Result<_, _>>()?;
+    let leads = leader(cluster, &AUDIT_LOG.to_string()).await? as usize - 1;
+    let (follower, leads) = (&cluster.nodes()[(leads + 1) % cluster.nodes().len()], &cluster.nodes()[leads]);
+    let askers = (0..most)
+        .map(|number| Ok(Asker::Ours(client(cluster, number)?, Member::new(cluster, follower, leads)?.into())));
+    let askers = askers.collect::<Result<_, BenchError>>()?;
     let ours = Contender::ready(askers, cluster.nodes().iter().map(|node| node.pid).collect(), supply).await?;
     let mut measured = Vec::new();
-    for (work, clients) in
-        [Work::Read, Work::Write].into_iter().flat_map(|work| clients.iter().map(move |it| (work, *it)))
-    {
+    let single =
+        works.iter().filter(|work| **work != Work::List).flat_map(|work| clients.iter().map(|it| (*work, *it)));
+    for (work, clients) in single.chain(works.contains(&Work::List).then_some((Work::List, FEEDERS))) {
         note(format!("{work:?}: {clients} clients"));
         let turn = async |who: &Contender, time| {
             // Ours indexes after it has answered, which is not to be etcd's burden.
-            settle(cluster).await?;
+            if matches!(work, Work::Write | Work::List) {
+                settle(cluster).await?;
+            }
             who.turn(supply, (work, clients), time).await
         };
         turn(&ours, warm_up).await?;
         turn(&etcd, warm_up).await?;
+        let refused = Sample::of(cluster).await?.sum(REFUSED);
         let first = turn(&ours, time / 2).await?;
-        let etcd = Side::of(turn(&etcd, time / 2).await?, turn(&etcd, time / 2).await?);
-        measured.push(Beside { work, clients, ours: Side::of(first, turn(&ours, time / 2).await?), etcd });
+        let etcd = Side::of(work, turn(&etcd, time / 2).await?, turn(&etcd, time / 2).await?);
+        let ours = Side::of(work, first, turn(&ours, time / 2).await?);
+        measured.push(Beside { work, clients, ours, refused: Sample::of(cluster).await?.sum(REFUSED) - refused, etcd });
     }
     Ok(measured)
 }
 
 /// For people.
 pub fn to_text(measured: &[Beside]) -> String {
-    let row = |Beside { work, clients, ours, etcd }: &Beside| {
+    let row = |Beside { work, clients, ours, refused, etcd }: &Beside| {
         let [rate, theirs, times, p99, their_p99, each, their_each] = [
             ours.per_second,
             etcd.per_second,
@@ -265,8 +366,19 @@ pub fn to_text(measured: &[Beside]) -> String {
             etcd.processor_ms_each,
         ]
         .map(figure);
-        [format!("{work:?}").to_lowercase(), clients.to_string(), rate, theirs, times, p99, their_p99, each, their_each]
+        [
+            format!("{work:?}").to_lowercase(),
+            clients.to_string(),
+            rate,
+            theirs,
+            times,
+            p99,
+            their_p99,
+            each,
+            their_each,
+            refused.to_string(),
+        ]
     };
-    let head = ["", "clients", "per s", "etcd", "times", "p99 ms", "etcd", "processor ms each", "etcd"];
+    let head = ["", "clients", "per s", "etcd", "times", "p99 ms", "etcd", "processor ms each", "etcd", "refused"];
     table("Durable writes and linearizable reads, beside etcd", head, &measured.iter().map(row).collect::<Vec<_>>())
 }

@@ -62,7 +62,7 @@ pub async fn measure(
     let clients = cluster.nodes().len();
     for number in 1..=kills {
         settle(cluster).await?;
-        let leader = leader(cluster).await? % clients as u64 + 1;
+        let leader = leader(cluster, &GROUP.to_string()).await? % clients as u64 + 1;
         hand_over_seconds.push(hand_over(cluster, supply, &slots, leader).await?.as_secs_f64());
         let kill = one(cluster, supply, &slots, leader, &mut error).await?;
         note(format!("kill {number} of {kills}: node {leader}, first write after {:.2} s", kill.first_seconds));
@@ -92,10 +92,10 @@ fn median_and_max(mut values: Vec<f64>) -> (f64, f64) {
     ((low + high) / 2.0, values.last().copied().unwrap_or(0.0))
 }
 
-/// The node that leads the group; asked until there is one.
-async fn leader(cluster: &Cluster) -> Result<u64, BenchError> {
+/// The node that leads a group; asked until there is one.
+pub async fn leader(cluster: &Cluster, name: &str) -> Result<u64, BenchError> {
     let until = Instant::now() + RECOVERY_MAX;
-    let (client, name) = (administrator(cluster)?, GROUP.to_string());
+    let client = administrator(cluster)?;
     loop {
         let status = client.status().await?;
         let leader = status.groups.iter().find(|group| group.group == name).map_or(0, |group| group.leader);

@@ -40,7 +40,7 @@ pub struct Lane {
 
 /// What a bulk command says of itself.
 #[derive(Debug, Serialize, Deserialize)]
-struct Loaded {
+pub struct Loaded {
     source: String,
     created: u64,
     rejected: u64,
@@ -88,7 +88,8 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Lane,
     Ok(Lane { loads, disk_mb: disk_mb(cluster)?, rates, memory: memory::of(cluster, "border")? })
 }
 
-async fn load_all(cluster: &Cluster, dir: &Path, border: Border, weeks: u32) -> Result<Vec<Loaded>, BenchError> {
+/// Brings in its lookouts, documents and persons, and their crossings of so many weeks.
+pub async fn load_all(cluster: &Cluster, dir: &Path, border: Border, weeks: u32) -> Result<Vec<Loaded>, BenchError> {
     std::fs::create_dir_all(dir).map_err(|error| BenchError::path(dir, error))?;
     let file = dir.join("load.ndjson");
     let travellers = || {
@@ -131,7 +132,8 @@ async fn load(
     Ok(loaded)
 }
 
-fn time_of(call: &Crossing) -> UnixMillis {
+/// When they are at the lane.
+pub fn time_of(call: &Crossing) -> UnixMillis {
     UnixMillis::read("at", &call.at).unwrap_or(UnixMillis(0))
 }
 
@@ -154,7 +156,8 @@ fn crossing(number: usize, call: Crossing, one: &Traveller, week: u32) -> Value 
     row
 }
 
-fn question(Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing) -> v1::InspectRequest {
+/// What the lane asks.
+pub fn question(Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing) -> v1::InspectRequest {
     let message = |Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }| {
         v1::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }
     };

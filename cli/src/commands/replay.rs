@@ -187,7 +187,8 @@ async fn cross(client: &Client, scene: &Scene, dispose: bool) -> Crossed {
     match answer {
         Err(failure) => Crossed { answer: None, took, failure: Some(failure) },
         Ok(answer) => {
-            let failure = if dispose { client.dispose(scene.decision(&answer)).await.err() } else { None };
+            let failure =
+                if dispose { client.dispose(client::as_advised(scene.question(), &answer)).await.err() } else { None };
             Crossed { answer: Some(answer), took, failure }
         }
     }

@@ -68,28 +68,6 @@ impl Scene {
             ..v1::InspectRequest::default()
         }
     }
-
-    /// What the officer decides who does as the answer says.
-    pub fn decision(&self, answer: &v1::InspectResponse) -> v1::DisposeRequest {
-        let v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, .. } = self.question();
-        let let_go = if direction == "outbound" { "departed" } else { "admitted" };
-        let decided = |(traveller, answer): (v1::Traveller, &v1::TravellerAnswer)| v1::Disposition {
-            traveller: Some(traveller),
-            disposition: if answer.refer { "referred" } else { let_go }.to_string(),
-            referral: if answer.refer { answer.referral.clone() } else { String::new() },
-            ..v1::Disposition::default()
-        };
-        v1::DisposeRequest {
-            encounter: answer.encounter.clone(),
-            lane,
-            direction,
-            mode,
-            travellers: travellers.into_iter().zip(&answer.travellers).map(decided).collect(),
-            plate,
-            conveyance,
-            ..v1::DisposeRequest::default()
-        }
-    }
 }
 
 fn message(traveller: Traveller) -> v1::Traveller {
@@ -141,7 +119,7 @@ mod tests {
             v1::TravellerAnswer { refer: true, referral: "customs".into(), ..v1::TravellerAnswer::default() };
         let travellers = vec![v1::TravellerAnswer::default(), referred];
         let answer = v1::InspectResponse { encounter: "e".into(), travellers, ..v1::InspectResponse::default() };
-        let decided = scene.decision(&answer);
+        let decided = client::as_advised(scene.question(), &answer);
         let dispositions: Vec<(&str, &str)> =
             decided.travellers.iter().map(|one| (one.disposition.as_str(), one.referral.as_str())).collect();
         assert_eq!(dispositions, [("departed", ""), ("referred", "customs")]);

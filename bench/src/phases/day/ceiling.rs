@@ -1,0 +1,85 @@
+//! How many primaries a second the machine carries, what each costs whom, and what that comes to at the rate that is designed for.
+
+use std::time::{Duration, Instant};
+
+use client::as_advised;
+use futures_util::future::try_join_all;
+use generator::border::Call;
+use serde::Serialize;
+
+use super::port::Port;
+use crate::args::Args;
+use crate::clients::client;
+use crate::cluster::Cluster;
+use crate::error::BenchError;
+use crate::output::{figure, note, table};
+use crate::phases::lane::question;
+use crate::process::cpu_seconds;
+
+const CLIENTS: usize = 64;
+/// Primaries a second (FEATURES.md 3.1).
+const DESIGNED_FOR: f64 = 2_000.0;
+/// A node is to be half idle at that rate.
+const RESERVE: f64 = 2.0;
+
+/// Of primaries, each with the crossings that it records.
+#[derive(Debug, Serialize)]
+pub struct Ceiling {
+    pub per_second: f64,
+    /// Processor time of one at every node, which stores its event and crossings: that of the port's node, which is asked nothing meanwhile.
+    everywhere_ms: f64,
+    /// What the node that answers, and the leaders, take beyond that.
+    answer_ms: f64,
+}
+
+impl Ceiling {
+    /// By clients in closed loops at the nodes inland.
+    pub async fn measure(cluster: &Cluster, port: &Port, calls: &[Call], args: &Args) -> Result<Self, BenchError> {
+        note(format!("the ceiling, by {CLIENTS} clients"));
+        let lanes = (0..CLIENTS).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
+        let cross = async |seconds| {
+            let end = Instant::now() + Duration::from_secs(seconds);
+            let loops = lanes.iter().enumerate().map(async |(number, lane)| {
+                let mut done = 0;
+                while Instant::now() < end {
+                    // From all over the day.
+                    let asked = question(calls[(done * CLIENTS + number) * 7_919 % calls.len()].crossing.clone());
+                    let answer = lane.inspect(asked.clone()).await?;
+                    lane.dispose(as_advised(asked, &answer)).await?;
+                    done += 1;
+                }
+                Ok::<_, BenchError>(done)
+            });
+            Ok::<_, BenchError>(try_join_all(loops).await?.iter().sum::<usize>() as f64)
+        };
+        let used = || {
+            let inland = cluster.nodes().iter().map(|node| cpu_seconds(node.pid)).sum::<Result<f64, _>>()?;
+            Ok::<_, BenchError>((inland, cpu_seconds(port.pid())?))
+        };
+        cross(args.warm_up).await?;
+        let (begun, before) = (Instant::now(), used()?);
+        let (done, after) = (cross(args.seconds).await?, used()?);
+        let (inland_ms, everywhere_ms) = ((after.0 - before.0) * 1e3 / done, (after.1 - before.1) * 1e3 / done);
+        Ok(Self {
+            per_second: done / begun.elapsed().as_secs_f64(),
+            everywhere_ms,
+            answer_ms: inland_ms - everywhere_ms * cluster.nodes().len() as f64,
+        })
+    }
+
+    /// Cores of each of so many nodes, of which one is lost.
+    fn cores(&self, nodes: u8) -> f64 {
+        (DESIGNED_FOR * (self.everywhere_ms + self.answer_ms / f64::from(nodes - 1)) / 1e3 * RESERVE).ceil()
+    }
+
+    /// With the rule for sizing.
+    pub fn to_text(&self) -> String {
+        let [per_second, everywhere, answer] = [self.per_second, self.everywhere_ms, self.answer_ms].map(figure);
+        let title = format!(
+            "The ceiling is {per_second} primaries a second. Each takes {everywhere} ms of a processor at every node, and {answer} ms more at one.\n\
+             For {DESIGNED_FOR} a second with a node lost and the others half idle, each of N nodes needs \
+             {RESERVE} x {DESIGNED_FOR} x ({everywhere} + {answer} / (N - 1)) / 1000 such cores"
+        );
+        table(&title, ["nodes", "cores"], &[3, 5, 9].map(|nodes| [nodes.to_string(), self.cores(nodes).to_string()]))
+    }
+}

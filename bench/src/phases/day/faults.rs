@@ -1,0 +1,80 @@
+//! What is done to the cluster during the day, and when.
+
+use std::ops::Range;
+use std::time::Duration;
+
+use serde::de::IgnoredAny;
+use tokio::time::{Instant, sleep, sleep_until};
+
+use super::port::Port;
+use crate::cluster::Cluster;
+use crate::error::BenchError;
+use crate::output::note;
+use crate::phases::failover::leader;
+use crate::sys::{Signal, send};
+
+/// A node that was killed stays away for so long.
+const DOWN: Duration = Duration::from_secs(5);
+/// What is due so soon after the end of a fault is still counted as its cost.
+const AFTERMATH: Duration = Duration::from_secs(2);
+
+#[derive(Clone, Copy)]
+enum Fault {
+    Move,
+    Kill(&'static str),
+    Backup,
+    Cut,
+    Restart,
+}
+
+/// By the hour of the day. What can be planned is at night, but for the backup; what cannot is at the peaks.
+const SCHEDULE: [(u32, &str, Fault); 7] = [
+    (1, "slots move", Fault::Move),
+    (6, "audit leader killed", Fault::Kill("audit-0")),
+    (8, "records leader killed", Fault::Kill("records-0")),
+    (11, "backup", Fault::Backup),
+    (14, "port cut off", Fault::Cut),
+    (17, "directory leader killed", Fault::Kill("directory")),
+    (20, "rolling restart", Fault::Restart),
+];
+
+/// A fault, and from when to when in the day it may have been felt.
+pub type Happened = (&'static str, Range<Duration>);
+
+/// Each at its hour, or when the one before is over.
+pub async fn happen(
+    cluster: &mut Cluster,
+    port: &Port,
+    day: Duration,
+    begun: Instant,
+) -> Result<Vec<Happened>, BenchError> {
+    let mut happened = Vec::new();
+    for (hour, name, fault) in SCHEDULE {
+        sleep_until(begun + day * hour / 24).await;
+        note(format!("{hour:02}:00 {name}"));
+        let from = begun.elapsed();
+        match fault {
+            Fault::Move => {
+                cluster.run::<IgnoredAny>(&["slots", "add-group", "records-2"]).await?;
+                cluster.run::<IgnoredAny>(&["slots", "move", "--to", "records-2"]).await?;
+            }
+            Fault::Kill(group) => {
+                let id = leader(cluster, group).await?;
+                cluster.nodes().iter().filter(|node| node.id == id).for_each(|node| cluster.kill(node));
+                sleep(DOWN).await;
+                cluster.restart(id).await?;
+            }
+            Fault::Backup => drop(cluster.run::<IgnoredAny>(&["backup", "now"]).await?),
+            Fault::Cut => port.cut_for(day / 24).await?,
+            Fault::Restart => {
+                for node in cluster.nodes().to_vec() {
+                    send(node.pid, Signal::Terminate);
+                    cluster.restart(node.id).await?;
+                }
+            }
+        }
+        sleep(AFTERMATH).await;
+        happened.push((name, from..begun.elapsed()));
+    }
+    Ok(happened)
+}

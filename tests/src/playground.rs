@@ -238,13 +238,13 @@ impl Playground {
         client_of(vec![self.node(id).grpc], self.context().files(), DEADLINE)
     }
 
-    /// Starts a further node with these flags, and says its address once it listens. It is no member yet.
+    /// Starts a further node with these flags, and says its address once it answers. It is no member yet.
     pub fn add_node(&self, id: u64, flags: &[&str]) -> String {
         let added = self.cli().json(&[&["playground", "add-node", &id.to_string()], flags].concat());
         assert_eq!((&added["id"], &added["pid"]), (&Value::from(id), &Value::from(self.node(id).pid)));
         let address = added["grpc"].as_str().expect("an address").to_string();
-        wait_for("the new node takes connections", START_MAX, || std::net::TcpStream::connect(&address).ok());
-        address
+        // It takes connections earlier, and on a busy machine leaves them unanswered for seconds.
+        wait_for("the new node answers", START_MAX, || (self.http(id, "/livez").0 == 200).then_some(address.clone()))
     }
 
     /// Kills a node with SIGKILL; the playground notices.

@@ -6,6 +6,7 @@ use std::os::unix::fs::PermissionsExt;
 use std::os::unix::process::ExitStatusExt;
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, ExitStatus, Stdio};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
 use crate::wait_for;
@@ -166,10 +167,12 @@ pub fn program_with_flags(dir: &Path, flags: &str) -> PathBuf {
     path
 }
 
-/// A port that nobody listens on now.
+/// A port that nobody listens on now and that is given out once. It lies below those of playgrounds and of outgoing connections,
+/// either of which could take it before its program listens.
 pub fn free_port() -> u16 {
-    let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0)).expect("a port");
-    listener.local_addr().expect("an address").port()
+    static NEXT: AtomicU16 = AtomicU16::new(12_500);
+    let mut ports = std::iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed)).take_while(|&port| port < 15_000);
+    ports.find(|&port| TcpListener::bind((Ipv4Addr::LOCALHOST, port)).is_ok()).expect("a free port")
 }
 
 /// Makes a library of C that a process can load before all others.

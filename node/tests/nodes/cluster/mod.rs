@@ -202,9 +202,12 @@ pub struct Cluster {
     runtime: Runtime,
 }
 
+/// An address that is given out once, and below the ports that the system gives to others while a node does not listen on it.
 fn free_address() -> String {
-    let listener = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
-    listener.local_addr().unwrap().to_string()
+    static NEXT: AtomicUsize = AtomicUsize::new(10_000);
+    let ports = std::iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed)).take_while(|&port| port < 12_500);
+    let mut addresses = ports.map(|port| format!("127.0.0.1:{port}"));
+    addresses.find(|address| std::net::TcpListener::bind(address).is_ok()).expect("a free port")
 }
 
 /// The node lives in its runtime's tasks: dropping its handle stops nothing.

@@ -10,8 +10,8 @@ use rustls::pki_types::CertificateDer;
 use tokio::sync::{Semaphore, mpsc};
 use tokio_rustls::TlsAcceptor;
 
+use crate::files::Shown;
 use crate::names::certificate_of;
-use crate::open::Shown;
 use crate::secured::Side;
 
 /// A handshake may take so long.
@@ -92,6 +92,6 @@ async fn shake(side: &Side, stream: Box<dyn Stream>, remote: Remote) -> io::Resu
     let chain: Vec<CertificateDer<'static>> =
         stream.get_ref().1.peer_certificates().ok_or_else(nobody)?.iter().map(|one| one.clone().into_owned()).collect();
     let certificate = chain.first().and_then(certificate_of).ok_or_else(nobody)?;
-    let guarded = side.connections.keep(stream, Shown { chain, server: None });
+    let guarded = side.connections.keep(stream, Shown::new(chain, None));
     Ok((Box::new(guarded), Remote { certificate: Some(Arc::new(certificate)), ..remote }))
 }

@@ -1,8 +1,9 @@
 //! The files of a side: its certificate and key, the authorities it believes, and their revocation lists. Read as a whole and
 //! checked as a whole: what is wrong in one of them leaves what was good before in force.
 
+use std::ops::Range;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex, PoisonError};
 
 use model::time::UnixMillis;
 use rustls::client::WebPkiServerVerifier;
@@ -10,7 +11,7 @@ use rustls::client::danger::ServerCertVerifier;
 use rustls::crypto::CryptoProvider;
 use rustls::crypto::aws_lc_rs;
 use rustls::pki_types::pem::PemObject;
-use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, UnixTime};
+use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::WebPkiClientVerifier;
 use rustls::server::danger::ClientCertVerifier;
 use rustls::version::TLS13;
@@ -56,37 +57,97 @@ pub(crate) struct Material {
     pub server: Arc<ServerConfig>,
     pub client: Arc<ClientConfig>,
     /// Judge connections that are open anew.
-    pub of_clients: Arc<dyn ClientCertVerifier>,
-    pub of_servers: Arc<dyn ServerCertVerifier>,
+    of_clients: Arc<dyn ClientCertVerifier>,
+    of_servers: Arc<dyn ServerCertVerifier>,
     /// Names of the own certificate.
     pub names: Vec<String>,
     /// It, and those of its authorities.
-    pub chain: Vec<CertificateDer<'static>>,
+    pub own: Shown,
     /// When it ends.
     pub ends: UnixMillis,
     /// Tells these files from others.
     pub digest: [u8; 32],
 }
 
+/// The certificates that a side has shown.
+pub(crate) struct Shown {
+    chain: Vec<CertificateDer<'static>>,
+    /// How the server was addressed; None: it is the client.
+    server: Option<ServerName<'static>>,
+    /// By which files they were found good, and for which time that holds.
+    good: Mutex<Option<([u8; 32], Range<UnixMillis>)>>,
+}
+
+impl Shown {
+    pub fn new(chain: Vec<CertificateDer<'static>>, server: Option<ServerName<'static>>) -> Self {
+        Self { chain, server, good: Mutex::default() }
+    }
+}
+
+impl Material {
+    /// Judges certificates as a handshake would now. Their signatures are checked again only where the verdict may have changed: by
+    /// other files, or because one of them has ended.
+    pub fn judge(&self, shown: &Shown, now: UnixMillis) -> Result<(), rustls::Error> {
+        let mut good = shown.good.lock().unwrap_or_else(PoisonError::into_inner);
+        if good.as_ref().is_some_and(|(digest, time)| *digest == self.digest && time.contains(&now)) {
+            return Ok(());
+        }
+        let (own, rest) = shown.chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
+        match &shown.server {
+            None => self.of_clients.verify_client_cert(own, rest, unix_time(now)).map(|_| ())?,
+            Some(name) => self.of_servers.verify_server_cert(own, rest, name, &[], unix_time(now)).map(|_| ())?,
+        }
+        let ends = shown.chain.iter().map(|der| certificate_of(der).map_or(now, |certificate| certificate.not_after));
+        *good = Some((self.digest, now..ends.min().unwrap_or(now)));
+        Ok(())
+    }
+}
+
+/// What the files held at one time.
+struct Contents {
+    certificate: Vec<u8>,
+    authorities: Vec<u8>,
+    key: Vec<u8>,
+    revoked: Vec<Vec<u8>>,
+}
+
+impl Contents {
+    fn digest(&self) -> [u8; 32] {
+        let mut hash = Sha256::new();
+        for bytes in [&self.certificate, &self.authorities, &self.key].into_iter().chain(&self.revoked) {
+            hash.update((bytes.len() as u64).to_be_bytes());
+            hash.update(bytes);
+        }
+        hash.finalize().into()
+    }
+}
+
 impl Files {
+    fn contents(&self) -> Result<Contents, FileError> {
+        Ok(Contents {
+            certificate: read(&self.certificate)?,
+            authorities: read(&self.authorities)?,
+            key: read(&self.key)?,
+            revoked: self.revoked.iter().map(|path| read(path)).collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// Whether [`Files::read`] would make the same again. Blocks on the disk.
+    pub(crate) fn still_make(&self, material: &Material, now: UnixMillis) -> bool {
+        now < material.ends && self.contents().is_ok_and(|contents| contents.digest() == material.digest)
+    }
+
     /// Reads and checks everything. Blocks on the disk.
     pub(crate) fn read(&self, now: UnixMillis) -> Result<Material, FileError> {
-        let mut hash = Sha256::new();
-        let mut bytes_of = |path: &Path| -> Result<Vec<u8>, FileError> {
-            let bytes = read(path)?;
-            hash.update((bytes.len() as u64).to_be_bytes());
-            hash.update(&bytes);
-            Ok(bytes)
-        };
-        let chain: Vec<CertificateDer<'static>> = pem(&self.certificate, &bytes_of(&self.certificate)?)?;
-        let authorities: Vec<CertificateDer<'static>> = pem(&self.authorities, &bytes_of(&self.authorities)?)?;
-        let key = PrivateKeyDer::from_pem_slice(&bytes_of(&self.key)?);
+        let contents = self.contents()?;
+        let chain: Vec<CertificateDer<'static>> = pem(&self.certificate, &contents.certificate)?;
+        let authorities: Vec<CertificateDer<'static>> = pem(&self.authorities, &contents.authorities)?;
+        let key = PrivateKeyDer::from_pem_slice(&contents.key);
         let key = key.map_err(|error| bad(&self.key, format!("holds no private key: {error}")))?;
         let mut revoked: Vec<CertificateRevocationListDer<'static>> = Vec::new();
-        for path in &self.revoked {
-            revoked.extend(pem::<CertificateRevocationListDer<'static>>(path, &bytes_of(path)?)?);
+        for (path, bytes) in self.revoked.iter().zip(&contents.revoked) {
+            revoked.extend(pem::<CertificateRevocationListDer<'static>>(path, bytes)?);
         }
-        let digest = hash.finalize().into();
 
         let own = certificate_of(&chain[0]).ok_or_else(|| bad(&self.certificate, "is no certificate".into()))?;
         if own.not_after <= now {
@@ -109,7 +170,8 @@ impl Files {
             .map_err(|error| setup(&error))?;
         let (server, client) =
             self.configurations(provider, (chain.clone(), key), of_clients.clone(), of_servers.clone())?;
-        Ok(Material { server, client, of_clients, of_servers, names: own.names, chain, ends: own.not_after, digest })
+        let (names, ends, digest) = (own.names, own.not_after, contents.digest());
+        Ok(Material { server, client, of_clients, of_servers, names, own: Shown::new(chain, None), ends, digest })
     }
 
     fn configurations(
@@ -171,6 +233,6 @@ pub(crate) fn pem<T: PemObject>(path: &Path, bytes: &[u8]) -> Result<Vec<T>, Fil
 }
 
 /// The time as rustls takes it.
-pub(crate) fn unix_time(now: UnixMillis) -> UnixTime {
+fn unix_time(now: UnixMillis) -> UnixTime {
     UnixTime::since_unix_epoch(std::time::Duration::from_millis(now.0))
 }

@@ -6,16 +6,10 @@ use std::pin::Pin;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::task::{Context, Poll};
 
-use rustls::pki_types::{CertificateDer, ServerName};
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 use tokio_util::sync::{CancellationToken, WaitForCancellationFutureOwned};
 
-/// Who is on the other side of an open connection.
-pub(crate) struct Shown {
-    pub chain: Vec<CertificateDer<'static>>,
-    /// How the server was addressed; None: the other side is the client.
-    pub server: Option<ServerName<'static>>,
-}
+use crate::files::Shown;
 
 #[derive(Default)]
 struct Kept {

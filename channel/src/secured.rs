@@ -10,9 +10,9 @@ use rustls::pki_types::{CertificateDer, ServerName};
 use tokio_rustls::TlsConnector;
 
 use crate::accept::Accepting;
-use crate::files::{FileError, Files, Material, unix_time};
+use crate::files::{FileError, Files, Material, Shown};
 use crate::names::certificate_of;
-use crate::open::{Connections, Shown};
+use crate::open::Connections;
 
 /// How the files are kept up with.
 pub struct Settings {
@@ -37,24 +37,19 @@ impl Side {
     /// Reads the files anew; what is wrong with them leaves the last good ones in force. Then judges who is connected.
     fn look(&self) {
         let now = self.settings.clock.now();
-        match self.settings.files.read(now) {
-            Ok(material) if material.digest == self.material().digest => {}
-            Ok(material) => {
-                *self.material.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(material);
-                tracing::info!("certificates and revocation lists were read anew");
-            }
-            Err(error) => {
-                tracing::warn!(%error, "certificates or revocation lists do not read; the last good ones stay")
+        if !self.settings.files.still_make(&self.material(), now) {
+            match self.settings.files.read(now) {
+                Ok(material) => {
+                    *self.material.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(material);
+                    tracing::info!("certificates and revocation lists were read anew");
+                }
+                Err(error) => {
+                    tracing::warn!(%error, "certificates or revocation lists do not read; the last good ones stay")
+                }
             }
         }
-        let (material, now) = (self.material(), unix_time(now));
-        let closed = self.connections.judge(|shown| match shown.chain.split_first() {
-            None => false,
-            Some((own, rest)) => match &shown.server {
-                None => material.of_clients.verify_client_cert(own, rest, now).is_ok(),
-                Some(name) => material.of_servers.verify_server_cert(own, rest, name, &[], now).is_ok(),
-            },
-        });
+        let material = self.material();
+        let closed = self.connections.judge(|shown| material.judge(shown, now).is_ok());
         if closed > 0 {
             tracing::warn!(closed, "closed connections whose certificates are good no more");
         }
@@ -90,9 +85,8 @@ impl Secured {
 
     /// Why the own certificate is refused by whoever has the same authorities and revocation lists, if it is.
     pub fn fault(&self) -> Option<String> {
-        let (material, now) = (self.side.material(), unix_time(self.side.settings.clock.now()));
-        let (own, rest) = material.chain.split_first()?;
-        material.of_clients.verify_client_cert(own, rest, now).err().map(|error| error.to_string())
+        let material = self.side.material();
+        material.judge(&material.own, self.side.settings.clock.now()).err().map(|error| error.to_string())
     }
 
     async fn connect_as(&self, address: &str, name: Option<&str>) -> io::Result<Box<dyn Stream>> {
@@ -111,7 +105,7 @@ impl Secured {
                 return Err(io::Error::new(io::ErrorKind::PermissionDenied, text));
             }
         }
-        Ok(Box::new(self.side.connections.keep(stream, Shown { chain, server: Some(server) })))
+        Ok(Box::new(self.side.connections.keep(stream, Shown::new(chain, Some(server)))))
     }
 }
 

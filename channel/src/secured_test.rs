@@ -272,6 +272,26 @@ async fn who_is_slow_or_speaks_nonsense_holds_up_nobody() {
 }
 
 #[test]
+fn a_verdict_that_is_kept_ends_with_the_certificate_and_with_the_files() {
+    let mut authority = Authority::new("ours");
+    authority.issue("node", "node/1", 30);
+    let serial = authority.issue("other", "node/2", 1);
+    let now = today().now();
+    let (files, other) = (authority.files("node"), authority.files("other").read(now).expect("files"));
+    let material = files.read(now).expect("files");
+    let three_days = 3 * 24 * 3_600_000;
+    for (time, is_good) in
+        [(now, true), (other.ends.after(1_000), false), (now, true), (now.before(three_days), false), (now, true)]
+    {
+        assert_eq!(material.judge(&other.own, time).is_ok(), is_good, "at {time:?}");
+    }
+    assert!(files.still_make(&material, now) && !files.still_make(&material, material.ends));
+    authority.revoke(&[serial]);
+    assert!(!files.still_make(&material, now));
+    assert!(files.read(now).expect("files").judge(&other.own, now).is_err());
+}
+
+#[test]
 fn files_that_do_not_fit_are_told_apart() {
     let mut authority = Authority::new("test");
     authority.issue("one", "user/one", 30);
@@ -336,7 +356,7 @@ fn t33_a_changed_list_or_certificate_never_panics_and_never_widens() {
                 let _ = certificate_of(&der);
                 der
             };
-            prop_assert!(material.of_clients.verify_client_cert(&shown, &[], unix_time(now)).is_err());
+            prop_assert!(material.judge(&Shown::new(vec![shown], None), now).is_err());
         }
         Ok(())
     });

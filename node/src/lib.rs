@@ -106,6 +106,8 @@ const JOIN_DEADLINE: Duration = Duration::from_secs(10);
 const JOIN_PAUSE: Duration = Duration::from_millis(500);
 /// Between two looks at the node's health.
 const HEALTH_PAUSE: Duration = Duration::from_millis(250);
+/// What is stored is read at each such look only, as long as all is well: it seldom changes, and an idle node pays for every read.
+const STORED_EVERY: u64 = 8;
 /// How long calls under way may take when the node stops.
 const DRAIN: Duration = Duration::from_secs(3);
 /// How long what they left to be written down may take then.
@@ -425,6 +427,7 @@ impl Node {
     /// Returns when a group has stopped by itself, since its storage failed and going on could lose data, when
     /// another root key is in force than this node has, or when nothing is served any more.
     pub async fn failed(&self) -> NodeError {
+        let mut look = 0;
         loop {
             if let Some(reason) = self.unserved.get() {
                 return NodeError::Unserved { reason: reason.clone() };
@@ -434,9 +437,12 @@ impl Node {
                     return NodeError::Failed { group: group.id(), reason };
                 }
             }
-            if let Err(error) = refuse_other_root_keys(self.api.0.records.keys()) {
+            if look == 0
+                && let Err(error) = refuse_other_root_keys(self.api.0.records.keys())
+            {
                 return error;
             }
+            look = (look + 1) % STORED_EVERY;
             tokio::time::sleep(Duration::from_millis(200)).await;
         }
     }
@@ -561,8 +567,9 @@ async fn listen(network: &dyn Network, address: &str) -> Result<Box<dyn Listener
 /// Keeps the standard health service: for the node as a whole as `/readyz` is, and for screening by its name, which a node that
 /// can be an island serves without a quorum.
 async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationToken) {
-    loop {
-        let ready = api.ready();
+    let mut ready = false;
+    for look in (0..STORED_EVERY).cycle() {
+        ready = api.is_in_touch() && ((ready && look > 0) || api.is_equipped());
         let alone =
             || !stopping.is_cancelled() && api.0.island.as_ref().is_some_and(|island| island.closed().is_none());
         for (service, serves) in

@@ -101,16 +101,16 @@ pub fn memory(pid: u32) -> (u64, u64) {
     (bytes("VmRSS:"), bytes("VmHWM:"))
 }
 
-/// Time that a process has spent on processors.
-#[allow(unsafe_code, reason = "sysconf(3) has no form in std")]
+/// Time that a process has spent on processors. By its clock: /proc counts in steps of 10 ms, of which an idle node takes few.
+#[allow(unsafe_code, reason = "the clocks of other processes have no form in std")]
 pub fn processor_time(pid: u32) -> Duration {
-    let stat = std::fs::read_to_string(format!("/proc/{pid}/stat")).expect("a process");
-    // The name in brackets may hold anything; user and system time are the 12th and 13th field behind it.
-    let (_, fields) = stat.rsplit_once(") ").expect("the form of proc(5)");
-    let ticks: u64 = fields.split(' ').skip(11).take(2).map(|field| field.parse::<u64>().expect("a number")).sum();
-    // SAFETY: takes a plain number and touches no memory of ours.
-    let per_second = unsafe { libc::sysconf(libc::_SC_CLK_TCK) };
-    Duration::from_secs_f64(ticks as f64 / per_second as f64)
+    let (mut clock, mut time) = (0, libc::timespec { tv_sec: 0, tv_nsec: 0 });
+    // SAFETY: each call writes to the one variable that it is given, which outlives it.
+    let is_read = unsafe {
+        libc::clock_getcpuclockid(pid as libc::pid_t, &mut clock) == 0 && libc::clock_gettime(clock, &mut time) == 0
+    };
+    assert!(is_read, "no process {pid}");
+    Duration::new(time.tv_sec as u64, time.tv_nsec as u32)
 }
 
 /// A program that runs until it is dropped, its output in a file.

@@ -65,22 +65,29 @@ const SNAPSHOT_TAIL: u64 = 16;
 const PROBE: Duration = Duration::from_millis(500);
 
 impl Api {
-    /// Whether this node answers: it is not stopping, every group in use has a leader that it hears and whose word it has applied,
-    /// knows its slots, its search indexes are there, and it has the root keys that something stands under.
+    /// Whether this node answers.
     pub fn ready(&self) -> bool {
+        self.is_in_touch() && self.is_equipped()
+    }
+
+    /// It is not stopping, and every group in use has a leader that it hears and whose word it has applied.
+    pub(crate) fn is_in_touch(&self) -> bool {
         let hears = |group: &Group| {
             group.status().leader.is_some()
                 && group.failure().is_none()
                 && group.staleness().is_some_and(|age| age < LOCAL_AGE_MAX)
         };
+        !self.0.stopping.is_cancelled() && self.0.groups.in_use().all(hears)
+    }
+
+    /// It knows its slots, its search indexes are there, and it has the root keys that something stands under. Reads every state.
+    pub(crate) fn is_equipped(&self) -> bool {
         let Ok(routing) = self.routing() else { return false };
         let answers = |share: &Share| {
             share.read(|state| state.slot_map()).is_ok_and(|map| map.is_some())
                 && self.0.replicas.get(share.id()).is_ok_and(|replica| replica.answers())
         };
-        !self.0.stopping.is_cancelled()
-            && routing.whole().is_ok()
-            && self.0.groups.in_use().all(hears)
+        routing.whole().is_ok()
             && routing.shares().all(answers)
             && self.0.records.keys().root_fault().is_ok_and(|fault| fault.is_none())
     }

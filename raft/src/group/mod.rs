@@ -155,7 +155,7 @@ impl Group {
 
     /// Whether this replica may lead and knows so.
     pub fn leads(&self) -> bool {
-        self.status().role == Role::Leader
+        self.0.raft.metrics().borrow_watched().state.is_leader()
     }
 
     /// Why the replica stopped, if it did: storage that failed, above all.

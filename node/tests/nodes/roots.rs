@@ -39,13 +39,13 @@ async fn settled(cluster: &Cluster, channel: &Channel) -> u64 {
     stands(cluster, 1).0
 }
 
-/// Gives a node's tree other leaves, as many as it has and other ones than any other node's.
-fn rewrite(cluster: &Cluster, node: usize) {
+/// Gives a node's tree other leaves, as many as it has; the same ones for the same `history`.
+fn rewrite(cluster: &Cluster, node: usize, history: u8) {
     let store = cluster.disk(node).state(AUDIT).unwrap();
     let shards = State(&*store).shards().unwrap();
     let (newest, mut tree, mut batch) = (shards.newest(), Frontier::default(), Vec::new());
     for _ in newest.first..shards.size() {
-        let completed = tree.append([node as u8; 32]).into_iter();
+        let completed = tree.append([history; 32]).into_iter();
         batch.extend(completed.map(|(place, hash)| Op::Put(keys::tree_node(newest.year, place), hash.to_vec())));
     }
     batch.push(Op::Put(keys::FRONTIER.to_vec(), codec::encode(&tree).unwrap()));
@@ -61,7 +61,7 @@ fn a_replica_whose_tree_was_rewritten_stops_and_the_others_go_on() {
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {
         let size = settled(&cluster, &channel).await;
-        rewrite(&cluster, 3);
+        rewrite(&cluster, 3, 1);
         until("it stops", async || {
             // Whoever leads may be the one that stops.
             drop(ask(&channel).await);
@@ -74,13 +74,33 @@ fn a_replica_whose_tree_was_rewritten_stops_and_the_others_go_on() {
     });
 }
 
+/// Replicas cannot know who is right; witnesses do. So whoever is outvoted must stop with the evidence that it has.
+#[test]
+fn t09_two_replicas_that_were_rewritten_alike_outvote_the_true_one_which_keeps_its_log() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |channel| {
+        let size = settled(&cluster, &channel).await;
+        let root = |node| State(&*cluster.disk(node).state(AUDIT).unwrap()).root_at(size).unwrap().unwrap();
+        let true_root = root(3);
+        rewrite(&cluster, 1, 1);
+        rewrite(&cluster, 2, 1);
+        until("the true one stops", async || {
+            drop(ask(&channel).await);
+            has_stopped(&cluster, 3)
+        })
+        .await;
+        assert_eq!([1, 2, 3].map(|node| root(node) == true_root), [false, false, true]);
+        assert!(!has_stopped(&cluster, 1) && !has_stopped(&cluster, 2));
+    });
+}
+
 #[test]
 fn without_a_majority_on_one_root_nothing_is_recorded_or_answered_and_every_node_raises_the_alarm() {
     let cluster = Cluster::start();
     cluster.run(1, async |channel| {
         settled(&cluster, &channel).await;
-        rewrite(&cluster, 2);
-        rewrite(&cluster, 3);
+        rewrite(&cluster, 2, 1);
+        rewrite(&cluster, 3, 2);
         ask(&channel).await.expect("nobody has compared yet");
         let alarm = |node| cluster.node(node).metrics().unwrap().lines().any(|line| line == "portcullis_audit_split 1");
         until("every node raises the alarm", async || (1..=3).all(alarm)).await;

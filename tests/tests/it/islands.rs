@@ -4,7 +4,9 @@ use std::process::Command;
 use std::time::{Duration, Instant};
 
 use client::v1;
-use portcullis_tests::{Cli, Playground, a_year_from_now, client_of, question_named, wait_for, workspace_root};
+use portcullis_tests::{
+    Cli, Playground, a_year_from_now, client_of, copy_dir, question_named, wait_for, workspace_root,
+};
 use serde_json::{Value, json};
 
 use crate::inspector::blocks;
@@ -115,6 +117,36 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
     let ran = Command::new("python3").args(["-c", &script, "receipts"]).args(files).arg("0").output().unwrap();
     let said = String::from_utf8_lossy(&ran.stdout);
     assert!(ran.status.success() && said.contains("and 0 are of another log or time"), "{said} {ran:?}");
+}
+
+/// A chain whose end was cut off on both devices has no gap that the cluster could see: only whoever was answered knows better.
+#[test]
+fn t30_an_answer_that_was_cut_off_both_spools_is_named_by_its_receipt() {
+    let (playground, port) = with_a_port();
+    authorise(&port);
+    (1..=3).for_each(|node| playground.kill(node));
+    let receipt_of = |name| ask(&port, name)["audit"]["receipt"].clone();
+    let spools =
+        ["a", "b"].map(|device| (playground.path(&format!("data/spool-{PORT}{device}")), playground.path(device)));
+    let kept = receipt_of(KNOWN);
+    playground.kill(PORT);
+    spools.iter().for_each(|(spool, copy)| copy_dir(spool, copy));
+    playground.restart(PORT);
+    status_when(&port, "the port runs again", |status| status["connected"] == false && status["spools"] == "ready");
+    let quiet = receipt_of(MISSED);
+    playground.kill(PORT);
+    for (spool, copy) in &spools {
+        std::fs::remove_dir_all(spool).unwrap();
+        copy_dir(copy, spool);
+    }
+
+    (1..=PORT).for_each(|node| playground.restart(node));
+    status_when(&port, "all is handed over", |status| status["connected"] == true && status["spooled"] == 0);
+    playground.caught_up();
+    assert_eq!(playground.cli_of(1).json(&["audit", "shown", "--receipt", kept.as_str().unwrap()])["compared"], "same");
+    let checked = port.run(&["audit", "verify", "--receipts"]).fails(1, &["no event"]).json();
+    let missing: Vec<&Value> = checked["missing"].as_array().unwrap().iter().map(|it| &it["receipt"]).collect();
+    assert_eq!(missing, [&quiet], "{checked}");
 }
 
 #[test]

@@ -11,6 +11,8 @@ use super::{Driver, Meant, name};
 const WELL_MS: u64 = 4_000;
 /// After that the run goes on for so long, so that everything is delivered, indexed and replicated.
 const QUIET_MS: u64 = 9_000;
+/// Nodes write by their own timers too. What they wrote just before the end has so long at most to arrive.
+const LANDING_MS: u64 = 1_000;
 /// What went wrong must have been over for so long before everything is expected to work.
 pub const STEADY_AFTER_MS: u64 = 8_000;
 
@@ -89,11 +91,24 @@ impl Driver {
         })
     }
 
+    /// Whether a replica lacks an entry that another has applied, or has a message in its outbox.
+    fn is_something_under_way(&self) -> bool {
+        let committed = self.sight.seen().committed.clone();
+        let up = self.nodes.values().filter(|node| node.meant == Meant::Up);
+        up.filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
+            groups.iter().any(|group| {
+                committed.get(&group.id()).is_some_and(|index| group.status().applied < *index)
+                    || group.read(|state| state.outbox_length(1)).is_ok_and(|messages| messages > 0)
+            })
+        })
+    }
+
     /// Whether the run is over: after the last fault all was well for a while, the clients have gone home, and what they left is
     /// done.
     pub(super) fn is_over(&mut self, now: u64) -> bool {
         if let Some(closed) = self.closed_ms {
-            return now >= closed + QUIET_MS;
+            let end = closed + QUIET_MS;
+            return now >= end + LANDING_MS || now >= end && !self.is_something_under_way();
         }
         let pending = !self.faults.is_empty() || !self.heals.is_empty() || self.orders.busy();
         let steady = self.steady.last().filter(|span| span.to_ms + 40 >= now);

@@ -14,6 +14,7 @@ pub mod fault;
 pub mod history;
 pub mod host;
 pub mod ledger;
+pub mod machine_clock;
 pub mod marks;
 pub mod minimise;
 pub mod oracles;

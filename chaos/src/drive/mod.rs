@@ -18,6 +18,7 @@ use crate::event;
 use crate::fault::{Fault, Kind};
 use crate::history::History;
 use crate::host::{self, Slot};
+use crate::machine_clock::MachineClock;
 use crate::oracles::dated::BLIND_MS;
 use crate::process::Process;
 use crate::rng::{Rng, mix};
@@ -89,7 +90,6 @@ pub struct Run {
     pub closed: bool,
     pub subjects: Arc<Vec<generator::Subject>>,
     pub travellers: Arc<Vec<generator::Traveller>>,
-    pub real_ms: u64,
 }
 
 /// How a replica stands at the end.
@@ -132,7 +132,7 @@ fn align_task_ids() {
 /// Runs a world to its end, or to its first violation.
 pub fn run(world: World, trace: Trace) -> Run {
     align_task_ids();
-    let begun = std::time::Instant::now();
+    let machine_clock = MachineClock::take_over();
     let world = Arc::new(world);
     let mut driver = Driver::new(world.clone(), trace);
     let mut sim = turmoil::Builder::new()
@@ -147,6 +147,7 @@ pub fn run(world: World, trace: Trace) -> Run {
         .build();
     driver.begin(&mut sim);
     for now in 0.. {
+        machine_clock.set_now_ms(now);
         driver.step(&mut sim, now);
         if !driver.sight.seen().violations.is_empty() || driver.is_over(now) {
             break;
@@ -163,24 +164,8 @@ pub fn run(world: World, trace: Trace) -> Run {
     driver.end();
     let Driver { trace, history, sight, steady, office, vaults, .. } = driver;
     drop(sim);
-    let real_ms = begun.elapsed().as_millis() as u64;
     let (subjects, travellers) = (office.subjects, office.travellers);
-    Run {
-        world,
-        trace,
-        history,
-        sight,
-        stands,
-        queues,
-        indexes,
-        steady,
-        stood,
-        vaults,
-        closed,
-        subjects,
-        travellers,
-        real_ms,
-    }
+    Run { world, trace, history, sight, stands, queues, indexes, steady, stood, vaults, closed, subjects, travellers }
 }
 
 struct Driver {

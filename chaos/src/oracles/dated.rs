@@ -1,5 +1,5 @@
 //! A local answer says how old its copy may be; it is not older. Judged by what was acknowledged to somebody before the moment
-//! that the answer claims to know of. To the millisecond it is judged in `sight.rs`, by what each replica says of its copy.
+//! that the answer claims to know of. To the millisecond it is judged in `sight/`, by what each replica says of its copy.
 
 use std::collections::BTreeMap;
 

@@ -1,0 +1,345 @@
+//! What passes through the disks of all nodes, and what must always hold of it: Raft's own invariants, equal states at equal
+//! positions, logs that only grow. Kept as it happens, so that a violation is found at the millisecond in which it happens.
+
+mod rules;
+mod seen;
+
+use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hasher};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use model::codec;
+use model::data_key::DataKey;
+use model::feed::Change;
+use model::ids::{GroupId, RecordId};
+use model::root_register::RootRegister;
+use model::time::UnixMillis;
+use raft::storage::memory::Which;
+use raft::storage::{Batch, Op, Reader, keys};
+use raft::{Position, StoredEntry, StoredPayload, StoredVote};
+
+use crate::event;
+use crate::host::HeldCopy;
+use crate::trace::Trace;
+pub use seen::{Decided, Leader, Positions, Seen, SeenOverride, SeenPowers, SeenVersion};
+use seen::{Replica, Voters};
+
+/// A promise that was broken.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Violation {
+    /// The oracle that found it.
+    pub promise: &'static str,
+    /// Simulated milliseconds.
+    pub at_ms: u64,
+    pub what: String,
+}
+
+/// What all disks have shown; clones share it.
+#[derive(Clone)]
+pub struct Sight {
+    inner: Arc<Mutex<Seen>>,
+    trace: Trace,
+}
+
+/// Clocks of two nodes tick a little differently.
+pub const CLOCKS_DIFFER_MS: u64 = 10;
+
+fn hash_of(parts: [&[u8]; 2]) -> u64 {
+    // With fixed keys, and so the same in every process.
+    let mut hasher = DefaultHasher::new();
+    for part in parts {
+        hasher.write_usize(part.len());
+        hasher.write(part);
+    }
+    hasher.finish()
+}
+
+/// Rows that are a replica's own: how far its search index has come.
+fn is_local(key: &[u8]) -> bool {
+    key.starts_with(keys::FEED) || key.starts_with(keys::FEED_TRIMMED)
+}
+
+impl Sight {
+    /// Nothing seen yet.
+    pub fn new(trace: Trace) -> Self {
+        Self { inner: Arc::default(), trace }
+    }
+
+    /// What was seen.
+    pub fn seen(&self) -> MutexGuard<'_, Seen> {
+        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// A promise was broken.
+    pub fn violated(&self, promise: &'static str, what: String) {
+        event!(self.trace, "violated {promise} {what}");
+        self.seen().violated(promise, self.trace.now_ms(), what);
+    }
+
+    /// A batch goes into a log.
+    pub fn log_written(&self, node: u64, batch: &Batch) {
+        let now = self.trace.now_ms();
+        let mut seen = self.seen();
+        for op in batch {
+            match op {
+                Op::Put(key, value) if key.first() == Some(&0x01) => {
+                    let (Some(group), Ok(entry)) = (group_of(key), codec::decode::<StoredEntry>(value)) else {
+                        seen.violated("Raft", now, format!("node {node} writes an entry that does not read"));
+                        continue;
+                    };
+                    let digest = hash_of([key, value]);
+                    event!(self.trace, "entry {node} {group} {} {} {digest:x}", entry.id.term, entry.id.index);
+                    seen.entry(node, group, &entry, digest, now);
+                    seen.decision(group, &entry);
+                    if let StoredPayload::Members(members) = &entry.payload {
+                        self.trace.mark(if members.voters.len() > 1 { "joint membership" } else { "membership" });
+                    }
+                }
+                Op::Put(key, value) if key.first() == Some(&0x02) => {
+                    if let (Some(group), Ok(vote)) = (group_of(key), codec::decode::<StoredVote>(value)) {
+                        event!(self.trace, "vote {node} {group} {} {} {}", vote.term, vote.node, vote.committed);
+                        seen.written_votes.entry(node).or_default().push((group, vote));
+                    }
+                }
+                Op::DeleteRange(from, _) if from.first() == Some(&0x01) => {
+                    event!(self.trace, "cut {node} {}", keys::entry_index(from).unwrap_or(0));
+                }
+                _ => {}
+            }
+        }
+    }
+
+    /// A sync of a log begins; what was written by now is safe when it ends.
+    pub fn sync_begins(&self, node: u64) -> Vec<(GroupId, StoredVote)> {
+        self.seen().written_votes.remove(&node).unwrap_or_default()
+    }
+
+    /// It has ended.
+    pub fn synced(&self, node: u64, safe: Vec<(GroupId, StoredVote)>) {
+        event!(self.trace, "synced {node}");
+        let now = self.trace.now_ms();
+        let mut seen = self.seen();
+        for (group, vote) in safe {
+            let before = seen.votes.insert((node, group), vote);
+            if let Some(before) = before
+                && (vote.term, vote.node, vote.committed) < (before.term, before.node, before.committed)
+            {
+                let what = format!("node {node} voted {before:?} in {group}, and then {vote:?}");
+                seen.violated("Raft", now, what);
+            }
+        }
+    }
+
+    /// A replica says that its copy lacks nothing that was committed before so much time.
+    pub fn dated(&self, node: u64, copy: &HeldCopy) {
+        let now = self.trace.now_ms();
+        let mut seen = self.seen();
+        let age = copy.age.as_millis() as u64;
+        let before = now.saturating_sub(age + CLOCKS_DIFFER_MS);
+        if let Some((at, index)) = seen.applied_before(copy.group, before).filter(|(_, index)| *index > copy.applied) {
+            let what = format!(
+                "node {node} says that its copy of {} is {age} ms old; it is at {}, and {index} was committed {} ms ago",
+                copy.group,
+                copy.applied,
+                now - at
+            );
+            seen.violated("Dated", now, what);
+        }
+    }
+
+    /// A node is gone, with what it had not synced.
+    pub fn lost(&self, node: u64) {
+        let mut seen = self.seen();
+        seen.written_votes.remove(&node);
+        seen.replicas.retain(|(of, _), _| *of != node);
+    }
+
+    /// Something stored was damaged on purpose.
+    pub fn rotted(&self, node: u64, which: Which, key: &[u8]) {
+        event!(self.trace, "rot {node} {which:?} {:02x?}", &key[..key.len().min(4)]);
+        let mut seen = self.seen();
+        seen.rotted.insert((node, which));
+        if let Which::State(group) = which
+            && let Some(replica) = seen.replicas.get_mut(&(node, group))
+        {
+            replica.digest = None;
+        }
+    }
+
+    /// A node opens the state of a group.
+    pub fn opened(&self, node: u64, group: GroupId, state: &dyn Reader) {
+        let mut seen = self.seen();
+        let damaged = seen.rotted.contains(&(node, Which::State(group)));
+        seen.replicas.insert((node, group), measure(state, damaged));
+    }
+
+    /// A snapshot has replaced a state.
+    pub fn installed(&self, node: u64, group: GroupId, state: &dyn Reader) {
+        let replica = measure(state, false);
+        event!(self.trace, "installed {node} {group} {}", replica.applied);
+        self.trace.mark("snapshot installed");
+        let now = self.trace.now_ms();
+        let mut seen = self.seen();
+        seen.snapshots_installed += 1;
+        if let Some((at, voters)) = members_of(state) {
+            seen.members.entry((node, group)).or_default().insert(at, voters);
+        }
+        seen.rotted.remove(&(node, Which::State(group)));
+        seen.at(node, group, &replica, now);
+        seen.replicas.insert((node, group), replica);
+    }
+
+    /// A snapshot was taken.
+    pub fn checkpointed(&self, node: u64, group: GroupId) {
+        event!(self.trace, "checkpoint {node} {group}");
+        self.trace.mark("snapshot taken");
+        self.seen().snapshots_taken += 1;
+    }
+
+    /// A batch goes into a state.
+    pub fn state_written(&self, node: u64, group: GroupId, batch: &Batch, state: &dyn Reader) {
+        let now = self.trace.now_ms();
+        let mut seen = self.seen();
+        let mut replica = seen.replicas.get(&(node, group)).cloned().unwrap_or_default();
+        let mut moved = false;
+        let mut indexes: BTreeMap<(RecordId, u64), u64> = BTreeMap::new();
+        for op in batch {
+            let Op::Put(key, value) = op else { continue };
+            if key.starts_with(keys::FEED)
+                && let (Some(index), Ok(change)) = (feed_index(key), codec::decode::<Change>(value))
+            {
+                indexes.insert((change.id, change.version), index);
+            }
+        }
+        seen.adopted(group, batch);
+        let mut beside = Vec::new();
+        // Within a batch later changes meet what earlier ones left.
+        let mut fresh: BTreeMap<&[u8], Option<&[u8]>> = BTreeMap::new();
+        for op in batch {
+            let (key, value): (&[u8], Option<&[u8]>) = match op {
+                Op::Put(key, value) => (key, Some(value)),
+                Op::Delete(key) => (key, None),
+                Op::DeleteRange(from, to) => {
+                    if !is_local(from) {
+                        // Rare; whatever it takes away is subtracted row by row.
+                        let mut gone = 0u64;
+                        drop(state.scan(from, to, &mut |key, value| {
+                            gone = gone.wrapping_add(hash_of([key, value]));
+                            true
+                        }));
+                        replica.digest = replica.digest.map(|digest| digest.wrapping_sub(gone));
+                    }
+                    continue;
+                }
+            };
+            if is_local(key) {
+                continue;
+            }
+            if let Some(digest) = replica.digest {
+                let before = match fresh.get(key) {
+                    Some(before) => before.map(<[u8]>::to_vec),
+                    None => state.get(key).ok().flatten(),
+                };
+                let less = before.map_or(0, |before| hash_of([key, &before]));
+                let more = value.map_or(0, |value| hash_of([key, value]));
+                replica.digest = Some(digest.wrapping_sub(less).wrapping_add(more));
+            }
+            fresh.insert(key, value);
+            let Some(value) = value else { continue };
+            match key.first() {
+                Some(0x10) => {
+                    if let Ok(position) = codec::decode::<Position>(value) {
+                        moved = true;
+                        replica.applied = position.applied.map_or(0, |id| id.index);
+                        let lead = position.applied.map_or((0, 0), |id| (id.term, id.node));
+                        seen.note_applied(node, group, replica.applied, lead, now);
+                        if position.time < replica.time {
+                            let what = format!("{group} on node {node}: log time ran back to {}", position.time);
+                            seen.violated("Time", now, what);
+                        }
+                        replica.time = position.time;
+                    }
+                }
+                Some(0x12) => beside.extend(seen.version(group, key, value, &indexes)),
+                Some(0x40) => seen.leaf(node, group, key, value, now),
+                Some(0x53) => seen.policies_of(node, value, now),
+                Some(0x54) => {
+                    if let Ok(key) = codec::decode::<DataKey>(value)
+                        && seen.data_keys.get(&key.id).is_none_or(|there| there.wrapped.key <= key.wrapped.key)
+                    {
+                        seen.data_keys.insert(key.id, key);
+                    }
+                }
+                Some(0x55) => {
+                    let state = |register: &RootRegister| (register.in_force, register.oldest);
+                    if let Ok(register) = codec::decode::<RootRegister>(value)
+                        && state(&register) >= state(&seen.root_register)
+                    {
+                        seen.root_register = register;
+                    }
+                }
+                _ => {}
+            }
+        }
+        // The position comes last in a batch.
+        if replica.digest.is_some() {
+            seen.powers(group, batch, replica.applied, now);
+        }
+        for key in beside {
+            if let Some(version) = seen.beside.get_mut(&key).filter(|version| version.group == group) {
+                version.index = version.index.min(replica.applied);
+            }
+        }
+        for op in batch {
+            if let Op::Put(key, value) = op
+                && key.first() == Some(&0x19)
+            {
+                seen.override_(group, value, replica.applied);
+            }
+        }
+        if moved {
+            event!(self.trace, "applied {node} {group} {} {:x}", replica.applied, replica.digest.unwrap_or(0));
+            seen.at(node, group, &replica, now);
+        }
+        seen.replicas.insert((node, group), replica);
+    }
+}
+
+/// The members that a state knows, and the entry that made them so.
+fn members_of(state: &dyn Reader) -> Option<(u64, Voters)> {
+    let position = state.get(keys::APPLIED).ok().flatten()?;
+    let position = codec::decode::<Position>(&position).ok()?;
+    Some((position.members_at?.index, position.members?.voters))
+}
+
+fn measure(state: &dyn Reader, damaged: bool) -> Replica {
+    let (mut digest, mut position) = (0u64, None);
+    drop(state.scan(&[0], &[0xff], &mut |key, value| {
+        if !is_local(key) {
+            digest = digest.wrapping_add(hash_of([key, value]));
+        }
+        if key == keys::APPLIED {
+            position = codec::decode::<Position>(value).ok();
+        }
+        true
+    }));
+    let applied = position.as_ref().and_then(|position| position.applied).map_or(0, |id| id.index);
+    let time = position.map_or(UnixMillis(0), |position| position.time);
+    Replica { digest: (!damaged).then_some(digest), applied, time }
+}
+
+/// The group in the key of an entry or a vote.
+pub(crate) fn group_of(key: &[u8]) -> Option<GroupId> {
+    GroupId::from_number(u32::from_be_bytes(key.get(1..5)?.try_into().ok()?))
+}
+
+fn feed_index(key: &[u8]) -> Option<u64> {
+    Some(u64::from_be_bytes(key.get(1..9)?.try_into().ok()?))
+}
+
+/// The record and version in a version's key.
+pub(crate) fn version_key(key: &[u8]) -> Option<(RecordId, u64)> {
+    let rest = key.get(5..)?;
+    let (id, version) = (rest.get(..16)?.try_into().ok()?, rest.get(16..24)?.try_into().ok()?);
+    Some((RecordId(id), u64::from_be_bytes(version)))
+}

@@ -1,0 +1,216 @@
+//! How each row is taken into what was seen, and what must hold between it and the rows before it.
+
+use std::collections::BTreeMap;
+
+use model::audit::leaf::StoredLeaf;
+use model::codec;
+use model::envelope::Envelope;
+use model::ids::{GroupId, RecordId};
+use model::overrides::StoredOverride;
+use model::policy::Policies;
+use model::record::{RecordKind, StoredRecord};
+use model::scale::Held;
+use model::slot_move::Claim;
+use raft::storage::{Batch, Op, keys};
+use raft::{Position, StoredEntry, StoredPayload};
+
+use super::seen::{Leader, Replica, Seen, SeenOverride, SeenPowers, SeenVersion};
+use super::version_key;
+
+/// The tags of rows of people and powers, and that of floors among them.
+const PEOPLE: std::ops::RangeInclusive<u8> = 0x60..=0x7f;
+const FLOORS: u8 = 0x68;
+/// What was shown to whom, which nobody's powers depend on.
+const SHOWN: u8 = 0x78;
+
+impl Seen {
+    pub(super) fn entry(&mut self, node: u64, group: GroupId, entry: &StoredEntry, digest: u64, now: u64) {
+        let (index, lead) = (entry.id.index, (entry.id.term, entry.id.node));
+        let first = *self.entries.entry((group, index, lead)).or_insert(digest);
+        if first != digest {
+            self.violated(
+                "Raft",
+                now,
+                format!("{group}: two different entries at {index} of {lead:?}, one on node {node}"),
+            );
+        }
+        let members = self.members.entry((node, group)).or_default();
+        members.split_off(&index);
+        if let StoredPayload::Members(set) = &entry.payload {
+            members.insert(index, set.voters.clone());
+        }
+        if let std::collections::btree_map::Entry::Vacant(fresh) = self.leaders.entry((group, lead)) {
+            fresh.insert(index);
+            self.led_by_a_quorum(node, group, index, lead, now);
+            // What an earlier lead committed every later one has; a later one may go on while this one has not noticed.
+            let from = (group, index.max(1));
+            let lacks = self.applied.range(from..=(group, u64::MAX)).find(|(_, committed)| **committed < lead);
+            if let Some(((_, at), committed)) = lacks {
+                let what = format!(
+                    "{group}: {lead:?} leads with a log that ends before {index}; {at} of {committed:?} was committed"
+                );
+                self.violated("Raft", now, what);
+            }
+        }
+        if let Some(applied) = self.applied.get(&(group, index))
+            && *applied < lead
+        {
+            let what =
+                format!("{group}: entry {index} of {applied:?} was committed, node {node} writes one of {lead:?}");
+            self.violated("Raft", now, what);
+        }
+    }
+
+    /// Whoever leads was given durable votes by a quorum: what a voter forgets it may give again.
+    fn led_by_a_quorum(&mut self, node: u64, group: GroupId, index: u64, lead: Leader, now: u64) {
+        // The first entry of all is nobody's lead; and who follows wrote it later than the leader.
+        let Some(members) = self.members.get(&(node, group)).filter(|_| lead.0 > 0 && lead.1 == node) else { return };
+        let Some((_, sets)) = members.range(..index).next_back() else { return };
+        for voters in sets {
+            let gave =
+                |voter: &&u64| self.votes.get(&(**voter, group)).is_some_and(|vote| (vote.term, vote.node) >= lead);
+            let given: Vec<u64> = voters.iter().filter(gave).copied().collect();
+            if given.len() * 2 <= voters.len() {
+                let what = format!("{group}: {lead:?} leads, and of {voters:?} only {given:?} have it on disk");
+                self.violated("Raft", now, what);
+                return;
+            }
+        }
+    }
+
+    pub(super) fn note_applied(&mut self, node: u64, group: GroupId, index: u64, lead: Leader, now: u64) {
+        let known = *self.applied.entry((group, index)).or_insert(lead);
+        if known != lead {
+            let what = format!("{group}: node {node} applied entry {index} of {lead:?}, another one that of {known:?}");
+            self.violated("Raft", now, what);
+        }
+        let committed = self.committed.entry(group).or_default();
+        if index > *committed {
+            *committed = index;
+            self.progress.entry(group).or_default().push((now, index));
+        }
+        self.applied_at.entry((group, index)).or_insert(now);
+    }
+
+    /// A replica stands at a position; whoever stood there before must have had the same state.
+    pub(super) fn at(&mut self, node: u64, group: GroupId, replica: &Replica, now: u64) {
+        let Some(digest) = replica.digest else { return };
+        let (known, by) = *self.digests.entry((group, replica.applied)).or_insert((digest, node));
+        if known != digest {
+            let what = format!("{group} at entry {}: nodes {by} and {node} have different states", replica.applied);
+            self.violated("SameState", now, what);
+        }
+    }
+
+    /// Takes a version of a record; returns its key if it is of another kind than a lookout, and so without an index
+    /// yet.
+    pub(super) fn version(
+        &mut self,
+        group: GroupId,
+        key: &[u8],
+        value: &[u8],
+        indexes: &BTreeMap<(RecordId, u64), u64>,
+    ) -> Option<(RecordId, u64)> {
+        let (key, record) = (version_key(key)?, codec::decode::<StoredRecord>(value).ok()?);
+        self.stored.insert(key, record.clone());
+        let epoch = self.epoch(group, key.0);
+        if record.header.kind != RecordKind::Lookout {
+            self.beside.entry(key).or_insert(SeenVersion { group, index: u64::MAX, epoch, record });
+            return Some(key);
+        }
+        if let (false, Some(index)) = (self.versions.contains_key(&key), indexes.get(&key)) {
+            self.versions.insert(key, SeenVersion { group, index: *index, epoch, record });
+        }
+        None
+    }
+
+    pub(super) fn decision(&mut self, group: GroupId, entry: &StoredEntry) {
+        let StoredPayload::Command(bytes) = &entry.payload else { return };
+        let key = (group, entry.id.index, (entry.id.term, entry.id.node));
+        if !group.is_records() || self.decisions.contains_key(&key) {
+            return;
+        }
+        if let Ok(Envelope { caller: Some(caller), decision: Some(decision), time, .. }) = codec::decode(bytes) {
+            self.decisions.insert(key, (caller, decision, time));
+        }
+    }
+
+    /// What a batch says of people, powers and floors.
+    pub(super) fn powers(&mut self, group: GroupId, batch: &Batch, applied: u64, now: u64) {
+        let told = |op: &Op| match op {
+            Op::Put(key, value) => Some((key.clone(), Some(value.clone()))),
+            Op::Delete(key) => Some((key.clone(), None)),
+            Op::DeleteRange(..) => None,
+        };
+        let of_people = |(key, _): &(Vec<u8>, _)| key.first().is_some_and(|tag| PEOPLE.contains(tag) && *tag != SHOWN);
+        let rows: Vec<_> = batch.iter().filter_map(told).filter(of_people).collect();
+        for (key, value) in rows.iter().filter(|(key, _)| key.first() == Some(&FLOORS)) {
+            let epoch = value.as_ref().and_then(|value| Some(u64::from_be_bytes(value.as_slice().try_into().ok()?)));
+            if let Some(epoch) = epoch {
+                let since = self.floors.entry((group, key.clone())).or_default().entry(epoch).or_insert(applied);
+                *since = applied.min(*since);
+            }
+        }
+        let news = self.powers.last().is_none_or(|last| last.index < applied);
+        if group == GroupId::Directory && news && !rows.is_empty() {
+            self.powers.push(SeenPowers { index: applied, at_ms: now, rows });
+        }
+    }
+
+    pub(super) fn policies_of(&mut self, node: u64, value: &[u8], now: u64) {
+        let Ok(policies) = codec::decode::<Policies>(value) else { return };
+        let known = self.policies.entry(policies.version).or_insert_with(|| policies.clone());
+        if *known != policies {
+            let what = format!("version {} of the policies is another one on node {node}", policies.version);
+            self.violated("SameState", now, what);
+        }
+    }
+
+    pub(super) fn override_(&mut self, group: GroupId, value: &[u8], applied: u64) {
+        let Ok(stored) = codec::decode::<StoredOverride>(value) else { return };
+        let key = (stored.header.id, stored.header.version());
+        let epoch = self.epoch(group, stored.header.lookout);
+        let seen = self.overrides.entry(key).or_insert(SeenOverride { group, index: applied, epoch, stored });
+        if seen.group == group {
+            seen.index = seen.index.min(applied);
+        }
+    }
+
+    /// Takes the slots that a batch makes a group the owner of; no two groups have the same ownership.
+    pub(super) fn adopted(&mut self, group: GroupId, batch: &Batch) {
+        let rows =
+            || batch.iter().filter_map(|op| if let Op::Put(key, value) = op { Some((key, value)) } else { None });
+        for (key, value) in rows().filter(|(key, _)| key.starts_with(keys::HELD)) {
+            let position = rows().find(|(key, _)| *key == keys::APPLIED);
+            let applied = position.and_then(|(_, value)| codec::decode::<Position>(value).ok()?.applied);
+            let (Some(slot), Some(applied), Ok(held)) = (keys::held_slot(key), applied, codec::decode::<Held>(value))
+            else {
+                continue;
+            };
+            if let Claim::Owns(epoch @ 2..) | Claim::Keeps(epoch @ 2..) = held.holding.claim() {
+                let (owner, at) = self.adoptions.entry((slot, epoch)).or_insert((group, applied.index));
+                *at = applied.index.min(*at);
+                if *owner != group {
+                    let what = format!("{owner} and {group} both have ownership {epoch} of slot {}", slot.0);
+                    self.violated("Moved", 0, what);
+                }
+            }
+        }
+    }
+
+    pub(super) fn leaf(&mut self, node: u64, group: GroupId, key: &[u8], value: &[u8], now: u64) {
+        let index = key.get(1..9).and_then(|bytes| bytes.try_into().ok()).map(u64::from_be_bytes);
+        let (Some(index), Ok(leaf)) = (index, codec::decode::<StoredLeaf>(value)) else { return };
+        match self.leaves.get(&(group, index)) {
+            Some(known) if *known != leaf => {
+                let what = format!("{group}: leaf {index} on node {node} is another one than it was");
+                self.violated("AppendOnlyAudit", now, what);
+            }
+            Some(_) => {}
+            None => {
+                self.leaf_at.entry(leaf.hash()).or_insert((index, now));
+                self.leaves.insert((group, index), leaf);
+            }
+        }
+    }
+}

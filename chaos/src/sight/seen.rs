@@ -1,0 +1,208 @@
+//! What the disks of all nodes have shown, and what oracles ask of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::audit::leaf::StoredLeaf;
+use model::audit::merkle::Hash;
+use model::data_key::DataKey;
+use model::envelope::{Caller, Decision};
+use model::ids::{GroupId, OverrideId, RecordId, SlotId};
+use model::overrides::StoredOverride;
+use model::policy::Policies;
+use model::record::StoredRecord;
+use model::root_register::RootRegister;
+use model::time::UnixMillis;
+use raft::StoredVote;
+use raft::storage::memory::Which;
+
+use super::Violation;
+
+/// A version of a record, and the log entry that made it.
+#[derive(Debug, Clone)]
+pub struct SeenVersion {
+    pub group: GroupId,
+    pub index: u64,
+    /// The ownership of its slot in which it was made.
+    pub epoch: u64,
+    pub record: StoredRecord,
+}
+
+/// A state of an override, and the end of the shortest batch that held the log entry which made it: no replica that has
+/// applied less has it, and every one that has applied so much does.
+#[derive(Debug, Clone)]
+pub struct SeenOverride {
+    pub group: GroupId,
+    pub index: u64,
+    /// The ownership of its slot in which it was made.
+    pub epoch: u64,
+    pub stored: StoredOverride,
+}
+
+/// By group, up to which entry something stands on it.
+pub type Positions = BTreeMap<GroupId, u64>;
+
+/// The rows of people and powers that a batch put into the directory, or took from it.
+#[derive(Debug, Clone)]
+pub struct SeenPowers {
+    /// The end of the batch, and when some replica had first applied it.
+    pub index: u64,
+    pub at_ms: u64,
+    pub rows: Vec<(Vec<u8>, Option<Vec<u8>>)>,
+}
+
+/// The decision that an entry of the log carries, with its caller, and when it was proposed.
+pub type Decided = (Caller, Decision, UnixMillis);
+
+/// What tells one lead from another: openraft orders them by term, then node, and a later one of the same term takes the place
+/// of an earlier one.
+pub type Leader = (u64, u64);
+
+/// Who votes: one set, or two while they change.
+pub(super) type Voters = Vec<BTreeSet<u64>>;
+
+/// A replica's state.
+#[derive(Default, Clone)]
+pub(super) struct Replica {
+    /// Sum of the hashes of all its rows; none where a bit of it was turned over.
+    pub(super) digest: Option<u64>,
+    pub(super) applied: u64,
+    pub(super) time: UnixMillis,
+}
+
+/// All that was seen.
+#[derive(Default)]
+pub struct Seen {
+    pub violations: Vec<Violation>,
+    /// Every version of every lookout, by the replica that applied it first.
+    pub versions: BTreeMap<(RecordId, u64), SeenVersion>,
+    /// Every version of every other record. No search is fed with them, so their index is the end of the shortest batch
+    /// that held the log entry which made it.
+    pub beside: BTreeMap<(RecordId, u64), SeenVersion>,
+    /// All these versions as they stand now, or stood last: under another key, and else as they were.
+    pub stored: BTreeMap<(RecordId, u64), StoredRecord>,
+    /// The keys of data, by id, as the newest root key wraps them.
+    pub data_keys: BTreeMap<u32, DataKey>,
+    /// What the directory last said of root keys.
+    pub root_register: RootRegister,
+    /// Every state of every override, by its version: as recorded, and when ended.
+    pub overrides: BTreeMap<(OverrideId, u64), SeenOverride>,
+    /// By slot and ownership after the first, the group that adopted it, and the end of the shortest batch that held that entry.
+    pub adoptions: BTreeMap<(SlotId, u64), (GroupId, u64)>,
+    /// Every leaf of every audit group.
+    pub leaves: BTreeMap<(GroupId, u64), StoredLeaf>,
+    /// By leaf hash, where it stands and when some replica had first applied it.
+    pub leaf_at: BTreeMap<Hash, (u64, u64)>,
+    /// By version, the matching policies.
+    pub policies: BTreeMap<u64, Policies>,
+    /// People and powers, as the replica had them that was first to apply so much.
+    pub powers: Vec<SeenPowers>,
+    /// By group and its key, when a floor had become how high: the end of the shortest batch that held the entry which raised it.
+    pub floors: BTreeMap<(GroupId, Vec<u8>), BTreeMap<u64, u64>>,
+    /// By position and lead, what an entry was decided on.
+    pub decisions: BTreeMap<(GroupId, u64, Leader), Decided>,
+    /// Who led a group, by term and node, and the first entry of each.
+    pub leaders: BTreeMap<(GroupId, Leader), u64>,
+    /// The highest entry of a group that was applied anywhere.
+    pub committed: BTreeMap<GroupId, u64>,
+    /// By group, when the highest entry that was applied anywhere became so high.
+    pub(super) progress: BTreeMap<GroupId, Vec<(u64, u64)>>,
+    /// When a group's replicas first had applied up to an entry (ends of batches).
+    pub applied_at: BTreeMap<(GroupId, u64), u64>,
+    pub snapshots_taken: u64,
+    pub snapshots_installed: u64,
+    /// By position and lead, the digest of the entry.
+    pub(super) entries: BTreeMap<(GroupId, u64, Leader), u64>,
+    /// By position, the lead whose entry was applied.
+    pub(super) applied: BTreeMap<(GroupId, u64), Leader>,
+    pub(super) digests: BTreeMap<(GroupId, u64), (u64, u64)>,
+    pub(super) replicas: BTreeMap<(u64, GroupId), Replica>,
+    pub(super) votes: BTreeMap<(u64, GroupId), StoredVote>,
+    /// By replica and position, what its log says of who votes.
+    pub(super) members: BTreeMap<(u64, GroupId), BTreeMap<u64, Voters>>,
+    pub(super) written_votes: BTreeMap<u64, Vec<(GroupId, StoredVote)>>,
+    pub(super) rotted: BTreeSet<(u64, Which)>,
+}
+
+impl Seen {
+    pub(super) fn violated(&mut self, promise: &'static str, at_ms: u64, what: String) {
+        // The first ones tell the story; what follows from them only buries it.
+        if self.violations.len() < 20 {
+            self.violations.push(Violation { promise, at_ms, what });
+        }
+    }
+
+    /// Whether something that a node stores was damaged.
+    pub fn rotted(&self, node: u64) -> bool {
+        self.rotted.iter().any(|(of, _)| *of == node)
+    }
+
+    /// Whether a node's state of a group was damaged, and not replaced since.
+    pub fn damaged(&self, node: u64, group: GroupId) -> bool {
+        self.rotted.contains(&(node, Which::State(group)))
+    }
+
+    /// What the entry was decided on that was applied at a position.
+    pub fn decided(&self, group: GroupId, index: u64) -> Option<&Decided> {
+        let lead = self.applied.get(&(group, index))?;
+        self.decisions.get(&(group, index, *lead))
+    }
+
+    /// The highest entry of a group that any replica had applied before a time, and since when: it was committed, told
+    /// to anybody or not.
+    pub fn applied_before(&self, group: GroupId, at_ms: u64) -> Option<(u64, u64)> {
+        let progress = self.progress.get(&group).map(Vec::as_slice).unwrap_or_default();
+        progress[..progress.partition_point(|(at, _)| *at < at_ms)].last().copied()
+    }
+
+    /// When some replica had first applied so much of a group.
+    pub fn applied_first(&self, group: GroupId, index: u64) -> Option<u64> {
+        let progress = self.progress.get(&group).map(Vec::as_slice).unwrap_or_default();
+        progress.get(progress.partition_point(|(_, applied)| *applied < index)).map(|(at, _)| *at)
+    }
+
+    /// The ownerships of a slot after its first, the newest first, each with its group and position.
+    pub fn adoptions_of(&self, slot: SlotId) -> impl Iterator<Item = (u64, GroupId, u64)> {
+        self.adoptions.range((slot, 0)..=(slot, u64::MAX)).rev().map(|((_, epoch), (group, at))| (*epoch, *group, *at))
+    }
+
+    /// Whether these positions stand on what an entry made of a record, in some ownership of its slot: the group that has the newest ownership
+    /// among them has applied it, or was given it with the slot.
+    pub fn stands_on(&self, positions: &Positions, id: RecordId, (group, index, epoch): (GroupId, u64, u64)) -> bool {
+        let has = |group, index| positions.get(&group).is_some_and(|applied| *applied >= index);
+        let newest =
+            self.adoptions_of(id.slot()).find(|(_, group, at)| has(*group, *at)).map_or(1, |(epoch, ..)| epoch);
+        epoch < newest || (epoch == newest && has(group, index))
+    }
+
+    /// The same of a version.
+    pub fn has(&self, positions: &Positions, version: &SeenVersion) -> bool {
+        self.stands_on(positions, version.record.header.id, (version.group, version.index, version.epoch))
+    }
+
+    /// The same of a state of an override.
+    pub fn has_override(&self, positions: &Positions, state: &SeenOverride) -> bool {
+        self.stands_on(positions, state.stored.header.lookout, (state.group, state.index, state.epoch))
+    }
+
+    /// The group that must have a version at the end, and from which of its entries on.
+    pub fn home(&self, version: &SeenVersion) -> (GroupId, u64) {
+        let newest = self.adoptions_of(version.record.header.id.slot()).next();
+        let later = newest.filter(|(epoch, ..)| *epoch > version.epoch);
+        later.map_or((version.group, version.index), |(_, group, at)| (group, at))
+    }
+
+    /// The ownership in which a group changes a record now.
+    pub(super) fn epoch(&self, group: GroupId, id: RecordId) -> u64 {
+        self.adoptions_of(id.slot()).find(|(_, owner, _)| *owner == group).map_or(1, |(epoch, ..)| epoch)
+    }
+
+    /// A version of a record of any kind.
+    pub fn version_of(&self, id: RecordId, version: u64) -> Option<&SeenVersion> {
+        self.versions.get(&(id, version)).or_else(|| self.beside.get(&(id, version)))
+    }
+
+    /// How far a replica has applied its log, and the digest of its state there.
+    pub fn replica(&self, node: u64, group: GroupId) -> Option<(u64, Option<u64>)> {
+        self.replicas.get(&(node, group)).map(|replica| (replica.applied, replica.digest))
+    }
+}

@@ -434,7 +434,7 @@ impl Publisher {
             let witness = watching.witness.name.clone();
             match cosigned {
                 Ok(signatures) => asked.note = signatures.into_iter().fold(asked.note, Note::with),
-                Err(reason @ WitnessError::Refused { status: 422, .. }) => {
+                Err(reason) if reason.disowns() => {
                     asked.against = Some(Unpublished::Disowned { witness, reason });
                 }
                 Err(error) => asked.away.push(format!("{witness}: {error}")),

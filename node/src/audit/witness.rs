@@ -49,6 +49,14 @@ pub enum WitnessError {
     Refused { status: u16, text: String },
 }
 
+impl WitnessError {
+    /// Whether the witness has seen another log: the proof does not hold (422), or it has cosigned this very size with another root
+    /// (409 that names no size).
+    pub fn disowns(&self) -> bool {
+        matches!(self, Self::Refused { status: 409 | 422, .. })
+    }
+}
+
 impl Place {
     /// Reads the URL of a witness. Checkpoints are public and signed, so plain HTTP takes nothing from them.
     pub fn parse(url: &str) -> Result<Self, String> {
@@ -75,17 +83,7 @@ impl Place {
         let (status, media, body) =
             asked.await.unwrap_or_else(|_| Err(WitnessError::Away(format!("not within {ANSWER_MAX:?}"))))?;
         let text = String::from_utf8(body).map_err(|_| WitnessError::Nonsense("its answer is not UTF-8".into()))?;
-        match status {
-            200 => cosigned(witness, &asks.note, &text),
-            409 if media == SIZE => {
-                let size = text.strip_suffix('\n').and_then(decimal);
-                size.map(Answer::LastIs).ok_or_else(|| WitnessError::Nonsense("its size is no number".into()))
-            }
-            status => {
-                let text = text.chars().filter(|c| !c.is_control()).take(200).collect();
-                Err(WitnessError::Refused { status, text })
-            }
-        }
+        if status == 200 { cosigned(witness, &asks.note, &text) } else { declined(status, &media, &text) }
     }
 
     async fn post(&self, network: &dyn Network, body: String) -> Result<(u16, String, Vec<u8>), WitnessError> {
@@ -118,6 +116,16 @@ impl Place {
     }
 }
 
+/// What an answer without a cosignature says.
+fn declined(status: u16, media: &str, text: &str) -> Result<Answer, WitnessError> {
+    // A proxy may add a character set.
+    if status == 409 && media.split(';').next() == Some(SIZE) {
+        let size = text.strip_suffix('\n').and_then(decimal);
+        return size.map(Answer::LastIs).ok_or_else(|| WitnessError::Nonsense("its size is no number".into()));
+    }
+    Err(WitnessError::Refused { status, text: text.chars().filter(|c| !c.is_control()).take(200).collect() })
+}
+
 /// The cosignatures in an answer that are by this witness's key on this checkpoint; others are none of ours.
 fn cosigned(witness: &trust::Witness, note: &Note, text: &str) -> Result<Answer, WitnessError> {
     let nonsense = |error: &dyn std::fmt::Display| WitnessError::Nonsense(error.to_string());
@@ -131,6 +139,15 @@ fn cosigned(witness: &trust::Witness, note: &Note, text: &str) -> Result<Answer,
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_conflict_that_names_no_size_is_another_log_and_one_that_does_is_not() {
+        let disowns = |status, media| declined(status, media, "7\n").is_err_and(|error| error.disowns());
+        assert!(disowns(409, "text/plain") && disowns(409, "") && disowns(422, "text/plain"));
+        assert!(!disowns(404, "text/plain") && !disowns(503, "text/plain"));
+        assert_eq!(declined(409, SIZE, "7\n"), Ok(Answer::LastIs(7)));
+        assert_eq!(declined(409, "text/x.tlog.size; charset=utf-8", "7\n"), Ok(Answer::LastIs(7)));
+    }
 
     #[test]
     fn urls_of_witnesses_read_and_others_are_refused() {

@@ -101,9 +101,9 @@ pub struct Args {
     /// Accounts of the phase people.
     #[arg(long, default_value_t = 90_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub accounts: u32,
-    /// Of ten questions of the phase overload, those at primary; desk and batches share the others.
-    #[arg(long, default_value_t = 4, value_name = "N", value_parser = clap::value_parser!(u8).range(1..=8))]
-    pub lane_tenths: u8,
+    /// Of ten questions of the phase overload, those at primary; desk and batches share the others. Each is measured in turn.
+    #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "1,2,4", value_parser = clap::value_parser!(u8).range(1..=8))]
+    pub lane_tenths: Vec<u8>,
     /// Of `slots`: rows that are copied in a second.
     #[arg(long, value_name = "ROWS", default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub move_rate: u32,

@@ -79,10 +79,10 @@ impl Report {
         let rejected: u64 = self.import.iter().map(|import| import.summary.rejected).sum();
         let refused: u64 = self.sign_on.iter().map(|it| it.errors).sum();
         let failed = |loaded: &Loaded| loaded.asked.iter().flat_map(|kind| kind.failed.values()).sum::<u64>();
-        let overload = self
-            .overload
-            .as_ref()
-            .map_or(0, |overload| failed(&overload.normal) + overload.answers_without_event as u64);
+        let overload = self.overload.as_ref().map_or(0, |overload| {
+            overload.mixes.iter().map(|mixed| failed(&mixed.normal)).sum::<u64>()
+                + overload.answers_without_event as u64
+        });
         let flood = self.flood.as_ref().map_or(0, |flood| failed(&flood.before) + flood.answers_without_event as u64);
         let audit = self.audit.as_ref().map_or(0, |audit| audit.errors);
         let failover = self.failover.as_ref().map_or(0, |failover| failover.errors);

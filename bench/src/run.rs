@@ -261,8 +261,7 @@ impl Run<'_> {
     async fn overload(&mut self, config: &Config) -> Result<(), BenchError> {
         let cluster = self.cluster("overloaded", RECORDS_GROUPS).await?;
         let list = self.list(config)?;
-        let measured =
-            overload::measure(&cluster, &list, &self.supply, self.times(), self.args.lane_tenths.into()).await?;
+        let measured = overload::measure(&cluster, &list, &self.supply, self.times(), &self.args.lane_tenths).await?;
         self.output.text(&overload::to_text(&measured))?;
         self.report.overload = Some(measured);
         Ok(())

@@ -75,6 +75,7 @@ gate:
   In service: [short, sum by (priority) (portcullis_admission_in_service)]
   Waiting for a place: [short, sum by (priority) (portcullis_admission_waiting)]
   Places: [short, portcullis_admission_places]
+  Pause of those who can wait: [s, portcullis_admission_pause_seconds]
   Told to come later: [reqps, 'per_s(portcullis_admission_refused_total) by (priority, why)']
   Denied: [reqps, per_s(portcullis_denied_total) by (code)]
   Log-ons: [reqps, 'per_s(portcullis_calls_total{call="session_log_on"}) by (outcome)']

@@ -1,11 +1,14 @@
 //! Admission: how much each may ask, and who comes first when more is asked than can be done (threats T02, T07). Pure: time is
 //! handed in, in nanoseconds of a clock that never goes back.
 
+mod pace;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use crate::access::function::Function;
 use crate::ids::Purpose;
 use crate::limits::{ADMISSION_QUEUE_MAX, RATES_MAX, REFUSAL_RATE};
+use pace::Pace;
 
 /// Nanoseconds.
 pub type Nanos = u64;
@@ -350,6 +353,9 @@ impl Limit {
     }
 }
 
+/// So many of those who can wait are a crowd, when they do wait.
+const CROWD: usize = 2;
+
 /// One place in so many goes to who would come last, so that nobody waits for ever behind a stream of others.
 const LAST_FIRST: u64 = 16;
 
@@ -390,6 +396,9 @@ pub struct Line<W> {
     granted: u64,
     /// When somebody last asked at the lane.
     lane_at: Nanos,
+    pace: Pace,
+    /// When the shell comes to call for the end of a pause.
+    alarm_at: Nanos,
 }
 
 impl<W> Line<W> {
@@ -403,12 +412,19 @@ impl<W> Line<W> {
             tickets: 0,
             granted: 0,
             lane_at: 0,
+            pace: Pace::default(),
+            alarm_at: 0,
         }
     }
 
     /// The places now.
     pub fn places(&self) -> usize {
         self.limit.places()
+    }
+
+    /// The pause between two of those who can wait, as far as the lane asks.
+    pub fn pause(&self, now: Nanos) -> Nanos {
+        if self.gives_way(Priority::Subject, now) { self.pace.pause(now) } else { 0 }
     }
 
     /// How many of a priority are served, and how many wait.
@@ -418,22 +434,28 @@ impl<W> Line<W> {
 
     /// Asks for a place; whoever waits is kept with it.
     ///
-    /// `turns_back`: who finds others of his own waiting, where answers are slow, is told at once rather than after his wait: he would
-    /// wait in vain, and those who ask with him learn it from him.
+    /// `turns_back`: who finds others of his own waiting, where answers are slow or their pauses outlast his patience, is told at once:
+    /// he would wait in vain, and those who ask with him learn it from him.
     pub fn enter(&mut self, priority: Priority, turns_back: bool, now: Nanos, waiter: impl FnOnce() -> W) -> Entry {
         let at = priority as usize;
         if matches!(priority, Priority::Primary | Priority::Secondary) {
             self.lane_at = now;
         }
         if self.waiting[..=at].iter().all(VecDeque::is_empty) && self.has_place(priority, now) {
-            self.serve(priority);
+            self.serve(priority, now);
             return Entry::In;
         }
         if self.waiting[at].is_empty() {
             self.empty_at[at] = now;
         }
         let slow = self.limit.slow_at.is_some_and(|slow_at| now.saturating_sub(slow_at) <= SLOW_FOR);
-        let in_vain = turns_back && slow && self.gives_way(priority, now) && !self.waiting[at].is_empty();
+        let before = self.waiting[at].len() as u64;
+        let too_many = priority.wait_max().is_some_and(|most| before * self.pace.pause(now) > most);
+        let in_vain = turns_back && self.gives_way(priority, now) && before > 0 && (slow || too_many);
+        let crowd = self.waiting[Priority::Subject as usize..].iter().map(VecDeque::len).sum::<usize>() >= CROWD;
+        if in_vain || (priority >= Priority::Subject && crowd) {
+            self.pace.crowded(now);
+        }
         if in_vain || self.waiting[at].len() >= ADMISSION_QUEUE_MAX {
             return Entry::Refused;
         }
@@ -448,6 +470,7 @@ impl<W> Line<W> {
         *held = held.saturating_sub(1);
         if let Some(took) = took {
             self.limit.answered(took, now);
+            self.pace.answered(took, self.limit.usual, now);
         }
     }
 
@@ -469,8 +492,19 @@ impl<W> Line<W> {
             |line: &mut Self, it: Priority| line.has_place(it, now) || (last_first && line.none_waits_for_ever(it));
         let priority = order.into_iter().find(|it| !self.waiting[*it as usize].is_empty() && may(self, *it))?;
         let next = self.waiting[priority as usize].pop_front()?;
-        self.serve(priority);
+        self.serve(priority, now);
         Some(Called { waiter: next.waiter, priority, admitted: true })
+    }
+
+    /// After which time [`Self::next`] is to be called though nobody comes or goes: somebody waits for the end of a pause. None also where
+    /// that was said already.
+    pub fn alarm(&mut self, now: Nanos) -> Option<Nanos> {
+        let waits = self.waiting[Priority::Subject as usize..].iter().any(|queue| !queue.is_empty());
+        let wait = self.pace.wait(now);
+        (waits && wait > 0 && self.alarm_at <= now).then(|| {
+            self.alarm_at = now + wait;
+            wait
+        })
     }
 
     /// Whoever waited longer than there is patience for.
@@ -515,6 +549,9 @@ impl<W> Line<W> {
         }
         let mut share = priority.share(limit);
         if self.gives_way(priority, now) {
+            if self.pace.wait(now) > 0 {
+                return false;
+            }
             // One of them is served even then, where nobody else is.
             let alone = total == self.in_service[Priority::Subject as usize..].iter().sum();
             let spare = self.limit.spare.max(usize::from(alone));
@@ -524,7 +561,11 @@ impl<W> Line<W> {
         total < limit && these < share
     }
 
-    fn serve(&mut self, priority: Priority) {
+    fn serve(&mut self, priority: Priority, now: Nanos) {
+        // Who is served out of turn, so that he does not wait for ever, adds no pause: they would pile up.
+        if priority >= Priority::Subject {
+            self.pace.served(self.gives_way(priority, now) && self.pace.wait(now) == 0, now);
+        }
         self.in_service[priority as usize] += 1;
         self.granted += 1;
     }

@@ -260,6 +260,41 @@ fn the_desk_has_its_turn_beside_a_stream_whose_rows_never_end() {
     }
 }
 
+#[test]
+fn beside_the_lane_a_flood_is_served_by_pauses_whose_ends_are_called_for_and_who_would_wait_in_vain_is_told() {
+    let mut line: Line<u32> = Line::new(Limit::between(16, 16, 64));
+    let now = 10 * SECOND;
+    for _ in 0..WINDOW {
+        assert_eq!(line.enter(Priority::Primary, true, now, || 0), Entry::In);
+        line.leave(Priority::Primary, Some(10 * MILLISECOND), now);
+    }
+    assert_eq!(line.pause(now), 0, "there is no flood yet");
+    let rows: Vec<Entry> = (0..20).map(|_| line.enter(Priority::Batch, false, now, || 0)).collect();
+    for row in rows {
+        match row {
+            Entry::Waits(ticket) => assert!(line.give_up(Priority::Batch, ticket)),
+            _ => line.leave(Priority::Batch, None, now),
+        }
+    }
+    assert_eq!((line.pause(now), line.alarm(now)), (40 * MILLISECOND, None), "nobody waits for it");
+    let mut entries = Vec::new();
+    for number in 0..9 {
+        entries.push(line.enter(Priority::Subject, true, now, || number));
+        line.leave(Priority::Subject, None, now);
+    }
+    assert_eq!(entries[..4], [Entry::In; 4], "a few may come together");
+    assert!(entries[4..7].iter().all(|entry| matches!(entry, Entry::Waits(_))), "{entries:?}");
+    assert_eq!(entries[7..], [Entry::Refused; 2]);
+    assert_eq!(line.enter(Priority::Primary, true, now, || 0), Entry::In, "the lane keeps no pause");
+    assert_eq!(admitted(&mut line, now), []);
+    let wait = line.alarm(now).expect("somebody waits for a pause");
+    assert_eq!(line.alarm(now), None, "said once");
+    assert_eq!(admitted(&mut line, now + wait - 1), []);
+    assert_eq!(admitted(&mut line, now + wait), [(4, true)]);
+    assert_eq!(line.alarm(now + wait), Some(40 * MILLISECOND));
+    assert_eq!(line.pause(now + 2 * SECOND), 0, "where nobody asks at the lane there is none");
+}
+
 proptest! {
     /// Whoever asks as often as he can gets his burst and his rate, whatever else happens, and memory stays bounded.
     #[test]

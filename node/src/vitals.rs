@@ -128,8 +128,12 @@ impl Vitals {
             let mut failed = None;
             loop {
                 let (sync_ms, clock_off_ms) = (groups.longest_sync().as_millis() as u64, router.clock_off_ms());
-                let ailments = examination.look(Signs { room: self.room(), sync_ms, clock_off_ms });
-                router.present(|presence| presence.ailments = ailments);
+                let room = self.room();
+                let ailments = examination.look(Signs { room, sync_ms, clock_off_ms });
+                // A node that is below its reserve must still be able to catch up.
+                let free = room.disk.map(|disk| disk.limit.saturating_sub(disk.used));
+                let snapshot_room = free.map(|free| free - reserve.min(free / 2));
+                router.present(|presence| (presence.ailments, presence.snapshot_room) = (ailments, snapshot_room));
                 for ailment in Ailment::ALL {
                     self.0.ailing.with_label_values(&[ailment.code()]).set(ailments.has(*ailment).into());
                 }

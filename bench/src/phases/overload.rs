@@ -1,7 +1,7 @@
 //! `overload`: what a cluster does with ten times its normal load. Capacity first, by clients in closed loops; then a fifth of
 //! it, and ten times that, in open loops: questions come by the clock, whether those before them were answered or not, and
 //! times count from when each should have come. At last what the lane alone asked of the ten times: no admission makes it quicker
-//! than that.
+//! than that. All this for several shares of the lane, on which the outcome depends most.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -30,6 +30,8 @@ const OPEN: usize = 24;
 /// The share of the capacity that is normal load, and how many times that is asked then.
 const NORMAL: f64 = 0.2;
 const TIMES: f64 = 10.0;
+/// Where fewer of ten questions are the lane's, the normal load lasts longer, until the lane has asked as much.
+const NORMAL_TENTHS: f64 = 4.0;
 /// Whoever asks waits so long, with all that the client library repeats.
 const DEADLINE: Duration = Duration::from_secs(2);
 /// The lane and nobody else.
@@ -69,69 +71,77 @@ impl Loaded {
     }
 }
 
+/// One mix of questions, at both loads.
+#[derive(Debug, Serialize)]
+pub struct Mixed {
+    /// Of ten questions, those at primary.
+    pub lane_tenths: usize,
+    pub normal: Loaded,
+    pub over: Loaded,
+    /// What primary asks under the overload, and nobody else.
+    pub alone: Loaded,
+    pub times_p99_primary: f64,
+    /// The same against primary alone.
+    pub times_p99_alone: f64,
+}
+
 /// What was measured.
 #[derive(Debug, Serialize)]
 pub struct Overload {
     pub capacity_per_second: f64,
-    pub normal: Loaded,
-    /// What primary asks under the overload, and nobody else.
-    pub alone: Loaded,
-    pub over: Loaded,
-    pub times_p99_primary: f64,
-    /// The same against primary alone.
-    pub times_p99_alone: f64,
-    /// Under the overload, from the command that suspends to the refusal at the last node.
+    pub mixes: Vec<Mixed>,
+    /// Under the overload of the last mix, from the command that suspends to the refusal at the last node.
     pub revoked_seconds: f64,
     pub answers: usize,
     pub answers_without_event: usize,
 }
 
-/// Measures on a cluster without a list yet.
+/// Measures on a cluster without a list yet, once for each share of the lane.
 pub async fn measure(
     cluster: &Cluster,
     list: &Path,
     supply: &Arc<Supply>,
     (warm_up, time): (Duration, Duration),
-    lane_tenths: usize,
+    shares: &[u8],
 ) -> Result<Overload, BenchError> {
-    let others = 10 - lane_tenths;
-    let mix = [("primary", lane_tenths), ("subject", others.div_ceil(2)), ("batch", others / 2)];
     import::times(cluster, "list", "csv", list, &["first time"]).await?;
     settle(cluster).await?;
     note("what it can do");
     let capacity = load::measure(cluster, supply, Kind::Local, CLOSED, (warm_up, time)).await?.per_second;
-    settle(cluster).await?;
     let (auditor, from) = audit_from_now(cluster, REVOCATION_MAX).await?;
-    note(format!("{capacity:.0} a second; now a fifth of it"));
-    let mut receipts = BTreeSet::new();
-    let askers = Askers::new(cluster, supply, "officer", &mix).await?;
-    let normal = open_loop(cluster, supply, (capacity * NORMAL, &askers), time, &mut receipts).await?;
-    drop(askers);
-    settle(cluster).await?;
-    note("now ten times that");
-    let askers = Askers::new(cluster, supply, "officer", &mix).await?;
-    let overloaded = open_loop(cluster, supply, (capacity * NORMAL * TIMES, &askers), time, &mut receipts);
-    let revoked = async {
-        tokio::time::sleep(time / 2).await;
-        revocation(cluster).await
+    let (mut mixes, mut receipts, mut revoked) = (Vec::new(), BTreeSet::new(), Duration::ZERO);
+    let mut load = async |mix: &[(&'static str, usize)], per_second: f64, time: Duration, suspends: bool| {
+        settle(cluster).await?;
+        let askers = Askers::new(cluster, supply, "officer", mix).await?;
+        let suspended = async {
+            if suspends {
+                tokio::time::sleep(time / 2).await;
+                revoked = revocation(cluster).await?;
+            }
+            Ok(())
+        };
+        let loaded = open_loop(cluster, supply, (per_second, &askers), time, &mut receipts);
+        tokio::try_join!(loaded, suspended).map(|(loaded, ())| loaded)
     };
-    let (over, revoked) = tokio::join!(overloaded, revoked);
-    let (over, revoked) = (over?, revoked?);
-    drop(askers);
-    settle(cluster).await?;
-    // After the overload, so that this meets a cluster that has seen nothing like it.
-    note("what primary asked of it, and nobody else");
-    let primary = capacity * NORMAL * TIMES * lane_tenths as f64 / 10.0;
-    let askers = Askers::new(cluster, supply, "officer", LANE).await?;
-    let alone = open_loop(cluster, supply, (primary, &askers), time, &mut receipts).await?;
+    for (number, tenths) in shares.iter().copied().enumerate() {
+        let (lane_tenths, others) = (usize::from(tenths), usize::from(10 - tenths));
+        let mix = [("primary", lane_tenths), ("subject", others.div_ceil(2)), ("batch", others / 2)];
+        note(format!("a fifth of {capacity:.0} a second, {tenths} of 10 at primary"));
+        // The p99 of a few answers is their worst, and would flatter the ratio.
+        let longer = time.mul_f64((NORMAL_TENTHS / f64::from(tenths)).max(1.0));
+        let normal = load(&mix, capacity * NORMAL, longer, false).await?;
+        note("now ten times that");
+        let over = load(&mix, capacity * NORMAL * TIMES, time, number + 1 == shares.len()).await?;
+        // After the overload, so that this meets a cluster that has seen nothing like it.
+        note("what primary asked of it, and nobody else");
+        let alone = load(LANE, capacity * NORMAL * TIMES * f64::from(tenths) / 10.0, time, false).await?;
+        let (times_p99_primary, times_p99_alone) = (over.p99() / normal.p99(), over.p99() / alone.p99());
+        mixes.push(Mixed { lane_tenths, normal, over, alone, times_p99_primary, times_p99_alone });
+    }
     settle(cluster).await?;
     Ok(Overload {
         capacity_per_second: capacity,
-        times_p99_primary: over.p99() / normal.p99(),
-        times_p99_alone: over.p99() / alone.p99(),
-        normal,
-        alone,
-        over,
+        mixes,
         revoked_seconds: revoked.as_secs_f64(),
         answers: receipts.len(),
         answers_without_event: without_event(&auditor, from, receipts).await?,
@@ -163,8 +173,9 @@ impl Askers {
                 .collect();
             clients.push(own?);
         }
-        for client in clients.iter().flatten() {
-            ask(client, supply, 0).await.map_err(|(code, text)| BenchError::Cluster(format!("{code}: {text}")))?;
+        // At every node: who is refused goes on to the next one.
+        for client in clients.iter().flatten().flat_map(|client| client.per_endpoint(DEADLINE)) {
+            ask(&client, supply, 0).await.map_err(|(code, text)| BenchError::Cluster(format!("{code}: {text}")))?;
         }
         Ok(Self { mix: mix.to_vec(), clients })
     }
@@ -311,39 +322,38 @@ pub fn by_code(counts: &BTreeMap<String, u64>) -> String {
 
 /// The tables.
 pub fn to_text(it: &Overload) -> String {
-    let mut rows = Vec::new();
-    for (load, loaded) in [("normal", &it.normal), ("ten times", &it.over), ("lane alone", &it.alone)] {
-        for kind in &loaded.asked {
-            rows.push([
-                load.to_string(),
-                kind.who.to_string(),
-                kind.asked.to_string(),
-                kind.answered.to_string(),
-                by_code(&kind.failed),
-                figure(loaded.refused.get(kind.who).copied().unwrap_or(0.0)),
-                figure(kind.latency_ms.p50),
-                figure(kind.latency_ms.p99),
-                figure(kind.latency_ms.max),
-            ]);
+    let (mut rows, mut said) = (Vec::new(), format!("capacity {} a second\n", figure(it.capacity_per_second)));
+    for mixed in &it.mixes {
+        for (load, loaded) in [("normal", &mixed.normal), ("ten times", &mixed.over), ("lane alone", &mixed.alone)] {
+            for kind in &loaded.asked {
+                rows.push([
+                    format!("{} of 10, {load}", mixed.lane_tenths),
+                    kind.who.to_string(),
+                    kind.asked.to_string(),
+                    kind.answered.to_string(),
+                    by_code(&kind.failed),
+                    figure(loaded.refused.get(kind.who).copied().unwrap_or(0.0)),
+                    figure(kind.latency_ms.p50),
+                    figure(kind.latency_ms.p99),
+                    figure(kind.latency_ms.max),
+                ]);
+            }
         }
+        said += &format!(
+            "{} of 10 at primary: its p99 is {} times the normal one, {} times that of primary alone; mean wait for the event {} and {} ms\n",
+            mixed.lane_tenths,
+            figure(mixed.times_p99_primary),
+            figure(mixed.times_p99_alone),
+            figure(mixed.normal.audit_wait_ms),
+            figure(mixed.over.audit_wait_ms),
+        );
     }
-    let head = ["load", "who", "asked", "answered", "not within 2 s", "attempts refused", "p50 ms", "p99 ms", "max ms"];
-    let said = format!(
-        "capacity {} a second; normal {} asked and {} answered, ten times {} asked and {} answered\n\
-         p99 of primary: {} times the normal one, {} times that of primary alone; revoked at every node after {} s\n\
-         mean wait for the event {} and {} ms; {} answers, {} of them without an event in the audit log\n",
-        figure(it.capacity_per_second),
-        figure(it.normal.per_second_asked),
-        figure(it.normal.per_second_answered),
-        figure(it.over.per_second_asked),
-        figure(it.over.per_second_answered),
-        figure(it.times_p99_primary),
-        figure(it.times_p99_alone),
+    said += &format!(
+        "revoked at every node after {} s; {} answers, {} of them without an event in the audit log\n",
         figure(it.revoked_seconds),
-        figure(it.normal.audit_wait_ms),
-        figure(it.over.audit_wait_ms),
         it.answers,
         it.answers_without_event,
     );
+    let head = ["load", "who", "asked", "answered", "not within 2 s", "attempts refused", "p50 ms", "p99 ms", "max ms"];
     table("Overload", head, &rows) + "\n" + &said
 }

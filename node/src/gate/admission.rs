@@ -15,9 +15,10 @@ use model::limits::{
     PASSWORD_TRIES, PASSWORD_TRY_MS, QUESTION_RATE, RATES_MAX, STREAMS_MAX, SYSTEM_RATE, USER_STREAMS_MAX, WRITE_RATE,
 };
 use model::time::{Clock, Entropy};
-use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
+use prometheus::{Gauge, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
 use proto::transport::Remote;
 use raft::metrics::Registry;
+use tokio::runtime::Handle;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
@@ -63,6 +64,7 @@ pub struct AdmissionMetrics {
     waiting: IntGaugeVec,
     in_service: IntGaugeVec,
     places: IntGauge,
+    pause: Gauge,
     refused: IntCounterVec,
     paused: IntGauge,
     braked: IntCounter,
@@ -84,6 +86,10 @@ impl AdmissionMetrics {
             )?,
             in_service: by_priority("portcullis_admission_in_service", "Requests that hold a place.")?,
             places: IntGauge::new("portcullis_admission_places", "Places for questions, reading and batches now.")?,
+            pause: Gauge::new(
+                "portcullis_admission_pause_seconds",
+                "Pause between two questions of the desk, reads or rows of batches that keeps the lane quick; 0.125 at most.",
+            )?,
             refused: IntCounterVec::new(refused, &["priority", "why"])?,
             paused: IntGauge::new("portcullis_excess_waiting", "Refusals beyond a rate that are held back a moment.")?,
             braked: IntCounter::new("portcullis_flood_pauses_total", "Pauses in reading from who keeps to no rate.")?,
@@ -98,6 +104,7 @@ impl AdmissionMetrics {
         for gauge in [&metrics.places, &metrics.paused, &metrics.streams] {
             registry.register(Box::new(gauge.clone()))?;
         }
+        registry.register(Box::new(metrics.pause.clone()))?;
         registry.register(Box::new(metrics.refused.clone()))?;
         registry.register(Box::new(metrics.braked.clone()))?;
         Ok(metrics)
@@ -370,6 +377,14 @@ impl Admission {
             }
             self.show(called.priority, line);
         }
+        // Without a runtime the node has stopped, and nobody waits.
+        if let (Some(wait), Ok(runtime)) = (line.alarm(now), Handle::try_current()) {
+            let (admission, at) = (self.clone(), self.0.began + Duration::from_nanos(now + wait));
+            runtime.spawn(async move {
+                tokio::time::sleep_until(at).await;
+                admission.call(&mut lock(&admission.0.work));
+            });
+        }
     }
 
     fn leave(&self, priority: Priority, took: Option<Nanos>) {
@@ -394,6 +409,7 @@ impl Admission {
         metrics.waiting.with_label_values(&[priority.code()]).set(waiting as i64);
         if !matches!(priority, Priority::Control | Priority::Write) {
             metrics.places.set(line.places() as i64);
+            metrics.pause.set(Duration::from_nanos(line.pause(self.now())).as_secs_f64());
         }
     }
 

@@ -150,6 +150,26 @@ async fn where_all_places_are_held_the_desk_is_told_at_once_and_rows_wait() {
 }
 
 #[tokio::test]
+async fn a_row_that_waits_for_a_pause_is_called_when_it_ends_though_nobody_comes_or_goes() {
+    let admission = admission(16, None);
+    for _ in 0..40 {
+        let mut place = question(&admission, "officer", "primary").await.expect("free");
+        place.since -= Duration::from_millis(30);
+        place.answered(Duration::ZERO);
+        tokio::time::sleep(Duration::from_millis(5)).await;
+    }
+    let row = asks("vetting", "batch");
+    // Each holds its place until all have asked for one, and says what pause there was.
+    let rows = (0..30).map(|_| async {
+        let _place = admission.turn(&row).await;
+        tokio::time::sleep(Duration::from_millis(1)).await;
+        admission.0.metrics.pause.get()
+    });
+    let pauses = tokio::time::timeout(Duration::from_secs(30), futures_util::future::join_all(rows)).await;
+    assert!(pauses.expect("each is called").iter().any(|pause| *pause > 0.0));
+}
+
+#[tokio::test]
 async fn who_goes_away_while_he_waits_or_is_called_leaves_no_place_held() {
     let admission = admission(1, None);
     for _ in 0..3 {

@@ -2,10 +2,12 @@
 
 use model::ailment::{Ailment, Room, Use};
 use model::ids::NodeId;
-use proto::v1;
+use model::time::UnixMillis;
+use proto::peer::peer_client::PeerClient;
+use proto::{peer, v1};
 use tokio::io::AsyncReadExt;
 
-use crate::cluster::people::{Person, call};
+use crate::cluster::people::{Person, call, route_to};
 use crate::cluster::{Cluster, DEADLINE, create, steps, until};
 
 const SHORT: Option<Use> = Some(Use { used: 950, limit: 1_000 });
@@ -75,5 +77,39 @@ fn a_node_that_is_short_takes_no_batch_and_no_connection_and_answers_the_lane() 
         until("it is well again", async || !has(&cluster, 1, Ailment::Memory)).await;
         let (_send, rows) = steps::<v1::BatchRequest>();
         call!(&officer, screening_client::ScreeningClient.batch(rows)).unwrap();
+    });
+}
+
+#[test]
+fn t15_a_snapshot_that_does_not_fit_on_the_disk_is_refused_before_a_byte_of_it_is_fetched() {
+    const GIB: u64 = 1 << 30;
+    let cluster = Cluster::start();
+    cluster.run(1, async |channel| {
+        let disk = Some(Use { used: 15 * GIB, limit: 20 * GIB });
+        cluster.disk(1).room.send_replace(Room { disk, ..Room::default() });
+        until("it knows", async || cluster.node(1).groups().router().presence().snapshot_room.is_some()).await;
+        let announce = async |lengths: &[u64]| {
+            let file = |(number, length): (usize, &u64)| peer::File {
+                name: format!("{number}.sst"),
+                length: *length,
+                sha256: vec![0; 32].into(),
+            };
+            let position = raft::Position { applied: None, time: UnixMillis(0), members: None, members_at: None };
+            let request = peer::InstallRequest {
+                route: Some(route_to(NodeId(1))),
+                vote: Some(peer::Vote { term: 1, node: 2, committed: true }),
+                meta: model::codec::encode(&position).unwrap().into(),
+                snapshot: "forged".into(),
+                files: lengths.iter().enumerate().map(file).collect(),
+                address: cluster.node(2).address().to_string(),
+            };
+            PeerClient::new(channel.clone()).install(request).await.unwrap_err().code()
+        };
+        for lengths in [&[10 * GIB][..], &[3 * GIB, 3 * GIB], &[u64::MAX, 2]] {
+            assert_eq!(announce(lengths).await, tonic::Code::ResourceExhausted, "{lengths:?}");
+        }
+        assert_eq!(announce(&[GIB]).await, tonic::Code::NotFound, "one that fits is asked for, and nobody has it");
+        let officer = Person::new(&channel, "officer");
+        call!(&officer, lookouts_client::LookoutsClient.create(create("Persis Almqvist"))).unwrap();
     });
 }

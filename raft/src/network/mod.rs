@@ -51,6 +51,8 @@ pub struct Presence {
     /// The highest feature level that it knows, where that is not the newest.
     pub level: Option<Level>,
     pub ailments: Ailments,
+    /// Bytes that a snapshot may take of its disk; None: the machine does not say what is free.
+    pub snapshot_room: Option<u64>,
 }
 
 #[derive(Default)]

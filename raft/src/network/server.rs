@@ -369,6 +369,13 @@ async fn fetch(
     let store = group.machine().store();
     let failed = |error: crate::storage::StorageError| Status::internal(error.to_string());
     let have = store.received(manifest).await.map_err(failed)?;
+    let lacks = manifest.files.iter().zip(&have).map(|(file, have)| file.length.saturating_sub(*have));
+    let lacks = lacks.fold(0, u64::saturating_add);
+    // Whoever sends it, a disk that is filled to its end stops every group of this node (T15).
+    if let Some(room) = router.presence().snapshot_room.filter(|room| lacks > *room) {
+        tracing::error!(group = %group.id(), %from, bytes = lacks, room, "a snapshot does not fit: this node needs more disk");
+        return Err(Status::resource_exhausted(format!("{lacks} bytes of a snapshot, and room for {room}")));
+    }
     for (number, (file, mut offset)) in manifest.files.iter().zip(have).enumerate() {
         while offset < file.length {
             let request = peer::FetchRequest {

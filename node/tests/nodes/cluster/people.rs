@@ -129,6 +129,19 @@ fn founders(now: UnixMillis) -> Vec<Profile> {
     ]
 }
 
+/// How another member addresses a node's replica of the directory.
+pub fn route_to(node: NodeId) -> peer::Route {
+    peer::Route {
+        epoch: Default::default(),
+        cluster: CLUSTER.0.to_vec().into(),
+        from: if node == NodeId(1) { 2 } else { 1 },
+        to: node.0,
+        group: GroupId::Directory.number(),
+        clock_ms: SystemClock.now().0,
+        key_check: keyring().check().0.to_vec().into(),
+    }
+}
+
 impl Cluster {
     async fn found_by(&self, command: Command, request: RequestId) -> Outcome {
         self.inject(&Envelope { request, caller: None, decision: None, time: UnixMillis(0), command, signature: None })
@@ -141,17 +154,8 @@ impl Cluster {
         until("the directory has a leader", async || {
             for (node, address) in &self.members {
                 let channel = Channel::from_shared(format!("http://{address}")).unwrap().connect().await.unwrap();
-                let route = peer::Route {
-                    epoch: Default::default(),
-                    cluster: CLUSTER.0.to_vec().into(),
-                    from: if *node == NodeId(1) { 2 } else { 1 },
-                    to: node.0,
-                    group: GroupId::Directory.number(),
-                    clock_ms: SystemClock.now().0,
-                    key_check: keyring().check().0.to_vec().into(),
-                };
                 let envelope = codec::encode(envelope).unwrap().into();
-                let propose = peer::ProposeRequest { route: Some(route), envelope };
+                let propose = peer::ProposeRequest { route: Some(route_to(*node)), envelope };
                 let reply = PeerClient::new(channel).propose(propose).await.unwrap().into_inner();
                 if reply.fault.is_none() {
                     let found: Outcome = codec::decode(&reply.outcome).unwrap();

@@ -61,7 +61,7 @@ struct Args {
     /// asked for
     #[arg(long, default_value_t = 64)]
     owners: usize,
-    /// Where the index lies while it is measured
+    /// Where the index lies while it is measured; one of as many records that lies there is measured again, and not built
     #[arg(long, value_name = "DIR")]
     directory: Option<PathBuf>,
     /// Also writes names and questions as `kind TAB number TAB name`, for bench/lookup/peers
@@ -105,7 +105,8 @@ struct Measured {
 #[derive(Debug, Serialize)]
 struct Report {
     records: usize,
-    build_seconds: f64,
+    /// None where the index was there.
+    build_seconds: Option<f64>,
     index_bytes: u64,
     segments: usize,
     kinds: Vec<Measured>,
@@ -140,7 +141,8 @@ fn main() -> ExitCode {
 fn table(report: &Report) -> String {
     let Report { records, build_seconds, index_bytes, segments, .. } = report;
     let megabytes = index_bytes / 1_000_000;
-    let mut text = format!("{records} records: built in {build_seconds:.1} s, {megabytes} MB, {segments} segments\n");
+    let built = build_seconds.map_or("built before".to_string(), |seconds| format!("built in {seconds:.1} s"));
+    let mut text = format!("{records} records: {built}, {megabytes} MB, {segments} segments\n");
     let mut row = |cells: [String; 7]| {
         let [kind, numbers @ ..] = cells;
         text += &format!("{kind:<12}");
@@ -211,6 +213,10 @@ fn recombined(names: &[String]) -> impl Iterator<Item = String> {
     })
 }
 
+fn id_of(at: usize) -> RecordId {
+    RecordId((at as u128 + 1).to_be_bytes())
+}
+
 fn lookout(name: &str) -> Lookout {
     let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "measured");
     let full = name.to_string();
@@ -240,26 +246,26 @@ fn run(args: &Args) -> Result<Report, Failure> {
     let place = args.directory.clone().unwrap_or_else(|| temporary.path().to_path_buf());
     let index = Index::open(Place::Directory(place.clone()), tables.clone())?;
     let begun = Instant::now();
-    let mut records = HashMap::new();
-    for (number, some) in listed.chunks(COMMIT).enumerate() {
+    let records: HashMap<RecordId, &str> = listed.iter().enumerate().map(|(at, name)| (id_of(at), &**name)).collect();
+    let is_built = index.view().records() == listed.len() as u64;
+    for (number, some) in listed.chunks(COMMIT).enumerate().filter(|_| !is_built) {
         let mut changes = Vec::with_capacity(some.len());
         for (at, name) in some.iter().enumerate() {
-            let id = RecordId(((number * COMMIT + at) as u128 + 1).to_be_bytes());
+            let id = id_of(number * COMMIT + at);
             let record = Arc::new(PreparedRecord::new(&lookout(name), &tables));
             changes.push(IndexChange::Put(id, record, labels_of(at % args.owners.max(1))?));
-            records.insert(id, name.as_str());
         }
         index.write(&changes, number as u64 + 1)?;
         if (number + 1) % 10 == 0 {
             eprintln!(
                 "portcullis-lookup: {} of {} records, {:.0} s",
-                records.len(),
+                (number + 1) * COMMIT,
                 listed.len(),
                 begun.elapsed().as_secs_f64()
             );
         }
     }
-    let build_seconds = begun.elapsed().as_secs_f64();
+    let build_seconds = (!is_built).then(|| begun.elapsed().as_secs_f64());
     let grants = if args.owners == 0 { None } else { Some(grants()?) };
     let sought = grants.as_ref().map_or(Sought::All, Sought::Of);
     let matcher = Matcher { tables: &tables, index: &index, sought, records: &records };
@@ -269,7 +275,7 @@ fn run(args: &Args) -> Result<Report, Failure> {
         .enumerate()
         .step_by(every)
         .take(args.questions)
-        .map(|(at, name)| (name.clone(), Some(RecordId((at as u128 + 1).to_be_bytes()))))
+        .map(|(at, name)| (name.clone(), Some(id_of(at))))
         .collect();
     let misspelt = hits.iter().enumerate().map(|(at, (name, id))| (misspelt(name, at), *id)).collect();
     let worst = WORST.iter().cycle().take(WORST.len() * 20).map(|name| (name.to_string(), None)).collect();

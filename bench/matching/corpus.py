@@ -60,6 +60,11 @@ def load(path):
             if len(nats) == 1 and nats[0] in NATIONALITIES and _usable(name)]
 
 
+def unlearned(people):
+    """Every tenth, whom the tables are not learned from (`LEFT_OUT` in train/main.rs): their rare words are new to them."""
+    return people[7::10]
+
+
 def token_counts(people):
     """How many people bear each (folded) part of a name."""
     counts = collections.Counter()

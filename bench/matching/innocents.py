@@ -1,4 +1,4 @@
-"""People who stand on no list: real names of the corpus, and names made with Faker."""
+"""People who stand on no list: names put together from those of the corpus, and names made with Faker."""
 
 import itertools
 import sys
@@ -24,8 +24,10 @@ def birth_date(rng, last_year=2008):
     return f"{rng.randint(1940, last_year)}-{rng.randint(1, 12):02}-{rng.randint(1, 28):02}"
 
 
-def corpus_names(groups, rng, number, taken):
-    """Real names, countries drawn with the square root of their population as weight: (name, country)."""
+def corpus_names(groups, rng, number):
+    """The first word of one real name with the others of another of that country, which is drawn with the square root of its
+    population as weight: (name, country). Real names as they are would not do: the corpus is of people who are written about, and
+    one in a thousand of them is on the list, in another spelling."""
     by_country = {}
     for nationality, names in groups.items():
         code = NATIONALITIES[nationality]
@@ -33,10 +35,11 @@ def corpus_names(groups, rng, number, taken):
             by_country.setdefault(code, []).extend(names)
     codes = sorted(by_country)
     weights = [POPULATIONS[code] ** 0.5 for code in codes]
-    out = []
+    out, taken = [], set()
     while len(out) < number:
         code = rng.choices(codes, weights)[0]
-        name = rng.choice(by_country[code])
+        one, other = rng.sample(by_country[code], 2)
+        name = " ".join(one.split()[:1] + other.split()[1:])
         if name not in taken:
             taken.add(name)
             out.append((name, code))
@@ -109,12 +112,10 @@ class Listed:
     """The names of a list by their set of tokens, to know true homonyms."""
 
     def __init__(self, records):
-        self.keys, self.by_word, self.of_country = set(), {}, {}
+        self.keys, self.by_word = set(), {}
         for record in records:
             for name in record["names"]:
                 self.keys.add(frozenset(tokens(name["full"])))
-                for country in record["countries"]:
-                    self.of_country.setdefault(country, []).append(frozenset(tokens(name["full"])))
                 words = [fold(word) for word in name["full"].split()]
                 for word in words:
                     self.by_word.setdefault(word, []).append(words)
@@ -122,11 +123,6 @@ class Listed:
     def holds(self, name):
         """Whether a listed name has the same tokens."""
         return frozenset(tokens(name)) in self.keys
-
-    def may_mean(self, name, country):
-        """Whether a listed person of the country bears all parts of the name and more: may well be that very person."""
-        words = set(tokens(name))
-        return len(words) > 1 and any(words <= names for names in self.of_country.get(country, ()))
 
     def holds_written(self, words, classes):
         """Whether the classes of equal names make a listed Latin name of words in another script."""

@@ -1,7 +1,7 @@
 //! Asks the queries that `prepare.py` made against its lists with the product's own index and score, and writes the answers
 //! as the other matchers do (`peers/common.py`), so that `report.py` can set them side by side.
 
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, BufWriter, Write};
 use std::path::{Path, PathBuf};
@@ -15,13 +15,19 @@ use model::ids::{AgencyId, RecordId};
 use model::lookout::{Action, Country, CountryRole, Lookout, Name, NameKind, SubjectKind};
 use model::record::Dataset;
 use model::screen::{Query, Score};
-use search::{
-    Candidate, Index, IndexChange, Place, PreparedQuery, PreparedRecord, Scored, Sought, Tables, birth, score,
-};
+use search::{Index, IndexChange, Place, PreparedQuery, PreparedRecord, Scored, Scorer, Sought, Tables, birth};
 use serde::{Deserialize, Serialize};
+
+/// As the node has it.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// Best records that an answer names.
 const BEST: usize = 10;
+/// Rows of features for an innocent; and for the kind of question whose rank is fitted, too.
+const RIVALS: usize = 6;
+const RANKED: &str = "real-alias";
+const RIVALS_RANKED: usize = 50;
 /// Records of one commit of the index.
 const COMMIT: usize = 10_000;
 
@@ -188,22 +194,31 @@ impl<'a> Matcher<'a> {
         Ok(Self { tables, index, records })
     }
 
-    /// A row for each record that a question with all its fields finds: the question, its kind, whether it has an answer and
-    /// this is it, whether a person was asked for, then numbers (see `features`).
+    /// A row for the true record of a question and for those that may score highest, by name alone and with all: the question,
+    /// whether this is its answer, then numbers (see `features`), under a row of headings.
     fn write_features(&self, queries: &[Asked], path: &Path) -> Result<(), Failure> {
         let failed = |error| Failure::File(path.to_path_buf(), error);
-        let mut file = BufWriter::new(File::create(path).map_err(failed)?);
+        let (mut file, mut headed) = (BufWriter::new(File::create(path).map_err(failed)?), false);
+        let ids: HashMap<&str, RecordId> = self.records.iter().map(|(id, (name, ..))| (*name, *id)).collect();
         for asked in queries {
             let query = self.query(asked)?;
+            let alone = Query { birth_date: None, nationality: None, ..query.clone() };
+            let truth = asked.truth.as_deref().and_then(|truth| ids.get(truth).copied());
+            let mut rivals = BTreeSet::from_iter(truth);
+            let most = if asked.kind == RANKED { RIVALS_RANKED } else { RIVALS };
+            for query in [&alone, &query].into_iter().filter(|_| truth.is_none() || asked.kind == RANKED) {
+                let candidates = self.index.candidates(&PreparedQuery::new(query, &self.tables), Sought::All)?;
+                rivals.extend(candidates.iter().take(most).map(|candidate| candidate.id));
+            }
             let prepared = PreparedQuery::new(&query, &self.tables);
-            for Candidate { id, .. } in self.index.candidates(&prepared, Sought::All)? {
-                let Some((name, lookout, record)) = self.records.get(&id) else { continue };
-                let scored = score(&query, &prepared, lookout, record, &self.tables);
-                let Some(numbers) = features(&query, lookout, &scored) else { continue };
-                let truth = u8::from(asked.truth.is_some()) + u8::from(asked.truth.as_deref() == Some(*name));
-                let person = u8::from(lookout.subject == SubjectKind::Person);
-                let numbers = numbers.map(|number| number.to_string()).join("\t");
-                writeln!(file, "{}\t{}\t{truth}\t{person}\t{numbers}", asked.id, asked.kind).map_err(failed)?;
+            let mut scorer = Scorer::new(&query, &prepared, &self.tables);
+            for (id, (_, lookout, record)) in rivals.iter().filter_map(|id| self.records.get_key_value(id)) {
+                let Some(row) = features(&query, lookout, &scorer.score(lookout, record)) else { continue };
+                if !std::mem::replace(&mut headed, true) {
+                    writeln!(file, "id\ttrue\t{}", row.map(|(heading, _)| heading).join("\t")).map_err(failed)?;
+                }
+                let numbers = row.map(|(_, number)| number.to_string()).join("\t");
+                writeln!(file, "{}\t{}\t{numbers}", asked.id, u8::from(truth == Some(*id))).map_err(failed)?;
             }
         }
         file.flush().map_err(failed)
@@ -227,16 +242,24 @@ impl<'a> Matcher<'a> {
     /// The best records, and rank and score of the true one: as many records score at least as high.
     fn best(&self, query: &Query, truth: Option<&str>) -> Result<(Best<'_>, (usize, f64)), Failure> {
         let prepared = PreparedQuery::new(query, &self.tables);
-        let mut found = Vec::new();
-        for Candidate { id, .. } in self.index.candidates(&prepared, Sought::All)? {
+        let (mut found, mut scorer) = (Vec::new(), Scorer::new(query, &prepared, &self.tables));
+        let (mut best, mut own) = (search::Best::new(BEST), truth.map(|_| Score::default()));
+        for candidate in self.index.candidates(&prepared, Sought::All)? {
+            // Whoever may score as high as the true record is scored for its rank.
+            if !best.may_take(candidate) && own.is_none_or(|own| candidate.most < own) {
+                break;
+            }
+            let id = candidate.id;
             let Some((name, lookout, record)) = self.records.get(&id) else { continue };
-            let scored = score(query, &prepared, lookout, record, &self.tables).score;
+            let scored = scorer.score(lookout, record).score;
+            best.take(id, scored);
+            own = if Some(*name) == truth { Some(scored) } else { own };
             if scored > Score::default() {
                 found.push((*name, scored));
             }
         }
         found.sort_by(|a, b| b.1.cmp(&a.1).then_with(|| a.0.cmp(b.0)));
-        let own = found.iter().find(|(name, _)| Some(*name) == truth).map(|(_, score)| *score);
+        let own = own.filter(|own| *own > Score::default());
         let rank = match own {
             Some(own) => found.iter().filter(|(_, score)| *score >= own).count(),
             None => self.records.len(),
@@ -247,39 +270,35 @@ impl<'a> Matcher<'a> {
     }
 }
 
-/// What a name speaks with: bits of its words, the words that met, those left of the question and of the record, turns,
-/// initials, what the whole name costs (-1 where it is none), weak alias, company; what the date says, letters
-/// of the words that met, the nationality, the bits; of the words left, those of
-/// firms, of the question and of the record, whether the family name met none, what the words that met cost. Bits are
-/// hundredths.
-fn features(query: &Query, lookout: &Lookout, scored: &Scored) -> Option<[i64; 17]> {
+/// What a name speaks with, by the names that `train/fit.py` knows. Bits are hundredths.
+fn features(query: &Query, lookout: &Lookout, scored: &Scored) -> Option<[(&'static str, i64); 22]> {
     let name = scored.name.as_ref()?;
-    let laid = &name.alignment;
+    let (laid, copy) = (&name.alignment, name.copy);
     let born = query.birth_date.and_then(|asked| birth::best(asked, &lookout.birth_dates));
     let country = scored.evidence.iter().find(|part| part.field == "nationality");
-    let counts = [laid.total, laid.words, laid.asked_left, laid.held_left, laid.turns, laid.initials].map(i64::from);
-    let [total, words, asked_left, held_left, turns, initials] = counts;
     Some([
-        total,
-        words,
-        asked_left,
-        held_left,
-        turns,
-        initials,
-        laid.whole.map_or(-1, i64::from),
-        name.weak.into(),
-        laid.company.into(),
-        born.map_or(0, |(_, verdict)| verdict.gain.into()),
-        laid.letters.into(),
-        country.map_or(
-            0,
-            |part| if part.agreement.parts() == 0 { -1 } else { i64::from(part.agreement.parts()) / 400_000 },
-        ),
-        name.bits.into(),
-        laid.asked_business.into(),
-        laid.held_business.into(),
-        laid.family_left.into(),
-        laid.cost.into(),
+        ("bits", name.bits.into()),
+        ("total", laid.total.into()),
+        ("cost", laid.cost.into()),
+        ("words", laid.words.into()),
+        ("letters", laid.letters.into()),
+        ("asked_left", laid.asked_left.into()),
+        ("asked_names_left", (laid.asked_left - laid.asked_business).into()),
+        ("held_names_left", (laid.held_left - laid.held_business).into()),
+        ("family_left", laid.family_left.into()),
+        ("asked_first_left", laid.asked_first_left.into()),
+        ("held_first_left", laid.held_first_left.into()),
+        ("crossed", laid.crossed.into()),
+        ("turns", laid.turns.into()),
+        ("initials", laid.asked_initials.into()),
+        ("whole", laid.whole.is_some().into()),
+        ("company", laid.company.into()),
+        ("slip", copy.map_or(-1, |copy| copy.slip as i64)),
+        ("copy_turned", copy.is_some_and(|copy| copy.turned).into()),
+        ("copy_letters", copy.map_or(0, |copy| copy.letters.into())),
+        ("rarity", copy.map_or(0, |copy| copy.rarity.into())),
+        ("date", born.map_or(0, |(_, verdict)| verdict.gain.into())),
+        ("country", country.map_or(0, |part| if part.agreement == Score::MAX { 1 } else { -1 })),
     ])
 }
 

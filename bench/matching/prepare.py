@@ -27,7 +27,8 @@ from tables import ORIGIN_OF
 from variations import Base, made_queries
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-INNOCENT_CORPUS, INNOCENT_FAKER = 4000, 3000  # for each list in Latin letters
+# For each list in Latin letters: the threshold of 0.1 % is the score of the tenth highest of a part, and not of one or two.
+INNOCENT_CORPUS, INNOCENT_FAKER = 11000, 9000
 
 
 def part_of(text):
@@ -85,9 +86,9 @@ def write_real(out, records):
         out.query("real", "ofac", kind, "Latn", ORIGIN_OF.get(country, "other"), name, ofac.full_date(record), country, record["id"])
 
 
-def made_people(groups, rng, taken):
+def made_people(groups, rng):
     """2,000 real-looking people of the corpus, as records."""
-    people = innocents.corpus_names(groups, rng, 2000, taken)
+    people = innocents.corpus_names(groups, rng, 2000)
     return [{"id": f"made-{number:06}", "kind": "person", "names": [{"full": name, "weak": False}],
              "birth_dates": [innocents.birth_date(rng, 2004)], "countries": [country]}
             for number, (name, country) in enumerate(people)]
@@ -104,16 +105,14 @@ def write_made(out, listed, extra, counts, rng, per_kind):
         out.query("made", "made", kind, "Latn", ORIGIN_OF.get(country, "other"), name, birth_date, country, record["id"])
 
 
-def write_latin_innocents(out, group, listed_name, known, groups, faker, rng, seed, taken):
+def write_latin_innocents(out, group, listed_name, known, groups, faker, rng, seed):
     """People on no list, for a list in Latin letters; known are the listed ones with all their aliases."""
     listed = innocents.Listed(known)
     people = [(name, code, "innocent-corpus") for name, code in
-              (innocents.corpus_names(groups, rng, INNOCENT_CORPUS, taken) if groups else ())]
+              (innocents.corpus_names(groups, rng, INNOCENT_CORPUS) if groups else ())]
     if faker:
         people += [(name, code, "innocent-faker") for name, code in innocents.faker_latin(faker, rng, INNOCENT_FAKER, seed)]
     for name, code, kind in people:
-        if kind == "innocent-corpus" and not listed.holds(name) and listed.may_mean(name, code):
-            continue  # a politician of Wikipedia, say, who is on the list: no innocent
         kind = "namesake" if listed.holds(name) else kind
         out.query(group, listed_name, kind, "Latn", ORIGIN_OF.get(code, "other"), name, innocents.birth_date(rng), code, None)
 
@@ -182,15 +181,18 @@ def main():
         listed = [ofac.strip_aliases(record) for record in records]
         out.write_list("ofac_full", records)
         out.write_list("ofac", listed)
-        taken = set()
+        # Nobody lends his words to a listed person and to an innocent: a rare one would make them kin.
+        unlearned = corpus.unlearned(people)
+        lenders = corpus.by_nationality(unlearned[::3])
+        strangers = corpus.by_nationality(unlearned[1::3] + unlearned[2::3])
         write_real(out, records)
         rng = random.Random(f"{args.seed} real")
-        write_latin_innocents(out, "real", "ofac", records, groups, faker, rng, args.seed, taken)
+        write_latin_innocents(out, "real", "ofac", records, strangers, faker, rng, args.seed)
         rng = random.Random(f"{args.seed} made")
-        extra = made_people(groups, rng, taken) if groups else []
+        extra = made_people(lenders, rng) if lenders else []
         out.write_list("made", listed + extra)
         write_made(out, listed, extra, counts, rng, args.per_kind)
-        write_latin_innocents(out, "made", "made", records + extra, groups, faker, rng, args.seed + 1, taken)
+        write_latin_innocents(out, "made", "made", records + extra, strangers, faker, rng, args.seed + 1)
     if have_corpus and have_names:
         classes = Classes(names_path, counts)
         write_script(out, groups, classes, faker, random.Random(f"{args.seed} script"), args.seed, args.hard)

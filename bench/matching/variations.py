@@ -3,7 +3,8 @@
 import re
 
 from corpus import fold, tokens
-from tables import KEYBOARD, NICKNAMES, OCR
+from schemes import SCHEMES, written
+from tables import KEYBOARD, NICKNAMES, OCR, ORIGIN_OF
 
 _MRZ = {"Ä": "AE", "Ö": "OE", "Ü": "UE", "ß": "SS", "ẞ": "SS", "Å": "AA", "Æ": "AE", "Ø": "OE", "Œ": "OE", "Þ": "TH", "Ð": "D",
         "Đ": "D", "Ł": "L", "Ħ": "H", "I": "I", "İ": "I", "Ñ": "N", "Ĳ": "IJ", "Ə": "E"}
@@ -241,6 +242,16 @@ def _mrz(base, rng, world):
     return re.sub("<+", " ", line[:_MRZ_LENGTH]).strip(), base.birth_date
 
 
+def _in_scheme(scheme):
+    def kind(base, rng, world):
+        origin = ORIGIN_OF.get(next(iter(base.record["countries"]), None))
+        if not base.given or origin not in SCHEMES[scheme][0]:
+            return None
+        name = written(scheme, base.name)
+        return tokens(name) != tokens(base.name) and (name, base.birth_date)
+    return kind
+
+
 def _day_month(base, rng, world):
     year, month, day = base.birth_date.split("-") if base.birth_date else (0, 0, 99)
     if int(day) > 12 or day == month:
@@ -278,7 +289,7 @@ KINDS = {
     "typo-drop": _in_one_word(_drop), "typo-double": _in_one_word(_double), "typo-swap": _in_one_word(_swap),
     "reorder": _reorder, "drop-middle": _drop_middle, "add-token": _add_token, "initials": _initials, "nickname": _nickname,
     "joined": _joined, "split": _split, "married": _married, "mrz-cut": _mrz, "day-month": _day_month,
-    "date-digit": _date_digit, "year-only": _year_only,
+    "date-digit": _date_digit, "year-only": _year_only, **{scheme: _in_scheme(scheme) for scheme in SCHEMES},
 }
 
 

@@ -13,7 +13,7 @@ use crate::words::{Kind, Reading};
 pub const JOINED: u32 = 150;
 /// What an initial says that fits.
 pub const INITIAL: u32 = 80;
-/// Words of records that are remembered for one question.
+/// Pairs of words that are remembered for one question.
 const KNOWN_MAX: usize = 100_000;
 /// Joins that are tried; a name has no more.
 const JOINS_MAX: usize = 4;
@@ -41,11 +41,18 @@ pub struct Alignment {
     pub held_business: u32,
     /// Whether the record's family name is known and none of its words met one.
     pub family_left: bool,
+    /// Whether the first word that carries the name met none: of the question, of the record.
+    pub asked_first_left: bool,
+    pub held_first_left: bool,
+    /// Whether one word met, which stands first in the one name and not in the other, both having more.
+    pub crossed: bool,
     /// How unlikely the words that met are written so, together.
     pub cost: u32,
     /// How often the name goes back where the question goes on.
     pub turns: u32,
+    /// Initials that fit, and those of them that were asked.
     pub initials: u32,
+    pub asked_initials: u32,
     /// Words that met and carry a name, and their letters in the question.
     pub words: u32,
     pub letters: u32,
@@ -58,22 +65,26 @@ pub struct Alignment {
 /// What the words of a reading say of words that were met before: records of one question share most of theirs.
 #[derive(Debug, Default)]
 pub struct Known {
-    of: Vec<FxHashMap<Box<str>, Option<Likeness>>>,
-    size: usize,
+    /// Where the row of a word begins: what each word of the reading says of it.
+    rows: FxHashMap<Box<str>, usize>,
+    says: Vec<Option<Likeness>>,
 }
 
 impl Known {
-    fn likeness(&mut self, reading: &Reading, at: usize, held: &Token, tables: &Tables) -> Option<Likeness> {
-        if self.of.len() < reading.words.len() || self.size > KNOWN_MAX {
-            (self.of, self.size) = (vec![FxHashMap::default(); reading.words.len()], 0);
+    /// Where the rows of the words of a name begin.
+    fn rows(&mut self, reading: &Reading, held: &[Token], tables: &Tables) -> Vec<usize> {
+        if self.says.len() > KNOWN_MAX {
+            *self = Self::default();
         }
-        if let Some(known) = self.of[at].get(&held.text) {
-            return *known;
-        }
-        let likeness = reading.words[at].likeness(held, tables);
-        self.of[at].insert(held.text.clone(), likeness);
-        self.size += 1;
-        likeness
+        let row = |token: &Token| {
+            self.rows.get(&token.text).copied().unwrap_or_else(|| {
+                let row = self.says.len();
+                self.says.extend(reading.words.iter().map(|word| word.likeness(token, tables)));
+                self.rows.insert(token.text.clone(), row);
+                row
+            })
+        };
+        held.iter().map(row).collect()
     }
 }
 
@@ -82,9 +93,10 @@ pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: 
     let (asked, held) = (&reading.tokens, &name.tokens);
     let mut likenesses = vec![vec![None; held.len()]; asked.len()];
     let mut joins: Vec<Met> = Vec::new();
+    let rows = known.rows(reading, held, tables);
     for (number, word) in reading.words.iter().enumerate() {
-        for (at, token) in held.iter().enumerate() {
-            let Some(likeness) = known.likeness(reading, number, token, tables) else { continue };
+        for (at, row) in rows.iter().enumerate() {
+            let Some(likeness) = known.says[row + number] else { continue };
             match word.kind {
                 Kind::Single => likenesses[word.from][at] = Some(likeness),
                 Kind::Stripped => {
@@ -211,6 +223,12 @@ pub(crate) fn carries(tokens: &[Token], token: &Token) -> bool {
     token.carries || !tokens.iter().any(|token| token.carries)
 }
 
+/// The place of the first word that carries a name, and whether another one does.
+pub(crate) fn first(tokens: &[Token]) -> (usize, bool) {
+    let mut places = (0..tokens.len()).filter(|at| carries(tokens, &tokens[*at]));
+    (places.next().unwrap_or(0), places.next().is_some())
+}
+
 /// Adds initials, counts what is left and how often the order turns.
 fn finish(mut met: Vec<Met>, asked: &[Token], held: &[Token], family: u32) -> Alignment {
     let open =
@@ -250,9 +268,16 @@ fn finish(mut met: Vec<Met>, asked: &[Token], held: &[Token], family: u32) -> Al
     let held_by = |met: &Met| asked[met.asked.0..met.asked.0 + met.asked.1].iter().any(|token| carries(asked, token));
     let carried: Vec<&Met> = met.iter().filter(|met| held_by(met)).collect();
     alignment.turns = carried.windows(2).filter(|pair| pair[1].held.0 < pair[0].held.0).count() as u32;
-    alignment.initials = met.iter().filter(|met| met.likeness.how == How::Initial).count() as u32;
+    let initials = || met.iter().filter(|met| met.likeness.how == How::Initial);
+    alignment.initials = initials().count() as u32;
+    alignment.asked_initials = initials().filter(|met| asked[met.asked.0].class == Class::Initial).count() as u32;
     let in_full = || carried.iter().filter(|met| met.likeness.how != How::Initial);
     alignment.words = in_full().map(|met| met.asked.1.max(met.held.1) as u32).sum();
+    let ((asked_first, asked_more), (held_first, held_more)) = (first(asked), first(held));
+    alignment.asked_first_left = open(&met, asked_first, |met| met.asked);
+    alignment.held_first_left = open(&met, held_first, |met| met.held);
+    let crosses = |met: &&Met| (met.asked.0 == asked_first) != (met.held.0 == held_first);
+    alignment.crossed = alignment.words == 1 && asked_more && held_more && in_full().any(crosses);
     alignment.cost = carried.iter().map(|met| met.likeness.cost).sum();
     let letters =
         |met: &Met| asked[met.asked.0..met.asked.0 + met.asked.1].iter().map(|token| token.letters()).sum::<u32>();

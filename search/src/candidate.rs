@@ -1,9 +1,9 @@
 //! Which records are scored for a question. The rule is here alone; the index and the queue of what is not yet indexed both
 //! follow it, and a property test compares them.
 //!
-//! A record is a candidate when it shares a key of a number, or when what its words say at most, each word of the question with the
-//! best of them, reaches the question's threshold with the record's dates and the best of countries. So whoever scores enough
-//! is a candidate; a property test here holds it. Countries and dates never exclude.
+//! A record is a candidate when it shares a key of a number, or when what its name says at most (`bound.rs`), by its words or as
+//! that of which the question may be a copy, reaches the question's threshold with the record's dates and the best of countries. So
+//! whoever scores enough is a candidate; a property test here holds it. Countries and dates never exclude.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -13,11 +13,12 @@ use model::known_bugs::{KnownBug, planted};
 use model::screen::Score;
 
 use crate::birth;
+use crate::bound::{self, Held};
+use crate::copy::{Print, Slip};
 use crate::normalise::Token;
-use crate::outline;
+use crate::outline::{self, Outline};
 use crate::pair::Shape;
 use crate::prepared::{PreparedQuery, PreparedRecord};
-use crate::score;
 use crate::tables::{Class, Tables};
 use crate::words::{Kind, Reading, Word};
 
@@ -138,10 +139,24 @@ impl Best {
 }
 
 impl PreparedQuery {
-    /// The highest score that a record may have in which the words of a reading find this, by how many words its names have
-    /// at least and what its dates of birth add or take; `None` where it is not scored.
-    pub(crate) fn admits(&self, reading: &Reading, found: &[Found], words: u32, date: Option<i32>) -> Option<Score> {
-        let name = score::most(reading, found, words, date.is_some_and(|gain| gain < 0));
+    /// The highest score that a record may have in which the words of a reading find this, by what its dates of birth add or
+    /// take; `None` where it is not scored.
+    pub(crate) fn admits(&self, reading: &Reading, found: &[Found], held: Held, date: Option<i32>) -> Option<Score> {
+        self.admits_name(bound::most(reading, found, held, date.is_some_and(|gain| gain < 0)), date)
+    }
+
+    /// The same of a record with a name of which the question may be such a copy.
+    pub(crate) fn admits_copy(&self, slip: Slip, date: Option<i32>) -> Option<Score> {
+        self.admits_name(self.copy_most(slip), date).filter(|_| date.is_none_or(|gain| gain >= 0))
+    }
+
+    /// The likeliest slip by which the question may be a copy of a name with this print.
+    pub(crate) fn may_copy(&self, held: Print) -> Option<Slip> {
+        let at = self.sums.binary_search_by_key(&held.sum, |(sum, _)| *sum).ok()?;
+        self.letters.as_ref()?.may_copy(held, self.sums[at].1)
+    }
+
+    fn admits_name(&self, name: i32, date: Option<i32>) -> Option<Score> {
         let beyond = if planted(KnownBug::BoundCutsTooEarly) { 300 } else { 0 };
         (name >= self.need(date) + beyond).then(|| self.most_with(name, date))
     }
@@ -165,21 +180,27 @@ pub(crate) fn most(query: &PreparedQuery, record: &PreparedRecord, tables: &Tabl
     }
     let words = record.words();
     let date = query.date_gain(record.birth_dates.iter().copied());
-    let least = record.outline().words.into();
-    let of_reading = |reading: &Reading| query.admits(reading, &find_all(reading, &words, tables), least, date);
-    query.readings.iter().filter_map(of_reading).max()
+    let by_words = query.readings.iter().filter_map(|reading| {
+        let (found, held) = find_all(reading, &words, record.outline(), tables);
+        query.admits(reading, &found, held, date)
+    });
+    let as_copy = record.prints().filter_map(|print| query.admits_copy(query.may_copy(print)?, date));
+    by_words.chain(as_copy).max()
 }
 
-/// What each word of a reading finds among the words of a record.
-pub(crate) fn find_all(reading: &Reading, held: &[&Token], tables: &Tables) -> Vec<Found> {
-    reading.words.iter().map(|word| find_among(word, held, tables)).collect()
-}
-
-fn find_among(word: &Word, held: &[&Token], tables: &Tables) -> Found {
-    let single = held.iter().map(|held| find(word, held, tables)).fold(Found::default(), Found::or);
-    let holds = |folded: &str| held.iter().any(|held| held.folds_to(folded));
-    let apart = word.parts.iter().any(|(one, other)| holds(one) && holds(other));
-    if apart { single.or(find_apart(word)) } else { single }
+/// What each word of a reading finds among the words of a record, and what that leaves of the record.
+pub(crate) fn find_all(reading: &Reading, words: &[&Token], outline: Outline, tables: &Tables) -> (Vec<Found>, Held) {
+    let holds = |folded: &str| words.iter().any(|held| held.folds_to(folded));
+    let apart =
+        |word: &Word| word.parts.iter().any(|(one, other)| holds(one) && holds(other)).then(|| find_apart(word));
+    let mut all: Vec<Found> = reading.words.iter().map(|word| apart(word).unwrap_or_default()).collect();
+    let mut held = Held::of(outline);
+    for token in words {
+        let found: Vec<Found> = reading.words.iter().map(|word| find(word, token, tables)).collect();
+        held.add(bound::of_word(reading, &found));
+        all.iter_mut().zip(found).for_each(|(all, found)| *all = all.or(found));
+    }
+    (all, held)
 }
 
 #[cfg(test)]

@@ -224,6 +224,23 @@ proptest! {
     }
 }
 
+/// `jeongeun` is cheap beside the one word and says most beside the other, and each was rounded by itself.
+#[test]
+fn the_bound_rounds_as_the_score_does() {
+    let query = Query { name: Some("garcia bin a320 김정은 jeongeun".into()), ..Query::default() };
+    let (tables, lookout) = (Tables::shared(), held("garcia bin a320 김정은 jeongeunmohammed"));
+    let (prepared, record) = (PreparedQuery::new(&query, tables), PreparedRecord::new(&lookout, tables));
+    assert!(most(&prepared, &record, tables) >= Some(score(&query, &prepared, &lookout, &record, tables).score));
+}
+
+#[test]
+fn a_word_of_a_record_serves_one_word_of_the_question() {
+    let query =
+        Query { name: Some("Li Wu Xu Yu Ma He Hu Lu".into()), threshold: THRESHOLD_DEFAULT, ..Query::default() };
+    let tables = Tables::shared();
+    assert!(!is_candidate(&PreparedQuery::new(&query, tables), &PreparedRecord::new(&held("Li Yu"), tables), tables));
+}
+
 #[test]
 fn a_question_of_frequent_words_finds_who_has_enough_of_them() {
     let candidate = |asked: &str, name: &str| {

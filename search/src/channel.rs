@@ -403,6 +403,11 @@ fn slips(right: u8, letter: u16) -> bool {
     BESIDE[usize::from(right & 31)] >> (letter & 31) & 1 == 1
 }
 
+/// Whether two letters of `a` to `z` are of keys beside each other.
+pub(crate) fn lie_beside(one: u8, other: u8) -> bool {
+    one.is_ascii_lowercase() && other.is_ascii_lowercase() && slips(one, other.into())
+}
+
 fn swapped(source: &[u8], target: &[u16]) -> bool {
     let same = |at: usize, there: usize| u16::from(source[at] & 31) == target[there];
     same(0, 1) && same(1, 0)

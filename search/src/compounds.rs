@@ -10,7 +10,7 @@ const ARTICLES: [&str; 26] = [
     "al", "el", "ul", "ur", "ud", "us", "ar", "ad", "as", "ash", "an", "az", "at", "il", "ol", "or", "er", "ed", "ez",
     "es", "аль", "ал", "ар", "эль", "эр", "ас",
 ];
-const SERVANT: [&str; 16] = [
+const SERVANT: [&str; 18] = [
     "abd",
     "abdul",
     "abdel",
@@ -19,6 +19,8 @@ const SERVANT: [&str; 16] = [
     "abdoul",
     "abdur",
     "abdus",
+    "abdour",
+    "abder",
     "abdol",
     "abdool",
     "abdil",
@@ -74,6 +76,11 @@ pub(crate) fn in_one_word(word: &str) -> Option<String> {
         }
     }
     None
+}
+
+/// Whether a word is the compound of `Abdul` and a name.
+pub(crate) fn ends_with(compound: &str, name: &str) -> bool {
+    compound.strip_prefix("abdul") == Some(name)
 }
 
 /// Arabic compounds written apart become the one word that others write: `abd al rahman`, `shams ud din`, `nasr allah`. The

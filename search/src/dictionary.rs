@@ -9,9 +9,10 @@ use rustc_hash::FxHashMap;
 
 use crate::candidate::{self, Found};
 use crate::keys::{self, Key};
-use crate::normalise::Token;
+use crate::normalise::{TOKEN_CHARS_MAX, Token};
 use crate::pair::{self, Glance, Shape};
 use crate::script::Script;
+use crate::sound::Marks;
 use crate::tables::{Class, Tables};
 use crate::words::Word;
 
@@ -30,9 +31,9 @@ pub type WordId = u32;
 #[repr(align(32))]
 struct Known {
     from: u32,
-    text: u16,
-    folded: u16,
-    in_print: u16,
+    text: u8,
+    folded: u8,
+    in_print: u8,
     /// Of a word of another script: all its bones, a blank after each.
     bones: u16,
     script: Script,
@@ -40,6 +41,7 @@ struct Known {
     rarity: u16,
     letters_rarity: u16,
     has_variants: bool,
+    sounds: Marks,
     glance: Glance,
 }
 
@@ -84,9 +86,10 @@ impl Dictionary {
     }
 
     fn push(&mut self, token: &Token, tables: &Tables) -> WordId {
-        let Token { text, script, class, rarity, letters_rarity, folded, print, .. } = token;
+        let Token { text, script, class, rarity, letters_rarity, folded, print, sounds, .. } = token;
         let print = print.as_deref().unwrap_or_default();
-        let (from, length) = (self.letters.len() as u32, |form: &str| form.len() as u16);
+        const { assert!(4 * TOKEN_CHARS_MAX <= u8::MAX as usize) };
+        let (from, length) = (self.letters.len() as u32, |form: &str| form.len() as u8);
         // They take long to make, and each question that comes near would make them again.
         let bones = if *script == Script::Latin { &[][..] } else { token.bones(tables) };
         let bones: String = bones.iter().flat_map(|bones| [bones, " "]).collect();
@@ -96,12 +99,13 @@ impl Dictionary {
             text: length(text),
             folded: length(folded),
             in_print: length(print),
-            bones: length(&bones),
+            bones: bones.len() as u16,
             script: *script,
             class: *class,
             rarity: *rarity,
             letters_rarity: *letters_rarity,
             has_variants: !token.variants.is_empty(),
+            sounds: *sounds,
             glance: Glance::at(text, folded),
         });
         self.words.len() as WordId - 1
@@ -144,16 +148,19 @@ impl Dictionary {
             let own = Glance::at(&asked.text, &asked.folded);
             std::hint::black_box(found.iter().fold(0, |all, id| all ^ self.words[*id as usize].from));
             found.retain(|id| {
-                let Known { script, class, in_print, has_variants, glance, .. } = self.words[*id as usize];
+                let Known { script, class, in_print, has_variants, sounds, glance, .. } = self.words[*id as usize];
                 let latin = script == Script::Latin && class.compared();
                 let variant = has_variants && !asked.variants.is_empty();
                 let print = in_print > 0 || asked.print.is_some();
-                !latin || variant || print || pair::may_be_near(own, glance)
+                !latin || variant || print || asked.sounds.may_be_alike(sounds) || pair::may_be_near(own, glance)
             });
         }
-        // Their letters are fetched together, as each by itself is waited for.
-        std::hint::black_box(found.iter().fold(0, |all, id| all ^ self.first_letter(*id)));
         found
+    }
+
+    /// Has the letters of words fetched together, as each by itself would be waited for.
+    pub fn fetch(&self, words: &[WordId]) {
+        std::hint::black_box(words.iter().fold(0, |all, id| all ^ self.first_letter(*id)));
     }
 
     fn first_letter(&self, id: WordId) -> u8 {
@@ -166,7 +173,7 @@ impl Dictionary {
         let (text, rest) = self.letters[word.from as usize..].split_at(word.text.into());
         let (folded, rest) = rest.split_at(word.folded.into());
         let in_print = if word.in_print > 0 { &rest[..word.in_print.into()] } else { folded };
-        Shape { text, folded, in_print, rarity: word.rarity, has_variants: word.has_variants }
+        Shape { text, folded, in_print, rarity: word.rarity, has_variants: word.has_variants, sounds: word.sounds }
     }
 
     /// The word of a number.
@@ -187,7 +194,7 @@ impl Dictionary {
         let token = &asked.asked.token;
         let latin = known.script == Script::Latin && token.script == Script::Latin;
         // A token is made of those alone that are compared as a whole.
-        if latin && known.class.compared() && token.class.compared() && *token.text != *shape.text {
+        if latin && known.class.compared() && token.class.compared() && !pair::equal(&token.text, shape.text) {
             return candidate::find_in_latin(asked, shape, tables);
         }
         candidate::find(asked, &self.token(id, tables), tables)
@@ -196,7 +203,7 @@ impl Dictionary {
     /// Whether a word is a name that is written so when folded.
     pub fn folds_to(&self, id: WordId, folded: &str) -> bool {
         let word = &self.words[id as usize];
-        word.script == Script::Latin && word.class.written_together() && self.shape(id).folded == folded
+        word.script == Script::Latin && word.class.compared() && self.shape(id).folded == folded
     }
 
     fn under(&self, key: Key, mut each: impl FnMut(WordId)) {

@@ -4,8 +4,9 @@
 use model::screen::{Evidence, Score};
 
 use crate::align::Alignment;
+use crate::copy::Slip;
 use crate::pair::How;
-use crate::score::scaled;
+use crate::score::{Copied, NameFound, scaled};
 
 /// A score in the making, in hundredths of a bit.
 #[derive(Debug, Default)]
@@ -47,9 +48,14 @@ impl Tally {
         scaled(self.bits + below - below / HELD_SHARE)
     }
 
+    /// No evidence is no score, though evidence that adds up to nothing is a small one.
+    fn so_far(&self) -> Score {
+        if self.evidence.is_empty() { Score::default() } else { self.score() }
+    }
+
     /// Adds a part, or takes it.
     pub fn add(&mut self, bits: i32, field: Field<'_>) {
-        let before = self.score();
+        let before = self.so_far();
         self.bits += bits;
         self.evidence.push(Evidence {
             field: field.name.to_string(),
@@ -64,12 +70,24 @@ impl Tally {
 
     /// The score and its parts.
     pub fn finish(self) -> (Score, Vec<Evidence>) {
-        (self.score(), self.evidence)
+        (self.so_far(), self.evidence)
     }
 }
 
-/// What an alignment of names says, in plain words.
-pub fn name_note(alignment: &Alignment, weak: bool) -> String {
+/// What a name says, in plain words.
+pub fn name_note(found: &NameFound) -> String {
+    let mut notes = match found.copy.filter(|_| found.told_as_copy) {
+        Some(Copied { slip, turned, .. }) => {
+            let how = if slip == Slip::None { "the same letters" } else { "the same letters but for one slip" };
+            [how].into_iter().chain(turned.then_some("other order")).collect()
+        }
+        None => of_words(&found.alignment),
+    };
+    notes.extend(found.weak.then_some("weak alias"));
+    if notes.is_empty() { "same name".to_string() } else { notes.join(", ") }
+}
+
+fn of_words(alignment: &Alignment) -> Vec<&'static str> {
     let mut notes: Vec<&str> = Vec::new();
     let mut hows: Vec<How> = alignment.met.iter().map(|met| met.likeness.how).collect();
     hows.sort_unstable();
@@ -99,8 +117,5 @@ pub fn name_note(alignment: &Alignment, weak: bool) -> String {
         (false, true) => notes.push("the record has more names"),
         (false, false) => {}
     }
-    if weak {
-        notes.push("weak alias");
-    }
-    if notes.is_empty() { "same name".to_string() } else { notes.join(", ") }
+    notes
 }

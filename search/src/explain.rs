@@ -5,14 +5,15 @@ use model::lookout::{CountryRole, Lookout};
 use model::policy::Weighing;
 use model::screen::{Evidence, Outcome, Query, Score};
 
+use crate::bound;
 use crate::candidate::{find, find_all, is_candidate};
 use crate::keys;
 use crate::normalise::Token;
 use crate::prepared::{PreparedName, PreparedQuery, PreparedRecord};
-use crate::score::{self, Scorer, counted};
+use crate::score::{Scorer, counted};
 use crate::sentence::sentence;
 use crate::tables::Tables;
-use crate::words::{Kind, Word};
+use crate::words::{Kind, Reading, Word};
 use crate::words_met::{WordTeller, words_of};
 
 /// A record beside a question.
@@ -102,13 +103,14 @@ fn by_words(
 ) -> (Option<Score>, Vec<WordFound>) {
     let held = record.words();
     let date = prepared.date_gain(record.birth_dates.iter().copied());
-    let words = record.outline().words.into();
-    let bound = |(at, found): (usize, Vec<_>)| {
-        let name = score::most(&prepared.readings[at], &found, words, date.is_some_and(|gain| gain < 0));
-        (name > i32::MIN).then(|| prepared.most_with(name, date))
+    let conflict = date.is_some_and(|gain| gain < 0);
+    let slip = record.prints().filter_map(|print| prepared.may_copy(print)).min().filter(|_| !conflict);
+    let bound = |reading: &Reading| {
+        let (found, held) = find_all(reading, &held, record.outline(), tables);
+        let by_words = Some(bound::most(reading, &found, held, conflict)).filter(|name| *name > i32::MIN);
+        by_words.max(slip.map(|slip| prepared.copy_most(slip))).map(|name| prepared.most_with(name, date))
     };
-    let found = prepared.readings.iter().map(|reading| find_all(reading, &held, tables));
-    let bounds = found.enumerate().map(|(at, found)| (bound((at, found)), std::cmp::Reverse(at)));
+    let bounds = prepared.readings.iter().enumerate().map(|(at, reading)| (bound(reading), std::cmp::Reverse(at)));
     let Some((most, std::cmp::Reverse(best))) = bounds.max() else { return (None, Vec::new()) };
     let reading = &prepared.readings[best];
     let asked = teller.asked(best);

@@ -10,6 +10,7 @@ use crate::bones;
 use crate::normalise::Token;
 use crate::pair::{BONES_EDIT_FROM, BONES_FROM, CONSONANTS_FROM, CUT_FROM, NATIVE_EDIT_FROM, Shape, edits};
 use crate::script::Script;
+use crate::sound::{self, SOUNDS_FROM};
 use crate::tables::Tables;
 
 /// A key of a word.
@@ -37,6 +38,7 @@ enum Kind {
     /// A class of equal names.
     Variant,
     Consonants,
+    Sound,
 }
 
 /// FNV-1a.
@@ -65,13 +67,14 @@ fn neighbours(kind: Kind, text: &str, deletes: usize, keys: &mut Vec<Key>) {
 /// The keys of a word of a record, sorted.
 pub fn of_held(token: &Token, tables: &Tables) -> Vec<Key> {
     let mut keys = vec![key(Kind::Text, &token.text)];
-    if token.script == Script::Latin && token.class.written_together() {
+    if token.script == Script::Latin && token.class.compared() {
         keys.push(key(Kind::Folded, &token.folded));
     }
     if token.class.compared() {
         match token.script {
             Script::Latin => {
                 of_consonants(token, &mut keys);
+                of_sounds(token, &mut keys);
                 of_variants(token, &mut keys);
                 spelt(token, &mut keys);
                 keys.push(key(Kind::Folded, token.in_print()));
@@ -99,6 +102,7 @@ pub fn of_asked(token: &Token, tables: &Tables) -> Vec<Key> {
             Script::Latin => {
                 spelt(token, &mut keys);
                 of_consonants(token, &mut keys);
+                of_sounds(token, &mut keys);
                 keys.push(key(Kind::Folded, token.in_print()));
                 of_variants(token, &mut keys);
                 of_bones(token, &token.bones(tables)[0], &mut keys);
@@ -162,6 +166,11 @@ fn of_consonants(token: &Token, keys: &mut Vec<Key>) {
     if consonants.len() >= CONSONANTS_FROM {
         keys.push(key(Kind::Consonants, &consonants));
     }
+}
+
+fn of_sounds(token: &Token, keys: &mut Vec<Key>) {
+    let sounds = sound::sounds(&token.text).into_iter().filter(|sound| sound.len() >= SOUNDS_FROM);
+    keys.extend(sounds.map(|sound| key(Kind::Sound, &String::from_utf8_lossy(&sound))));
 }
 
 fn of_variants(token: &Token, keys: &mut Vec<Key>) {

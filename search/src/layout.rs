@@ -1,6 +1,6 @@
 //! What the index holds of a record: its id, to delete it by, its words and its numbers. No stored document, no norms, no
-//! frequencies. What is read without a look-up, the id as two numbers, the labels, the outline and the dates of birth, is kept
-//! in columns.
+//! frequencies. What is read without a look-up, the id as two numbers, the labels, the outline, the prints of its names and
+//! the dates of birth, is kept in columns.
 //!
 //! Raise `LAYOUT_VERSION` with any change: an index of another layout is emptied and fed again.
 
@@ -13,13 +13,14 @@ use tantivy::index::SegmentReader;
 use tantivy::schema::{BytesOptions, FAST, Field, Schema};
 use tantivy::{DocId, TantivyDocument, TantivyError, Term};
 
+use crate::copy::Print;
 use crate::keys;
 use crate::labelled::{self, Asker, Labelled, Shown};
 use crate::outline::Outline;
 use crate::prepared::PreparedRecord;
 use crate::tables::Tables;
 
-const LAYOUT_VERSION: u32 = 8;
+const LAYOUT_VERSION: u32 = 9;
 /// Names of the two columns of an id.
 const ID_HIGH: &str = "id_high";
 const ID_LOW: &str = "id_low";
@@ -27,6 +28,8 @@ const ID_LOW: &str = "id_low";
 const BORN: &str = "born";
 /// Name of the column of outlines.
 const OUTLINE: &str = "outline";
+/// Name of the column of prints.
+const PRINT: &str = "print";
 /// Name of the column of labels.
 const LABELS: &str = "labels";
 
@@ -38,6 +41,7 @@ pub struct Fields {
     id_low: Field,
     born: Field,
     outline: Field,
+    print: Field,
     labels: Field,
     /// Words and numbers of a record.
     pub word: Field,
@@ -54,6 +58,7 @@ impl Fields {
             id_low: schema.add_u64_field(ID_LOW, FAST),
             born: schema.add_u64_field(BORN, FAST),
             outline: schema.add_u64_field(OUTLINE, FAST),
+            print: schema.add_u64_field(PRINT, FAST),
             labels: schema.add_bytes_field(LABELS, BytesOptions::default().set_fast()),
             word: schema.add_bytes_field("word", exact.clone()),
         };
@@ -79,6 +84,7 @@ impl Fields {
         document.add_u64(self.id_low, number as u64);
         record.birth_dates.iter().for_each(|date| document.add_u64(self.born, pack_date(*date)));
         document.add_u64(self.outline, record.outline().pack());
+        record.prints().for_each(|print| document.add_u64(self.print, print.pack()));
         document.add_bytes(self.labels, labelled::written(labels).as_bytes());
         for token in record.words() {
             document.add_bytes(self.word, token.text.as_bytes());
@@ -115,6 +121,7 @@ pub struct Columns {
     id: [Column<u64>; 2],
     born: Column<u64>,
     outline: Column<u64>,
+    print: Column<u64>,
     labelled: Labelled,
 }
 
@@ -130,7 +137,7 @@ impl Columns {
             texts.push(stream.key().to_vec());
         }
         let labelled = Labelled::new(texts.iter().map(Vec::as_slice), labels.ords().clone())?;
-        Ok(Self { id, born: columns.u64(BORN)?, outline: columns.u64(OUTLINE)?, labelled })
+        Ok(Self { id, born: columns.u64(BORN)?, outline: columns.u64(OUTLINE)?, print: columns.u64(PRINT)?, labelled })
     }
 
     /// Which records are shown to whoever asks.
@@ -147,6 +154,11 @@ impl Columns {
     /// Its outline.
     pub fn outline(&self, record: DocId) -> Option<Outline> {
         self.outline.first(record).map(Outline::unpack)
+    }
+
+    /// The prints of its names.
+    pub fn prints(&self, record: DocId) -> impl Iterator<Item = Print> {
+        self.print.values_for_doc(record).map(Print::unpack)
     }
 
     /// Its dates of birth.

@@ -12,6 +12,7 @@ use crate::script::Script;
 const FREQUENCY: &str = include_str!("../data/frequency.txt");
 const LETTERS: &str = include_str!("../data/letters.txt");
 const VARIANTS: &str = include_str!("../data/variants.txt");
+const SHORT_FORMS: &str = include_str!("../data/short_forms.txt");
 pub(crate) const CHANNEL: &str = include_str!("../data/channel.txt");
 
 /// The rarest that a word may be: what is seen once in half a million names.
@@ -25,6 +26,10 @@ const UNSEEN: u32 = 506;
 /// What a shorter run of letters costs where the longer one was never seen, and a letter that was never seen.
 const BACK_OFF: u32 = 300;
 const UNKNOWN_LETTER: u32 = 1_400;
+
+/// What a name costs where its short form is known, and the other way round: about as those of English names do.
+const GIVEN_NAME: u16 = 200;
+const SHORT_FORM: u16 = 300;
 
 /// The learned tables.
 #[derive(Debug, Default)]
@@ -58,6 +63,11 @@ impl Learned {
         let by_letters = || (UNSEEN + self.by_letters(text)).min(u32::from(LETTERS_MAX)) as u16;
         let rarity = self.frequency.get(text).copied().unwrap_or_else(by_letters);
         (rarity, rarity.min(cap))
+    }
+
+    /// Whether a word is in the table of frequencies.
+    pub fn is_borne(&self, text: &str) -> bool {
+        self.frequency.contains_key(text)
     }
 
     fn by_letters(&self, text: &str) -> u32 {
@@ -106,6 +116,15 @@ fn variants() -> FxHashMap<&'static str, Vec<Variant>> {
             all.entry(word).or_default().push((class, cost));
         }
     }
+    let rows = lines(SHORT_FORMS).filter_map(|row| row.split_once(" = "));
+    for ((names, short), class) in rows.zip(lines(VARIANTS).count() as u32..) {
+        // A class for each spelling: `Alberto` is no `Roberto` for that both are called `Beto`.
+        for (name, spelling) in names.split(' ').zip(0..) {
+            let class = class << 8 | spelling;
+            all.entry(name).or_default().push((class, GIVEN_NAME));
+            short.split(' ').for_each(|form| all.entry(form).or_default().push((class, SHORT_FORM)));
+        }
+    }
     all
 }
 
@@ -115,16 +134,17 @@ mod tests {
 
     #[test]
     fn every_row_is_read_and_no_key_stands_twice() {
-        for text in [FREQUENCY, LETTERS, VARIANTS] {
+        for text in [FREQUENCY, LETTERS, VARIANTS, SHORT_FORMS] {
             assert!(text.starts_with("# "), "a data file names its source");
         }
         for text in [FREQUENCY, LETTERS] {
             let read: BTreeMap<&str, u16> = costs(text).collect();
             assert_eq!(read.len(), lines(text).count());
         }
-        assert_eq!(
-            variants().values().map(Vec::len).sum::<usize>() * 2,
-            lines(VARIANTS).flat_map(|row| row.split(' ')).count()
-        );
+        let words = |text: &str| text.split(' ').count();
+        let short = lines(SHORT_FORMS).map(|row| row.split_once(" = ").expect("a name and its short forms"));
+        let short: usize = short.map(|(names, short)| words(names) * (1 + words(short))).sum();
+        let learned = lines(VARIANTS).map(words).sum::<usize>() / 2;
+        assert_eq!(variants().values().map(Vec::len).sum::<usize>(), learned + short);
     }
 }

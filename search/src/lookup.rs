@@ -1,5 +1,5 @@
 //! Looking a question up in an index: first the words that are near its words, from the dictionary, then in each segment the
-//! records that hold them. Records that hold frequent words alone (`mohammed`) are not read where such words could not reach
+//! records that hold them, and those of whose names it may be a copy. Records that hold frequent words alone (`mohammed`) are not read where such words could not reach
 //! the threshold together. A list says of each record which other words it has, so that no two lists are intersected.
 //!
 //! Exact: finds the records that `candidate::is_candidate` says, of all segments and of those that are sought, and no other.
@@ -15,14 +15,16 @@ use tantivy::index::SegmentId;
 use tantivy::{DocId, Searcher, TantivyError};
 
 use crate::birth::{self, Hint};
+use crate::bound::{self, Held};
 use crate::candidate::{self, Candidate, Found, Met};
+use crate::copy::Slip;
 use crate::dictionary::{Dictionary, WordId};
 use crate::index::IndexError;
 use crate::keys;
 use crate::labelled::{Asker, Sought};
 use crate::layout::Fields;
+use crate::near::{Meets, Near};
 use crate::prepared::PreparedQuery;
-use crate::score;
 use crate::segment::{MANY_WORDS, Posting, Segment, mark};
 use crate::sieve::{self, Sieve};
 use crate::tables::Tables;
@@ -46,17 +48,6 @@ pub struct Lookup<'a> {
     pub waits: &'a dyn Fn() -> bool,
 }
 
-/// Words of the dictionary that a word of the question meets.
-#[derive(Default)]
-struct Meets {
-    /// With what it finds in them, the least first.
-    held: Vec<(WordId, Found)>,
-    /// Pairs of words of which a record must have both.
-    apart: Vec<(Vec<WordId>, Vec<WordId>)>,
-    /// The initial that may stand for it.
-    initial: Option<WordId>,
-}
-
 impl Lookup<'_> {
     /// What a question meets of what is sought; if that is wanted, what is hidden from whoever asks, too: finding the words and their
     /// records is most of the work, and done once for both.
@@ -74,11 +65,19 @@ impl Lookup<'_> {
         if asked.is_empty() {
             return Ok(met);
         }
-        let meets = |word: &Word| if (self.waits)() { Ok(self.meets(word)) } else { Err(IndexError::GivenUp) };
-        let mut readings: Vec<(&Reading, Vec<Meets>)> = Vec::new();
-        for reading in &query.readings {
-            readings.push((reading, reading.words.iter().map(meets).collect::<Result<_, _>>()?));
-        }
+        let Self { dictionary, tables, waits, .. } = *self;
+        let near = Near {
+            query,
+            dictionary,
+            segments: asked.iter().map(|(_, segment, _)| &***segment).collect(),
+            tables,
+            waits,
+        };
+        let readings = query.readings.iter().map(|reading| Some((reading, near.meets(reading)?)));
+        let readings: Vec<(&Reading, Vec<Meets>)> = readings.collect::<Option<_>>().ok_or(IndexError::GivenUp)?;
+        let best_date = query.birth_date.map(|_| birth::GAIN_MAX);
+        let enough = |(sum, slip): &(u32, Slip)| query.admits_copy(*slip, best_date).map(|_| *sum);
+        let sums: Vec<u32> = query.sums.iter().filter_map(enough).collect();
         for (reader, segment, shown) in asked {
             let mut add = |record: DocId, most: Score| {
                 let side = match shown.has(record) {
@@ -94,6 +93,11 @@ impl Lookup<'_> {
                 let records = segment.of_number(&self.fields.word_term(&keys::number(key)))?;
                 records.into_iter().for_each(|record| add(record, Score::MAX));
             }
+            for (record, print) in segment.prints.of_sums(&sums) {
+                let most =
+                    query.may_copy(print).and_then(|slip| query.admits_copy(slip, date_gain(query, segment, record)));
+                most.into_iter().for_each(|most| add(record, most));
+            }
             for (reading, meets) in &readings {
                 let records = Records::new(query, reading, meets, (segment, self.waits)).find()?;
                 records.into_iter().for_each(|(record, most)| add(record, most));
@@ -101,35 +105,6 @@ impl Lookup<'_> {
         }
         met.shown = candidate::in_order(met.shown);
         Ok(met)
-    }
-
-    /// The words of the dictionary that a word meets.
-    fn meets(&self, word: &Word) -> Meets {
-        let mut meets = Meets::default();
-        let keys = keys::of_asked(&word.asked.token, self.tables);
-        for id in self.dictionary.found_near(&keys, &word.asked.token) {
-            let found = self.dictionary.find(id, word, self.tables);
-            if found.bits > 0 {
-                meets.held.push((id, found));
-            }
-        }
-        meets.held.sort_unstable_by_key(|(id, found)| (found.bits, *id));
-        for (one, other) in &word.parts {
-            let held = |folded: &str| {
-                let mut found = self.dictionary.found(&[keys::of_folded(folded)]);
-                found.retain(|id| self.dictionary.folds_to(*id, folded));
-                found
-            };
-            let first = held(one);
-            let second = if first.is_empty() { Vec::new() } else { held(other) };
-            if !second.is_empty() {
-                meets.apart.push((first, second));
-            }
-        }
-        let initial = word.asked.token.text.chars().next().map(String::from);
-        let initial = initial.filter(|initial| word.begins_with(initial));
-        meets.initial = initial.and_then(|initial| self.dictionary.number(&initial));
-        meets
     }
 }
 
@@ -252,10 +227,13 @@ impl<'a> Records<'a> {
                     let apart = here.apart.binary_search(record).map(|_| candidate::find_apart(word));
                     Found { initial: word.is_initial_of(outline.letters), ..apart.unwrap_or_default() }
                 }));
+                let mut held = Held::of(outline);
                 for row in self.segment.words(*record).iter().filter_map(|word| rows.get(word)) {
-                    finds.iter_mut().zip(&table[*row..]).for_each(|(find, found)| *find = find.or(*found));
+                    let row = &table[*row..*row + count];
+                    held.add(bound::of_word(self.reading, row));
+                    finds.iter_mut().zip(row).for_each(|(find, found)| *find = find.or(*found));
                 }
-                let most = self.query.admits(self.reading, &finds, outline.words.into(), self.date_gain(*record));
+                let most = self.query.admits(self.reading, &finds, held, self.date_gain(*record));
                 admitted.extend(most.map(|most| (*record, most)));
             }
         }
@@ -278,7 +256,7 @@ impl<'a> Records<'a> {
     }
 
     fn date_gain(&self, record: DocId) -> Option<i32> {
-        self.query.birth_date.and_then(|_| self.query.date_gain(self.segment.columns.born(record)))
+        date_gain(self.query, self.segment, record)
     }
 
     /// Asks whether somebody still waits.
@@ -372,7 +350,7 @@ impl<'a> Records<'a> {
             let initial = if initial { word.by_initial() } else { Found::default() };
             word.most[tiers.on(bits)].or(initial)
         });
-        score::most(self.reading, &found.collect::<Vec<_>>(), 0, false)
+        bound::most(self.reading, &found.collect::<Vec<_>>(), Held::ANY, false)
     }
 
     /// For each word how many of its lists, the least first, need not be read: all of these together are not enough for a
@@ -387,7 +365,7 @@ impl<'a> Records<'a> {
             let (before, word) = (found[at], &self.words[at]);
             let mut enough = |lists: usize| {
                 found[at] = before.or(word.most[lists]);
-                score::most(self.reading, &found, 0, false) >= need
+                bound::most(self.reading, &found, Held::ANY, false) >= need
             };
             // More lists are never less: the most of them that are not enough.
             let (mut low, mut high) = (0, word.lists.len());
@@ -400,6 +378,11 @@ impl<'a> Records<'a> {
         }
         unread
     }
+}
+
+/// What the dates of birth of a record add or take.
+fn date_gain(query: &PreparedQuery, segment: &Segment, record: DocId) -> Option<i32> {
+    query.birth_date.and_then(|_| query.date_gain(segment.columns.born(record)))
 }
 
 /// The records that hold one of these words and one of those, by the shorter lists.

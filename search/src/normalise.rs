@@ -13,9 +13,12 @@ use unicode_normalization::UnicodeNormalization;
 
 use crate::bones;
 use crate::compounds;
+use crate::copy::Letters;
 use crate::firms;
 use crate::learned::Variant;
+use crate::pair::equal;
 use crate::script::{self, Role, Script};
+use crate::sound::Marks;
 use crate::tables::{Class, Tables};
 
 /// Tokens of one name.
@@ -42,6 +45,8 @@ pub struct Token {
     pub folded: Box<str>,
     /// The folded form of a Latin word that print may confuse, as it may have been meant.
     pub print: Option<Box<str>>,
+    /// Of how a Latin word sounds.
+    pub(crate) sounds: Marks,
     /// See [`Token::bones`].
     bones: Bones,
     /// The classes of equal names that a Latin word is in.
@@ -105,7 +110,8 @@ impl Token {
         };
         let variants = if class == Class::Name { tables.variants(&text).collect() } else { Box::default() };
         let carries = class.carries();
-        Self { text, script, class, carries, rarity, letters_rarity, folded, print, bones, variants }
+        let sounds = if script == Script::Latin { Marks::of(&text) } else { Marks::default() };
+        Self { text, script, class, carries, rarity, letters_rarity, folded, print, sounds, bones, variants }
     }
 
     /// The same with its bones, where they are known.
@@ -125,7 +131,7 @@ impl Token {
 
     /// Whether it is a Latin name that is written so when folded.
     pub(crate) fn folds_to(&self, folded: &str) -> bool {
-        self.script == Script::Latin && self.class.written_together() && &*self.folded == folded
+        self.script == Script::Latin && self.class.compared() && equal(&self.folded, folded)
     }
 
     /// A word made of neighbours.
@@ -228,6 +234,23 @@ fn reading(text: &str, marked: &[String], tables: &Tables, split: Split) -> Vec<
     tokens
 }
 
+/// The letters of a name that has Latin ones alone, as they are written: titles, legal forms and compounds too. What stands
+/// after its one comma comes first.
+pub(crate) fn letters(name: &str) -> Option<Letters> {
+    let text = plain(name);
+    let (family, given) = text.split_once(',').unwrap_or((&text, ""));
+    let mut words = Vec::new();
+    for word in [given, family].into_iter().flat_map(|part| part.split([' ', '.', '/', ','])) {
+        if word.chars().any(|c| Script::of(c) != Script::Latin) {
+            return None;
+        }
+        let mut latin = String::new();
+        word.chars().for_each(|c| script::latin(c, &mut latin));
+        words.push(latin);
+    }
+    Letters::of(&words)
+}
+
 /// The tokens of a piece of a name, which need not be a name by itself.
 pub(crate) fn piece(text: &str, tables: &Tables) -> Vec<Token> {
     reading(&plain(text), &marked(text, tables), tables, split_first)
@@ -282,18 +305,9 @@ fn marked(name: &str, tables: &Tables) -> Vec<String> {
 fn plain(name: &str) -> String {
     let name = letters_by_case(name);
     let visible = name.chars().take(NAME_CHARS_MAX).filter(|c| !script::apostrophe(*c));
-    let mut unmarked = String::with_capacity(name.len().min(4 * NAME_CHARS_MAX));
-    let mut base = ' ';
-    for c in visible.nfkc().nfd().take(4 * NAME_CHARS_MAX) {
-        if !script::mark(c) && !matches!(c, '\u{3099}' | '\u{309a}') {
-            base = c;
-            unmarked.push(c);
-        } else if script::keeps_marks(base) {
-            unmarked.push(c);
-        }
-    }
+    let unmarked: String = if name.is_ascii() { visible.collect() } else { unmarked(visible) };
     let mut text = String::with_capacity(unmarked.len());
-    for c in unmarked.nfc().flat_map(char::to_lowercase) {
+    for c in unmarked.chars().flat_map(char::to_lowercase) {
         match script::role(c) {
             Role::Letter => text.push(c),
             Role::Dropped => {}
@@ -302,6 +316,17 @@ fn plain(name: &str) -> String {
         }
     }
     text
+}
+
+/// In NFKC, without the marks that a script can do without.
+fn unmarked(text: impl Iterator<Item = char>) -> String {
+    let mut base = ' ';
+    let stays = |c: &char| {
+        let mark = script::mark(*c) || matches!(c, '\u{3099}' | '\u{309a}');
+        base = if mark { base } else { *c };
+        !mark || script::keeps_marks(base)
+    };
+    text.nfkc().nfd().take(4 * NAME_CHARS_MAX).filter(stays).nfc().collect()
 }
 
 /// The script of a word that is in its form already.
@@ -393,7 +418,9 @@ fn letters_by_case(name: &str) -> Cow<'_, str> {
             !(at(here + 1).is_ascii_lowercase() && BEFORE_CAPITAL.contains(&word(here)))
         }
         b'I' => word(here).len() == 1 && at(here - 1).is_ascii_uppercase() && at(here + 1).is_ascii_lowercase(),
-        b'l' => here > 0 && at(here - 1).is_ascii_uppercase() && at(here + 1).is_ascii_uppercase(),
+        b'l' if here > 0 && at(here - 1).is_ascii_uppercase() && at(here + 1).is_ascii_uppercase() => {
+            !(at(here + 2).is_ascii_lowercase() && matches!(word(here), "A" | "E"))
+        }
         _ => false,
     };
     if !(0..bytes.len()).any(misread) {
@@ -449,6 +476,8 @@ mod tests {
             ("Maersk A/S", "maersk jsc"),
             ("Adam CaIhoun", "adam calhoun"),
             ("Sean McIntyre", "sean mcintyre"),
+            ("Mohamed ElBaradei", "mohamed elbaradei"),
+            ("Soe Win", "soe win"),
             ("Tanya Muchingur1", "tanya muchinguri"),
             ("29O4977 CANADA", "2904977 canada"),
             ("REHMAN, Abdur", "abdulrehman"),

@@ -1,6 +1,7 @@
 //! What is known of a record's names without reading them: it bounds what the record may score closer than its words alone.
 
 use crate::align::carries;
+use crate::normalise::Token;
 use crate::prepared::PreparedRecord;
 use crate::tables::Class;
 
@@ -11,6 +12,8 @@ pub struct Outline {
     pub letters: u32,
     /// Words that carry the name, those of many firms apart, of the shortest name.
     pub words: u8,
+    /// Whether a name has a word twice.
+    pub repeats: bool,
 }
 
 /// The bit of a word's first letter; letters that are 32 apart share one.
@@ -21,12 +24,12 @@ pub fn letter(word: &str) -> u32 {
 impl Outline {
     /// As a number.
     pub fn pack(self) -> u64 {
-        u64::from(self.letters) << 8 | u64::from(self.words)
+        u64::from(self.letters) << 9 | u64::from(self.repeats) << 8 | u64::from(self.words)
     }
 
     /// Of a number.
     pub fn unpack(number: u64) -> Self {
-        Self { letters: (number >> 8) as u32, words: number as u8 }
+        Self { letters: (number >> 9) as u32, repeats: number >> 8 & 1 == 1, words: number as u8 }
     }
 }
 
@@ -39,7 +42,9 @@ impl PreparedRecord {
                 name.tokens.iter().filter(|token| carries(&name.tokens, token) && token.class != Class::Business);
             counted.count() as u8
         });
-        Outline { letters, words: words.min().unwrap_or(0) }
+        let twice = |tokens: &[Token], at: usize| tokens[..at].iter().any(|token| token.text == tokens[at].text);
+        let repeats = self.names.iter().any(|name| (1..name.tokens.len()).any(|at| twice(&name.tokens, at)));
+        Outline { letters, words: words.min().unwrap_or(0), repeats }
     }
 }
 
@@ -49,8 +54,8 @@ mod tests {
 
     #[test]
     fn an_outline_reads_as_it_is_packed() {
-        for outline in [Outline::default(), Outline { letters: u32::MAX, words: 255 }, Outline { letters: 2, words: 1 }]
-        {
+        for (letters, words, repeats) in [(0, 0, false), (u32::MAX, 255, false), (2, 1, true)] {
+            let outline = Outline { letters, words, repeats };
             assert_eq!(Outline::unpack(outline.pack()), outline);
         }
     }

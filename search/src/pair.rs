@@ -9,6 +9,7 @@ use crate::bones;
 use crate::channel::Target;
 use crate::normalise::Token;
 use crate::script::Script;
+use crate::sound::{self, Marks};
 use crate::tables::Tables;
 
 /// A word that people write the same costs this, another spelling this beside the channel's cost: nine of ten are the same.
@@ -41,6 +42,13 @@ const SHORT_COST: u32 = 150;
 /// How far letters that no name has make a word rarer than any name is believed to be, in hundredths: what is met by chance
 /// is a name, and stands where names are dense.
 const LETTERS: u32 = 75;
+/// What a spelling costs at most whose folded form is that of the other.
+const HABIT: u32 = 400;
+/// Words that sound alike say something whatever the channel thinks of their letters: so much a sound, as far as the words are
+/// rare, less a loss; and they cost so much at most.
+const SOUND: u32 = 200;
+const SOUND_LOSS: u32 = 400;
+const SOUND_COST: u32 = 800;
 
 /// How two words agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
@@ -129,28 +137,34 @@ struct Nearness {
     cut: bool,
     /// What the one costs as a known variant of the other.
     variant: Option<u32>,
+    /// How many sounds they have, if they sound alike.
+    sounds: Option<usize>,
 }
 
 /// The rule of nearness in Latin letters; bones last, as they take longest.
 fn nearness(asked: &Token, held: Shape<'_>, tables: &Tables) -> Option<Nearness> {
     let (alike, cut) = (spelt_alike(Shape::of(asked), held), begins(&asked.text, held.text));
     let variant = variant(asked, held, tables);
-    let near =
-        alike || cut || variant.is_some() || consonants_meet(&asked.text, held.text) || bones_meet(asked, held, tables);
-    near.then_some(Nearness { alike, cut, variant })
+    let sounds = asked.sounds.may_be_alike(held.sounds).then(|| sound::alike(&asked.text, held.text)).flatten();
+    let near = alike || cut || variant.is_some() || sounds.is_some();
+    let near = near || consonants_meet(&asked.text, held.text) || bones_meet(asked, held, tables);
+    near.then_some(Nearness { alike, cut, variant, sounds })
 }
 
 /// What a Latin word says when it is met by another one, both of them compared.
 pub fn likeness_in_latin(asked: &Asked, held: Shape<'_>, tables: &Tables) -> Option<Likeness> {
     let token = &asked.token;
-    let Nearness { alike, cut, variant } = nearness(token, held, tables)?;
+    let Nearness { alike, cut, variant, sounds } = nearness(token, held, tables)?;
     let channel = tables.channel(Script::Latin)?;
     let believed = u32::from(token.rarity);
     let rarity = believed + u32::from(token.letters_rarity).saturating_sub(believed) * LETTERS / 100;
     let limit = rarity.saturating_sub(VARIANT);
     let cost = channel.cost_in_latin(held.text, asked.target.as_ref()?, limit + DOUBT_MAX);
-    let short = token.text.len().min(held.text.len()) <= SHORT && *token.folded != *held.folded;
+    let one_sound = equal(&token.folded, held.folded);
+    let short = token.text.len().min(held.text.len()) <= SHORT && !one_sound;
     let short = if short { SHORT_COST } else { 0 };
+    // One sound written by another habit is never dear, however seldom the classes had it.
+    let cost = cheaper(cost, one_sound.then_some(HABIT));
     let cost = cheaper(cost, variant).map(|cost| doubted(cost) + short).filter(|cost| *cost <= limit);
     let cut = Some(CUT + rarity.saturating_sub(believed.min(held.rarity.into()))).filter(|_| cut && !asked.joined);
     let (cost, how) = match (cost, cut) {
@@ -165,7 +179,13 @@ pub fn likeness_in_latin(asked: &Asked, held: Shape<'_>, tables: &Tables) -> Opt
     // No other word says more than the same one would.
     let most = same(token, token.rarity).map_or(0, |likeness| likeness.bits);
     let bits = evidence(rarity, VARIANT + cost, held.rarity).unwrap_or_default().min(most).max(least);
-    (bits > 0).then_some(Likeness { bits, how, cost: VARIANT + cost })
+    let mut likeness = Likeness { bits, how, cost: VARIANT + cost };
+    if let Some(sounds) = sounds {
+        let bits = (sounds as u32 * SOUND).min(believed).min(held.rarity.into()).saturating_sub(SOUND_LOSS).min(most);
+        let how = if likeness.cost > SOUND_COST && !alike && how == How::Spelt { How::Variant } else { how };
+        likeness = Likeness { bits: bits.max(likeness.bits), how, cost: likeness.cost.min(SOUND_COST) };
+    }
+    Some(likeness).filter(|likeness| likeness.bits > 0)
 }
 
 /// The cheaper of what the channel says and what is known of a variant.
@@ -212,13 +232,21 @@ pub struct Shape<'a> {
     pub in_print: &'a str,
     pub rarity: u16,
     pub has_variants: bool,
+    pub sounds: Marks,
 }
 
 impl<'a> Shape<'a> {
     /// Of a token.
     pub fn of(token: &'a Token) -> Self {
         let (in_print, has_variants) = (token.in_print(), !token.variants.is_empty());
-        Self { text: &token.text, folded: &token.folded, in_print, rarity: token.rarity, has_variants }
+        Self {
+            text: &token.text,
+            folded: &token.folded,
+            in_print,
+            rarity: token.rarity,
+            has_variants,
+            sounds: token.sounds,
+        }
     }
 }
 
@@ -252,7 +280,7 @@ pub fn near(a: &Token, b: &Token, tables: &Tables) -> bool {
 /// Whether two Latin words are the same but for a few edits, or to a reader of print.
 pub(crate) fn spelt_alike(a: Shape<'_>, b: Shape<'_>) -> bool {
     let edits = edits(a).min(edits(b));
-    within(a.folded, b.folded, edits) || within(a.text, b.text, edits.min(1)) || a.in_print == b.in_print
+    within(a.folded, b.folded, edits) || within(a.text, b.text, edits.min(1)) || equal(a.in_print, b.in_print)
 }
 
 /// A bit for each letter of a word; digits share theirs with letters.
@@ -281,7 +309,7 @@ impl Glance {
     }
 }
 
-/// Whether two different Latin words may be near that are no known variants nor to a reader of print: `false` is sure.
+/// Whether two different Latin words may be near that are no known variants, nor alike in sound or print: `false` is sure.
 pub fn may_be_near(a: Glance, b: Glance) -> bool {
     let text_apart = a.text_length.abs_diff(b.text_length);
     let folded_apart = a.folded_length.abs_diff(b.folded_length);
@@ -321,21 +349,22 @@ fn within(a: &str, b: &str, edits: usize) -> bool {
         return false;
     }
     // An edit changes at most two of the letters that a word has. This spares most of the distances.
-    a == b || edits > 0 && (letters(a) ^ letters(b)).count_ones() as usize <= 2 * edits && distance_within(a, b, edits)
+    equal(a, b)
+        || edits > 0 && (letters(a) ^ letters(b)).count_ones() as usize <= 2 * edits && distance_within(a, b, edits)
 }
 
-/// Whether letters added, left out, replaced or swapped with their neighbour, each place once, are so many at most. A
-/// column of the usual table is two numbers here, its steps up and down (Hyyrö's algorithm).
+/// Whether letters of `a` to `z` added, left out, replaced or swapped with their neighbour, each place once, are so many at most.
+/// A column of the usual table is two numbers here, its steps up and down (Hyyrö's algorithm).
 fn distance_within(a: &str, b: &str, edits: usize) -> bool {
     if !(1..=u32::BITS as usize).contains(&a.len()) {
         return strsim::osa_distance(a, b) <= edits;
     }
-    let mut places = [0u32; 128];
-    a.bytes().enumerate().for_each(|(at, letter)| places[usize::from(letter & 127)] |= 1 << at);
+    let mut places = [0u32; 32];
+    a.bytes().enumerate().for_each(|(at, letter)| places[usize::from(letter & 31)] |= 1 << at);
     let (last, mut distance) = (a.len() - 1, a.len() as u32);
     let (mut up, mut down, mut diagonal, mut before) = (u32::MAX, 0, 0u32, 0);
     for letter in b.bytes() {
-        let same = places[usize::from(letter & 127)];
+        let same = places[usize::from(letter & 31)];
         let swapped = (!diagonal & same) << 1 & before;
         diagonal = ((same & up).wrapping_add(up) ^ up) | same | down | swapped;
         let (more, less) = (down | !(diagonal | up), diagonal & up);
@@ -389,7 +418,12 @@ fn bones_meet(a: &Token, b: Shape<'_>, tables: &Tables) -> bool {
 
 /// Whether one Latin word is the beginning of the other.
 fn begins(a: &str, b: &str) -> bool {
-    a.len().min(b.len()) >= CUT_FROM && (a.starts_with(b) || b.starts_with(a))
+    a.len().min(b.len()) >= CUT_FROM && a.bytes().zip(b.bytes()).all(|(a, b)| a == b)
+}
+
+/// Words differ early, and `==` calls a function that is made for long texts: a twentieth of a lookup.
+pub(crate) fn equal(a: &str, b: &str) -> bool {
+    a.len() == b.len() && a.bytes().zip(b.bytes()).all(|(a, b)| a == b)
 }
 
 #[cfg(test)]
@@ -424,7 +458,7 @@ mod tests {
         #[test]
         fn who_is_near_is_not_taken_for_far(a in "[acehiorsuyz]{1,8}|[a-z]{3,10}|(ca|ch|ph|th|oo|ou|ck|ee|sz|dj|cc){1,4}[a-z]{0,2}", edits in proptest::collection::vec((0usize..12, 0u8..4, 0u8..26), 0..3)) {
             let (a, b) = two_tokens(&a, edits);
-            let known = a.print.is_some() || b.print.is_some() || variant(&a, Shape::of(&b), Tables::shared()).is_some();
+            let known = a.sounds.may_be_alike(b.sounds) || a.print.is_some() || b.print.is_some() || variant(&a, Shape::of(&b), Tables::shared()).is_some();
             if near(&a, &b, Tables::shared()) && !known {
                 let glance = |token: &Token| Glance::at(&token.text, &token.folded);
                 prop_assert!(may_be_near(glance(&a), glance(&b)), "{} {}", a.text, b.text);

@@ -7,7 +7,9 @@ use model::lookout::{Lookout, Name, NameKind};
 use model::number::{Number, NumberKey};
 use model::screen::Query;
 
-use crate::normalise::{TOKENS_MAX, Token, normalise, readings};
+use crate::compounds;
+use crate::copy::{Letters, Print, Slip};
+use crate::normalise::{TOKENS_MAX, Token, letters, normalise, readings};
 use crate::score;
 use crate::tables::Tables;
 use crate::words::Reading;
@@ -17,6 +19,12 @@ use crate::words::Reading;
 pub struct PreparedQuery {
     /// The ways in which the name is read; none without a name.
     pub(crate) readings: Vec<Reading>,
+    /// Of a name in Latin letters.
+    pub(crate) letters: Option<Letters>,
+    /// See [`rarity`].
+    pub(crate) rarity: u32,
+    /// The sums of the names of which it may be a copy.
+    pub(crate) sums: Vec<(u32, Slip)>,
     /// Hundredths of a bit that a hit needs at least, and what the nationality may add to them.
     pub(crate) enough: i32,
     pub(crate) country_most: i32,
@@ -35,7 +43,10 @@ impl PreparedQuery {
         let number_keys = numbers.iter().flat_map(Number::keys).collect();
         let readings: Vec<Reading> = read.map(|tokens| Reading::new(tokens, tables)).collect();
         let (enough, country_most) = (score::enough(query.threshold), score::country_most(query));
-        Self { enough, country_most, birth_date: query.birth_date, readings, numbers, number_keys }
+        let letters = query.name.as_deref().and_then(letters);
+        let sums = letters.as_ref().map(Letters::sums).unwrap_or_default();
+        let (rarity, birth_date) = (readings.first().map_or(0, |reading| rarity(&reading.tokens)), query.birth_date);
+        Self { enough, country_most, birth_date, readings, letters, rarity, sums, numbers, number_keys }
     }
 
     /// The keys of the numbers asked for: whoever has one of them is scored. At most `number::KEYS_MAX` a number.
@@ -50,6 +61,8 @@ pub struct PreparedName {
     pub(crate) tokens: Box<[Token]>,
     /// A bit for each token of the family name, where it is known.
     pub(crate) family: u32,
+    /// Of a name in Latin letters that is no original.
+    pub(crate) letters: Option<Letters>,
     pub(crate) kind: NameKind,
     /// Which name of the lookout it is.
     pub(crate) name: u16,
@@ -72,7 +85,8 @@ impl PreparedRecord {
         let mut names = Vec::with_capacity(lookout.names.len());
         for (at, name) in lookout.names.iter().enumerate() {
             let mut add = |tokens: Box<[Token]>, family, original| {
-                names.push(PreparedName { tokens, family, kind: name.kind, name: at as u16, original });
+                let letters = if original { None } else { letters(&name.full) };
+                names.push(PreparedName { tokens, family, letters, kind: name.kind, name: at as u16, original });
             };
             let (tokens, family) = full_tokens(name, tables);
             add(tokens, family, false);
@@ -91,6 +105,11 @@ impl PreparedRecord {
         Self { names, ..self.clone() }
     }
 
+    /// The prints of its names.
+    pub(crate) fn prints(&self) -> impl Iterator<Item = Print> {
+        self.names.iter().filter_map(|name| Some(name.letters.as_ref()?.print))
+    }
+
     /// The words of all names, each once, sorted.
     pub(crate) fn words(&self) -> Vec<&Token> {
         let mut words: Vec<&Token> = self.names.iter().flat_map(|name| &name.tokens).collect();
@@ -100,18 +119,25 @@ impl PreparedRecord {
     }
 }
 
+/// How rare the words of a name are together by their letters, in hundredths of a bit.
+pub(crate) fn rarity(tokens: &[Token]) -> u32 {
+    tokens.iter().map(|token| u32::from(token.letters_rarity)).sum()
+}
+
 /// The tokens of a name, and which of them are of the family name, a bit each. A family name that the full form left out is
 /// added: sources differ in what they call full.
 fn full_tokens(name: &Name, tables: &Tables) -> (Box<[Token]>, u32) {
     let mut tokens = normalise(&name.full, tables);
     let family: Vec<Token> = name.family.iter().flat_map(|family| normalise(family, tables)).collect();
-    for token in &family {
-        if !tokens.iter().any(|other| other.text == token.text) {
-            tokens.push(token.clone());
+    // `REHMAN, Abdur` is one word.
+    let holds = |token: &Token, word: &Token| token.text == word.text || compounds::ends_with(&token.text, &word.text);
+    for word in &family {
+        if !tokens.iter().any(|token| holds(token, word)) {
+            tokens.push(word.clone());
         }
     }
     tokens.truncate(TOKENS_MAX);
-    let of_family = |token: &Token| family.iter().any(|other| other.text == token.text);
+    let of_family = |token: &Token| family.iter().any(|word| holds(token, word));
     let bits = tokens.iter().enumerate().fold(0, |bits, (at, token)| bits | u32::from(of_family(token)) << at);
     (tokens.into(), bits)
 }

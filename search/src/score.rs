@@ -8,16 +8,15 @@ use model::date::BirthDate;
 use model::lookout::{CountryRole, DocumentState, Lookout, NameKind};
 use model::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE};
 
-use crate::align::{Alignment, INITIAL, Known, Met, align};
+use crate::align::{Alignment, JOINED, Known, Met, align};
 use crate::birth;
-use crate::candidate::Found;
+use crate::copy::{Letters, Slip};
 use crate::evidence::{Field, Tally, name_note};
-use crate::normalise::TOKENS_MAX;
+use crate::normalise::Token;
 use crate::numbers;
 use crate::pair::How;
-use crate::prepared::{PreparedName, PreparedQuery, PreparedRecord};
+use crate::prepared::{PreparedName, PreparedQuery, PreparedRecord, rarity};
 use crate::tables::{Class, Tables};
-use crate::words::{Kind, Reading};
 
 /// What a name speaks against a number that is equal at most, and from how much it speaks for it.
 const NAME_CONFLICT: i32 = -500;
@@ -29,38 +28,57 @@ const COUNTRY_OTHER: i32 = -100;
 
 // Fitted on real aliases, made variations and people who stand on no list (`bench/matching/train/fit.py`).
 /// Hundredths: words of one name are not independent, so together they say less than their sum.
-const WORDS: i64 = 58;
-/// A name of which one word met only.
-const ONE_WORD: i32 = -5;
+pub(crate) const WORDS: i64 = 57;
+/// Each bit that the words which met cost, in hundredths.
+pub(crate) const COST: i64 = 13;
 const TURN: i32 = -285;
 const WEAK: i32 = -100;
-/// An initial that fits, beside what it says among the words.
-const INITIAL_FITS: i32 = 160;
+/// An initial of the question that fits, beside what it says among the words. One of the record fits too many.
+pub(crate) const INITIAL_FITS: i32 = 160;
 /// A name that met none, of the question and of the record, by how many did: one, two, more; a word of many firms that met
-/// none says nothing. The bound ([`most`]) needs the first of them in rising order and the second in falling order.
-const ASKED_LEFT: [i32; 3] = [-180, -120, -10];
-const HELD_LEFT: [i32; 3] = [-60, -195, -310];
+/// none says nothing. The bound (`bound.rs`) needs the first of them in rising order and the second in falling order.
+pub(crate) const ASKED_LEFT: [i32; 3] = [-145, -110, -55];
+pub(crate) const HELD_LEFT: [i32; 3] = [-55, -135, -250];
 /// The family name of the record, where it is known, is not among what was asked.
-const FAMILY_LEFT: [i32; 3] = [-100, -200, 0];
-/// Each bit that the words which met cost, in hundredths.
-const COST: i64 = 12;
+const FAMILY_LEFT: [i32; 3] = [-105, -130, 0];
+/// Names lose and gain words in the middle and at the end: whose first word differs is somebody's brother.
+pub(crate) const ASKED_FIRST_LEFT: [i32; 3] = [0, -210, -210];
+const HELD_FIRST_LEFT: i32 = -85;
+/// The one word that met is a given name here and none there.
+const CROSSED: i32 = -125;
 /// Words left that count at most.
 pub(crate) const LEFT_MAX: u32 = 6;
 /// A company of one name and a person who bears it: `IGNATIA LLC` is no Ignatia Daniels.
-const COMPANY: i32 = -150;
+const COMPANY: i32 = -175;
 /// Each word of both names met its like.
-const WHOLE: i32 = 100;
+pub(crate) const WHOLE: i32 = 120;
 /// Such a name is a hit at the usual threshold however frequent its words are, the more so the more letters it has and the
 /// less unlikely it is written: hundredths of a bit, for each letter beyond the fourth, and lost for each bit of cost. One
 /// word alone is no name of a person but by chance.
 const WHOLE_LEAST: i32 = 805;
-const WHOLE_LETTER: i32 = 55;
+const WHOLE_LETTER: i32 = 30;
 const WHOLE_LETTERS: std::ops::Range<u32> = 4..13;
-const WHOLE_COST: i32 = 74;
+const WHOLE_COST: i32 = 35;
 /// Lost for each turn of the order.
-const WHOLE_TURN: i32 = -60;
+const WHOLE_TURN: i32 = -80;
 /// What a word may cost without a loss.
 const WHOLE_SPELLING: u32 = 100;
+/// What a copy says at least (`copy.rs`): without a slip, with a likely and with another one; so much more for each letter beyond
+/// the fourth, and in hundredths for each bit that the name is rarer than a frequent one; less where it begins at another word.
+const COPY: [i32; 3] = [1_030, 780, 420];
+const COPY_LETTER: i32 = 48;
+const COPY_LETTERS: std::ops::Range<u32> = 4..16;
+const COPY_RARITY: i32 = 19;
+const RARITY_FREQUENT: i32 = 1_500;
+const RARITY_MAX: u32 = 5_000;
+/// By how much a slip may make a name rarer: never by enough to say more than the name without it.
+const SLIP_RARITY: u32 = 1_100;
+const COPY_TURN: i32 = -130;
+/// Copies rank among each other by their words: hundredths of what these cost, and what words cost that are no whole name.
+const COPY_COST: u32 = 2;
+const BROKEN: u32 = 2_000;
+/// What names say that have nothing in common.
+const NOTHING: i32 = -300;
 /// What a date may add beyond what the name says: beside an unlikely name it is chance.
 const DATE_BEYOND: i32 = 1_200;
 
@@ -85,15 +103,30 @@ pub struct NameFound {
     pub(crate) prepared: usize,
     pub weak: bool,
     pub alignment: Alignment,
+    pub copy: Option<Copied>,
+    /// Whether it is told as that copy: it says more so, and its words do not show it.
+    pub(crate) told_as_copy: bool,
     /// Hundredths of a bit that it says.
     pub bits: i32,
+}
+
+/// How a question is a copy of a name (`copy.rs`).
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Copied {
+    pub slip: Slip,
+    /// Whether it begins at another word.
+    pub turned: bool,
+    /// The letters of the shorter one, and how rare the words are together, in hundredths of a bit.
+    pub letters: u32,
+    pub rarity: u32,
 }
 
 /// Evidence in hundredths of a bit, and the score in millionths that it is shown as; straight lines between. Up to 0.97 it is
 /// about the share of true pairs among the best hits of as many listed as unlisted people, on a list of 9,000, by name alone
 /// as with dates (`docs/matching.md`, `bench/matching/train/scale.py`).
-const SCALE: [(i32, u32); 16] = [
-    (0, 0),
+const SCALE: [(i32, u32); 17] = [
+    (NOTHING, 0),
+    (-100, 50_000),
     (200, 60_000),
     (400, 120_000),
     (500, 210_000),
@@ -114,7 +147,7 @@ const SCALE: [(i32, u32); 16] = [
 /// The score that evidence is shown as: with each hundredth of a bit a higher one up to 140 bits, which no name and date
 /// reach together, and never 1.
 pub(crate) fn scaled(bits: i32) -> Score {
-    let bits = bits.clamp(0, 199_999);
+    let bits = bits.clamp(NOTHING, 199_999);
     let above = SCALE.iter().position(|(from, _)| *from > bits).unwrap_or(SCALE.len() - 1).max(1);
     let ((low, from), (high, to)) = (SCALE[above - 1], SCALE[above]);
     Score::from_parts(from + ((i64::from(to - from) * i64::from(bits - low)) / i64::from(high - low)) as u32)
@@ -123,9 +156,9 @@ pub(crate) fn scaled(bits: i32) -> Score {
 /// Hundredths of a bit from which a score is a hit.
 pub(crate) fn enough(threshold: Score) -> i32 {
     let threshold = threshold.max(THRESHOLD_COMPLETE);
-    let (mut low, mut high) = (0, 200_000);
+    let (mut low, mut high) = (NOTHING, 200_000);
     while low < high {
-        let middle = (low + high) / 2;
+        let middle = low + (high - low) / 2;
         if scaled(middle) >= threshold { high = middle } else { low = middle + 1 }
     }
     low
@@ -152,68 +185,34 @@ impl PreparedQuery {
     pub(crate) fn most_with(&self, name: i32, date: Option<i32>) -> Score {
         scaled(name + date.map_or(0, |gain| gain.min(date_most(name))) + self.country_most)
     }
+
+    /// What it says at most that the question is such a copy of a name, as long as no date speaks against it.
+    pub(crate) fn copy_most(&self, slip: Slip) -> i32 {
+        let letters = self.letters.as_ref().map_or(0, Letters::count);
+        Copied { slip, turned: false, letters, rarity: self.rarity }.most()
+    }
+
+    /// How the question is a copy of a name.
+    fn copy_of(&self, name: &PreparedName) -> Option<Copied> {
+        let (asked, held) = self.letters.as_ref().zip(name.letters.as_ref())?;
+        let (slip, turned) = asked.copy_of(held)?;
+        let rarity = self.rarity.min(rarity(&name.tokens) + if slip == Slip::None { 0 } else { SLIP_RARITY });
+        Some(Copied { slip, turned, letters: asked.count().min(held.count()), rarity })
+    }
 }
 
-/// The most that a name of a record may say, by what each word of a reading finds in the record and how many words that carry
-/// it, those of many firms apart, each of its names has at least.
-pub(crate) fn most(reading: &Reading, found: &[Found], held: u32, conflict: bool) -> i32 {
-    // In ten thousandths of a bit, so that nothing is rounded before the end: of many records the bound is the score itself.
-    let said = |bits: u32| i64::from(bits) * WORDS;
-    let initial = said(INITIAL) + 100 * i64::from(INITIAL_FITS);
-    let joined: Vec<(usize, usize, i64)> = (reading.words.iter().zip(found))
-        .filter(|(word, found)| word.kind == Kind::Joined && found.bits > 0)
-        .map(|(word, found)| (word.from, word.from + word.len, said(found.bits)))
-        .collect();
-    let (mut words, mut left, mut cost, mut letters, mut whole, mut any_cost) = (0, 0, 0, 0, true, false);
-    // What the first tokens say at most, each alone or joined with its neighbours; and how many words of the record they meet
-    // at most, in full and with initials.
-    let mut bits = [0; TOKENS_MAX + 1];
-    let mut meet = [(0, 0); TOKENS_MAX + 1];
-    for (at, single) in reading.single.iter().enumerate() {
-        let word = &reading.words[*single];
-        let stripped = word.made_into.iter().filter(|other| reading.words[**other].kind == Kind::Stripped);
-        let own = stripped.fold(found[*single], |own, other| own.or(found[*other]));
-        let by_initial = own.initial;
-        // Met, it costs at least so much; not met, it says nothing.
-        let cost_of = if word.counts { i64::from(own.cost) * COST } else { 0 };
-        any_cost |= cost_of > 0;
-        let alone = if own.bits > 0 { (said(own.bits) - cost_of).max(0) } else { 0 };
-        let ending = joined.iter().filter(|(_, to, _)| *to == at + 1).map(|(from, _, says)| bits[*from] + says);
-        let alone = bits[at] + if by_initial { alone.max(initial) } else { alone };
-        bits[at + 1] = ending.fold(alone, i64::max);
-        let full = if own.apart { 2 } else { u32::from(own.bits > 0) };
-        let (in_full, in_all) = (meet[at].0 + full, meet[at].1 + full.max(u32::from(by_initial)));
-        let ending = joined.iter().filter(|(_, to, _)| *to == at + 1).map(|(from, ..)| meet[*from]);
-        meet[at + 1] = ending.fold((in_full, in_all), |most, (full, all)| (most.0.max(full + 1), most.1.max(all + 1)));
-        letters += word.asked.token.letters();
-        let with_others = joined.iter().any(|(from, to, _)| (*from..*to).contains(&at));
-        match (word.counts, own.bits > 0 || with_others) {
-            (false, _) => words += u32::from(with_others),
-            (true, true) => {
-                words += if own.apart { 2 } else { 1 };
-                cost += if with_others { 0 } else { own.cost };
-            }
-            (true, false) => {
-                whole = false;
-                left += u32::from(!by_initial && word.asked.token.class != Class::Business);
-            }
-        }
+impl Copied {
+    fn most(self) -> i32 {
+        let letters = self.letters.clamp(COPY_LETTERS.start, COPY_LETTERS.end) - COPY_LETTERS.start;
+        let rarer = self.rarity.min(RARITY_MAX) as i32 - RARITY_FREQUENT;
+        COPY[self.slip as usize] + letters as i32 * COPY_LETTER + rarer * COPY_RARITY / 100
     }
-    let (bits, (in_full, in_all)) = (bits[reading.tokens.len()], meet[reading.tokens.len()]);
-    // Initials and particles alone are chance.
-    if words == 0 {
-        return i32::MIN;
-    }
-    let each = ASKED_LEFT[(words - 1).min(2) as usize];
-    // The score rounds what is said and what it costs by themselves.
-    let bits = bits.div_euclid(100) as i32 + i32::from(any_cost);
-    let bits = bits + each * left.min(LEFT_MAX) as i32 + if words > 1 { 0 } else { ONE_WORD };
-    let held_left = held.saturating_sub(in_all);
-    let bits = bits + HELD_LEFT[0] * held_left.min(LEFT_MAX) as i32;
-    match whole && held <= in_full {
-        true if conflict => bits + WHOLE,
-        true => (bits + WHOLE).max(whole_least(cost, words, letters)),
-        false => bits,
+
+    /// What it says of a name whose words lie so.
+    fn bits(self, alignment: &Alignment) -> i32 {
+        let joined = alignment.met.iter().filter(|met| met.likeness.how == How::Joined).count() as u32;
+        let cost = alignment.whole.map_or(BROKEN, |cost| (cost + joined * JOINED).min(BROKEN));
+        self.most() + if self.turned { COPY_TURN } else { 0 } - (cost * COPY_COST / 100) as i32
     }
 }
 
@@ -263,7 +262,7 @@ impl<'a> Scorer<'a> {
         let conflict = born.is_some_and(|(_, (_, verdict))| verdict.gain < 0);
         let name = self.name(lookout, record, conflict, &mut tally);
         let bits = name.as_ref().map_or(0, |name| name.bits);
-        if by_number || name.as_ref().is_some_and(|name| name.alignment.words > 0) {
+        if by_number || name.as_ref().is_some_and(|name| name.alignment.words > 0 || name.told_as_copy) {
             numbers::add_missing(query, self.prepared, lookout, &mut tally);
             if let Some((asked, (found, verdict))) = born {
                 birth_date(
@@ -289,23 +288,25 @@ impl<'a> Scorer<'a> {
         tally: &mut Tally,
     ) -> Option<NameFound> {
         let asked = self.query.name.as_ref()?;
-        let mut best: Option<((usize, usize), Alignment, i32)> = None;
+        let mut best: Option<NameFound> = None;
         let counts = |name: &PreparedName| !(self.query.without_weak_aliases && name.kind == NameKind::WeakAlias);
-        for (read, (reading, known)) in self.prepared.readings.iter().zip(&mut self.known).enumerate() {
-            for (at, name) in record.names.iter().enumerate().filter(|(_, name)| counts(name)) {
-                let alignment = align(reading, name, known, self.tables);
-                let bits = name_bits(&alignment, name.kind == NameKind::WeakAlias, conflict);
+        for (at, (reading, known)) in self.prepared.readings.iter().zip(&mut self.known).enumerate() {
+            for (prepared, name) in record.names.iter().enumerate().filter(|(_, name)| counts(name)) {
+                let (alignment, weak) = (align(reading, name, known, self.tables), name.kind == NameKind::WeakAlias);
+                let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, conflict));
+                let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
+                let told_as_copy = as_copy > by_words && alignment.whole.is_none();
+                let bits = as_copy.max(by_words).map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
                 // The first of equals, in the order of the record.
-                if best.as_ref().is_none_or(|best| bits > best.2) {
-                    best = Some(((read, at), alignment, bits));
+                if best.as_ref().is_none_or(|best| bits > best.bits) {
+                    let name = name.name.into();
+                    best = Some(NameFound { name, reading: at, prepared, weak, alignment, copy, told_as_copy, bits });
                 }
             }
         }
-        let ((reading, prepared), alignment, bits) = best?;
-        let name = &record.names[prepared];
-        let by_number = tally.bits() > 0;
-        let weak = name.kind == NameKind::WeakAlias;
-        let mut note = name_note(&alignment, weak);
+        let found = best?;
+        let (name, bits, by_number) = (&record.names[found.prepared], found.bits, tally.bits() > 0);
+        let mut note = name_note(&found);
         let counted = match by_number {
             true if bits < NAME_AGREES => {
                 note = format!("same number under another name: {note}");
@@ -315,62 +316,66 @@ impl<'a> Scorer<'a> {
         };
         let agreement = scaled(bits).parts();
         tally.add(counted, Field { name: "name", asked, found: text_of(name, lookout), agreement, note });
-        Some(NameFound { name: name.name.into(), reading, prepared, weak, alignment, bits })
+        Some(found)
     }
 }
 
-/// What the laid out name says; a whole one at least so much as long as no date speaks against it.
-pub(crate) fn name_bits(alignment: &Alignment, weak: bool, conflict: bool) -> i32 {
-    // Initials and particles alone are chance.
-    if alignment.words == 0 {
-        return 0;
-    }
-    let words = (i64::from(alignment.total) * WORDS / 100) as i32;
-    let met = (alignment.words as usize - 1).min(2);
+/// What the laid out name says, if a word met: initials and particles alone are chance. A whole one says at least so much as
+/// long as no date speaks against it.
+fn by_words(alignment: &Alignment, conflict: bool) -> Option<i32> {
+    let met = (alignment.words as usize).checked_sub(1)?.min(2);
     let left = |count: u32, each: [i32; 3]| each[met] * count.min(LEFT_MAX) as i32;
-    let one = if alignment.words == 1 { ONE_WORD } else { 0 };
-    let asked_left = alignment.asked_left - alignment.asked_business;
-    let held_left = alignment.held_left - alignment.held_business;
-    let bits = words
-        + one
-        + TURN * alignment.turns.min(2) as i32
-        + INITIAL_FITS * alignment.initials as i32
-        + left(asked_left, ASKED_LEFT)
-        + left(held_left, HELD_LEFT)
-        + if alignment.family_left { FAMILY_LEFT[met] } else { 0 }
-        - (i64::from(alignment.cost) * COST / 100) as i32
-        + if alignment.company && alignment.asked_left > 0 { COMPANY } else { 0 };
-    let bits = match alignment.whole {
+    let turns = alignment.turns.min(2) as i32;
+    let against = [
+        (alignment.family_left, FAMILY_LEFT[met]),
+        (alignment.asked_first_left, ASKED_FIRST_LEFT[met]),
+        (alignment.held_first_left, HELD_FIRST_LEFT),
+        (alignment.crossed, CROSSED),
+        (alignment.company && alignment.asked_left > 0, COMPANY),
+    ];
+    let bits = counted(alignment.total) - (i64::from(alignment.cost) * COST / 100) as i32
+        + TURN * turns
+        + INITIAL_FITS * alignment.asked_initials as i32
+        + left(alignment.asked_left - alignment.asked_business, ASKED_LEFT)
+        + left(alignment.held_left - alignment.held_business, HELD_LEFT)
+        + against.iter().filter(|(holds, _)| *holds).map(|(_, bits)| bits).sum::<i32>();
+    Some(match alignment.whole {
         Some(_) if conflict => bits + WHOLE,
-        Some(cost) => {
-            let turned = WHOLE_TURN * alignment.turns.min(2) as i32;
-            (bits + WHOLE).max(whole_least(cost, alignment.words, alignment.letters) + turned)
-        }
+        Some(cost) => (bits + WHOLE).max(whole_least(cost, alignment.words, alignment.letters) + WHOLE_TURN * turns),
         None => bits,
-    };
-    if weak { bits + WEAK } else { bits }
+    })
 }
 
 /// What a whole name of so many words and letters says at least that is written so unlikely.
-fn whole_least(cost: u32, words: u32, letters: u32) -> i32 {
+pub(crate) fn whole_least(cost: u32, words: u32, letters: u32) -> i32 {
     let letters = letters.clamp(WHOLE_LETTERS.start, WHOLE_LETTERS.end) - WHOLE_LETTERS.start;
     let more = if words > 1 { letters as i32 * WHOLE_LETTER } else { 0 };
     let cost = cost.saturating_sub(words * WHOLE_SPELLING);
     WHOLE_LEAST + more - (i64::from(cost) * i64::from(WHOLE_COST) / 100) as i32
 }
 
-/// What a pair of words adds to the sum; `carries` says that they carry the name.
-pub(crate) fn met_bits(met: &Met, carries: bool) -> i32 {
-    let fits = if met.likeness.how == How::Initial { INITIAL_FITS } else { 0 };
+/// What a pair of words adds to the sum, of which the asked one begins with this token; `carries` says that they carry the name.
+pub(crate) fn met_bits(met: &Met, asked: &Token, carries: bool) -> i32 {
+    let fits = if met.likeness.how == How::Initial && asked.class == Class::Initial { INITIAL_FITS } else { 0 };
     let cost = if carries { (i64::from(met.likeness.cost) * COST / 100) as i32 } else { 0 };
     counted(met.likeness.bits) + fits - cost
 }
 
-/// What each word takes that met none, of the question and of the record, up to [`LEFT_MAX`] of them; business words take
-/// nothing.
-pub(crate) fn left_bits(alignment: &Alignment) -> (i32, i32) {
+/// What words of a name take that met none.
+pub(crate) struct Left {
+    /// Each, up to [`LEFT_MAX`] of them; business words take nothing.
+    pub each: i32,
+    /// The first word of the name, besides.
+    pub first: i32,
+}
+
+/// Of the question and of the record.
+pub(crate) fn left_bits(alignment: &Alignment) -> (Left, Left) {
     let met = (alignment.words.max(1) as usize - 1).min(2);
-    (ASKED_LEFT[met], HELD_LEFT[met])
+    (
+        Left { each: ASKED_LEFT[met], first: ASKED_FIRST_LEFT[met] },
+        Left { each: HELD_LEFT[met], first: HELD_FIRST_LEFT },
+    )
 }
 
 fn text_of<'a>(name: &PreparedName, lookout: &'a Lookout) -> &'a str {

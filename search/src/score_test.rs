@@ -112,6 +112,47 @@ fn one_person_written_in_two_ways_is_a_hit() {
     }
 }
 
+/// Each of these is read as other words than the listed name, or as none that meet.
+#[test]
+fn a_copy_with_one_slip_ranks_above_a_rare_name_in_part() {
+    let in_part = name_parts("Gholam Reza Latifi", "Gholam Reza Etaati");
+    for (asked, held) in [
+        ("Mohamad Nouredfine", "NOUREDDINE, Mohamad"),
+        ("Adbul Jabbar", "JABBAR, Abdul"),
+        ("Hajji 'Ad Al-Nasir", "'ABD AL-NASIR, Hajji"),
+        ("BIO CORPOATION", "BIO CORPORATION"),
+        ("ARIZONA 5.A.", "ARIZONA S.A."),
+        ("Adel Bensoltane", "BEN SOLTANE, Adel"),
+        ("Huin Ing Luo", "LUO, Huining"),
+        ("Haucktim", "Tim Hauck"),
+    ] {
+        assert!(name_parts(asked, held) > in_part, "{asked} / {held}");
+        assert!(name_parts(asked, held) < name_parts(held, held), "{asked} / {held}");
+    }
+}
+
+#[test]
+fn other_schemes_of_romanisation_and_short_forms_are_hits() {
+    for (asked, held) in [
+        ("Michail Gorbatschow", "Mikhail Gorbachev"),
+        ("Viktor Grigoriyevich Golovanov", "HALAVANAU, Viktar Hryhoryavich"),
+        ("Hafez Assad", "Hafiz Assad"),
+        ("Paco Quintero", "Francisco Quintero"),
+        ("Sasha Lukashenko", "Aleksandr Lukashenko"),
+        ("E. Chekkouri Culha", "Erhan Chekkouri Culha"),
+        ("Afif Majid", "Afif Abdul Majid"),
+    ] {
+        assert!(name_parts(asked, held) >= THRESHOLD_DEFAULT.parts(), "{asked} / {held}");
+    }
+}
+
+#[test]
+fn a_family_name_that_is_part_of_a_compound_is_no_word_too_many() {
+    let mut held = record(&["REHMAN, Abdur"]);
+    held.names[0].family = Some("REHMAN".into());
+    assert_eq!(judge(&asks("Abdul Rehman"), &held).evidence[0].note, "same name");
+}
+
 /// None of these shared a word before: what follows `Abdul` need not belong to it, and short words have little but their consonants.
 #[test]
 fn what_follows_abdul_and_short_words_of_the_same_consonants_are_met() {
@@ -146,6 +187,7 @@ fn two_people_are_no_hit() {
         ("11420 CORP.", "BELLETECH CORP"),
         ("Mohammed Hassan", "Mohammed"),
         ("Kim", "Kim Jong Un"),
+        ("Cristina Briones", "COMBUSTIBLES BRIONES, S.A. DE C.V."),
         ("Oriental Trading Company", "Pacific Trading Company"),
         ("Lê Đức Lương", "PAO, Yu Liang"),
         ("Hamid Reza Gholipour", "ESMAELI, Reza-Gholi"),
@@ -176,7 +218,7 @@ fn more_evidence_ranks_higher_and_nothing_saturates() {
 
 #[test]
 fn each_hundredth_of_a_bit_is_another_score() {
-    assert!((0..14_000).all(|bits| scaled(bits) < scaled(bits + 1)));
+    assert!((NOTHING..14_000).all(|bits| scaled(bits) < scaled(bits + 1)));
     assert!((14_000..210_000).all(|bits| scaled(bits) <= scaled(bits + 1)));
     assert!(scaled(i32::MAX) < model::screen::Score::MAX);
 }

@@ -1,6 +1,6 @@
 //! One segment of the index as it is searched, in memory: the records of each word, by the word's number in the
-//! dictionary, and the words of each record (16 bytes for each word of a record, and 12 for the record). Made once of
-//! each segment, which never changes but for what is deleted of it.
+//! dictionary, the words of each record, and the prints of its names (16 bytes for each word of a record, 14 for each name and
+//! 12 for the record). Made once of each segment, which never changes but for what is deleted of it.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -18,6 +18,7 @@ use crate::index::IndexError;
 use crate::keys;
 use crate::layout::{Columns, Fields};
 use crate::outline::Outline;
+use crate::prints::Prints;
 use crate::tables::Tables;
 
 /// Other words of a record that stand beside it in each list.
@@ -60,6 +61,7 @@ pub struct Segment {
     heads: Vec<Head>,
     words: Vec<WordId>,
     index: Arc<InvertedIndexReader>,
+    pub prints: Prints,
     pub columns: Columns,
 }
 
@@ -100,7 +102,9 @@ impl Segment {
             dictionary.write().unwrap_or_else(PoisonError::into_inner).pack(packed);
         }
         let (lists, columns) = (words, Columns::of(reader)?);
-        let mut segment = Self { lists, postings: Vec::new(), heads: Vec::new(), words: Vec::new(), index, columns };
+        let prints = (0..reader.max_doc()).flat_map(|record| columns.prints(record).map(move |print| (print, record)));
+        let (prints, postings, heads) = (Prints::of(prints), Vec::new(), Vec::new());
+        let mut segment = Self { lists, postings, heads, words: Vec::new(), index, prints, columns };
         segment.invert(&records, reader.max_doc());
         segment.accompany(&records, reader.max_doc());
         Ok(segment)

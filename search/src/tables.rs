@@ -24,7 +24,7 @@ const FIRMS: &str = include_str!("../data/firms.txt");
 const BUSINESS_RARITY: u16 = 550;
 /// Rarer words of firms are names.
 const FIRMS_RARITY_MAX: u16 = 1_100;
-const TITLE_RARITY: u16 = 150;
+const TITLE_RARITY: u16 = 700;
 const INITIAL_RARITY: u16 = 150;
 const PARTICLE_RARITY: u16 = 30;
 /// A particle that is a family name too.
@@ -44,7 +44,7 @@ pub enum Class {
     Particle,
     /// `ltd`, `gmbh` ...
     LegalForm,
-    /// A title that stands in names too.
+    /// A title that stands in names too: it says something where it is met, and nothing where it is not.
     Title,
     /// A single letter.
     Initial,
@@ -58,14 +58,9 @@ impl Class {
         matches!(self, Self::Name | Self::Business | Self::Number)
     }
 
-    /// Whether tokens of the class are written together with a name by some: `Hafizmakhluf`.
-    pub fn written_together(self) -> bool {
-        self.compared() || self == Self::Title
-    }
-
     /// Whether tokens of the class are compared with others than themselves.
     pub fn compared(self) -> bool {
-        matches!(self, Self::Name | Self::Business)
+        matches!(self, Self::Name | Self::Business | Self::Title)
     }
 }
 
@@ -87,7 +82,7 @@ pub struct Tables {
 
 impl Tables {
     /// Raised with every change of the tables or of how names become keys: an index of another version is rebuilt.
-    pub const VERSION: u32 = 9;
+    pub const VERSION: u32 = 10;
 
     /// The tables that the crate carries.
     pub fn standard() -> Self {
@@ -215,6 +210,11 @@ impl Tables {
             Class::Number => (text.len() * DIGIT_RARITY).min(NUMBER_RARITY_MAX) as u16,
         };
         (rarity, rarity)
+    }
+
+    /// Whether a word is one that people are known to bear.
+    pub(crate) fn is_borne(&self, text: &str) -> bool {
+        self.learned.is_borne(text)
     }
 
     /// The classes of equal names that a token is in, in their order.

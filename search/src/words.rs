@@ -26,7 +26,7 @@ pub enum Kind {
     Single,
     /// Neighbours, written together.
     Joined,
-    /// Without the particle that it begins with.
+    /// Without the particle that it begins with, or with the `Abdul` that it is often written without.
     Stripped,
 }
 
@@ -75,7 +75,8 @@ impl Reading {
             words.push(Word { asked, kind: Kind::Single, from, len: 1, loss: 0, counts, parts, made_into });
         }
         for from in 0..words.len() {
-            if let Some(token) = stripped(&words[from].asked.token, tables) {
+            let own = &words[from].asked.token;
+            if let Some(token) = stripped(own, tables).or_else(|| with_abdul(own, tables)) {
                 let Word { from, len, .. } = words[from];
                 let asked = Asked::new(token, false, tables);
                 words.push(Word::made(asked, Kind::Stripped, (from, len)));
@@ -189,4 +190,16 @@ fn stripped(token: &Token, tables: &Tables) -> Option<Token> {
     }
     let rest = WRITTEN_TOGETHER.iter().find_map(|particle| token.text.strip_prefix(particle))?;
     Some(Token::of(rest, tables)).filter(|token| rest.len() >= STRIPPED_FROM && token.class == Class::Name)
+}
+
+/// `Abdul Majid` of `Majid`, where people are called so. It says no more than what was asked.
+fn with_abdul(token: &Token, tables: &Tables) -> Option<Token> {
+    let text = format!("abdul{}", token.text);
+    if token.script != Script::Latin || token.text.len() < STRIPPED_FROM || !tables.is_borne(&text) {
+        return None;
+    }
+    let mut longer = Token::of(&text, tables);
+    longer.rarity = longer.rarity.min(token.rarity);
+    longer.letters_rarity = longer.rarity;
+    Some(longer)
 }

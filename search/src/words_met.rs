@@ -5,11 +5,12 @@ use model::lookout::Lookout;
 use model::screen::{Evidence, Query, WordHow, WordMet};
 use unicode_normalization::UnicodeNormalization;
 
-use crate::align::{Met, carries, overlap};
+use crate::align::{Alignment, Met, carries, first, overlap};
+use crate::copy::Slip;
 use crate::normalise::{OF_PARTICLES, Token};
 use crate::pair::{How, Shape, spelt_alike, variant};
 use crate::prepared::{PreparedName, PreparedQuery, PreparedRecord};
-use crate::score::{LEFT_MAX, NameFound, left_bits, met_bits};
+use crate::score::{Copied, LEFT_MAX, Left, NameFound, left_bits, met_bits};
 use crate::script::{self, Script};
 use crate::tables::{Class, Tables};
 use crate::written::written;
@@ -56,9 +57,12 @@ impl<'a> WordTeller<'a> {
         let asked = &self.prepared.readings[found.reading].tokens;
         let (asked_words, held_words) = (self.asked(found.reading), words_of(name, lookout, tables));
         let alignment = &found.alignment;
+        if let Some(copy) = found.copy.filter(|_| found.told_as_copy) {
+            return of_copy(copy, alignment, (asked, asked_words), &held_words);
+        }
         let open =
             |at: usize, part: fn(&Met) -> (usize, usize)| !alignment.met.iter().any(|met| overlap(part(met), (at, 1)));
-        let (each_asked, each_held) = left_bits(alignment);
+        let (of_asked, of_held) = left_bits(alignment);
         let mut told: Vec<(usize, WordMet)> = Vec::new();
         let mut before: Option<usize> = None;
         for met in &alignment.met {
@@ -70,16 +74,14 @@ impl<'a> WordTeller<'a> {
             if counts {
                 before = Some(met.held.0);
             }
-            let bits = met_bits(met, counts);
+            let bits = met_bits(met, &tokens[0], counts);
             told.push((met.asked.0, WordMet { asked: word, found: other, how, edits, bits, swapped }));
         }
         let mut counted = 0;
         for at in (0..asked.len()).filter(|at| open(*at, |met| met.asked)) {
             if carries(asked, &asked[at]) {
-                told.push((
-                    at,
-                    left_over(WordHow::Missing, &asked_words[at], of_left(&asked[at], &mut counted, each_asked)),
-                ));
+                let bits = of_left(asked, at, &mut counted, &of_asked);
+                told.push((at, left_over(WordHow::Missing, &asked_words[at], bits)));
             } else if asked[at].class == Class::Initial {
                 told.push((at, left_over(WordHow::Missing, &asked_words[at], 0)));
             }
@@ -90,24 +92,55 @@ impl<'a> WordTeller<'a> {
             (0..name.tokens.len()).filter(|at| carries(&name.tokens, &name.tokens[*at]) && open(*at, |met| met.held));
         counted = 0;
         for at in held_left {
-            let bits = of_left(&name.tokens[at], &mut counted, each_held);
+            let bits = of_left(&name.tokens, at, &mut counted, &of_held);
             told.push((asked.len(), left_over(WordHow::Extra, &held_words[at], bits)));
         }
         told.into_iter().map(|(_, word)| word).collect()
     }
 }
 
+/// The words of a copy that are the same, and in the place of the first other one all others as one pair. Where that would leave
+/// one side of the pair empty, the whole names are the pair.
+fn of_copy(
+    Copied { slip, turned: swapped, .. }: Copied,
+    alignment: &Alignment,
+    (tokens, asked): (&[Token], &[String]),
+    held: &[String],
+) -> Vec<WordMet> {
+    let is_same = |met: &&Met| met.likeness.how == How::Same && bare(&asked[met.asked.0]) == bare(&held[met.held.0]);
+    let mut same: Vec<&Met> = alignment.met.iter().filter(is_same).collect();
+    if same.len() == asked.len() || same.len() == held.len() {
+        same.clear();
+    }
+    let others = |words: &[String], part: fn(&Met) -> usize| {
+        let others = (0..words.len()).filter(|at| !same.iter().any(|met| part(met) == *at));
+        others.map(|at| &*words[at]).collect::<Vec<_>>().join(" ")
+    };
+    let (how, edits) = if slip == Slip::None { (WordHow::TogetherOrApart, 0) } else { (WordHow::TypingError, 1) };
+    let (word, found) = (others(asked, |met| met.asked.0), others(held, |met| met.held.0));
+    let tell = |met: &&Met| {
+        let (token, found) = (&tokens[met.asked.0], held[met.held.0].clone());
+        let bits = met_bits(met, token, carries(tokens, token));
+        WordMet { asked: asked[met.asked.0].clone(), found, how: WordHow::Same, edits: 0, bits, swapped: false }
+    };
+    let mut told: Vec<WordMet> = same.iter().map(tell).collect();
+    let before = same.iter().zip(0..).take_while(|(met, at)| met.asked.0 == *at).count();
+    told.insert(before, WordMet { asked: word, found, how, edits, bits: 0, swapped });
+    told
+}
+
 fn range((from, length): (usize, usize)) -> std::ops::Range<usize> {
     from..from + length
 }
 
-/// What a word takes that met none: business words nothing, others as long as no more of them counted than may.
-fn of_left(token: &Token, counted: &mut u32, each: i32) -> i32 {
-    if token.class == Class::Business || *counted == LEFT_MAX {
-        return 0;
+/// What a word takes that met none, after so many that counted.
+fn of_left(tokens: &[Token], at: usize, counted: &mut u32, left: &Left) -> i32 {
+    let as_first = if at == first(tokens).0 { left.first } else { 0 };
+    if tokens[at].class == Class::Business || *counted == LEFT_MAX {
+        return as_first;
     }
     *counted += 1;
-    each
+    left.each + as_first
 }
 
 fn left_over(how: WordHow, word: &str, bits: i32) -> WordMet {

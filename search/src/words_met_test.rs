@@ -71,6 +71,17 @@ fn the_original_form_is_told_where_it_met_and_a_family_name_that_the_full_form_l
     assert_eq!(shown(&told("Petrov Ivan", &record).1), "Petrov~Petrov same; Ivan~Ivan same swapped");
 }
 
+#[test]
+fn of_a_copy_whose_words_do_not_meet_the_same_words_are_told_and_the_rest_as_one() {
+    for (asked, held, expected) in [
+        ("Mohamad Nouredfine", "Mohamad Noureddine", "Mohamad~Mohamad same; Nouredfine~Noureddine typing-error 1"),
+        ("Adel Bensoltane", "Adel Ben Soltane", "Adel~Adel same; Bensoltane~Ben Soltane together-or-apart"),
+        ("Wang Ti", "Di Wang", "Wang~Wang same; Ti~Di typing-error 1 swapped"),
+    ] {
+        assert_eq!(shown(&told(asked, &lookout(held, None, None)).1), expected);
+    }
+}
+
 /// So that an officer adds them up: what words add and take is what the name says, but for what is of no word.
 fn adds_up(scored: &Scored, words: &[WordMet]) -> Result<(), TestCaseError> {
     let Some(found) = scored.name.as_ref().filter(|found| found.alignment.words > 0) else { return Ok(()) };
@@ -95,8 +106,14 @@ proptest! {
         held in "(Ivan|John|Smyth|Zawahri|Ali|K|bin|Honcharenko|Escobar|Vanderberg)( (Ivan|Jon|Smith|Zawahiri|Mohammed|J|al|Escobar|Berg)){0,8}",
     ) {
         let (scored, words) = told(&asked, &lookout(&held, None, None));
-        adds_up(&scored, &words)?;
         let Some(found) = &scored.name else { return Ok(()) };
+        if found.told_as_copy {
+            for (name, told) in [(&asked, words.iter().map(|word| &*word.asked).collect::<Vec<_>>()), (&held, words.iter().map(|word| &*word.found).collect())] {
+                prop_assert_eq!(told.join(" ").len(), name.len(), "{:?}", words);
+            }
+            return Ok(());
+        }
+        adds_up(&scored, &words)?;
         let count = |how: WordHow| words.iter().filter(|word| word.how == how).count();
         // Initials that met none are told and take nothing.
         let initials = words.iter().filter(|word| word.how == WordHow::Missing && word.bits == 0).count();

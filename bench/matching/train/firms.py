@@ -18,8 +18,11 @@ import re
 import unicodedata
 
 # Kinds of the forms that say nothing of what a firm is called; foundations, banks and the like are names.
-KINDS = {"LLC": "llc", "JSC": "jsc", "LP": "lp", "LLP": "lp", "GP": "lp", "SP": "sp", "COOP": "coop", "JV": "jv", "SOE": "soe",
+KINDS = {"LLC": "llc", "JSC": "jsc", "LP": "lp", "LLP": "lp", "GP": "lp", "SP": "sp", "COOP": "coop", "JV": "jv", "SOE": "stateowned",
          None: "form"}
+# Forms as lists write them that are too short for the rule below. Left apart, their letters would be taken for initials.
+WRITTEN = {"sa de c v": "jsc", "s a de c v": "jsc", "sa de cv": "jsc", "sab de c v": "jsc", "s de r l": "llc",
+           "s de rl": "llc", "s p r de r l": "llc", "s p r de r i": "llc", "s en c": "lp", "sp z o o": "llc"}
 PHRASE_WORDS = range(2, 9)
 # Letters of all words together: of fewer, only initials are a form (`s a r l`).
 PHRASE_LETTERS = 8
@@ -50,7 +53,7 @@ def dotted(alias):
 
 def phrases(forms):
     """phrase -> kind."""
-    found = {}
+    found = dict(WRITTEN)
     for form in forms:
         kind = form.get("generic")
         if kind not in KINDS:

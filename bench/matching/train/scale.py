@@ -16,7 +16,7 @@ SCORE = pathlib.Path(__file__).resolve().parents[3] / "search" / "src" / "score.
 def scale():
     """The scale as it stands: bits, score."""
     text = SCORE.read_text(encoding="utf-8").split("const SCALE", 1)[1].split("];", 1)[0]
-    pairs = re.findall(r"\(([\d_]+), ([\d_]+)\)", text)
+    pairs = re.findall(r"\((-?[\d_]+), ([\d_]+)\)", text)
     return [(int(bits.replace("_", "")) / 100, int(score.replace("_", "")) / 1e6) for bits, score in pairs]
 
 

@@ -1,0 +1,121 @@
+//! The words of the dictionary that the words of a question meet. A frequent word is near to a thousand rare ones, and comparing
+//! them is most of a lookup; yet a rare word that is too little alone matters only in a record that has something else for the
+//! question. Its few records say so at a glance, and the others are never compared.
+
+use crate::birth::Hint;
+use crate::bound::{self, Held};
+use crate::candidate::Found;
+use crate::dictionary::{Dictionary, WordId};
+use crate::keys;
+use crate::prepared::PreparedQuery;
+use crate::segment::{MANY_WORDS, Mark, Posting, Segment, mark};
+use crate::tables::Tables;
+use crate::words::{Reading, Word};
+
+/// Records of a word in a segment beyond which it is compared without a look at them.
+const FEW: usize = 48;
+
+/// Words of the dictionary that a word of the question meets.
+#[derive(Default)]
+pub struct Meets {
+    /// With what it finds in them, the least first.
+    pub held: Vec<(WordId, Found)>,
+    /// Pairs of words of which a record must have both.
+    pub apart: Vec<(Vec<WordId>, Vec<WordId>)>,
+    /// The initial that may stand for it.
+    pub initial: Option<WordId>,
+}
+
+/// Where the words of a question are looked for.
+pub struct Near<'a> {
+    pub query: &'a PreparedQuery,
+    pub dictionary: &'a Dictionary,
+    pub segments: Vec<&'a Segment>,
+    pub tables: &'a Tables,
+    /// Whether somebody still waits for the answer.
+    pub waits: &'a dyn Fn() -> bool,
+}
+
+/// A bit for each mark.
+struct Marks(Box<[u64; (1 << Mark::BITS) / 64]>);
+
+impl Marks {
+    fn new() -> Self {
+        Self(Box::new([0; _]))
+    }
+
+    fn has(&self, mark: Mark) -> bool {
+        self.0[usize::from(mark / 64)] >> (mark % 64) & 1 == 1
+    }
+
+    fn add(&mut self, mark: Mark) {
+        self.0[usize::from(mark / 64)] |= 1 << (mark % 64);
+    }
+}
+
+impl Near<'_> {
+    /// What each word of a reading meets, but for words that are in no candidate; none when nobody waits any more.
+    pub fn meets(&self, reading: &Reading) -> Option<Vec<Meets>> {
+        let mut all: Vec<Meets> = reading.words.iter().map(|word| self.in_other_ways(word)).collect();
+        let near = reading.words.iter().map(|Word { asked, .. }| {
+            (self.waits)().then(|| self.dictionary.found_near(&keys::of_asked(&asked.token, self.tables), &asked.token))
+        });
+        let mut near: Vec<Vec<WordId>> = near.collect::<Option<_>>()?;
+        let (mut any, mut twice) = (Marks::new(), Marks::new());
+        let apart = all.iter().flat_map(|meets| &meets.apart).flat_map(|(one, other)| one.iter().chain(other));
+        for id in near.iter().flatten().chain(apart).chain(all.iter().flat_map(|meets| &meets.initial)) {
+            let marks = if any.has(mark(*id)) { &mut twice } else { &mut any };
+            marks.add(mark(*id));
+        }
+        any.add(MANY_WORDS);
+        for (at, (near, meets)) in near.iter_mut().zip(&mut all).enumerate() {
+            (self.waits)().then_some(())?;
+            if !self.may_be_enough(reading, at) {
+                self.keep_accompanied(near, &any, &twice);
+            }
+            self.dictionary.fetch(near);
+            let found = near.iter().map(|id| (*id, self.dictionary.find(*id, &reading.words[at], self.tables)));
+            meets.held = found.filter(|(_, found)| found.bits > 0).collect();
+            meets.held.sort_unstable_by_key(|(id, found)| (found.bits, *id));
+        }
+        Some(all)
+    }
+
+    /// Whether a record may be a candidate in which one word finds all that it can and no other anything, with no date for it.
+    fn may_be_enough(&self, reading: &Reading, at: usize) -> bool {
+        let initial = |word: &Word| Found { initial: word.is_initial_of(u32::MAX), ..Found::default() };
+        let mut found: Vec<Found> = reading.words.iter().map(initial).collect();
+        found[at].bits = reading.words[at].asked.token.rarity.into();
+        bound::most(reading, &found, Held::ANY, false) >= self.query.need(None)
+    }
+
+    /// Keeps the words that are met in two ways, and those of a record with another word that is met or a date that may speak for it.
+    fn keep_accompanied(&self, words: &mut Vec<WordId>, any: &Marks, twice: &Marks) {
+        let born = Hint::of(self.query.birth_date.into_iter());
+        let more = |posting: &Posting| posting.company.iter().any(|mark| any.has(*mark)) || born.may_gain(posting.born);
+        let mut kept: Vec<bool> = words.iter().map(|word| twice.has(mark(*word))).collect();
+        for segment in &self.segments {
+            // Lists, then their records are fetched together, as each by itself would be waited for.
+            let lists: Vec<&[Posting]> = words.iter().map(|word| segment.postings(*word)).collect();
+            std::hint::black_box(lists.iter().filter_map(|list| list.first()).fold(0, |all, first| all ^ first.record));
+            for (kept, list) in kept.iter_mut().zip(lists) {
+                *kept = *kept || list.len() > FEW || list.iter().any(more);
+            }
+        }
+        let mut kept = kept.into_iter();
+        words.retain(|_| kept.next() == Some(true));
+    }
+
+    /// What a word meets in two parts, and as an initial.
+    fn in_other_ways(&self, word: &Word) -> Meets {
+        let held = |folded: &str| {
+            let mut found = self.dictionary.found(&[keys::of_folded(folded)]);
+            found.retain(|id| self.dictionary.folds_to(*id, folded));
+            Some(found).filter(|found| !found.is_empty())
+        };
+        let apart = word.parts.iter().filter_map(|(one, other)| Some((held(one)?, held(other)?))).collect();
+        let initial = word.asked.token.text.chars().next().map(String::from);
+        let initial = initial.filter(|initial| word.begins_with(initial));
+        Meets { held: Vec::new(), apart, initial: initial.and_then(|initial| self.dictionary.number(&initial)) }
+    }
+}

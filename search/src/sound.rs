@@ -1,0 +1,126 @@
+//! How a Latin word sounds, so roughly that the schemes of romanisation agree: `Gorbachev`, `Gorbatschow` and `Harbachou`,
+//! which are too many letters apart for the channel. Vowels are one sound, and so are hissing and guttural consonants.
+//!
+//! Letters that languages read differently (`ch`, `j`, `w`) give a word two sounds; words sound alike that share one.
+
+/// Who reads a word.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Reader {
+    /// English and French spellings, and Belarusian ones.
+    Western,
+    /// German and Slavic ones.
+    Central,
+}
+
+const VOWEL: u8 = b'a';
+
+/// The two sounds of a word of `a` to `z`; of most words they are the same.
+pub fn sounds(latin: &str) -> [Vec<u8>; 2] {
+    [Reader::Western, Reader::Central].map(|reader| {
+        let (mut sound, mut rest) = (Vec::with_capacity(latin.len()), latin.as_bytes());
+        while !rest.is_empty() {
+            let (heard, taken) = next(rest, reader, sound.last().copied());
+            for one in heard {
+                if sound.last() != Some(one) {
+                    sound.push(*one);
+                }
+            }
+            rest = &rest[taken..];
+        }
+        sound
+    })
+}
+
+/// How the first letters sound after what was heard last, and how many they are.
+fn next(rest: &[u8], reader: Reader, last: Option<u8>) -> (&[u8], usize) {
+    let (western, first) = (reader == Reader::Western, last.is_none());
+    let after_consonant = last.is_some_and(|last| last != VOWEL);
+    match rest {
+        [b't', b's', b'c', b'h', ..] => (b"s", 4),
+        [b't' | b's', b'c', b'h', ..] | [b'd', b'z' | b's', b'h', ..] => (b"s", 3),
+        [b't', b's' | b'z', ..] | [b'd', b'j', ..] => (b"s", 2),
+        [b'h', b's', ..] if first => (b"s", 2),
+        [b'd', b'z', ..] => (b"d", 2),
+        // One sound, or two syllables of Chinese would be enough.
+        [b'n', b'g', next @ ..] if !next.first().is_some_and(|next| b"aeiouy".contains(next)) => (b"N", 2),
+        [b'p', b'h', ..] => (b"f", 2),
+        [b'f', b'f'] => (b"v", 2),
+        [b'c', b'h', ..] => (if western { b"s" } else { b"k" }, 2),
+        [b'c', b'k', ..] if western => (b"k", 2),
+        [b'c', b'e' | b'i' | b'y', ..] => (b"s", 1),
+        [b'c', ..] => (if western { b"k" } else { b"s" }, 1),
+        [b'x', ..] => (if first { b"s" } else { b"ks" }, 1),
+        [b'z', ..] => (b"s", 1),
+        [b'g' | b'q', ..] => (b"k", 1),
+        [b'h', ..] if matches!(last, Some(b'k' | b's' | b't' | b'd' | b'b' | b'p')) => (b"", 1),
+        [b'h'] if western => (b"", 1),
+        [b'h', ..] => (b"k", 1),
+        [b'j', ..] => (if western { b"s" } else { b"a" }, 1),
+        [b'w', ..] => (if western { b"a" } else { b"v" }, 1),
+        [b'u', b'l', b'a', ..] if western && first => (b"v", 1),
+        [b'a' | b'e' | b'o', b'u'] | [b'a' | b'e', b'u', b'l' | b'n' | b's', ..] if western => (b"av", 2),
+        [b'e'] | [b'e', b'r'] if western && after_consonant => (b"", 1),
+        [b'a' | b'e' | b'i' | b'o' | b'u' | b'y', ..] => (b"a", 1),
+        _ => (&rest[..1], 1),
+    }
+}
+
+/// Sounds from which a word is told from others by them: `Hassan` and `Hussein` have the same five, and so have hundreds.
+pub const SOUNDS_FROM: usize = 6;
+
+/// Two bytes for each sound of a word, by which most words are told at a glance not to sound alike; 0 for one too short.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Marks([u16; 2]);
+
+impl Marks {
+    /// Of a word of `a` to `z`.
+    pub fn of(latin: &str) -> Self {
+        let mark = |sound: &[u8]| sound.iter().fold(0u16, |mark, one| mark.wrapping_mul(251) ^ u16::from(*one)).max(1);
+        Self(sounds(latin).map(|sound| if sound.len() < SOUNDS_FROM { 0 } else { mark(&sound) }))
+    }
+
+    /// `false` is sure.
+    pub fn may_be_alike(self, other: Self) -> bool {
+        self.0.iter().any(|mark| *mark != 0 && other.0.contains(mark))
+    }
+}
+
+/// How many sounds two words have that sound alike.
+pub fn alike(one: &str, other: &str) -> Option<usize> {
+    let others = sounds(other);
+    let shared = sounds(one).into_iter().filter(|sound| others.contains(sound));
+    shared.map(|sound| sound.len()).filter(|length| *length >= SOUNDS_FROM).max()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn schemes_of_romanisation_sound_alike_and_other_names_do_not() {
+        for (one, other) in [
+            ("gorbachev", "gorbatschow"),
+            ("gorbachev", "harbachou"),
+            ("gorbachev", "gorbatchoff"),
+            ("yeliseyev", "jelissejew"),
+            ("potanin", "potanine"),
+            ("khrushchev", "chruschtschow"),
+            ("vladimirovich", "uladzimiravich"),
+            ("alexander", "oleksandr"),
+            ("gaddafi", "qadhafi"),
+            ("jamaluddin", "djamaleddine"),
+        ] {
+            assert!(alike(one, other).is_some(), "{one} {other}");
+            assert!(Marks::of(one).may_be_alike(Marks::of(other)), "{one} {other}");
+        }
+        for (one, other) in [
+            ("gorbachev", "gorbunov"),
+            ("petrov", "petra"),
+            ("hassan", "hussein"),
+            ("yongshan", "yongchun"),
+            ("martin", "marten2"),
+        ] {
+            assert_eq!(alike(one, other), None, "{one} {other}");
+        }
+    }
+}

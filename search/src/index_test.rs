@@ -205,6 +205,12 @@ fn the_index_is_the_predicate() {
     }
 }
 
+#[test]
+fn a_character_of_han_is_no_initial() {
+    let steps = vec![Step::Put(0, vec!["习近平".into()], None, None)];
+    follows_the_predicate(steps, vec![(Some("习近平 xi".into()), None, None, false, 0)]).expect("the same candidates");
+}
+
 /// Beyond what a property has time for: more than one window of records, and frequent words of which only some are read.
 #[test]
 fn a_long_list_is_the_predicate() {

@@ -1,6 +1,7 @@
 //! Looking a question up in an index: first the words that are near its words, from the dictionary, then in each segment the
-//! records that hold them, and those of whose names it may be a copy. Records that hold frequent words alone (`mohammed`) are not read where such words could not reach
-//! the threshold together. A list says of each record which other words it has, so that no two lists are intersected.
+//! records that hold them, and those of whose names it may be a copy. Records that hold frequent words alone (`mohammed`) are
+//! not read where such words could not reach the threshold together. A list says of each record which other words it has, so that
+//! no two lists are intersected.
 //!
 //! Exact: finds the records that `candidate::is_candidate` says, of all segments and of those that are sought, and no other.
 //! What one record may score never depends on another one, so that what is hidden changes nothing of what is found.

@@ -114,7 +114,7 @@ impl Near<'_> {
             Some(found).filter(|found| !found.is_empty())
         };
         let apart = word.parts.iter().filter_map(|(one, other)| Some((held(one)?, held(other)?))).collect();
-        let initial = word.asked.token.text.chars().next().map(String::from);
+        let initial = word.asked.token.text.chars().next().filter(char::is_ascii_lowercase).map(String::from);
         let initial = initial.filter(|initial| word.begins_with(initial));
         Meets { held: Vec::new(), apart, initial: initial.and_then(|initial| self.dictionary.number(&initial)) }
     }

@@ -12,6 +12,8 @@ enum Reader {
     Central,
 }
 
+/// Sounds from which a word is told from others by them: `Hassan` and `Hussein` have the same five.
+pub const SOUNDS_FROM: usize = 6;
 const VOWEL: u8 = b'a';
 
 /// The two sounds of a word of `a` to `z`; of most words they are the same.
@@ -64,9 +66,6 @@ fn next(rest: &[u8], reader: Reader, last: Option<u8>) -> (&[u8], usize) {
         _ => (&rest[..1], 1),
     }
 }
-
-/// Sounds from which a word is told from others by them: `Hassan` and `Hussein` have the same five, and so have hundreds.
-pub const SOUNDS_FROM: usize = 6;
 
 /// Two bytes for each sound of a word, by which most words are told at a glance not to sound alike; 0 for one too short.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]

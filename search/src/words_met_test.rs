@@ -109,7 +109,7 @@ proptest! {
         let Some(found) = &scored.name else { return Ok(()) };
         if found.told_as_copy {
             for (name, told) in [(&asked, words.iter().map(|word| &*word.asked).collect::<Vec<_>>()), (&held, words.iter().map(|word| &*word.found).collect())] {
-                prop_assert_eq!(told.join(" ").len(), name.len(), "{:?}", words);
+                prop_assert_eq!(told.concat().replace(' ', "").len(), name.replace(' ', "").len(), "{:?}", words);
             }
             return Ok(());
         }

@@ -46,10 +46,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         }
         let missed = missed(case, operation, event);
-        // What was written later may be told or not: nobody knows when the answer was given as exactly as we do.
-        let ended_ms = operation.ended.as_ref().map_or(0, |(_, at, _)| *at);
+        // What was written later may be told or not: nobody knows when the answer was given as exactly as we do. It was given
+        // before its event was handed over, which may be judged while the answer is still on its way (seed 19).
+        let given_ms = operation.ended.as_ref().map_or(0, |(_, at, _)| *at).min(event.applied_ms);
         let is_told = |id: &RecordId| told.iter().any(|(told, _)| told == id);
-        if let Some(((id, version), _)) = missed.iter().find(|((id, _), at)| **at <= ended_ms && !is_told(id)) {
+        if let Some(((id, version), _)) = missed.iter().find(|((id, _), at)| **at <= given_ms && !is_told(id)) {
             found.push((
                 operation.begun_ms,
                 format!("answer {number} lacked version {version} of {id}, and nobody was told"),

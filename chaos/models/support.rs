@@ -339,7 +339,11 @@ impl Stock {
             | Write::DeleteUnjudged(..) => unreachable!("no islands"),
             Write::PutLevel(_) => unreachable!("there is one version"),
             Write::PutPlacement(..) => unreachable!("nothing is placed"),
-            Write::PutScale(_) | Write::PutHeld(..) | Write::PutRow(_) | Write::DeleteRow(_) => {
+            Write::PutScale(_)
+            | Write::PutAuditGroups(_)
+            | Write::PutHeld(..)
+            | Write::PutRow(_)
+            | Write::DeleteRow(_) => {
                 unreachable!("the model of a move copies by itself")
             }
             Write::PutAgency(_)
@@ -450,6 +454,9 @@ impl PeopleView for Stock {
 impl SlotView for Stock {
     fn scale(&self) -> Read<Scale> {
         Ok(Scale::default())
+    }
+    fn audit_groups(&self) -> Read<model::audit::groups::AuditGroups> {
+        Ok(Default::default())
     }
     fn held(&self, _: SlotId) -> Read<Option<scale::Held>> {
         Ok(None)

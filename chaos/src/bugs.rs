@@ -87,6 +87,8 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::NewRowsBeforeTheirLevel => &["SameState"],
         Bug::SequencesStayBehind => &["OutboxOnce", "NoUnauditedAnswer", "ExactlyOnce"],
         Bug::BackupWithoutBarrier | Bug::LanesNotMended => &["Restored"],
+        Bug::NoOtherLogStandsIn => &["Available", "Live", "Islands"],
+        Bug::ReceiptNamesTheHomeLog => &["NoUnauditedAnswer"],
         Bug::TokensStayBehind | Bug::EveryCopyAnswers => &["NoMissedLookout", "TwoWorlds"],
     }
 }

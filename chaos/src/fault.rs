@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::brink::Step;
 use crate::disk::Left;
+use crate::drive::STEADY_AFTER_MS;
 use crate::process::Standstill;
 use crate::rng::Rng;
 use crate::world::{Port, World};
@@ -190,10 +191,21 @@ pub enum Kind {
     },
     /// An operator stops the move.
     StopMove,
+    /// An operator adds an audit group for a region.
+    AddAuditGroup {
+        number: u16,
+        region: u64,
+    },
+    /// As few machines lose power as cost `audit-1` its quorum.
+    LoseAuditGroup {
+        down_ms: u64,
+    },
 }
 
 /// Of a hundred worlds whose nodes all have this program, in so many slots move.
 const SCALED_PERCENT: u64 = 40;
+/// In so many audit groups are added.
+const AUDIT_GROUPS_PERCENT: u64 = 40;
 
 impl Kind {
     /// The fault's name, as `report` counts it.
@@ -240,6 +252,8 @@ impl Kind {
             Self::AddGroup => "group added",
             Self::MoveSlots { .. } => "slots to be moved",
             Self::StopMove => "move stopped",
+            Self::AddAuditGroup { .. } => "audit group added",
+            Self::LoseAuditGroup { .. } => "audit group lost",
         }
     }
 
@@ -274,6 +288,8 @@ impl Kind {
             | Self::RaiseLevel
             | Self::Place { .. }
             | Self::AddGroup
+            | Self::AddAuditGroup { .. }
+            | Self::LoseAuditGroup { .. }
             | Self::MoveSlots { .. }
             | Self::StopMove => false,
         }
@@ -378,6 +394,27 @@ pub fn scale_out(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let back = moved(rng.below(added.into()) as u16, format!("{}-1023", rng.between(700, 960)));
     kinds.extend(rng.percent(60).then(|| (rng.between(10_000, world.faulty_ms * 2 / 3), back)));
     kinds.into_iter().map(|(after, kind)| Fault { at_ms: at_ms + after, kind }).collect()
+}
+
+/// One or two regions are given an audit group. Where the other groups have voters enough to bear it, the first is lost after all other
+/// faults, for so long that all must be answered without it.
+pub fn audit_groups(world: &World, rng: &mut Rng) -> Vec<Fault> {
+    // Its three voters outlive one that leaves; operators here do not place anew after that.
+    let leaving = (1..=world.nodes).filter(|node| world.faults.iter().any(|fault| fault.kind.ends(*node))).count();
+    if world.upgraded || leaving > 1 || !rng.percent(AUDIT_GROUPS_PERCENT) {
+        return Vec::new();
+    }
+    let (at_ms, region) =
+        (rng.between(world.settle_ms, world.settle_ms + world.faulty_ms / 3), rng.below(world.regions));
+    let mut faults = vec![Fault { at_ms, kind: Kind::AddAuditGroup { number: 1, region } }];
+    let second = Kind::AddAuditGroup { number: 2, region: rng.below(world.regions) };
+    faults.extend(rng.percent(30).then(|| Fault { at_ms: at_ms + rng.between(1, 8_000), kind: second }));
+    let is_placed = world.faults.iter().any(|fault| matches!(fault.kind, Kind::Place { .. }));
+    if world.nodes >= 5 && !is_placed && !changes_members(world) && !world.port.is_some_and(|port| port.spared) {
+        let at_ms = world.settle_ms + world.faulty_ms + 3_000;
+        faults.push(Fault { at_ms, kind: Kind::LoseAuditGroup { down_ms: STEADY_AFTER_MS + 7_000 } });
+    }
+    faults
 }
 
 /// Keys of data and the root key are replaced, and everything is sealed anew while the rest goes on.

@@ -40,6 +40,11 @@ pub fn keyring() -> Keyring {
     Keyring::of(first.followed_by([8; 32]).unwrap_or(first))
 }
 
+/// The name of a region.
+pub fn region(number: u64) -> String {
+    format!("region-{number}")
+}
+
 /// A node's address.
 pub fn address(node: u64) -> String {
     format!("node-{node}:{PORT}")
@@ -117,7 +122,7 @@ pub fn config(world: &World, node: u64, join: Option<String>) -> Config {
         http: None,
         start,
         keyring: keyring(),
-        region: format!("region-{}", world.region(node)),
+        region: region(world.region(node)),
         zone: format!("zone-{}", node % 2),
         port: if world.port.is_some_and(|port| port.node == node) { people::STATION } else { "none" }.to_string(),
         island: Default::default(),

@@ -208,6 +208,7 @@ impl World {
         world.upgraded = world.port.is_none() && Rng::new(seed, 16).percent(UPGRADED_PERCENT);
         world.faults.extend(fault::upgrade(&world, &mut Rng::new(seed, 17)));
         world.faults.extend(fault::scale_out(&world, &mut Rng::new(seed, 18)));
+        world.faults.extend(fault::audit_groups(&world, &mut Rng::new(seed, 21)));
         world.faults.sort_by_key(|fault| fault.at_ms);
         world
     }

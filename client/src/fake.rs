@@ -217,7 +217,7 @@ impl UnaryService<v1::ScreenRequest> for Screening {
             let user = request.metadata().get(proto::metadata::USER).expect("user").to_str().expect("text").to_string();
             assert!(request.metadata().get("grpc-timeout").is_some());
             let partial = served.fake.is_next_part(&served.node);
-            let audit = Some(v1::AuditRef { receipt: "cd".into(), released_by: "quorum".into() });
+            let audit = Some(v1::AuditRef { receipt: "cd".into(), released_by: "quorum".into(), group: String::new() });
             served.meet(user, v1::ScreenResponse { partial, audit, ..Default::default() }).await
         })
     }

@@ -31,6 +31,15 @@ impl Client {
         self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::PlacementStatusRequest {}, send).await
     }
 
+    /// Adds an audit group for a region.
+    pub async fn add_audit_group(
+        &self,
+        message: v1::AddAuditGroupRequest,
+    ) -> Result<v1::AddAuditGroupResponse, ClientError> {
+        let send = |channel, request| async move { PlacementClient::new(channel).add_audit_group(request).await };
+        self.unary(self.change(), message, send).await
+    }
+
     /// The cluster's feature level, and which levels its nodes know.
     pub async fn upgrade_status(&self) -> Result<v1::UpgradeResponse, ClientError> {
         let send = |channel, request| async move { UpgradesClient::new(channel).status(request).await };

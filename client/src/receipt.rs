@@ -20,6 +20,8 @@ pub struct Receipt<'a> {
     pub call: &'a str,
     /// The hash of the event's leaf, 64 hexadecimal digits.
     pub receipt: &'a str,
+    /// The audit group whose log has it; empty: `audit-0`.
+    pub group: &'a str,
 }
 
 /// Where receipts are kept. The answer waits for it and does not depend on it: whoever cannot keep one has to say so himself.
@@ -38,7 +40,7 @@ impl Client {
     pub(crate) fn keep_receipt(&self, answer: &impl Answer) {
         let Some((receipts, (call, audit))) = self.receipts.as_ref().zip(answer.evidence()) else { return };
         if !TO_VERIFY.contains(&call) {
-            receipts.keep(&Receipt { at: self.shared.clock.now(), call, receipt: &audit.receipt });
+            receipts.keep(&Receipt { at: self.shared.clock.now(), call, receipt: &audit.receipt, group: &audit.group });
         }
     }
 }
@@ -70,7 +72,7 @@ mod tests {
         let client = client(&fake, Duration::from_secs(5)).keeping(kept.clone());
         client.giving_way().screen(v1::ScreenRequest::default()).await.expect("answered");
         client.create_lookout(v1::CreateLookoutRequest::default()).await.expect("done");
-        let audit = Some(v1::AuditRef { receipt: "ab".into(), released_by: "quorum".into() });
+        let audit = Some(v1::AuditRef { receipt: "ab".into(), released_by: "quorum".into(), group: String::new() });
         client.keep_receipt(&v1::LookoutRecord { audit: audit.clone(), ..Default::default() });
         client.keep_receipt(&v1::ExportAuditResponse { audit, ..Default::default() });
         assert_eq!(*kept.0.lock().expect("lock"), ["Screening.Screen cd", "Lookouts.Get ab"]);

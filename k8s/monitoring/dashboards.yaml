@@ -89,6 +89,7 @@ audit:
     - p50(portcullis_audit_release_seconds) by (instance)
     - p99(portcullis_audit_release_seconds) by (instance)
   Events that wait: [short, portcullis_audit_queue]
+  Events that another group took: [ops, per_s(portcullis_audit_diverted_total) by (instance)]
   Leaves that are signed: [short, portcullis_audit_published_leaves]
   Signed and not cosigned: [short, portcullis_audit_published_leaves - portcullis_audit_witnessed_leaves]
   Checkpoints that failed: [ops, per_s(portcullis_audit_publish_failures_total) by (reason)]

@@ -151,6 +151,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::PutPlacement(command) => place::put(view, command),
         Command::PlacementReached(id) => place::reached(view, *id),
         Command::AddGroup(command) => scale::add_group(view, context, command),
+        Command::AddAuditGroup(command) => scale::add_audit_group(view, context, command),
         Command::OrderMove(command) => scale::order(view, command),
         Command::StopMove(id) => scale::stop(view, *id),
         Command::MoveSettled(id) => scale::settled(view, *id),

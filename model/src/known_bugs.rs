@@ -191,6 +191,10 @@ bugs! {
     "backup-without-barrier" => BackupWithoutBarrier,
     /// A restore leaves the lanes between groups as each of them has them.
     "lanes-not-mended" => LanesNotMended,
+    /// Events wait for the audit group of their region, though it is lost and another is there.
+    "no-other-log-stands-in" => NoOtherLogStandsIn,
+    /// An answer names the audit group of its node, and not the one that took its event.
+    "receipt-names-the-home-log" => ReceiptNamesTheHomeLog,
 }
 
 impl std::fmt::Display for KnownBug {

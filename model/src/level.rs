@@ -31,8 +31,10 @@ impl Level {
     pub const ISLANDS: Self = Self(2);
     /// Records groups that are added, and slots that move.
     pub const SCALE: Self = Self(3);
+    /// Audit groups that are added.
+    pub const AUDIT_GROUPS: Self = Self(4);
     /// This program's.
-    pub const NEWEST: Self = Self::SCALE;
+    pub const NEWEST: Self = Self::AUDIT_GROUPS;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {
@@ -59,6 +61,7 @@ impl Level {
             | Command::StopMove(_)
             | Command::MoveSettled(_)
             | Command::MoveSlots(_) => Self::SCALE,
+            Command::AddAuditGroup(_) => Self::AUDIT_GROUPS,
             other => functions_in(other).into_iter().map(Self::of_function).max().unwrap_or(Self::FIRST),
         }
     }

@@ -7,6 +7,8 @@ use crate::admission::Rate;
 pub const SLOTS: u16 = 1024;
 /// Records groups of a cluster.
 pub const RECORDS_GROUPS_MAX: u16 = 64;
+/// Audit groups of a cluster.
+pub const AUDIT_GROUPS_MAX: u16 = 16;
 /// How long a request id is remembered, and so how long a retry is safe.
 pub const REQUEST_ID_MEMORY_MS: u64 = 24 * 60 * 60 * 1000;
 /// A decision of the gate lapses this long after it was made, by log time.

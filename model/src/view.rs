@@ -242,6 +242,7 @@ pub enum Write {
     PutPlacement(Applied),
     PutLevel(Level),
     PutScale(Scale),
+    PutAuditGroups(crate::audit::groups::AuditGroups),
     PutHeld(SlotId, Held),
     /// A row of a slot that moves, in a place that is free; with all that its record is found by.
     PutRow(Row),

@@ -108,8 +108,8 @@ fn check(dir: &Path) -> Result<(), InspectError> {
     if in_use_by.is_none() {
         damage.extend(check_logs(dir).err().map(|error| ("the log".to_string(), error.to_string())));
         while let Some(group) = left.pop_first() {
-            match StoppedState::open(dir, group).and_then(|store| intact(State(&store)).and(State(&store).scale())) {
-                Ok(scale) => left.extend(scale.added()),
+            match StoppedState::open(dir, group).and_then(|store| intact(State(&store)).and(State(&store).added())) {
+                Ok(added) => left.extend(added.into_keys()),
                 Err(error) => drop(damage.insert(group.to_string(), error.to_string())),
             }
         }

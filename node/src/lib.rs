@@ -81,7 +81,7 @@ pub use crate::passwords::WAITING_MAX as PASSWORDS_WAITING_MAX;
 pub use crate::searches::WAITING_MAX as SEARCHES_WAITING_MAX;
 pub use crate::services::other_world;
 
-use crate::audit::{Pipeline, Publisher};
+use crate::audit::Pipeline;
 use crate::backup::{Backups, Keeper};
 use crate::config::{Config, Start, groups_of};
 use crate::deadlines::Sweeper;
@@ -96,7 +96,7 @@ use crate::notices::Notices;
 use crate::passwords::Passwords;
 use crate::placement::Reconciler;
 use crate::records::Records;
-use crate::scale::{Mover, Replicas, Starter};
+use crate::scale::{LogKeeper, Mover, Replicas, Starter};
 use crate::services::{Api, Parts};
 use crate::started::Started;
 
@@ -230,13 +230,6 @@ impl Node {
         let tables = env.tables.clone();
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()));
         tasks.spawn(keys.clone().keep(stopping.clone()));
-        for group in groups.iter().filter(|group| matches!(group.id(), GroupId::Audit(_))) {
-            let key = config.keyring.log_key(&identity.epoch.origin(identity.cluster, group.id()));
-            let key = key.map_err(|error| NodeError::Access(error.to_string()))?;
-            let (witnesses, network) = (config.witnesses.clone(), env.open_network.clone());
-            let publisher = Publisher::new(group.clone(), key, witnesses, network, metrics.publish.clone());
-            tasks.spawn(publisher.keep(stopping.clone()));
-        }
         let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
         let authority = match config.gated {
             false => None,
@@ -248,7 +241,8 @@ impl Node {
         };
         tasks.spawn(seen.keep(directory.clone(), stopping.clone()));
         let (entropy, steps) = (env.entropy.clone(), env.steps.clone());
-        let pipeline = Pipeline::start(groups.clone(), keys.clone(), (entropy, steps), metrics.audit.clone());
+        let home = (groups.clone(), config.region.clone());
+        let pipeline = Pipeline::start(home, keys.clone(), (entropy, steps), metrics.audit.clone());
         let times = config.capacity.budget_factor;
         let (spending, shown) = Spending::new(directory.clone(), times, metrics.spending.clone());
         keepers.spawn(spending.clone().keep(shown, served.clone()));
@@ -322,7 +316,14 @@ impl Node {
             caller: teller.caller.clone(),
         };
         let replicas = Replicas::default();
-        let starter = Starter {
+        let logs = LogKeeper {
+            groups: groups.clone(),
+            ring: config.keyring.clone(),
+            witnesses: (config.witnesses.clone(), env.open_network.clone()),
+            metrics: metrics.publish.clone(),
+            events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+        };
+        let mut starter = Starter {
             groups: groups.clone(),
             replicas: replicas.clone(),
             records: records.clone(),
@@ -331,10 +332,12 @@ impl Node {
             tables: tables.clone(),
             metrics: metrics.search.clone(),
             indexing: (env.work, config.index_linger),
+            logs,
+            started: Default::default(),
             tasks: tasks.clone(),
             stopping: stopping.clone(),
         };
-        groups.records().try_for_each(|group| starter.start(group))?;
+        groups.iter().try_for_each(|group| starter.start(group))?;
         tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)));
         tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()));
         keepers.spawn(denials.clone().keep(told, teller, served.clone()));

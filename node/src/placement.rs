@@ -57,7 +57,9 @@ impl Survey {
             cluster.groups.insert(group, members);
             addresses.extend(of_group);
         }
-        let known = groups.get(GroupId::Directory)?.read(|state| state.nodes())?;
+        let (known, logs) =
+            groups.get(GroupId::Directory)?.read(|state| Ok((state.nodes()?, state.audit_groups()?)))?;
+        cluster.homes = logs.regions().map(|(group, region)| (group, region.to_string())).collect();
         let said = join_all(addresses.values().map(|address| router.describe(address, PROBE))).await;
         let (mut fit_islands, mut spooling, mut programs) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
         for ((node, address), said) in addresses.into_iter().zip(said) {

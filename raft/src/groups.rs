@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
-use model::limits::RECORDS_GROUPS_MAX;
+use model::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
 use openraft::SnapshotPolicy;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 use tokio_util::sync::CancellationToken;
@@ -123,6 +123,7 @@ impl Groups {
         let config = Arc::new(config.validate().map_err(|error| StartError::Timings(error.to_string()))?);
         let logs = Logs::start(engine.log()?, log_metrics);
         let places = ids.iter().copied().chain((0..RECORDS_GROUPS_MAX).map(GroupId::Records));
+        let places = places.chain((1..AUDIT_GROUPS_MAX).map(GroupId::Audit));
         let groups = Self(Arc::new(Inner {
             router,
             groups: places.map(|id| (id, OnceLock::new())).collect(),
@@ -140,7 +141,7 @@ impl Groups {
         while let Some(id) = ids.pop_first() {
             let (machine, log) = groups.open(id).await?;
             if id == GroupId::Directory {
-                ids.extend(machine.read(|state| state.scale())?.added());
+                ids.extend(machine.read(|state| state.added())?.into_keys());
             }
             members.extend(machine.addresses().await);
             opened.push((id, machine, log));
@@ -235,6 +236,11 @@ impl Groups {
     /// The replicas of records groups.
     pub fn records(&self) -> impl Iterator<Item = &Group> {
         self.iter().filter(|group| group.id().is_records())
+    }
+
+    /// The replicas of audit groups.
+    pub fn audit(&self) -> impl Iterator<Item = &Group> {
+        self.0.groups.range(GroupId::Audit(0)..).filter_map(|(_, place)| place.get())
     }
 
     /// Makes these nodes the first members of each of a new cluster's groups that is new here. Several nodes may do so with the same

@@ -152,11 +152,14 @@ impl Share {
 }
 
 impl Groups {
-    /// All replicas but those of groups that were added and never given a slot: nothing depends on these.
+    /// The replicas that an answer depends on: none of a records group that was never given a slot; and of the audit groups, of which
+    /// any will do, the one that was heard last.
     pub fn in_use(&self) -> impl Iterator<Item = &Group> {
         let routing = self.routing().ok();
         let is_asked = move |group| routing.as_ref().is_none_or(|routing| routing.share(group).is_some());
-        self.iter().filter(move |group| !group.id().is_records() || is_asked(group.id()))
+        let log = self.audit().min_by_key(|group| group.staleness().unwrap_or(Duration::MAX));
+        let others = self.get(GroupId::Directory).into_iter().chain(self.records().filter(move |it| is_asked(it.id())));
+        others.chain(log)
     }
 
     /// Where the slots are, once every replica that is asked has all that was acknowledged before (Linearizable).

@@ -354,6 +354,16 @@ impl Driver {
             Kind::AddGroup => self.orders.give(Order::AddGroup),
             Kind::MoveSlots { to, slots } => self.orders.give(Order::Move { to, slots }),
             Kind::StopMove => self.orders.give(Order::StopMove),
+            Kind::AddAuditGroup { number, region } => self.orders.give(Order::AddAuditGroup { number, region }),
+            Kind::LoseAuditGroup { down_ms } => {
+                let known = self.nodes.values().filter_map(|node| node.slot.inside().groups.clone());
+                let known = known.filter_map(|groups| Some(groups.get(GroupId::Audit(1)).ok()?.status().voters));
+                let voters = known.max_by_key(BTreeSet::len).unwrap_or_default();
+                for voter in voters.iter().take(voters.len().div_ceil(2)) {
+                    self.crash(sim, voter.0, Left::Nothing, true, now + down_ms);
+                }
+                return !voters.is_empty();
+            }
             Kind::RotateKeys => self.orders.give(Order::RotateKeys),
             Kind::AddNode { node, learner } => {
                 self.disturb(&[], now);

@@ -3,7 +3,9 @@
 use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
+use model::audit::groups::FIRST;
 use model::ids::GroupId;
+use raft::group::Group;
 
 use super::{Driver, Meant, name};
 
@@ -61,18 +63,17 @@ impl Driver {
             .filter(|node| now >= node.disturbed_ms.max(self.disturbed_ms) + STEADY_AFTER_MS)
             .map(|node| node.id)
             .collect();
-        let enough = well.iter().next().and_then(|id| self.nodes.get(id)).is_some_and(|node| {
-            let groups = node.slot.inside().groups.clone();
-            groups.is_some_and(|groups| {
-                groups.iter().all(|group| {
-                    let voters = group.status().voters;
-                    let there = voters.iter().filter(|voter| well.contains(&voter.0)).count();
-                    there * 2 > voters.len()
-                })
-            })
-        });
-        if !enough {
-            return;
+        let groups = well.first().and_then(|id| self.nodes.get(id)).and_then(|node| node.slot.inside().groups.clone());
+        let Some(groups) = groups else { return };
+        let is_lost = |group: &&Group| {
+            let voters = group.status().voters;
+            voters.iter().filter(|voter| well.contains(&voter.0)).count() * 2 <= voters.len()
+        };
+        // Another stands in for an audit group that was added.
+        match groups.iter().find(is_lost) {
+            Some(lost) if lost.id() <= FIRST => return,
+            Some(lost) if !lost.status().voters.is_empty() => self.trace.mark("steady without an audit group"),
+            _ => {}
         }
         if serving < members.len() {
             self.trace.mark("steady while a node was away");

@@ -16,6 +16,8 @@ use crate::sight::Seen;
 
 /// An event, opened.
 pub struct Event {
+    /// Whose log has it.
+    pub group: GroupId,
     pub leaf: Leaf,
     pub payload: EventPayload,
     /// When some replica had first applied it: it was durable before.
@@ -39,6 +41,8 @@ impl Event {
 pub struct Held {
     pub operation: usize,
     pub receipt: String,
+    /// The audit group that it names.
+    pub group: String,
     pub body: Vec<u8>,
 }
 
@@ -71,7 +75,7 @@ impl Evidence {
             let payload = payload.unwrap_or_default();
             let hash = stored.hash();
             let applied_ms = seen.leaf_at.get(&hash).map_or(u64::MAX, |(_, at)| *at);
-            if events.insert(receipt_of(&stored.bytes), Event { leaf, payload, applied_ms }).is_some() {
+            if events.insert(receipt_of(&stored.bytes), Event { group: *group, leaf, payload, applied_ms }).is_some() {
                 unreadable.push(format!("{group}: leaf {index} has the receipt of another"));
             }
         }
@@ -79,7 +83,12 @@ impl Evidence {
         for (operation, told) in operations.iter().enumerate() {
             if let Some(answer) = told.answer() {
                 let answers = bodies(answer).into_iter();
-                held.extend(answers.map(|(receipt, body)| Held { operation, receipt, body }));
+                held.extend(answers.map(|(v1::AuditRef { receipt, group, .. }, body)| Held {
+                    operation,
+                    receipt,
+                    group,
+                    body,
+                }));
             }
         }
         Self { held, events, unreadable }
@@ -123,12 +132,12 @@ pub fn fits(event: &Event, body: &[u8]) -> bool {
     event.leaf.header.answer == Some(digest)
 }
 
-fn receipt(audit: &Option<v1::AuditRef>) -> String {
-    audit.as_ref().map(|audit| audit.receipt.clone()).unwrap_or_default()
+fn receipt(audit: &Option<v1::AuditRef>) -> v1::AuditRef {
+    audit.clone().unwrap_or_default()
 }
 
 /// Receipts and bytes of what an answer holds of records.
-fn bodies(answer: &Answer) -> Vec<(String, Vec<u8>)> {
+fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
     match answer {
         Answer::Screened(it) => {
             let body = v1::ScreenResponse { as_of: None, audit: None, ..it.clone() };

@@ -1,11 +1,12 @@
 //! NoUnauditedAnswer: each answer with record data that a client received has its event in the log, durable before the answer
-//! came, with the digest of exactly those bytes; each change that was acknowledged has its event too. Events stand in the order in
+//! came, with the digest of exactly those bytes; each change that was acknowledged has its event too. Events of a log stand in the order in
 //! which their answers were given, but for an island's, and one that stands there twice is the same event.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::{EventHeader, EventKind, Verdict};
-use model::ids::RecordId;
+use model::audit::groups::{FIRST, told};
+use model::ids::{GroupId, RecordId};
 
 use super::evidence::{Held, fits};
 use super::{Case, Findings};
@@ -31,10 +32,18 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             Some(event) if !fits(event, &held.body) => {
                 found.push((*ended_ms, format!("answer {number} is not the one that its event tells of")));
             }
+            Some(event) if told(event.group) != held.group => {
+                let what =
+                    format!("answer {number} names the log `{}`, and its event is in {}", held.group, event.group);
+                found.push((*ended_ms, what));
+            }
+            Some(event) if event.group != FIRST => case.run.trace.mark("an answer in an audit group that was added"),
             Some(_) => {}
         }
     }
-    found.extend(out_of_order(case));
+    for group in case.evidence.events().map(|event| event.group).collect::<BTreeSet<_>>() {
+        found.extend(out_of_order(case, group));
+    }
     found.extend(told_otherwise(case));
     if has_untold_rows(case) {
         case.run.trace.mark("a row of a batch recorded and not told");
@@ -73,12 +82,17 @@ fn has_untold_rows(case: &Case<'_>) -> bool {
     recorded.len() > rows.filter(|row| row.answer().is_some()).count()
 }
 
-/// Answers whose event stands before that of another one, which was there before they were asked for.
-fn out_of_order(case: &Case<'_>) -> Findings {
+/// Answers whose event stands in a log before that of another one, which was there before they were asked for.
+fn out_of_order(case: &Case<'_>, group: GroupId) -> Findings {
     let told = |held: &Held| {
         let operation = case.operations.get(held.operation)?;
         let (ended, ended_ms, _) = operation.ended.as_ref()?;
-        let index = case.evidence.event(&held.receipt).filter(|event| event.leaf.spooled.is_none())?.leaf.index;
+        let index = case
+            .evidence
+            .event(&held.receipt)
+            .filter(|event| event.group == group && event.leaf.spooled.is_none())?
+            .leaf
+            .index;
         Some(Told { begun: operation.begun, ended: *ended, ended_ms: *ended_ms, index, number: held.operation })
     };
     let mut by_begin: Vec<Told> = case.evidence.held.iter().filter_map(told).collect();
@@ -113,16 +127,16 @@ struct Told {
 
 /// Events of one request that tell of two answers. An event whose proposal was repeated may stand in two leaves, and is the same.
 fn told_otherwise(case: &Case<'_>) -> Findings {
-    let mut answers: BTreeMap<[u8; 16], (u64, [u8; 32])> = BTreeMap::new();
+    let mut answers = BTreeMap::new();
     let mut found = Vec::new();
     for event in case.evidence.events() {
-        let (header, index) = (&event.leaf.header, event.leaf.index);
+        let (header, index) = (&event.leaf.header, (event.group, event.leaf.index));
         let Some(answer) = header.answer else { continue };
         let (other, first) = *answers.entry(header.id).or_insert((index, answer));
         if first != answer {
-            found.push((event.applied_ms, format!("events {other} and {index} are two answers to one request")));
+            found.push((event.applied_ms, format!("events {other:?} and {index:?} are two answers to one request")));
         } else if other != index {
-            case.run.trace.mark("an event in two leaves");
+            case.run.trace.mark(if other.0 == index.0 { "an event in two leaves" } else { "an event in two logs" });
         }
     }
     found

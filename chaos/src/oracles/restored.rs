@@ -38,7 +38,10 @@ fn judged(case: &Case<'_>) -> Judged {
             for (digest, manifest) in &found.chain.0 {
                 let begun_ms = vault.begun_ms(*digest);
                 let lacks = |((group, index), at_ms): &(&(GroupId, u64), &u64)| {
-                    **at_ms < begun_ms && manifest.groups.get(group).is_some_and(|part| part.end.index < *index)
+                    // Of a lost region's audit group it says so.
+                    **at_ms < begun_ms
+                        && !manifest.behind.contains(group)
+                        && manifest.groups.get(group).is_some_and(|part| part.end.index < *index)
                 };
                 if let Some(((group, index), at_ms)) = case.seen.applied_at.iter().find(lacks) {
                     return Err(format!(

@@ -139,8 +139,11 @@ fn told(header: &EventHeader, clerk: &UserId) -> Option<Told> {
 /// Log-ons after as many failures as lock the path. The directory's events stand in the order of its entries.
 fn unlocked(case: &Case<'_>) -> Findings {
     let Ok(clerk) = UserId::new(people::CLERK) else { return Vec::new() };
-    let events =
-        case.evidence.events().filter_map(|event| Some((event.leaf.index, (event, told(&event.leaf.header, &clerk)?))));
+    let events = case
+        .evidence
+        .events()
+        .filter(|event| event.group == model::audit::groups::FIRST)
+        .filter_map(|event| Some((event.leaf.index, (event, told(&event.leaf.header, &clerk)?))));
     let events: BTreeMap<u64, _> = events.collect();
     let (mut failures, mut found) = (0, Vec::new());
     for (index, (event, told)) in events {

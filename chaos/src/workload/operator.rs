@@ -26,6 +26,7 @@ pub enum Order {
     Place { voters: u32 },
     RaiseLevel,
     AddGroup,
+    AddAuditGroup { number: u16, region: u64 },
     Move { to: u16, slots: String },
     StopMove,
 }
@@ -135,6 +136,8 @@ const ATTEMPTS: u64 = 40;
 async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
     let attempts = match order {
         Order::Add { .. } | Order::Remove { .. } | Order::Place { .. } | Order::AddGroup => ATTEMPTS,
+        // Its region may have no node left.
+        Order::AddAuditGroup { .. } => ATTEMPTS / 4,
         // It is refused while the one before is under way, and other orders wait.
         Order::Move { .. } => ATTEMPTS / 4,
         _ => 1,
@@ -185,6 +188,10 @@ async fn attempt(office: &Office, client: &Client, order: &Order) -> Result<(), 
         Order::AddGroup => {
             let group = GroupId::Records(office.world.records_groups).to_string();
             client.add_group(v1::AddGroupRequest { group }).await.map(drop)
+        }
+        Order::AddAuditGroup { number, region } => {
+            let (group, region) = (GroupId::Audit(*number).to_string(), host::region(*region));
+            client.add_audit_group(v1::AddAuditGroupRequest { group, region, plan: false }).await.map(drop)
         }
         Order::Move { to, slots } => {
             let (to, slots) = (GroupId::Records(*to).to_string(), slots.clone());

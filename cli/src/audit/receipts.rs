@@ -9,6 +9,7 @@ use std::path::{Path, PathBuf};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::audit::checkpoint::origin;
+use model::audit::groups::FIRST;
 use model::audit::merkle::Hash;
 use model::audit::shard::split;
 use model::ids::{ClusterId, GroupId};
@@ -35,6 +36,9 @@ pub struct Kept {
     /// The log that has the event, whatever the year; only there where the context's certificate names the cluster.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub origin: Option<String>,
+    /// The audit group of that log; only there where that is not `audit-0`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub group: Option<GroupId>,
 }
 
 impl Kept {
@@ -42,6 +46,10 @@ impl Kept {
         let kept: Self = serde_json::from_str(line).ok()?;
         kept.at()?;
         Some((hash(&kept.receipt)?, kept))
+    }
+
+    fn log(&self) -> GroupId {
+        self.group.unwrap_or(FIRST)
     }
 
     fn at(&self) -> Option<UnixMillis> {
@@ -69,7 +77,7 @@ fn named(path: &Path, ending: &str) -> PathBuf {
 #[derive(Debug)]
 pub struct Keeper {
     path: PathBuf,
-    origin: Option<String>,
+    cluster: Option<ClusterId>,
     bytes_max: u64,
     /// Whether it was said that they are not kept: once is enough.
     told: AtomicBool,
@@ -78,8 +86,7 @@ pub struct Keeper {
 impl Keeper {
     /// Keeps them next to a context, which is of this cluster as far as that is known.
     pub fn beside(context: &Path, cluster: Option<ClusterId>) -> Self {
-        let origin = cluster.map(|cluster| origin(cluster, GroupId::Audit(0)));
-        Self { path: beside(context), origin, bytes_max: RECEIPTS_BYTES_MAX, told: AtomicBool::new(false) }
+        Self { path: beside(context), cluster, bytes_max: RECEIPTS_BYTES_MAX, told: AtomicBool::new(false) }
     }
 
     fn open(&self) -> io::Result<File> {
@@ -105,11 +112,13 @@ impl Keeper {
 
 impl client::Receipts for Keeper {
     fn keep(&self, receipt: &client::Receipt<'_>) {
+        let group = receipt.group.parse().ok();
         let kept = Kept {
             time: receipt.at.rfc3339(),
             call: receipt.call.to_string(),
             receipt: receipt.receipt.to_string(),
-            origin: self.origin.clone(),
+            origin: self.cluster.map(|cluster| origin(cluster, group.unwrap_or(FIRST))),
+            group,
         };
         let append = |line: String| self.append(&(line + "\n")).map_err(|error| CliError::path(&self.path, error));
         if let Err(error) = json(&kept).and_then(append)
@@ -163,13 +172,30 @@ impl Sought {
         Ok(())
     }
 
-    /// Leaves out those of other logs than that of an audit group, as far as they name their log.
+    /// Leaves out those of other clusters, as far as they name theirs.
+    pub fn of_cluster(&mut self, cluster: &str) {
+        let Ok(cluster) = cluster.parse() else { return };
+        self.keep(|kept| kept.origin.as_ref().is_none_or(|own| *own == origin(cluster, kept.log())));
+    }
+
+    /// Leaves out those of other logs than that of an audit group.
     pub fn of_log(&mut self, cluster: &str, group: &str) {
-        let log = || Some(origin(cluster.parse().ok()?, split(group).0.parse().ok()?));
-        let Some(log) = log() else { return };
+        self.of_cluster(cluster);
+        let Ok(group) = split(group).0.parse::<GroupId>() else { return };
+        self.keep(|kept| kept.log() == group);
+    }
+
+    fn keep(&mut self, such: impl Fn(&Kept) -> bool) {
         let before = self.left.len();
-        self.left.retain(|_, kept| kept.origin.as_ref().is_none_or(|origin| *origin == log));
+        self.left.retain(|_, kept| such(kept));
         self.elsewhere += (before - self.left.len()) as u64;
+    }
+
+    /// Those that are still looked for, by the audit group that they name.
+    pub fn by_group(&self) -> BTreeMap<GroupId, Vec<Hash>> {
+        let mut groups = BTreeMap::<_, Vec<_>>::new();
+        self.left.iter().for_each(|(receipt, kept)| groups.entry(kept.log()).or_default().push(*receipt));
+        groups
     }
 
     /// Those that are still looked for.
@@ -223,7 +249,7 @@ mod tests {
     use super::*;
 
     fn keep(keeper: &Keeper, at: UnixMillis, leaf: &Hash) {
-        keeper.keep(&Receipt { at, call: "Screening.Screen", receipt: &hex(leaf) });
+        keeper.keep(&Receipt { at, call: "Screening.Screen", receipt: &hex(leaf), group: "" });
     }
 
     #[test]
@@ -245,6 +271,22 @@ mod tests {
         assert_eq!(sought.elsewhere, 0);
         sought.of_log(&ClusterId([8; 16]).to_string(), "audit-0");
         assert_eq!((sought.elsewhere, sought.left().count()), (sought.receipts, 0));
+    }
+
+    #[test]
+    fn a_receipt_is_missed_in_its_own_log_and_in_no_other() {
+        for cluster in [None, Some(ClusterId([7; 16]))] {
+            let dir = tempfile::tempdir().expect("directory");
+            let context = dir.path().join("context.json");
+            let keeper = Keeper::beside(&context, cluster);
+            keep(&keeper, UnixMillis(1), &[0; 32]);
+            keeper.keep(&Receipt { at: UnixMillis(2), call: "c", receipt: &hex(&[1; 32]), group: "audit-1" });
+            for (group, own) in [("audit-0", [0; 32]), ("audit-1/2027", [1; 32])] {
+                let mut sought = Sought::read(&beside(&context)).expect("reads");
+                sought.of_log(&ClusterId([7; 16]).to_string(), group);
+                assert_eq!((sought.left().collect::<Vec<_>>(), sought.elsewhere), (vec![&own], 1));
+            }
+        }
     }
 
     #[test]
@@ -282,7 +324,13 @@ mod tests {
                 (ended, 5),
             ];
             for (at, receipt) in of {
-                let kept = Kept { time: at.rfc3339(), call: "c".into(), receipt: hex(&[receipt; 32]), origin: None };
+                let kept = Kept {
+                    time: at.rfc3339(),
+                    call: "c".into(),
+                    receipt: hex(&[receipt; 32]),
+                    origin: None,
+                    group: None,
+                };
                 sought.left.insert([receipt; 32], kept);
             }
             // The log holds the last two, and its checkpoint covers the first of these.

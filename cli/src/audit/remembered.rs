@@ -7,7 +7,7 @@ use model::audit::checkpoint::Checkpoint as Signed;
 use model::audit::merkle::Hash;
 use model::audit::note::Note;
 use model::audit::shard::{YearEnd, named};
-use model::ids::Epoch;
+use model::ids::{Epoch, GroupId};
 use serde::{Deserialize, Serialize};
 
 use super::chain::Chain;
@@ -115,6 +115,14 @@ impl Remembered {
     /// What is remembered of a log.
     pub fn get(&self, cluster: &str, group: &str) -> Option<Checkpoint> {
         self.logs.get(&key(cluster, group)).copied()
+    }
+
+    /// The audit groups of which something is remembered, each with its cluster.
+    pub fn groups(&self) -> impl Iterator<Item = (&str, GroupId)> {
+        self.logs.keys().filter_map(|key| {
+            let mut parts = key.split('/');
+            Some((parts.next()?, parts.next()?.parse().ok()?))
+        })
     }
 
     /// What is remembered of the year before, where it ended as the next one says; an error where it had more events, or others.

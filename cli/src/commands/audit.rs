@@ -5,7 +5,7 @@ use std::path::PathBuf;
 use client::{Client, v1};
 use model::audit::shard::named;
 use model::ids::GroupId;
-use model::limits::PAGE_MAX;
+use model::limits::{AUDIT_GROUPS_MAX, PAGE_MAX};
 
 use crate::audit::chain::RawLeaf;
 use crate::commands::{
@@ -32,9 +32,9 @@ pub enum Command {
     Verify(audit_verify::Args),
     /// The newest checkpoints that the log has signed and witnesses have cosigned.
     Checkpoint {
-        /// The audit group.
-        #[arg(long, default_value = "audit-0")]
-        group: GroupId,
+        /// The audit group; needed where the cluster has several.
+        #[arg(long)]
+        group: Option<GroupId>,
         /// Whose signatures are believed (C2SP tlog-policy); that of the context if left out.
         #[arg(long, value_name = "FILE")]
         policy: Option<PathBuf>,
@@ -46,9 +46,9 @@ pub enum Command {
     Prove(audit_prove::Args),
     /// Write a year of the log into a directory that verifies offline, with stock tools (C2SP tlog-tiles).
     Export {
-        /// The audit group.
-        #[arg(long, default_value = "audit-0")]
-        group: GroupId,
+        /// The audit group; needed where the cluster has several.
+        #[arg(long)]
+        group: Option<GroupId>,
         /// The directory: created, or empty.
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
@@ -68,10 +68,55 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Findings(args) => audit_findings::run(globals, args).await,
         Command::Verify(args) => audit_verify::run(globals, args).await,
         Command::Checkpoint { group, policy, year } => {
-            audit_checkpoint::run(globals, &group.to_string(), year, policy.as_deref()).await
+            audit_checkpoint::run(globals, group, year, policy.as_deref()).await
         }
         Command::Prove(args) => audit_prove::run(globals, args).await,
-        Command::Export { group, out, year } => audit_export::run(globals, (&group.to_string(), year), &out).await,
+        Command::Export { group, out, year } => audit_export::run(globals, (group, year), &out).await,
+    }
+}
+
+/// The audit group that was named, or else all that the cluster has.
+pub(super) async fn groups(client: &Client, named: Option<GroupId>) -> Result<Vec<GroupId>, CliError> {
+    if let Some(group) = named {
+        return Ok(vec![group]);
+    }
+    let count = client.checkpoint(v1::CheckpointRequest::default()).await?.groups.max(1);
+    Ok((0..AUDIT_GROUPS_MAX).take(count as usize).map(GroupId::Audit).collect())
+}
+
+/// The audit group that was named, or else the only one: none is passed over unsaid.
+pub(super) async fn one_group(client: &Client, named: Option<GroupId>) -> Result<GroupId, CliError> {
+    only(&groups(client, named).await?)
+}
+
+/// How a request for one event names its group: an index is of one log, and the log of a receipt the cluster finds.
+pub(super) async fn group_of_event(
+    client: &Client,
+    named: Option<GroupId>,
+    index: Option<u64>,
+) -> Result<String, CliError> {
+    let group = if index.is_some() { Some(one_group(client, named).await?) } else { named };
+    Ok(group.map(|group| group.to_string()).unwrap_or_default())
+}
+
+/// The only one of some audit groups.
+pub(super) fn only(groups: &[GroupId]) -> Result<GroupId, CliError> {
+    match groups {
+        [only] => Ok(*only),
+        several => {
+            let names = several.iter().map(GroupId::to_string).collect::<Vec<_>>().join(", ");
+            Err(CliError::flag("--group", format!("is missing: this is done for one log at a time, of {names}")))
+        }
+    }
+}
+
+/// Fails where what claims to be whole was read out of logs of which some did not answer.
+pub(super) fn refuse_behind(groups: &[String]) -> Result<(), CliError> {
+    match groups.join(", ").as_str() {
+        "" => Ok(()),
+        groups => Err(CliError::Failed(format!(
+            "the newest events of {groups} may be missing, since no quorum answers: ask again when one does"
+        ))),
     }
 }
 

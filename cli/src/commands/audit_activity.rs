@@ -5,15 +5,16 @@ use std::fmt::Write;
 
 use model::access::function::Function;
 use model::audit::repeats::{Answer, Repeat, Repeats};
-use model::ids::from_hex;
+use model::ids::{GroupId, from_hex};
 use model::time::UnixMillis;
 use serde::Serialize;
 
-use super::audit_search::{Question, each};
+use super::audit_search::{Events, Question};
 use crate::audit::hash;
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::view::event::Event;
+use crate::view::place_of;
 
 /// Flags of `audit activity`.
 #[derive(Debug, clap::Args)]
@@ -21,9 +22,9 @@ use crate::view::event::Event;
 pub struct Args {
     /// Whose activity.
     user: String,
-    /// The audit group.
-    #[arg(long, default_value = "audit-0")]
-    group: model::ids::GroupId,
+    /// This audit group alone; all of them if left out.
+    #[arg(long)]
+    group: Option<GroupId>,
     /// Recorded at that time or later: YYYY-MM-DD, or RFC 3339.
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
@@ -101,6 +102,9 @@ struct SessionActivity {
 
 #[derive(Debug, Serialize)]
 struct RefusedAct {
+    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<String>,
     index: u64,
     at: String,
     kind: String,
@@ -124,6 +128,9 @@ struct Found {
 struct Changed {
     id: String,
     change: String,
+    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<String>,
     index: u64,
 }
 
@@ -170,7 +177,13 @@ impl Activity {
         *session.kinds.entry(event.kind.clone()).or_default() += 1;
         if refused {
             let (at, kind) = (event.recorded_at.clone(), event.kind.clone());
-            self.refused.push(RefusedAct { index: event.index, at, kind, code: event.code.clone() });
+            self.refused.push(RefusedAct {
+                group: event.group.clone(),
+                index: event.index,
+                at,
+                kind,
+                code: event.code.clone(),
+            });
         }
         for term in event.terms.iter().filter(|term| ASKED.contains(&term.field.as_str())) {
             *self.asked_times.entry((term.field.clone(), term.value.clone())).or_default() += 1;
@@ -184,7 +197,12 @@ impl Activity {
             *self.denied_times.entry(denied.id).or_default() += 1;
         }
         for changed in event.changes {
-            self.changed.push(Changed { id: changed.id, change: changed.change, index: event.index });
+            self.changed.push(Changed {
+                id: changed.id,
+                change: changed.change,
+                group: event.group.clone(),
+                index: event.index,
+            });
         }
     }
 
@@ -233,7 +251,8 @@ impl Activity {
             }
         };
         let refused = self.refused.iter().map(|refused| {
-            format!("{:>8}  {}  {} {}", refused.index, refused.at, refused.kind, refused.code.as_deref().unwrap_or(""))
+            let place = place_of(refused.group.as_deref(), refused.index);
+            format!("{place:>8}  {}  {} {}", refused.at, refused.kind, refused.code.as_deref().unwrap_or(""))
         });
         part("Refused:", refused.collect());
         let asked = self
@@ -246,8 +265,9 @@ impl Activity {
         };
         part("Found, as far as you may see it:", records(&self.found));
         part("Denied to him, as far as you may see it:", records(&self.denied));
-        let changed =
-            self.changed.iter().map(|changed| format!("{:>8}  {} {}", changed.index, changed.change, changed.id));
+        let changed = self.changed.iter().map(|changed| {
+            format!("{:>8}  {} {}", place_of(changed.group.as_deref(), changed.index), changed.change, changed.id)
+        });
         part("Changed:", changed.collect());
         text
     }
@@ -277,11 +297,10 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         until: until.clone(),
     };
     let mut activity = Activity { user, since, until, ..Activity::default() };
-    each(&client, &question, None, |event| {
-        activity.take(event);
-        Ok(true)
-    })
-    .await?;
+    let mut events = Events::of(&client, &question, None).await?;
+    while let Some(event) = events.next().await? {
+        activity.take(event.into());
+    }
     globals.output.show(&activity.finish(), Activity::to_text)
 }
 

@@ -4,6 +4,7 @@ use client::v1;
 use model::access::function::Function;
 use model::audit::checkpoint::Checkpoint;
 use model::audit::note::Note;
+use model::ids::GroupId;
 use serde::Serialize;
 
 use crate::audit::{hex, policy};
@@ -40,12 +41,13 @@ struct Shown {
 /// Shows it.
 pub async fn run(
     globals: &Globals,
-    group: &str,
+    group: Option<GroupId>,
     year: Option<u16>,
     named: Option<&std::path::Path>,
 ) -> Result<(), CliError> {
     let trust = policy::chosen(globals, named)?;
     let client = globals.client_for(Function::AuditRead)?;
+    let group = super::audit::one_group(&client, group).await?;
     let answer =
         client.published(v1::PublishedRequest { group: group.to_string(), year: year.map_or(0, u32::from) }).await?;
     let shown = |text: String| -> Result<Option<Shown>, CliError> {

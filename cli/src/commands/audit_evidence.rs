@@ -8,7 +8,7 @@ use model::audit::merkle::Hash;
 use model::audit::trust::Trust;
 use serde::Serialize;
 
-use super::audit::YearLog;
+use super::audit::{YearLog, one_group};
 use super::audit_export::signed;
 use super::audit_replicas::size_now;
 use super::audit_search::{Pages, Question};
@@ -76,12 +76,12 @@ pub(super) async fn write(
     out: &Path,
 ) -> Result<(), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
-    let (trust, group) = (policy::chosen(globals, None)?, question.group.to_string());
-    let years = Years::of(&client, &group).await?;
+    let (trust, group) = (policy::chosen(globals, None)?, one_group(&client, question.group).await?);
+    let years = Years::of(&client, &group.to_string()).await?;
     let asked = Asked {
         format: Asked::FORMAT,
         cluster_id: client.status().await?.cluster_id,
-        group,
+        group: group.to_string(),
         question: question.fields(),
         from: from.unwrap_or_default(),
         end: years.end(),
@@ -90,7 +90,7 @@ pub(super) async fn write(
     let mut writer = Writer::open(out, asked)?;
     let Asked { from, end, limit, .. } = *writer.asked();
     let mut progress = Progress::new("search", end.saturating_sub(from));
-    let mut pages = Pages::new(&client, question, Some(writer.next()), Some(end));
+    let mut pages = Pages::new(&client, (group, question), Some(writer.next()), Some(end));
     let mut next = None;
     while let Some(events) = pages.next().await? {
         let mut indexes: Vec<u64> = events.iter().map(|event| event.index).collect();

@@ -7,12 +7,13 @@ use std::time::{Duration, Instant};
 use client::{Client, v1};
 use model::audit::checkpoint::Checkpoint;
 use model::audit::note::Note;
+use model::ids::GroupId;
 use model::time::Clock;
 use serde::Serialize;
 
 use crate::audit::chain::Chain;
 use crate::audit::directory::Writer;
-use crate::commands::audit::{YearLog, leaves};
+use crate::commands::audit::{YearLog, leaves, one_group};
 use crate::commands::audit_replicas::{checkpoint, size_now};
 use crate::context::Globals;
 use crate::error::CliError;
@@ -71,10 +72,10 @@ struct Exported {
 }
 
 /// Exports, verifying what goes out.
-pub async fn run(globals: &Globals, (group, year): (&str, Option<u16>), out: &Path) -> Result<(), CliError> {
+pub async fn run(globals: &Globals, (group, year): (Option<GroupId>, Option<u16>), out: &Path) -> Result<(), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
     let cluster = client.status().await?.cluster_id;
-    let log = YearLog::find(&client, group, year).await?;
+    let log = YearLog::find(&client, &one_group(&client, group).await?.to_string(), year).await?;
     let wanted = size_now(&client, &log, 0).await?;
     let signed = signed(&client, &log, wanted).await?;
     let stated = Checkpoint::parse(&signed.text).map_err(|error| CliError::Verification(error.to_string()))?;

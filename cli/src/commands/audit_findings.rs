@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 
 use client::v1;
 use model::access::function::Function;
+use model::audit::groups::FIRST;
 use model::ids::GroupId;
 use model::misuse::Rules;
 use serde::{Deserialize, Serialize};
@@ -11,14 +12,15 @@ use serde::{Deserialize, Serialize};
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::output::{json, note};
+use crate::view::{optional, place_of, warn_of_behind};
 
 /// Flags of `audit findings`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// The audit group.
-    #[arg(long, default_value = "audit-0")]
-    group: GroupId,
+    /// This audit group alone; all of them, as one log, if left out.
+    #[arg(long)]
+    group: Option<GroupId>,
     /// Recorded at that time or later: YYYY-MM-DD, or RFC 3339.
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
@@ -73,6 +75,9 @@ Examples:
 pub struct Finding {
     rule: String,
     user: String,
+    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    group: Option<String>,
     index: u64,
     receipt: String,
     recorded_at: String,
@@ -83,14 +88,15 @@ pub struct Finding {
 
 impl From<v1::Finding> for Finding {
     fn from(message: v1::Finding) -> Self {
-        let v1::Finding { rule, user, index, receipt, recorded_at, kind, port, why } = message;
-        Self { rule, user, index, receipt, recorded_at, kind, port, why }
+        let v1::Finding { rule, user, group, index, receipt, recorded_at, kind, port, why } = message;
+        Self { rule, user, group: optional(group), index, receipt, recorded_at, kind, port, why }
     }
 }
 
 impl Finding {
     fn to_text(&self) -> String {
-        let Self { rule, user, index, receipt, recorded_at, kind, port, why } = self;
+        let Self { rule, user, group, index, receipt, recorded_at, kind, port, why } = self;
+        let index = place_of(group.as_deref(), *index);
         format!("{index:>8}  {recorded_at}  {rule:<9}  {user} {why}\n          {kind} at {port}, receipt {receipt}")
     }
 }
@@ -102,23 +108,26 @@ struct Ended {
     format: u32,
     group: GroupId,
     next: u64,
+    /// The same of `audit-1` and so on, where they were searched with `audit-0`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    next_added: Vec<u64>,
 }
 
 const FORMAT: u32 = 1;
 
 impl Ended {
     /// Reads the file; one that is not there is the beginning of the log, a damaged one is an error.
-    fn read(path: &Path, group: GroupId) -> Result<u64, CliError> {
+    fn read(path: &Path, group: GroupId) -> Result<Vec<u64>, CliError> {
         let text = match std::fs::read_to_string(path) {
             Ok(text) => text,
-            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(0),
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(vec![0]),
             Err(error) => return Err(CliError::path(path, error)),
         };
         let ended =
             serde_json::from_str::<Self>(&text).ok().filter(|ended| ended.format == FORMAT && ended.group == group);
         let bad =
             || CliError::Failed(format!("{}: says nothing of a search of {group}; name another file", path.display()));
-        ended.map(|ended| ended.next).ok_or_else(bad)
+        ended.map(|ended| [vec![ended.next], ended.next_added].concat()).ok_or_else(bad)
     }
 }
 
@@ -130,40 +139,51 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     }
     let Args { group, since, until, user, rule, rules, resume, .. } = args;
     let rules = rules.map(|path| read_rules(&path)).transpose()?.unwrap_or_default();
-    let from = resume.as_ref().map(|path| Ended::read(path, group)).transpose()?;
+    let first = group.unwrap_or(FIRST);
+    let from = resume.as_ref().map(|path| Ended::read(path, first)).transpose()?.unwrap_or_default();
     let client = globals.client_for(Function::FindingsRead)?;
     let mut message = v1::FindingsRequest {
-        group: group.to_string(),
+        group: group.map(|group| group.to_string()).unwrap_or_default(),
         since: since.unwrap_or_default(),
         until: until.unwrap_or_default(),
-        from,
+        from: from.first().copied(),
+        from_added: from.iter().skip(1).copied().collect(),
         user: user.unwrap_or_default(),
         only: rule,
         rules,
         page_token: String::new(),
     };
     let mut found = 0_u64;
-    let end = loop {
+    let (end, end_added) = loop {
         let page = client.findings(message.clone()).await?;
-        if from > Some(page.end) {
-            let text = format!("the last search ended at event {}, and the log has {}", from.unwrap_or(0), page.end);
+        let mut ends = [page.end].into_iter().chain(page.end_added.iter().copied());
+        let shorter = from.iter().map(|from| (from, ends.next().unwrap_or(0))).find(|(from, end)| *from > end);
+        // The copy of a log that does not answer may be older than that of the node which was asked last time.
+        if let Some((from, end)) = shorter {
+            super::audit::refuse_behind(&page.behind)?;
+            let text = format!("the last search ended at event {from}, and the log has {end}");
             return Err(CliError::Verification(text));
+        }
+        if message.page_token.is_empty() {
+            warn_of_behind(&page.behind);
         }
         for finding in page.findings {
             found += 1;
             globals.output.show(&Finding::from(finding), Finding::to_text)?;
         }
         match page.next_page_token {
-            token if token.is_empty() => break page.end,
+            token if token.is_empty() => break (page.end, page.end_added),
             token => message.page_token = token,
         }
     };
+    let logs =
+        if end_added.is_empty() { "the log".into() } else { format!("audit-0, and in {} more logs", end_added.len()) };
     // Last: whoever is interrupted is told the same again, and misses nothing.
     if let Some(path) = resume {
-        let text = json(&Ended { format: FORMAT, group, next: end })? + "\n";
+        let text = json(&Ended { format: FORMAT, group: first, next: end, next_added: end_added })? + "\n";
         crate::files::write_atomically(&path, text.as_bytes())?;
     }
-    note(format!("{found} findings before event {end} of the log"));
+    note(format!("{found} findings before event {end} of {logs}"));
     Ok(())
 }
 
@@ -201,9 +221,10 @@ mod tests {
         let dir = tempfile::tempdir().expect("a directory");
         let path = dir.path().join("position");
         let group = GroupId::Audit(0);
-        assert_eq!(Ended::read(&path, group).expect("the beginning"), 0);
-        std::fs::write(&path, json(&Ended { format: FORMAT, group, next: 7 }).expect("encodes")).expect("writes");
-        assert_eq!(Ended::read(&path, group).expect("reads"), 7);
+        assert_eq!(Ended::read(&path, group).expect("the beginning"), [0]);
+        std::fs::write(&path, json(&Ended { format: FORMAT, group, next: 7, next_added: vec![3] }).expect("encodes"))
+            .expect("writes");
+        assert_eq!(Ended::read(&path, group).expect("reads"), [7, 3]);
         assert!(Ended::read(&path, GroupId::Audit(1)).is_err());
         std::fs::write(&path, "").expect("writes");
         assert!(Ended::read(&path, group).is_err(), "damage is not the beginning");

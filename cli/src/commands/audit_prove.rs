@@ -24,9 +24,9 @@ use crate::system::SystemClock;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// The audit group.
-    #[arg(long, default_value = "audit-0", conflicts_with = "dir")]
-    group: model::ids::GroupId,
+    /// The audit group; needed for an index where the cluster has several.
+    #[arg(long, conflicts_with = "dir")]
+    group: Option<model::ids::GroupId>,
     /// The receipt that came with an answer.
     #[arg(long, value_name = "RECEIPT", required_unless_present = "index", conflicts_with = "index")]
     receipt: Option<String>,
@@ -116,7 +116,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 async fn online(globals: &Globals, args: &Args) -> Result<(RawLeaf, Proof), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
     let message = v1::ProveRequest {
-        group: args.group.to_string(),
+        group: super::audit::group_of_event(&client, args.group, args.index).await?,
         receipt: args.receipt.clone().unwrap_or_default(),
         index: args.index,
     };

@@ -4,9 +4,11 @@ use std::path::Path;
 
 use client::{Client, v1};
 use model::access::function::Function;
+use model::audit::groups::FIRST;
 use model::audit::leaf::receipt_of;
 use model::audit::merkle::{Hash, check_inclusion, leaf_hash};
 use model::audit::trust::Trust;
+use model::ids::GroupId;
 use model::limits::RECEIPTS_MAX;
 use serde::Serialize;
 
@@ -45,7 +47,7 @@ pub(super) async fn run(
         Some(file) => Sought::read(file)?,
         None => Sought::read(&beside(globals.context_path()?))?,
     };
-    let group = args.group.to_string();
+    let group = args.group.unwrap_or(FIRST).to_string();
     let looked = match (&args.dir, &args.node_dir) {
         (Some(dir), _) if evidence::is_one(dir) => {
             let text = format!("{} holds the answer to a question, and not all events of a year", dir.display());
@@ -59,7 +61,7 @@ pub(super) async fn run(
         (None, None) if args.year.is_some() => {
             return Err(CliError::flag("--year", "receipts are looked for in all years"));
         }
-        (None, None) => online(globals, &group, (state, trust), &mut sought).await,
+        (None, None) => online(globals, args.group, (state, trust), &mut sought).await,
     };
     let logs = match looked {
         Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
@@ -76,32 +78,37 @@ pub(super) async fn run(
     }
 }
 
-/// Has a cluster prove them, year by year, the newest first.
+/// Has a cluster prove them, each in the log that it names, year by year, the newest first.
 async fn online(
     globals: &Globals,
-    group: &str,
+    group: Option<GroupId>,
     (state, trust): (Option<&Path>, Option<&Trust>),
     sought: &mut Sought,
 ) -> Result<Vec<VerifiedLog>, CliError> {
     let remembered = state.map(Remembered::read).transpose()?;
     let client = globals.client_for(Function::AuditRead)?;
     let cluster = client.status().await?.cluster_id;
-    sought.of_log(&cluster, group);
+    match group {
+        Some(group) => sought.of_log(&cluster, &group.to_string()),
+        None => sought.of_cluster(&cluster),
+    }
     let (total, mut logs) = (sought.left().count() as u64, Vec::new());
     let mut progress = Progress::new("receipts", total);
-    for log in YearLog::all(&client, group).await?.into_iter().rev() {
-        let seen = remembered.as_ref().and_then(|remembered| remembered.get(&cluster, &log.name()));
-        let (now, signed) = tree(&client, &log, seen, trust).await?;
-        let covered = signed.as_ref().map_or(now.size, |signed| signed.size);
-        let wanted: Vec<Hash> = sought.left().copied().collect();
-        for page in wanted.chunks(RECEIPTS_MAX) {
-            prove(&client, &log, now, page, |leaf, place| sought.meet(leaf, place, covered)).await?;
-            let found = total - sought.left().count() as u64;
-            progress.set(found, || format!("{found} of {total} found"));
-        }
-        logs.push(VerifiedLog { log: log.name(), size: now.size, signed });
-        if sought.left().next().is_none() {
-            break;
+    for (group, mut wanted) in sought.by_group() {
+        for log in YearLog::all(&client, &group.to_string()).await?.into_iter().rev() {
+            let seen = remembered.as_ref().and_then(|remembered| remembered.get(&cluster, &log.name()));
+            let (now, signed) = tree(&client, &log, seen, trust).await?;
+            let covered = signed.as_ref().map_or(now.size, |signed| signed.size);
+            for page in wanted.chunks(RECEIPTS_MAX) {
+                prove(&client, &log, now, page, |leaf, place| sought.meet(leaf, place, covered)).await?;
+                let found = total - sought.left().count() as u64;
+                progress.set(found, || format!("{found} of {total} found"));
+            }
+            logs.push(VerifiedLog { log: log.name(), size: now.size, signed });
+            wanted.retain(|receipt| sought.seeks(receipt));
+            if wanted.is_empty() {
+                break;
+            }
         }
     }
     Ok(logs)

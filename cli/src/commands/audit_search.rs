@@ -1,6 +1,6 @@
 //! `audit search`: events by who, what, where and when.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, VecDeque};
 use std::path::PathBuf;
 
 use client::{Client, v1};
@@ -8,6 +8,7 @@ use model::access::function::Function;
 use model::ids::GroupId;
 use model::limits::PAGE_MAX;
 
+use super::audit::{groups, one_group};
 use super::audit_evidence;
 use crate::context::Globals;
 use crate::error::CliError;
@@ -16,9 +17,9 @@ use crate::view::event::Event;
 /// What is asked of the audit; given together, all of it must hold.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Question {
-    /// The audit group.
-    #[arg(long, default_value = "audit-0")]
-    pub group: GroupId,
+    /// This audit group alone; all of them if left out.
+    #[arg(long)]
+    pub group: Option<GroupId>,
     /// What this user did.
     #[arg(long, value_name = "USER")]
     pub user: Option<String>,
@@ -69,7 +70,7 @@ pub struct Args {
 }
 
 const HELP: &str = "\
-Oldest first. JSON: one event a line, as of `audit tail`. The question is an event itself.
+Oldest first, of all audit groups; --from and --out are of one. JSON: one event a line, as of `audit tail`. The question is an event itself.
 
 With --out each event is written as `audit prove` writes one: the leaf, its sealed payload, and the proof that it stands in the log under the
 signed checkpoint of its year. `audit verify --dir DIR` checks the directory without a cluster. What breaks off goes on when the same
@@ -84,10 +85,10 @@ Examples:
   portcullis audit search --user officer --since 2026-11-01 --out case-17 && portcullis audit verify --dir case-17 --policy audit.policy";
 
 impl Question {
-    fn to_message(&self) -> v1::SearchAuditRequest {
+    fn to_message(&self, group: GroupId) -> v1::SearchAuditRequest {
         let text = |text: &Option<String>| text.clone().unwrap_or_default();
         v1::SearchAuditRequest {
-            group: self.group.to_string(),
+            group: group.to_string(),
             user: text(&self.user),
             port: text(&self.port),
             session: text(&self.session),
@@ -129,34 +130,41 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         return audit_evidence::write(globals, &args.question, (args.from, args.limit), out).await;
     }
     let client = globals.client_for(Function::AuditRead)?;
-    let mut left = args.limit.unwrap_or(u64::MAX);
-    each(&client, &args.question, args.from, |event| {
-        if left == 0 {
-            return Ok(false);
-        }
-        left -= 1;
-        globals.output.show(&event, Event::to_text)?;
-        Ok(left > 0)
-    })
-    .await
-}
-
-/// Hands on each event that is found, until it is told that no more are wanted. Events that come in meanwhile are not waited for.
-pub async fn each(
-    client: &Client,
-    question: &Question,
-    from: Option<u64>,
-    mut take: impl FnMut(Event) -> Result<bool, CliError>,
-) -> Result<(), CliError> {
-    let mut pages = Pages::new(client, question, from, None);
-    while let Some(events) = pages.next().await? {
-        for event in events {
-            if !take(event.into())? {
-                return Ok(());
-            }
-        }
+    let mut events = Events::of(&client, &args.question, args.from).await?;
+    for _ in 0..args.limit.unwrap_or(u64::MAX) {
+        let Some(event) = events.next().await? else { break };
+        globals.output.show(&Event::from(event), Event::to_text)?;
     }
     Ok(())
+}
+
+/// What a question finds in the logs that it asks, in the order in which they recorded it. What comes in meanwhile is not waited for.
+pub struct Events<'a>(Vec<(Pages<'a>, VecDeque<v1::AuditEvent>)>);
+
+impl<'a> Events<'a> {
+    /// All, or those of one log from an index on.
+    pub async fn of(client: &'a Client, question: &Question, from: Option<u64>) -> Result<Self, CliError> {
+        let groups = match from {
+            Some(_) => vec![one_group(client, question.group).await?],
+            None => groups(client, question.group).await?,
+        };
+        let of = |group| (Pages::new(client, (group, question), from, None), VecDeque::new());
+        Ok(Self(groups.into_iter().map(of).collect()))
+    }
+
+    /// The next one.
+    pub async fn next(&mut self) -> Result<Option<v1::AuditEvent>, CliError> {
+        for (pages, ahead) in &mut self.0 {
+            while ahead.is_empty()
+                && let Some(events) = pages.next().await?
+            {
+                *ahead = events.into();
+            }
+        }
+        // Times are written at one length, so their texts are in their order.
+        let left = self.0.iter_mut().map(|(_, ahead)| ahead).filter(|ahead| !ahead.is_empty());
+        Ok(left.min_by(|one, other| one[0].recorded_at.cmp(&other[0].recorded_at)).and_then(VecDeque::pop_front))
+    }
 }
 
 /// The pages of a search, up to where the log ended when it began: our own questions are events too, and whoever reads to the end would
@@ -170,8 +178,13 @@ pub struct Pages<'a> {
 
 impl<'a> Pages<'a> {
     /// From an index of the log on, and before another one; without it, up to where the log is now.
-    pub fn new(client: &'a Client, question: &Question, from: Option<u64>, end: Option<u64>) -> Self {
-        Self { client, next: Some(v1::SearchAuditRequest { from, ..question.to_message() }), end }
+    pub fn new(
+        client: &'a Client,
+        (group, question): (GroupId, &Question),
+        from: Option<u64>,
+        end: Option<u64>,
+    ) -> Self {
+        Self { client, next: Some(v1::SearchAuditRequest { from, ..question.to_message(group) }), end }
     }
 
     /// The events of the next page, which may be none; none at all after the last.

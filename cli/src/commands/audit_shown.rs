@@ -7,7 +7,8 @@ use model::time::UnixMillis;
 use prost::Message;
 use serde::Serialize;
 
-use super::audit_search::{Pages, Question};
+use super::audit::group_of_event;
+use super::audit_search::{Events, Question};
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::output::note;
@@ -21,9 +22,9 @@ use crate::view::record::Record;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP, group(clap::ArgGroup::new("which").required(true)))]
 pub struct Args {
-    /// The audit group.
-    #[arg(long, default_value = "audit-0")]
-    group: GroupId,
+    /// This audit group alone; needed for an index where the cluster has several.
+    #[arg(long)]
+    group: Option<GroupId>,
     /// The receipt that came with the answer.
     #[arg(long, value_name = "RECEIPT", group = "which")]
     receipt: Option<String>,
@@ -109,8 +110,10 @@ impl Shown {
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let client = globals.client_for(Function::AuditRead)?;
     let Args { group, receipt, index, port, at, user } = args;
-    let message = v1::ShownRequest { group: group.to_string(), receipt: receipt.unwrap_or_default(), index };
-    let Some((port, at)) = port.zip(at) else { return show(globals, &client, message).await };
+    let Some((port, at)) = port.zip(at) else {
+        let (group, receipt) = (group_of_event(&client, group, index).await?, receipt.unwrap_or_default());
+        return show(globals, &client, v1::ShownRequest { group, receipt, index }).await;
+    };
     let minute = UnixMillis::read("--at", &at)?.0 / MINUTE_MS * MINUTE_MS;
     let (from, to) = (UnixMillis(minute), UnixMillis(minute + MINUTE_MS));
     let question = Question {
@@ -126,14 +129,11 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         since: Some(from.before(CLOCKS_DIFFER_MS).rfc3339()),
         until: Some(to.after(RECORDED_WITHIN_MS + CLOCKS_DIFFER_MS).rfc3339()),
     };
-    let mut pages = Pages::new(&client, &question, None, None);
-    let mut any = false;
-    while let Some(events) = pages.next().await? {
-        for event in events {
-            if (from..to).contains(&UnixMillis::read("at", &event.at)?) {
-                any = true;
-                show(globals, &client, v1::ShownRequest { index: Some(event.index), ..message.clone() }).await?;
-            }
+    let (mut events, mut any) = (Events::of(&client, &question, None).await?, false);
+    while let Some(v1::AuditEvent { group, index, at, .. }) = events.next().await? {
+        if (from..to).contains(&UnixMillis::read("at", &at)?) {
+            any = true;
+            show(globals, &client, v1::ShownRequest { group, receipt: String::new(), index: Some(index) }).await?;
         }
     }
     if !any {

@@ -1,13 +1,14 @@
 //! `audit tail`: the newest events, and those that follow.
 
 use model::access::function::Function;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use client::v1;
+use client::{Client, v1};
 use model::ids::GroupId;
 use model::limits::PAGE_MAX;
 
+use super::audit::{group_of_event, groups};
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::view::event::Event;
@@ -19,9 +20,9 @@ const POLL: Duration = Duration::from_millis(500);
 #[command(after_help = "JSON: one event a line. Reading the audit log is an event itself; what this command adds by \
                         following is not shown.")]
 pub struct Args {
-    /// The audit group.
-    #[arg(long, default_value = "audit-0")]
-    pub group: GroupId,
+    /// This audit group alone; all of them if left out.
+    #[arg(long)]
+    pub group: Option<GroupId>,
     /// Events to begin with.
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub limit: u32,
@@ -36,35 +37,40 @@ pub struct Args {
 /// Prints events.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let Args { group, limit, receipt, follow } = args;
-    let (client, group) = (globals.client_for(Function::AuditRead)?, group.to_string());
+    let client = globals.client_for(Function::AuditRead)?;
     if let Some(receipt) = receipt {
+        let group = group_of_event(&client, group, None).await?;
         let message = v1::ReadAuditRequest { group, from: None, limit: 1, receipt: receipt.clone() };
-        let event = only_event(client.read_audit(message).await?.events, &receipt)?;
-        return globals.output.show(&Event::from(event), Event::to_text);
+        return show(globals, only_event(client.read_audit(message).await?.events, &receipt)?);
     }
-    let message = v1::ReadAuditRequest { group: group.clone(), from: None, limit, receipt: String::new() };
-    let mut reading = Reading::new(client.read_audit(message).await?, &mut |event| show(globals, event))?;
+    let (mut readings, mut own, mut newest) = (BTreeMap::new(), Own::new(), Vec::new());
+    for group in groups(&client, group).await? {
+        let mut keep = |event| {
+            newest.push(event);
+            Ok(())
+        };
+        let message = v1::ReadAuditRequest { group: group.to_string(), from: None, limit, receipt: String::new() };
+        let mut reading = Reading::new(client.read_audit(message).await?, &mut own, &mut keep)?;
+        reading.read_on((&client, group), &mut own, &mut keep).await?;
+        readings.insert(group, reading);
+    }
+    newest.sort_by(|one, other| one.recorded_at.cmp(&other.recorded_at));
+    newest.split_off(newest.len().saturating_sub(limit as usize)).into_iter().try_for_each(|it| show(globals, it))?;
+    if !follow {
+        return Ok(());
+    }
     loop {
-        // A page may be shorter than what was asked for; the log's size says where it ends.
-        while reading.next < reading.size {
-            let limit = u32::try_from((reading.size - reading.next).min(PAGE_MAX as u64)).unwrap_or(u32::MAX);
-            let from = Some(reading.next);
-            let message = v1::ReadAuditRequest { group: group.clone(), from, limit, receipt: String::new() };
-            reading.page(client.read_audit(message).await?, &mut |event| show(globals, event))?;
-        }
-        if !follow {
-            return Ok(());
-        }
-        // Reading makes an event. The size is asked first, which makes none, so that a quiet log stays quiet: beyond what
+        tokio::time::sleep(POLL).await;
+        // Reading makes an event. Sizes are asked first, which makes none, so that quiet logs stay quiet: beyond what
         // was read there must be more than our own readings.
-        loop {
-            tokio::time::sleep(POLL).await;
-            let checkpoint = v1::CheckpointRequest { group: group.clone(), ..Default::default() };
+        for group in groups(&client, group).await? {
+            let checkpoint = v1::CheckpointRequest { group: group.to_string(), ..Default::default() };
             let newest = client.checkpoint(checkpoint).await?;
-            let size = newest.first + newest.size;
-            if size > reading.next + reading.own.len() as u64 {
-                reading.size = size;
-                break;
+            readings.entry(group).or_default().size = newest.first + newest.size;
+        }
+        if readings.values().map(|it| it.size.saturating_sub(it.next)).sum::<u64>() > own.len() as u64 {
+            for (group, reading) in &mut readings {
+                reading.read_on((&client, *group), &mut own, &mut |event| show(globals, event)).await?;
             }
         }
     }
@@ -89,29 +95,47 @@ fn only_event(events: Vec<v1::AuditEvent>, receipt: &str) -> Result<v1::AuditEve
     }
 }
 
-/// How far the log was read.
+/// How far a log was read.
+#[derive(Default)]
 struct Reading {
     next: u64,
     /// Where the log ended when it was last asked.
     size: u64,
-    /// Receipts of our own readings that were not met yet.
-    own: BTreeSet<String>,
 }
+
+/// Receipts of our own readings that were not met yet, in whichever log.
+type Own = BTreeSet<String>;
 
 type Show<'a> = dyn FnMut(v1::AuditEvent) -> Result<(), CliError> + 'a;
 
 impl Reading {
     /// Begins where the first page does.
-    fn new(page: v1::ReadAuditResponse, show: &mut Show<'_>) -> Result<Self, CliError> {
+    fn new(page: v1::ReadAuditResponse, own: &mut Own, show: &mut Show<'_>) -> Result<Self, CliError> {
         let next = page.events.first().map_or(page.size, |event| event.index);
-        let mut reading = Self { next, size: page.size, own: BTreeSet::new() };
-        reading.page(page, show)?;
+        let mut reading = Self { next, size: page.size };
+        reading.page(page, own, show)?;
         Ok(reading)
     }
 
+    /// Reads up to the size: a page may be shorter than what was asked for.
+    async fn read_on(
+        &mut self,
+        (client, group): (&Client, GroupId),
+        own: &mut Own,
+        show: &mut Show<'_>,
+    ) -> Result<(), CliError> {
+        while self.next < self.size {
+            let limit = u32::try_from((self.size - self.next).min(PAGE_MAX as u64)).unwrap_or(u32::MAX);
+            let (group, from) = (group.to_string(), Some(self.next));
+            let message = v1::ReadAuditRequest { group, from, limit, receipt: String::new() };
+            self.page(client.read_audit(message).await?, own, show)?;
+        }
+        Ok(())
+    }
+
     /// Shows the events of a page up to the size; what lies beyond is left for later.
-    fn page(&mut self, page: v1::ReadAuditResponse, show: &mut Show<'_>) -> Result<(), CliError> {
-        self.own.extend(page.audit.map(|audit| audit.receipt));
+    fn page(&mut self, page: v1::ReadAuditResponse, own: &mut Own, show: &mut Show<'_>) -> Result<(), CliError> {
+        own.extend(page.audit.map(|audit| audit.receipt));
         let begun = self.next;
         for event in page.events {
             if self.next >= self.size {
@@ -122,7 +146,7 @@ impl Reading {
                 return Err(CliError::Verification(text));
             }
             self.next += 1;
-            if !self.own.remove(&event.receipt) {
+            if !own.remove(&event.receipt) {
                 show(event)?;
             }
         }
@@ -140,32 +164,35 @@ mod tests {
 
     fn page(indices: std::ops::Range<u64>, size: u64, own: &str) -> v1::ReadAuditResponse {
         let event = |index: u64| v1::AuditEvent { index, receipt: format!("r{index}"), ..Default::default() };
-        let audit = Some(v1::AuditRef { receipt: own.into(), released_by: String::new() });
+        let audit = Some(v1::AuditRef { receipt: own.into(), ..Default::default() });
         v1::ReadAuditResponse { events: indices.map(event).collect(), size, audit }
     }
 
     #[test]
     fn short_pages_are_read_to_the_end_and_own_readings_are_not_shown() {
-        let mut shown = Vec::new();
+        let (mut shown, own) = (Vec::new(), &mut Own::new());
         let mut show = |event: v1::AuditEvent| {
             shown.push(event.index);
             Ok(())
         };
-        let mut reading = Reading::new(page(5..7, 10, "r10"), &mut show).expect("reads");
+        let mut reading = Reading::new(page(5..7, 10, "r10"), own, &mut show).expect("reads");
         assert_eq!((reading.next, reading.size), (7, 10));
-        reading.page(page(7..8, 11, "r11"), &mut show).expect("reads");
+        reading.page(page(7..8, 11, "r11"), own, &mut show).expect("reads");
         // The log has grown; what came after the command began is not asked for.
-        reading.page(page(8..12, 12, "r12"), &mut show).expect("reads");
-        assert_eq!((reading.next, reading.own.len()), (10, 3));
+        reading.page(page(8..12, 12, "r12"), own, &mut show).expect("reads");
+        assert_eq!((reading.next, own.len()), (10, 3));
         reading.size = 14;
-        reading.page(page(10..14, 14, "r14"), &mut show).expect("reads");
-        assert_eq!(reading.own.len(), 1);
-        assert!(reading.page(page(14..14, 15, "r15"), &mut show).is_ok(), "nothing was due");
+        reading.page(page(10..14, 14, "r14"), own, &mut show).expect("reads");
+        assert_eq!(own.len(), 1);
+        assert!(reading.page(page(14..14, 15, "r15"), own, &mut show).is_ok(), "nothing was due");
         reading.size = 16;
-        assert!(reading.page(page(14..14, 16, "r16"), &mut show).is_err(), "an empty page would be asked for ever");
-        assert!(reading.page(page(15..16, 16, "r17"), &mut show).is_err(), "an event is left out");
+        assert!(
+            reading.page(page(14..14, 16, "r16"), own, &mut show).is_err(),
+            "an empty page would be asked for ever"
+        );
+        assert!(reading.page(page(15..16, 16, "r17"), own, &mut show).is_err(), "an event is left out");
         assert_eq!(shown, [5, 6, 7, 8, 9, 13]);
-        assert!(Reading::new(page(0..0, 0, "r0"), &mut |_| Ok(())).is_ok_and(|reading| reading.next == 0));
+        assert!(Reading::new(page(0..0, 0, "r0"), own, &mut |_| Ok(())).is_ok_and(|reading| reading.next == 0));
     }
 
     #[test]

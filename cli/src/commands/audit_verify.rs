@@ -6,12 +6,14 @@ use std::time::{Duration, Instant};
 
 use client::{Client, v1};
 use model::access::function::Function;
+use model::audit::groups::FIRST;
 use model::audit::leaf::{Leaf, receipt_of};
 use model::audit::note::Note;
 use model::audit::proof::Proof;
 use model::audit::shard::{YearEnd, named};
 use model::audit::trust::{Believed, Trust};
 use model::ids::GroupId;
+use model::limits::AUDIT_GROUPS_MAX;
 use model::time::UnixMillis;
 use serde::Serialize;
 
@@ -19,19 +21,20 @@ use crate::audit::chain::{Chain, Summary};
 use crate::audit::receipts::Sought;
 use crate::audit::remembered::{Checkpoint, Remembered, Seen, beside, compare};
 use crate::audit::{directory, evidence, hex, policy, stopped};
-use crate::commands::audit::YearLog;
+use crate::commands::audit::{YearLog, groups, only};
 use crate::commands::audit_replicas::{Replica, Replicas, checkpoint};
 use crate::commands::{audit_evidence, audit_receipts};
 use crate::context::Globals;
 use crate::error::CliError;
+use crate::output::note;
 
 /// Flags of `audit verify`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// The audit group.
-    #[arg(long, default_value = "audit-0", conflicts_with = "dir")]
-    pub group: GroupId,
+    /// This audit group alone; all of them if left out.
+    #[arg(long, conflicts_with = "dir")]
+    pub group: Option<GroupId>,
     /// The year, which is a log of its own; the newest if left out.
     #[arg(long, conflicts_with_all = ["dir", "proof"])]
     pub year: Option<u16>,
@@ -71,7 +74,7 @@ compares the roots of the replicas. An endpoint that does not answer is reported
 The checkpoint is remembered; next time the log is proven to have grown out of it, so that nobody can have altered or cut
 it in between. Keep the file of checkpoints where the cluster's operators cannot write.
 
-Each year is a log of its own, whose first event says how the year before ended. What is remembered of that one is proven to lie within it,
+Each audit group keeps a log of its own, and is told of by itself, in JSON on a line. So is each year, whose first event says how the year before ended. What is remembered of that one is proven to lie within it,
 so whoever verifies the newest year goes on from what he saw in the old one; --year reads another year again.
 
 With a policy the newest checkpoint must be signed by the log and cosigned by the witnesses that the policy asks for, and lie on the
@@ -180,18 +183,69 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if let Some(dir) = args.dir.as_deref().filter(|dir| evidence::is_one(dir)) {
         return audit_evidence::verify(globals, dir, trust.as_ref());
     }
-    let mut replicas = Vec::new();
-    let group = args.group.to_string();
-    let verified = match (args.dir, args.node_dir) {
-        (Some(dir), _) => offline(&dir, state.as_deref(), trust.as_ref(), None),
-        (None, Some(dir)) => stopped_node(&dir, (&group, args.year), state.as_deref(), trust.as_ref(), None),
-        (None, None) => online(globals, (&group, args.year), state.as_deref(), trust.as_ref(), &mut replicas).await,
+    let (state, trust) = (state.as_deref(), trust.as_ref());
+    let all = match chosen(globals, &args, state).await {
+        Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
+        all => all?,
     };
-    match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) }) {
-        Ok(verified) => globals.output.show(&Verified { replicas, ..verified }, Verified::to_text),
-        Err(CliError::Verification(error)) => not_verified(globals, error, &replicas),
-        Err(other) => Err(other),
+    if args.since_checkpoint.is_some() {
+        only(&all)?;
     }
+    let mut failed = Vec::new();
+    for group in all.iter().map(GroupId::to_string) {
+        let mut replicas = Vec::new();
+        let verified = match (&args.dir, &args.node_dir) {
+            (Some(dir), _) => offline(dir, state, trust, None),
+            (None, Some(dir)) => stopped_node(dir, (&group, args.year), state, trust, None),
+            (None, None) => online(globals, (&group, args.year), state, trust, &mut replicas).await,
+        };
+        let told = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
+        {
+            Ok(verified) => globals.output.show(&Verified { replicas, ..verified }, Verified::to_text),
+            Err(CliError::Verification(error)) if all.len() > 1 => {
+                not_verified(globals, format!("{group}: {error}"), &replicas)
+            }
+            Err(CliError::Verification(error)) => not_verified(globals, error, &replicas),
+            Err(other) => Err(other),
+        };
+        failed.extend(told.err());
+    }
+    // One log that does not answer hides nothing about another, and the exit code is that of the worst.
+    failed.sort_by_key(|error| matches!(error, CliError::Verification(_)));
+    let worst = failed.pop();
+    failed.iter().for_each(|error| note(error.line()));
+    worst.map_or(Ok(()), Err)
+}
+
+/// The audit groups that are verified; an export is of one, whichever that is.
+async fn chosen(globals: &Globals, args: &Args, state: Option<&Path>) -> Result<Vec<GroupId>, CliError> {
+    if args.group.is_some() || args.dir.is_some() {
+        return Ok(vec![args.group.unwrap_or(FIRST)]);
+    }
+    if let Some(dir) = &args.node_dir {
+        let is_there = |group: &GroupId| *group == FIRST || dir.join("groups").join(group.to_string()).is_dir();
+        return Ok((0..AUDIT_GROUPS_MAX).map(GroupId::Audit).filter(is_there).collect());
+    }
+    let (remembered, client) = (state.map(Remembered::read).transpose()?, globals.client_for(Function::AuditRead)?);
+    let all = groups(&client, None).await?;
+    for (cluster, group) in remembered.iter().flat_map(Remembered::groups).filter(|(_, group)| !all.contains(group)) {
+        if cluster == client.status().await?.cluster_id {
+            return Err(CliError::Verification(format!(
+                "{group} was seen before, and the cluster names no such log now"
+            )));
+        }
+    }
+    let mut of_the_year = Vec::new();
+    for group in all {
+        let has = async |year| {
+            Ok::<_, CliError>(YearLog::all(&client, &group.to_string()).await?.iter().any(|log| log.year == year))
+        };
+        match args.year.filter(|_| group != FIRST) {
+            Some(year) if !has(year).await? => note(format!("{group} has no events of {year}")),
+            _ => of_the_year.push(group),
+        }
+    }
+    Ok(of_the_year)
 }
 
 /// Says what is wrong where programs read it, and ends so.

@@ -278,6 +278,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
 }
 
 /// Hands on page after page of the entries that there are now. Our own questions are events too, and disclose nothing.
+/// An accounting that may lack entries ends with an error.
 async fn each(
     client: &Client,
     args: &List,
@@ -292,14 +293,17 @@ async fn each(
         until: args.until.clone().unwrap_or_default(),
         for_subject,
         from: None,
+        from_added: Vec::new(),
         limit: PAGE_MAX as u32,
     };
+    let mut behind = Vec::new();
     loop {
         let page = client.list_disclosures(message.clone()).await?;
         take(page.entries.into_iter().map(Entry::from).collect())?;
+        behind = if page.behind.is_empty() { behind } else { page.behind };
         match page.next {
-            Some(next) => message.from = Some(next),
-            None => return Ok(()),
+            Some(next) => (message.from, message.from_added) = (Some(next), page.next_added),
+            None => return super::audit::refuse_behind(&behind),
         }
     }
 }

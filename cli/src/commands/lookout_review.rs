@@ -68,6 +68,7 @@ async fn referrals(client: &Client, id: &str) -> Result<Vec<Came>, CliError> {
     loop {
         let (lookout, page_size) = (id.to_string(), (QUERIES - queries.len()) as u32);
         let page = client.queries(v1::QueriesRequest { lookout, page_size, page_token, ..Default::default() }).await?;
+        crate::view::warn_of_behind(&page.behind);
         queries.extend(page.queries);
         page_token = page.next_page_token;
         if page_token.is_empty() || queries.len() >= QUERIES {

@@ -9,7 +9,7 @@ use crate::context::Globals;
 use crate::error::CliError;
 use crate::output::note;
 use crate::progress::Progress;
-use crate::view::placement::Placement;
+use crate::view::placement::{AuditGroup, Placement};
 
 /// Between two looks at how far it is.
 const LOOK: Duration = Duration::from_millis(300);
@@ -39,7 +39,32 @@ pub enum Command {
         #[command(flatten)]
         wait: Wait,
     },
+    /// Give a region an audit log of its own, with its voters there, so that its answers wait for no other region.
+    #[command(after_help = AUDIT_HELP)]
+    AddAuditGroup {
+        /// The next one, such as audit-1; one that is there stays as it is.
+        group: String,
+        /// As its nodes were started with; several groups of one region share its nodes.
+        #[arg(long, value_name = "REGION")]
+        region: String,
+        /// Say who would vote, and the key of the log; nothing changes.
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        wait: Wait,
+    },
 }
+
+const AUDIT_HELP: &str = "\
+The nodes of the region give it the events of their answers, and another group while it is lost; every other node keeps a copy. Events of changes
+and of islands stay with audit-0. Nothing of the new log is published before the witnesses know its key: give it to them first. A group is
+never removed, and a region that is lost for good takes a restore.
+
+JSON: {\"group\",\"region\",\"added\",\"key\",\"voters\",\"abroad\"}.
+
+Examples:
+  portcullis placement add-audit-group audit-1 --region west --dry-run
+  portcullis placement add-audit-group audit-1 --region west";
 
 const HELP: &str =
     "Every node holds a copy of every group. Voters are chosen among those that answer: in as many regions and zones as
@@ -57,8 +82,8 @@ pub struct Wish {
     /// Voters of each group: 1, 3, 5 or 7; as it was applied last if left out, at first 3.
     #[arg(long, value_name = "N")]
     voters: Option<u32>,
-    /// Keep the voters of the audit log in this region, so that answers there wait for no other. Without it every node is an
-    /// island. An empty name spreads them again.
+    /// Keep the voters of audit-0 in this region, so that answers there wait for no other. Without that region every node is an
+    /// island, unless there is another audit group. An empty name spreads them again.
     #[arg(long, value_name = "REGION")]
     audit_region: Option<String>,
     /// HOST:PORT of a node that was started with --join; may be given several times.
@@ -95,6 +120,11 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Replace { node, with, wait } => {
             apply(&client, Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait).await?
         }
+        Command::AddAuditGroup { group, region, dry_run, wait } => {
+            let added =
+                add_audit_group(&client, v1::AddAuditGroupRequest { group, region, plan: dry_run }, wait).await?;
+            return globals.output.show(&added, AuditGroup::to_text);
+        }
     };
     globals.output.show(&placement, Placement::to_text)
 }
@@ -122,4 +152,27 @@ async fn apply(client: &Client, wish: Wish, Wait { wait }: Wait) -> Result<Place
         tokio::time::sleep(LOOK).await;
     }
     Err(CliError::Failed(format!("not reached after {wait} s ({left}); it goes on: see `portcullis placement status`")))
+}
+
+/// Adds it, and waits until it has a leader and every node is a member.
+async fn add_audit_group(
+    client: &Client,
+    message: v1::AddAuditGroupRequest,
+    Wait { wait }: Wait,
+) -> Result<AuditGroup, CliError> {
+    let v1::AddAuditGroupResponse { key, voters, abroad } = client.add_audit_group(message.clone()).await?;
+    let (v1::AddAuditGroupRequest { group, region, plan }, begun) = (message, Instant::now());
+    let is_whole = |now: v1::PlacementResponse| {
+        let has_all = |it: &v1::PlacedGroup| it.voters.len() + it.learners.len() == now.nodes.len();
+        now.groups.iter().any(|it| it.group == group && it.leader != 0 && has_all(it))
+    };
+    while !plan && wait > 0 && !client.placement_status().await.is_ok_and(is_whole) {
+        if begun.elapsed().as_secs() >= wait {
+            let text =
+                format!("{group} has not all members after {wait} s; it goes on: see `portcullis placement status`");
+            return Err(CliError::Failed(text));
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+    Ok(AuditGroup { group, region, added: !plan, key, voters, abroad })
 }

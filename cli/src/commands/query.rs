@@ -7,11 +7,13 @@ use client::v1;
 use model::access::function::Function;
 use model::limits::PAGE_MAX;
 
+use super::audit::refuse_behind;
 use super::crossing::{PAGE_SHOWN, Period};
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::view::disclosure::csv;
 use crate::view::query::{COLUMNS, Page, Query, Totals};
+use crate::view::warn_of_behind;
 
 /// The commands about primary queries.
 #[derive(Debug, clap::Subcommand)]
@@ -106,6 +108,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::List(List { wanted, page_size, page_token }) => {
             let message = v1::QueriesRequest { page_size, page_token, ..wanted.into() };
             let page = Page::from(globals.client_for(Function::QueryHistory)?.queries(message).await?);
+            warn_of_behind(&page.behind);
             globals.output.show(&page, Page::to_text)
         }
         Command::Report(Report { wanted, out }) => report(globals, wanted.into(), &out).await,
@@ -119,6 +122,7 @@ async fn report(globals: &Globals, mut message: v1::QueriesRequest, out: &Path) 
     let mut totals = Totals::default();
     loop {
         let page = Page::from(client.queries(message.clone()).await?);
+        refuse_behind(&page.behind)?;
         file.write_all(&csv(page.queries.iter().map(Query::cells))?).map_err(failed)?;
         page.queries.iter().for_each(|query| totals.add(query));
         let Some(next) = page.next_page_token else { break };

@@ -25,7 +25,7 @@ it with the new program, wait until it is ready, and go on to the next; until th
 
 Example:
   portcullis upgrade status
-  portcullis upgrade raise 3
+  portcullis upgrade raise 4
 JSON: {\"level\",\"nodes\":[{\"node\",\"address\",\"level\"|null,\"version\"|null}]}";
 
 /// Runs one of them.

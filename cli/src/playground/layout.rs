@@ -9,6 +9,7 @@ use model::audit::checkpoint::origin;
 use model::audit::note::SignatureKind;
 use model::certificate::Bearer;
 use model::ids::{ClusterId, GroupId, NodeId, UserId, to_hex};
+use model::limits::AUDIT_GROUPS_MAX;
 use model::people::signing::key_name;
 use model::seal::Keyring;
 use model::session::banner_digest;
@@ -231,13 +232,15 @@ impl Layout {
         let text = std::fs::read_to_string(dir.key()).map_err(|error| CliError::path(&dir.key(), error))?;
         let keys = root_key::of_text(&dir.key(), &Zeroizing::new(text));
         let keys = keys.map_err(|error| CliError::Failed(error.to_string()))?;
-        let log = Keyring::of(keys).log_key(&origin(self.cluster_id, GroupId::Audit(0)));
-        let log = log.map_err(|error| CliError::Failed(error.to_string()))?.verifier();
-        let mut policy = format!("log {log}\n");
+        // Also of the audit groups that may be added.
+        let (ring, groups) = (Keyring::of(keys), (0..AUDIT_GROUPS_MAX).map(GroupId::Audit));
+        let logs = groups.map(|group| ring.log_key(&origin(self.cluster_id, group)).map(|key| key.verifier()));
+        let logs = logs.collect::<Result<Vec<_>, _>>().map_err(|error| CliError::Failed(error.to_string()))?;
+        let mut policy: String = logs.iter().map(|log| format!("log {log}\n")).collect();
         let (mut witnesses, mut names) = (Vec::new(), String::new());
         for (number, address) in (1..).zip(&self.witnesses) {
             let name = format!("witness-{number}.playground.example");
-            let witness = Witness::open(&dir.witness(number), &name, vec![log.clone()], entropy)?;
+            let witness = Witness::open(&dir.witness(number), &name, logs.clone(), entropy)?;
             let _ = writeln!(policy, "witness w{number} {} http://{address}", witness.key());
             let _ = write!(names, " w{number}");
             witnesses.push(Arc::new(witness));

@@ -318,7 +318,7 @@ mod tests {
                 mode: "connected".into(),
                 age_seconds: 0,
             }),
-            audit: Some(v1::AuditRef { receipt: "r".into(), released_by: "quorum".into() }),
+            audit: Some(v1::AuditRef { receipt: "r".into(), released_by: "quorum".into(), group: String::new() }),
             partial,
             policy_version: 3,
             ..v1::ScreenResponse::default()

@@ -53,6 +53,9 @@ pub struct Entry {
     pub record: String,
     pub version: u64,
     pub entered_at: String,
+    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     pub index: u64,
     pub receipt: String,
 }
@@ -61,6 +64,7 @@ impl From<v1::DisclosureEntry> for Entry {
     fn from(message: v1::DisclosureEntry) -> Self {
         // Without `..`: a new field must be decided on here.
         let v1::DisclosureEntry {
+            group,
             index,
             receipt,
             entered_at,
@@ -95,6 +99,7 @@ impl From<v1::DisclosureEntry> for Entry {
             record,
             version,
             entered_at,
+            group: optional(group),
             index,
             receipt,
         }
@@ -121,7 +126,7 @@ impl Entry {
             self.inquiry,
             self.condition,
             self.receipt,
-            self.index,
+            super::place_of(self.group.as_deref(), self.index),
             self.origin,
         )
     }
@@ -170,7 +175,7 @@ impl Entry {
             self.record.clone(),
             self.version.to_string(),
             self.entered_at.clone(),
-            self.index.to_string(),
+            super::place_of(self.group.as_deref(), self.index),
             self.receipt.clone(),
         ]
     }

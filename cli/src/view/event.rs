@@ -5,11 +5,14 @@ use std::fmt::Write;
 use client::v1;
 use serde::Serialize;
 
-use super::optional;
+use super::{optional, place_of};
 
 /// An event of the audit log.
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Event {
+    /// The audit group whose log the index is of; only there where that is not `audit-0`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
     pub index: u64,
     pub recorded_at: String,
     pub at: String,
@@ -114,6 +117,7 @@ pub struct Denied {
 impl From<v1::AuditEvent> for Event {
     fn from(message: v1::AuditEvent) -> Self {
         let v1::AuditEvent {
+            group,
             index,
             recorded_at,
             at,
@@ -164,6 +168,7 @@ impl From<v1::AuditEvent> for Event {
         let denied = denied.into_iter();
         let denied = denied.map(|v1::AuditDenied { id, version, score, code }| Denied { id, version, score, code });
         Self {
+            group: optional(group),
             index,
             recorded_at,
             at,
@@ -209,12 +214,17 @@ impl From<v1::AuditEvent> for Event {
 }
 
 impl Event {
+    /// Where it stands.
+    pub fn place(&self) -> String {
+        place_of(self.group.as_deref(), self.index)
+    }
+
     /// Who, when, where, why on one line; what was asked and what came of it below.
     pub fn to_text(&self) -> String {
         let code = self.code.as_ref().map(|code| format!(" ({code})")).unwrap_or_default();
         let mut text = format!(
             "{:>8}  {}  {} {}{code}  {} of {} at {} for {} (node {}, {})",
-            self.index,
+            self.place(),
             self.recorded_at,
             self.kind,
             self.verdict,

@@ -239,7 +239,7 @@ mod tests {
                 mode: "connected".into(),
                 age_seconds: 0,
             }),
-            audit: Some(v1::AuditRef { receipt: "r".into(), released_by: "quorum".into() }),
+            audit: Some(v1::AuditRef { receipt: "r".into(), released_by: "quorum".into(), group: String::new() }),
             policy_version: 0,
             overridden: None,
         }

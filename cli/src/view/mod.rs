@@ -36,12 +36,30 @@ use serde::Serialize;
 pub struct AuditRef {
     pub receipt: String,
     pub released_by: String,
+    /// The audit group whose log has it; only there where that is not `audit-0`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<String>,
 }
 
 impl From<v1::AuditRef> for AuditRef {
     fn from(message: v1::AuditRef) -> Self {
-        let v1::AuditRef { receipt, released_by } = message;
-        Self { receipt, released_by }
+        let v1::AuditRef { receipt, released_by, group } = message;
+        Self { receipt, released_by, group: optional(group) }
+    }
+}
+
+/// Where an event stands: its index, and before it its group where that is not `audit-0`.
+pub fn place_of(group: Option<&str>, index: u64) -> String {
+    group.map_or(index.to_string(), |group| format!("{group}:{index}"))
+}
+
+/// Says that what was read out of the audit logs may lack the newest events of some.
+pub fn warn_of_behind(groups: &[String]) {
+    if !groups.is_empty() {
+        crate::output::note(format!(
+            "warning: the newest events of {} may be missing: no quorum answers",
+            groups.join(", ")
+        ));
     }
 }
 
@@ -67,7 +85,7 @@ impl Warning {
 }
 
 /// A text that may be absent, empty in messages and null in JSON.
-fn optional(text: String) -> Option<String> {
+pub(crate) fn optional(text: String) -> Option<String> {
     if text.is_empty() { None } else { Some(text) }
 }
 

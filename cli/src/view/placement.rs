@@ -43,6 +43,9 @@ pub struct Group {
     pub voters: Vec<u64>,
     pub learners: Vec<u64>,
     pub wanted: Vec<u64>,
+    /// Of an audit group that was added.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub region: Option<String>,
 }
 
 /// A step of one group.
@@ -70,12 +73,13 @@ impl From<v1::PlacementResponse> for Placement {
             port: optional(port),
             alive,
         };
-        let group = |v1::PlacedGroup { group, leader, voters, learners, wanted }| Group {
+        let group = |v1::PlacedGroup { group, leader, voters, learners, wanted, region }| Group {
             group,
             leader: (leader != 0).then_some(leader),
             voters,
             learners,
             wanted,
+            region: optional(region),
         };
         Self {
             state,
@@ -100,10 +104,16 @@ impl Placement {
             let _ = writeln!(text, "{node:<5} {address:<22} {region:<12} {zone:<10} {port}{silent}");
         }
         let _ = writeln!(text, "\n{:<12} {:>6}  {:<14} {:<18} wanted", "group", "leader", "voters", "learners");
-        for Group { group, leader, voters, learners, wanted } in &self.groups {
+        for Group { group, leader, voters, learners, wanted, region } in &self.groups {
+            let region = region.as_ref().map(|region| format!("  (of {region})")).unwrap_or_default();
             let leader = leader.map_or("none".to_string(), |leader| leader.to_string());
-            let _ =
-                writeln!(text, "{group:<12} {leader:>6}  {:<14} {:<18} {}", list(voters), list(learners), list(wanted));
+            let _ = writeln!(
+                text,
+                "{group:<12} {leader:>6}  {:<14} {:<18} {}{region}",
+                list(voters),
+                list(learners),
+                list(wanted)
+            );
         }
         text.push('\n');
         for (number, step) in (1..).zip(&self.steps) {
@@ -118,5 +128,34 @@ impl Placement {
             _ => "No placement was ever applied: see `portcullis placement plan`.",
         });
         text
+    }
+}
+
+/// An audit group that is added, or would be.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub struct AuditGroup {
+    pub group: String,
+    pub region: String,
+    /// False: it is a plan.
+    pub added: bool,
+    /// Of its log.
+    pub key: String,
+    /// That it begins with.
+    pub voters: Vec<u64>,
+    /// Those of them in other regions.
+    pub abroad: Vec<u64>,
+}
+
+impl AuditGroup {
+    /// Who votes, and what is left to do.
+    pub fn to_text(&self) -> String {
+        let Self { group, region, added, key, voters, abroad } = self;
+        let takes = if *added { "takes" } else { "would take" };
+        let mut text =
+            format!("{group} {takes} the events of the nodes in {region}; its first voters: {}.\n", list(voters));
+        if !abroad.is_empty() {
+            let _ = writeln!(text, "{region} has too few nodes, so these stand elsewhere: {}.", list(abroad));
+        }
+        text + &format!("Witnesses (--log) and the policies of auditors need the key of its log:\nlog {key}")
     }
 }

@@ -152,15 +152,19 @@ impl Query {
 pub struct Page {
     pub queries: Vec<Query>,
     pub next_page_token: Option<String>,
+    /// Audit groups that did not answer, whose newest queries may be missing; only there when there are any.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub behind: Vec<String>,
     pub audit: Option<AuditRef>,
 }
 
 impl From<v1::QueriesResponse> for Page {
     fn from(message: v1::QueriesResponse) -> Self {
-        let v1::QueriesResponse { queries, next_page_token, audit } = message;
+        let v1::QueriesResponse { queries, next_page_token, behind, audit } = message;
         Self {
             queries: queries.into_iter().map(Query::from).collect(),
             next_page_token: optional(next_page_token),
+            behind,
             audit: audit.map(AuditRef::from),
         }
     }

@@ -6,6 +6,7 @@ pub mod circumstances;
 pub mod denied;
 pub mod event;
 pub mod found_by;
+pub mod groups;
 mod kinds;
 pub mod leaf;
 pub mod merkle;

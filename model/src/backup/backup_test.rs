@@ -19,6 +19,7 @@ fn chain(begins: u64, ends: u64, (term, index): (u64, u64)) -> Chain {
     let at = Some(Mark { term: 1, node: 1, index: begins });
     let state = Some(State { at, time: UnixMillis(begins), files: Vec::new() });
     let manifest = Manifest {
+        behind: Vec::new(),
         format: FORMAT,
         cluster: ClusterId([1; 16]),
         epoch: Epoch::FOUNDED,

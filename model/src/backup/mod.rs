@@ -157,6 +157,9 @@ pub struct Manifest {
     /// Which one its objects are sealed under.
     pub root_key: u32,
     pub groups: BTreeMap<GroupId, Part>,
+    /// Audit groups of regions that were out of reach: of these it has what its node had heard of.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub behind: Vec<GroupId>,
 }
 
 /// Manifests that follow each other, each with its digest; never none.

@@ -14,6 +14,7 @@ use crate::view::{Effects, Read, View, Write};
 pub struct ClusterInfo {
     pub cluster: ClusterId,
     pub records_groups: u16,
+    /// That it was founded with. Those that were added take no command of a caller, and so need no floors.
     pub audit_groups: u16,
 }
 

@@ -133,6 +133,7 @@ crate::numbered! {
         152 => StopMove(RequestId),
         153 => MoveSettled(RequestId),
         154 => MoveSlots(move_slots::MoveSlots),
+        155 => AddAuditGroup(scale::AddAuditGroup),
     }
 }
 

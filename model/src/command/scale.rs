@@ -1,16 +1,17 @@
-//! What an operator orders of the directory: a records group more, and that slots go to a group.
+//! What an operator orders of the directory: a records group or an audit group more, and that slots go to a group.
 
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::audit::groups::Added;
 use crate::command::Outcome;
 use crate::command::cluster::ClusterInfo;
 use crate::command::people::ground::at_home;
 use crate::decide::Context;
 use crate::error::RefusalCode;
 use crate::ids::{GroupId, NodeId, RequestId};
-use crate::limits::RECORDS_GROUPS_MAX;
+use crate::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
 use crate::scale::{Order, Scale};
 use crate::view::{Effects, Read, View, Write};
 
@@ -23,11 +24,20 @@ pub struct AddGroup {
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AddAuditGroup {
+    /// The next one.
+    pub number: u16,
+    pub group: Added,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct OrderMove {
     pub order: Order,
     /// The one that stood there when this was made.
     pub follows: Option<RequestId>,
 }
+
+const PLACING: &str = "a placement is under way; wait for it (`portcullis placement status`)";
 
 fn done(writes: Vec<Write>) -> Read<Effects> {
     Ok(Effects { writes, outcome: Outcome::Done(()) })
@@ -51,11 +61,37 @@ pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders 
         return unfit(format!("the next group is records-{next}; there may be {RECORDS_GROUPS_MAX}, each with voters"));
     }
     if view.placement()?.is_some_and(|applied| !applied.reached) {
-        return unfit("a placement is under way; wait for it (`portcullis placement status`)");
+        return unfit(PLACING);
     }
     let mut scale = view.scale()?;
     scale.founders.insert(next, founders.clone());
     done(vec![Write::PutScale(scale), Write::PutCluster(ClusterInfo { records_groups: next + 1, ..cluster })])
+}
+
+/// One that is there for the same region is there, with the founders that it has.
+pub fn add_audit_group(
+    view: &dyn View,
+    context: Context,
+    AddAuditGroup { number, group }: &AddAuditGroup,
+) -> Read<Effects> {
+    if let Err(refusal) = at_home(view, context)? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    let mut groups = view.audit_groups()?;
+    let next = groups.all().count() as u16;
+    match groups.0.get(number) {
+        Some(there) if there.region == group.region => return done(Vec::new()),
+        Some(there) => return unfit(format!("audit-{number} is that of {}; the next is audit-{next}", there.region)),
+        None => {}
+    }
+    if *number != next || next >= AUDIT_GROUPS_MAX || group.founders.is_empty() {
+        return unfit(format!("the next group is audit-{next}; there may be {AUDIT_GROUPS_MAX}, each with voters"));
+    }
+    if view.placement()?.is_some_and(|applied| !applied.reached) {
+        return unfit(PLACING);
+    }
+    groups.0.insert(next, group.clone());
+    done(vec![Write::PutAuditGroups(groups)])
 }
 
 pub fn order(view: &dyn View, OrderMove { order, follows }: &OrderMove) -> Read<Effects> {
@@ -114,6 +150,21 @@ mod tests {
         let order =
             Order { id, slots: SlotSet::all(), to: GroupId::Records(to), rate: 1, stopped: false, settled: false };
         Command::OrderMove(OrderMove { order, follows })
+    }
+
+    #[test]
+    fn audit_groups_are_added_in_their_order_up_to_a_limit_and_keep_region_and_founders() {
+        let (world, refused) = (&mut World::directory(), Some(RefusalCode::WrongState));
+        let group =
+            |region: &str, node| Added { region: region.into(), founders: [(NodeId(node), "a:1".into())].into() };
+        let mut add = |number, group| apply(world, Command::AddAuditGroup(AddAuditGroup { number, group }));
+        assert_eq!([add(0, group("west", 1)), add(2, group("west", 1))], [refused; 2]);
+        assert_eq!(add(1, Added { founders: BTreeMap::new(), ..group("west", 1) }), refused);
+        assert_eq!([add(1, group("west", 1)), add(1, group("west", 2))], [None; 2]);
+        assert_eq!(add(1, group("east", 1)), refused);
+        assert!((2..AUDIT_GROUPS_MAX).all(|number| add(number, group("east", 1)).is_none()));
+        assert_eq!(add(AUDIT_GROUPS_MAX, group("east", 1)), refused);
+        assert_eq!(crate::scale::SlotView::audit_groups(world).expect("reads").0[&1], group("west", 1));
     }
 
     #[test]

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use crate::audit::circumstances::SessionName;
 use crate::audit::event::{EventDraft, EventHeader, EventKind};
 use crate::audit::found_by::FoundBy;
+use crate::audit::groups::AuditGroups;
 use crate::audit::leaf::StoredLeaf;
 use crate::audit::merkle::{Frontier, Hash, Node};
 use crate::audit::published::Published;
@@ -81,6 +82,7 @@ pub struct World {
     placement: Option<Applied>,
     level: Level,
     scale: Scale,
+    audit_groups: AuditGroups,
     pub cluster: Option<ClusterInfo>,
     pub people: People,
 }
@@ -132,6 +134,7 @@ impl Default for World {
             placement: None,
             level: Level::NEWEST,
             scale: Scale::default(),
+            audit_groups: AuditGroups::default(),
             cluster: None,
             people: People::default(),
         }
@@ -142,6 +145,9 @@ impl Default for World {
 impl SlotView for World {
     fn scale(&self) -> Read<Scale> {
         Ok(self.scale.clone())
+    }
+    fn audit_groups(&self) -> Read<AuditGroups> {
+        Ok(self.audit_groups.clone())
     }
     fn held(&self, _: SlotId) -> Read<Option<Held>> {
         Ok(None)
@@ -365,6 +371,7 @@ impl World {
                 Write::PutLevel(level) => self.level = level,
                 Write::PutPlacement(applied) => self.placement = Some(applied),
                 Write::PutScale(scale) => self.scale = scale,
+                Write::PutAuditGroups(groups) => self.audit_groups = groups,
                 Write::PutCluster(cluster) => self.cluster = Some(cluster),
                 Write::PutNode(..) => {}
                 Write::PutHeld(..) | Write::PutRow(_) | Write::DeleteRow(_) => panic!("rows are moved in raft's tests"),

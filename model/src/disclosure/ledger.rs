@@ -53,8 +53,8 @@ pub fn took_place(verdict: u16) -> bool {
 
 /// Which of an event's leaves, given in order with their verdicts, is its entry: the first of those by which it took place, so that an
 /// attempt that was repeated counts once.
-pub fn entry(leaves: impl IntoIterator<Item = (u64, u16)>) -> Option<u64> {
-    leaves.into_iter().find(|(_, verdict)| took_place(*verdict)).map(|(index, _)| index)
+pub fn entry<Place>(leaves: impl IntoIterator<Item = (Place, u16)>) -> Option<Place> {
+    leaves.into_iter().find(|(_, verdict)| took_place(*verdict)).map(|(place, _)| place)
 }
 
 #[cfg(test)]

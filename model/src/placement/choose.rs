@@ -5,15 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::{Cluster, Found, Placement};
+use crate::audit::groups::FIRST;
 use crate::error::Invalid;
-use crate::ids::{GroupId, NodeId};
+use crate::ids::NodeId;
 
 /// What an operator wishes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Wish {
     /// Of each group: 1, 3, 5 or 7.
     pub voters: u32,
-    /// The region that the voters of audit groups stay in, so that an answer waits for no other; none: they are spread as all.
+    /// The region that the voters of `audit-0` stay in, so that an answer waits for no other; none: they are spread as all.
     pub audit_region: Option<String>,
 }
 
@@ -32,7 +33,9 @@ pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Res
         cluster.nodes.iter().filter(|(node, _)| !removed.contains(node)).map(|(node, found)| (*node, found)).collect();
     let (mut voters, mut votes) = (BTreeMap::new(), BTreeMap::<NodeId, usize>::new());
     for (group, members) in &cluster.groups {
-        let region = wish.audit_region.as_ref().filter(|_| matches!(group, GroupId::Audit(_)));
+        let region = wish.audit_region.as_ref().filter(|_| *group == FIRST);
+        // Where its region has too few, others fill up: else one dead node there would stop every placement.
+        let is_abroad = |region: &String| cluster.homes.get(group).is_some_and(|home| home != region);
         let may = |found: &Found| found.alive && region.is_none_or(|region| found.site.region == *region);
         let mut chosen: BTreeMap<NodeId, &Found> = BTreeMap::new();
         while chosen.len() < wish.voters as usize {
@@ -40,7 +43,8 @@ pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Res
             let best = open.min_by_key(|(node, Found { site, .. })| {
                 let in_region = || chosen.values().filter(|other| other.site.region == site.region);
                 let near = (in_region().count(), in_region().filter(|other| other.site.zone == site.zone).count());
-                (site.port.is_some(), near, !members.voters.contains(node), votes.get(node).copied(), **node)
+                let fit = (site.port.is_some(), is_abroad(&site.region), near);
+                (fit, !members.voters.contains(node), votes.get(node).copied(), **node)
             });
             let Some((node, found)) = best else { return Err(too_few(wish, region, chosen.len())) };
             chosen.insert(*node, found);

@@ -58,6 +58,8 @@ pub struct Cluster {
     /// Members of any group, and nodes that are to become ones.
     pub nodes: BTreeMap<NodeId, Found>,
     pub groups: BTreeMap<GroupId, Members>,
+    /// The regions of the audit groups that were added.
+    pub homes: BTreeMap<GroupId, String>,
 }
 
 impl Cluster {
@@ -66,11 +68,14 @@ impl Cluster {
         self.nodes.get(&node).is_some_and(|found| found.alive)
     }
 
-    /// The first group that has no majority of living voters beside these nodes.
+    /// The first group that has no majority of living voters beside these nodes, and for which no other stands in.
     pub fn lost_without(&self, nodes: &BTreeSet<NodeId>) -> Option<GroupId> {
         let serves = |voter: &&NodeId| self.is_alive(**voter) && !nodes.contains(voter);
         let is_lost = |members: &Members| members.voters.iter().filter(serves).count() * 2 <= members.voters.len();
-        self.groups.iter().find(|(_, members)| is_lost(members)).map(|(group, _)| *group)
+        self.groups
+            .iter()
+            .find(|(group, members)| !self.homes.contains_key(group) && is_lost(members))
+            .map(|(group, _)| *group)
     }
 }
 

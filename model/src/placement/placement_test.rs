@@ -13,7 +13,8 @@ fn cluster(sites: &[(u8, u8, bool)], voters: u64) -> Cluster {
         (NodeId(node), Found { address: format!("node-{node}"), site, alive: true })
     };
     let members = Members { voters: (1..=voters).map(NodeId).collect(), leader: Some(NodeId(1)), ..Members::default() };
-    Cluster { nodes: (1..).zip(sites).map(found).collect(), groups: GROUPS.map(|it| (it, members.clone())).into() }
+    let groups = GROUPS.map(|it| (it, members.clone())).into();
+    Cluster { nodes: (1..).zip(sites).map(found).collect(), groups, homes: BTreeMap::new() }
 }
 
 fn set_alive(cluster: &mut Cluster, node: NodeId, alive: bool) {
@@ -116,4 +117,22 @@ fn the_audit_votes_within_its_region_or_the_wish_is_refused() {
     assert_eq!((voters(GroupId::Audit(0)), voters(GroupId::Directory)), (vec![2, 4, 5], vec![1, 2, 3]));
     let refused = choose(&cluster, &wish("r0"), &BTreeSet::new()).expect_err("one node is there");
     assert_eq!(refused.to_string(), "audit_region: 3 nodes are to vote, and 1 answer in r0: add or start some");
+}
+
+#[test]
+fn an_audit_group_that_was_added_votes_in_its_region_and_abroad_only_where_that_has_too_few() {
+    let mut cluster = cluster(&[(0, 0, false), (1, 0, false), (2, 0, false), (1, 1, false), (1, 2, false)], 3);
+    let added = GroupId::Audit(1);
+    cluster.groups.insert(added, Members::default());
+    cluster.homes.insert(added, "r1".into());
+    let voters = |cluster: &Cluster| {
+        let wish = Wish { voters: 3, audit_region: None };
+        let placement = choose(cluster, &wish, &BTreeSet::new()).expect("enough nodes");
+        placement.voters[&added.number()].iter().map(|node| node.0).collect::<Vec<_>>()
+    };
+    assert_eq!(voters(&cluster), [2, 4, 5]);
+    cluster.groups.insert(added, Members { voters: [2, 4, 5].map(NodeId).into(), ..Members::default() });
+    assert_eq!(cluster.lost_without(&[2, 4, 5].map(NodeId).into()), None, "its region may be drilled");
+    set_alive(&mut cluster, NodeId(5), false);
+    assert_eq!(voters(&cluster), [1, 2, 4]);
 }

@@ -17,6 +17,7 @@ use sha2::{Digest, Sha256};
 pub use holdings::{Holdings, Moved};
 pub use tasks::{Task, Tasks, tasks};
 
+use crate::audit::groups::AuditGroups;
 use crate::audit::merkle::Hash;
 use crate::codec::Stored;
 use crate::ids::{GroupId, NodeId, RequestId, SlotId};
@@ -124,6 +125,8 @@ impl Row {
 pub trait SlotView {
     /// How the cluster was grown.
     fn scale(&self) -> Read<Scale>;
+    /// The audit groups that were added.
+    fn audit_groups(&self) -> Read<AuditGroups>;
     /// What the group keeps about a slot; None: it never had to do with a move of it.
     fn held(&self, slot: SlotId) -> Read<Option<Held>>;
     /// The row of a slot under a key; None as well where the key is not that slot's.

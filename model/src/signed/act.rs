@@ -121,6 +121,7 @@ impl Act {
             | Command::PutPlacement(_)
             | Command::PlacementReached(_)
             | Command::AddGroup(_)
+            | Command::AddAuditGroup(_)
             | Command::OrderMove(_)
             | Command::StopMove(_)
             | Command::MoveSettled(_)

@@ -1,12 +1,14 @@
 //! No answer without its evidence: an answer is built [`Unreleased`], its event is made durable, and only then it is
 //! [`Released`], the only thing that can be encoded (NoUnauditedAnswer).
 
+mod home;
 mod pipeline;
 mod publish;
 mod released;
 mod steps;
 mod witness;
 
+pub(crate) use home::is_in_reach;
 pub(crate) use pipeline::Keeping;
 pub use pipeline::{AuditError, AuditMetrics, Pipeline, Receipt, digest_of};
 pub use publish::{PublishMetrics, Publisher, Witnesses};

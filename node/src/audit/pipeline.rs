@@ -5,11 +5,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, ReleasedBy};
+use model::audit::groups::FIRST;
 use model::audit::merkle::Hash;
 use model::audit::subject::subjects;
 use model::codec;
-use model::command::append::AppendEvents;
-use model::command::{Command, Outcome};
 use model::disclosure::ledger::ways;
 use model::ids::{GroupId, PortId, to_hex};
 use model::island::{Closed, Mode};
@@ -17,15 +16,14 @@ use model::known_bugs::{KnownBug, planted};
 use model::limits::{AUDIT_BATCH_MAX, AUDIT_LINGER_MS, AUDIT_QUEUE_MAX, COMMAND_BYTES_MAX};
 use model::time::{Entropy, UnixMillis};
 use prometheus::{Histogram, HistogramOpts, IntCounter, IntGauge};
-use raft::error::GroupError;
 use raft::groups::Groups;
 use raft::metrics::{Registry, SECONDS};
-use raft::outbox::of_the_cluster;
 use sha2::{Digest, Sha256};
 use tokio::sync::{mpsc, oneshot};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
 
+use super::home::Home;
 use super::released::{Answer, Released, Unreleased};
 use super::steps::{Step, Steps};
 use crate::island::Island;
@@ -33,8 +31,6 @@ use crate::keys::Keys;
 
 /// The longest wait of a busy node for company.
 const LINGER_MAX: Duration = Duration::from_millis(15);
-/// How long an entry of events may take; the answers wait no longer.
-const APPEND_DEADLINE: Duration = Duration::from_secs(8);
 /// An entry that takes longer holds up no other one: it may hang at a leader that is gone.
 const ALONE_MAX: Duration = Duration::from_millis(500);
 
@@ -45,6 +41,21 @@ pub struct Receipt(pub Hash);
 impl std::fmt::Display for Receipt {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.write_str(&to_hex(&self.0))
+    }
+}
+
+/// That an event is durable.
+#[derive(Debug, Clone, Copy)]
+pub(crate) struct Kept {
+    pub receipt: Receipt,
+    pub by: ReleasedBy,
+    /// Whose log has it, or is handed it by the spools.
+    pub group: GroupId,
+}
+
+impl Kept {
+    fn spooled(receipt: Receipt) -> Self {
+        Self { receipt, by: ReleasedBy::Spool, group: FIRST }
     }
 }
 
@@ -78,6 +89,7 @@ pub(crate) enum Keeping<'a> {
 pub struct AuditMetrics {
     queue: IntGauge,
     events: IntCounter,
+    diverted: IntCounter,
     seconds: Histogram,
 }
 
@@ -89,10 +101,15 @@ impl AuditMetrics {
         let metrics = Self {
             queue: IntGauge::new("portcullis_audit_queue", "Events that wait for the audit log.")?,
             events: IntCounter::new("portcullis_audit_events_total", "Events made durable for answers.")?,
+            diverted: IntCounter::new(
+                "portcullis_audit_diverted_total",
+                "Events that another audit group took than this node's own, which was lost or refused them.",
+            )?,
             seconds: Histogram::with_opts(options.buckets(SECONDS.to_vec()))?,
         };
         registry.register(Box::new(metrics.queue.clone()))?;
         registry.register(Box::new(metrics.events.clone()))?;
+        registry.register(Box::new(metrics.diverted.clone()))?;
         registry.register(Box::new(metrics.seconds.clone()))?;
         Ok(metrics)
     }
@@ -103,7 +120,7 @@ struct Waiting {
     bytes: usize,
     /// How long it may wait for company.
     patience: Duration,
-    done: oneshot::Sender<Result<Receipt, AuditError>>,
+    done: oneshot::Sender<Result<Kept, AuditError>>,
 }
 
 /// The way of every event and answer.
@@ -117,15 +134,15 @@ pub struct Pipeline {
 }
 
 impl Pipeline {
-    /// Starts the worker. It ends when the last pipeline is dropped.
+    /// Starts the worker of a node that stands in a region. It ends when the last pipeline is dropped.
     pub fn start(
-        groups: Groups,
+        (groups, region): (Groups, String),
         keys: Keys,
         (entropy, steps): (Arc<dyn Entropy>, Steps),
         metrics: AuditMetrics,
     ) -> Self {
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
-        tokio::spawn(worker(groups, waiting, metrics.clone()));
+        tokio::spawn(worker(Home { groups, region, diverted: metrics.diverted.clone() }, waiting, metrics.clone()));
         Self { queue, keys, entropy, steps, metrics }
     }
 
@@ -142,7 +159,7 @@ impl Pipeline {
 
     /// Makes an event durable by the quorum.
     pub async fn record(&self, header: EventHeader, payload: &EventPayload) -> Result<Receipt, AuditError> {
-        self.by_quorum(self.draft(header, payload)?).await
+        Ok(self.by_quorum(self.draft(header, payload)?).await?.receipt)
     }
 
     /// Makes an event durable, and says by what.
@@ -151,40 +168,40 @@ impl Pipeline {
         keeping: Keeping<'_>,
         mut header: EventHeader,
         payload: &EventPayload,
-    ) -> Result<(Receipt, ReleasedBy), AuditError> {
+    ) -> Result<Kept, AuditError> {
         match keeping {
-            Keeping::Quorum => Ok((self.record(header, payload).await?, ReleasedBy::Quorum)),
+            Keeping::Quorum => self.by_quorum(self.draft(header, payload)?).await,
             Keeping::Spools(island) => {
                 header.released_by = ReleasedBy::Spool.number();
-                Ok((island.record(self.draft(header, payload)?).await?, ReleasedBy::Spool))
+                island.record(self.draft(header, payload)?).await.map(Kept::spooled)
             }
             Keeping::Either(island, port, patience) => {
                 // The very same event both ways: should it come to stand in two leaves, it is one.
                 let draft = self.draft(header, payload)?;
                 let mut by_quorum = std::pin::pin!(self.by_quorum(draft.clone()));
                 match tokio::time::timeout(patience, &mut by_quorum).await {
-                    Ok(receipt) => Ok((receipt?, ReleasedBy::Quorum)),
+                    Ok(kept) => kept,
                     Err(_) if island.mode_alone(port) == Mode::Island => match island.record(draft).await {
-                        Ok(receipt) => Ok((receipt, ReleasedBy::Spool)),
-                        Err(_) => Ok((by_quorum.await?, ReleasedBy::Quorum)),
+                        Ok(receipt) => Ok(Kept::spooled(receipt)),
+                        Err(_) => by_quorum.await,
                     },
-                    Err(_) => Ok((by_quorum.await?, ReleasedBy::Quorum)),
+                    Err(_) => by_quorum.await,
                 }
             }
         }
     }
 
-    async fn by_quorum(&self, draft: EventDraft) -> Result<Receipt, AuditError> {
+    async fn by_quorum(&self, draft: EventDraft) -> Result<Kept, AuditError> {
         let begun = Instant::now();
         let bytes = codec::encode(&draft).map_err(|error| AuditError::Seal(error.to_string()))?.len();
-        let (done, receipt) = oneshot::channel();
+        let (done, kept) = oneshot::channel();
         self.steps.reached(Step::Drafted);
         let patience = patience(draft.header.circumstances.as_ref().map_or(0, |it| it.micros));
         self.queue.try_send(Waiting { draft, bytes, patience, done }).map_err(|_| AuditError::Full)?;
         self.steps.reached(Step::Queued);
-        let receipt = receipt.await.unwrap_or_else(|_| Err(AuditError::Unavailable("the node is stopping".into())))?;
+        let kept = kept.await.unwrap_or_else(|_| Err(AuditError::Unavailable("the node is stopping".into())))?;
         self.metrics.seconds.observe(begun.elapsed().as_secs_f64());
-        Ok(receipt)
+        Ok(kept)
     }
 
     /// Makes an answer's event durable and releases the answer.
@@ -207,11 +224,11 @@ impl Pipeline {
         if planted(KnownBug::AuditAfterRelease) {
             let (pipeline, header, payload) = (self.clone(), answer.header.clone(), answer.payload.clone());
             tokio::spawn(async move { pipeline.record(header, &payload).await });
-            return Ok(answer.release(&Receipt(digest), ReleasedBy::Quorum));
+            return Ok(answer.release(Kept { receipt: Receipt(digest), by: ReleasedBy::Quorum, group: FIRST }));
         }
-        let (receipt, by) = self.keep(keeping, answer.header.clone(), &answer.payload).await?;
+        let kept = self.keep(keeping, answer.header.clone(), &answer.payload).await?;
         self.steps.reached(Step::Released);
-        Ok(answer.release(&receipt, by))
+        Ok(answer.release(kept))
     }
 }
 
@@ -244,7 +261,7 @@ async fn next<T>(waiting: &mut mpsc::Receiver<T>, until: Instant) -> Option<T> {
     tokio::time::timeout_at(until, waiting.recv()).await.ok().flatten()
 }
 
-async fn worker(groups: Groups, mut waiting: mpsc::Receiver<Waiting>, metrics: AuditMetrics) {
+async fn worker(home: Home, mut waiting: mpsc::Receiver<Waiting>, metrics: AuditMetrics) {
     // One entry of a node is under way at a time: what comes meanwhile goes together.
     let mut under_way: Option<JoinHandle<()>> = None;
     let mut held: Option<Waiting> = None;
@@ -271,20 +288,20 @@ async fn worker(groups: Groups, mut waiting: mpsc::Receiver<Waiting>, metrics: A
             company.push(next);
         }
         metrics.queue.set(waiting.len() as i64);
-        let (groups, metrics) = (groups.clone(), metrics.clone());
+        let (home, metrics) = (home.clone(), metrics.clone());
         under_way = Some(tokio::spawn(async move {
             let (drafts, answers): (Vec<_>, Vec<_>) = company.into_iter().map(|one| (one.draft, one.done)).unzip();
-            let mut result = append(&groups, drafts).await;
+            let mut result = home.append(drafts).await;
             if planted(KnownBug::ReceiptsMixedUp)
-                && let Ok(leaves) = &mut result
+                && let Ok((_, leaves)) = &mut result
             {
                 leaves.reverse();
             }
             for (at, done) in answers.into_iter().enumerate() {
                 let receipt = match &result {
-                    Ok(leaves) => leaves
+                    Ok((group, leaves)) => leaves
                         .get(at)
-                        .map(|leaf| Receipt(*leaf))
+                        .map(|leaf| Kept { receipt: Receipt(*leaf), by: ReleasedBy::Quorum, group: *group })
                         .ok_or_else(|| AuditError::Unavailable("the audit log answered with too few leaves".into())),
                     Err(error) => Err(error.clone()),
                 };
@@ -293,17 +310,6 @@ async fn worker(groups: Groups, mut waiting: mpsc::Receiver<Waiting>, metrics: A
                 drop(done.send(receipt));
             }
         }));
-    }
-}
-
-/// Appends events. A repeated attempt may write an event twice, under the same id; it is never lost.
-async fn append(groups: &Groups, events: Vec<EventDraft>) -> Result<Vec<Hash>, AuditError> {
-    let unavailable = |error: GroupError| AuditError::Unavailable(error.to_string());
-    let group = groups.get(GroupId::Audit(0)).map_err(unavailable)?;
-    let envelope = of_the_cluster(Command::AppendEvents(AppendEvents { events }));
-    match group.propose(&envelope, APPEND_DEADLINE).await.map_err(unavailable)? {
-        Outcome::Appended(appended) => Ok(appended.leaves),
-        other => Err(AuditError::Unavailable(format!("the audit log answered with {}", other.name()))),
     }
 }
 

@@ -36,6 +36,17 @@ const DEADLINE: Duration = Duration::from_secs(5);
 /// What is published, and why not.
 #[derive(Clone)]
 pub struct PublishMetrics {
+    published: IntGaugeVec,
+    witnessed: IntGaugeVec,
+    split: IntGaugeVec,
+    failed: IntCounterVec,
+    unpublished: IntGaugeVec,
+    away: IntGaugeVec,
+}
+
+/// Those of one group.
+struct GroupMetrics {
+    group: String,
     published: IntGauge,
     witnessed: IntGauge,
     split: IntGauge,
@@ -47,34 +58,40 @@ pub struct PublishMetrics {
 impl PublishMetrics {
     /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let gauge = |name: &str, help: &str, labels: &[&str]| {
+            let gauge = IntGaugeVec::new(Opts::new(name, help), labels)?;
+            registry.register(Box::new(gauge.clone())).map(|()| gauge)
+        };
         let published = "Leaves of the newest signed checkpoint of the audit log, as this node has it.";
         let witnessed = "Leaves of the newest checkpoint that a witness cosigned, as this node has it.";
         let split = "1 once the replicas of the audit log were found to have no common history: it grows no more.";
         let failed = "Checkpoints that were not signed or not cosigned, by the reason.";
         let unpublished = "1 for why no checkpoint is published now, where this node leads the audit log.";
-        let metrics = Self {
-            unpublished: IntGaugeVec::new(Opts::new("portcullis_audit_unpublished", unpublished), &["reason"])?,
-            away: IntGauge::new(
-                "portcullis_audit_witnesses_away",
-                "Witnesses that did not cosign when this leader last asked.",
-            )?,
-            published: IntGauge::new("portcullis_audit_published_leaves", published)?,
-            witnessed: IntGauge::new("portcullis_audit_witnessed_leaves", witnessed)?,
-            split: IntGauge::new("portcullis_audit_split", split)?,
-            failed: IntCounterVec::new(Opts::new("portcullis_audit_publish_failures_total", failed), &["reason"])?,
-        };
-        registry.register(Box::new(metrics.published.clone()))?;
-        registry.register(Box::new(metrics.witnessed.clone()))?;
-        registry.register(Box::new(metrics.split.clone()))?;
-        registry.register(Box::new(metrics.failed.clone()))?;
-        registry.register(Box::new(metrics.unpublished.clone()))?;
-        registry.register(Box::new(metrics.away.clone()))?;
-        Ok(metrics)
+        let away = "Witnesses that did not cosign when this leader last asked.";
+        let failed = IntCounterVec::new(Opts::new("portcullis_audit_publish_failures_total", failed), &["reason"])?;
+        registry.register(Box::new(failed.clone()))?;
+        Ok(Self {
+            unpublished: gauge("portcullis_audit_unpublished", unpublished, &["group", "reason"])?,
+            away: gauge("portcullis_audit_witnesses_away", away, &["group"])?,
+            published: gauge("portcullis_audit_published_leaves", published, &["group"])?,
+            witnessed: gauge("portcullis_audit_witnessed_leaves", witnessed, &["group"])?,
+            split: gauge("portcullis_audit_split", split, &["group"])?,
+            failed,
+        })
     }
 
+    fn of(&self, group: String) -> GroupMetrics {
+        let [published, witnessed, split, away] =
+            [&self.published, &self.witnessed, &self.split, &self.away].map(|all| all.with_label_values(&[&group]));
+        let (failed, unpublished) = (self.failed.clone(), self.unpublished.clone());
+        GroupMetrics { group, published, witnessed, split, failed, unpublished, away }
+    }
+}
+
+impl GroupMetrics {
     fn holds_up(&self, reason: Option<&str>) {
         for one in Unpublished::REASONS {
-            self.unpublished.with_label_values(&[one]).set(i64::from(reason == Some(one)));
+            self.unpublished.with_label_values(&[self.group.as_str(), one]).set(i64::from(reason == Some(one)));
         }
     }
 
@@ -188,7 +205,7 @@ pub struct Publisher {
     group: Group,
     key: SignerKey,
     network: Arc<dyn Network>,
-    metrics: PublishMetrics,
+    metrics: GroupMetrics,
     every: Duration,
     trust: Trust,
     watching: Vec<Watching>,
@@ -207,8 +224,9 @@ impl Publisher {
         key: SignerKey,
         witnesses: Witnesses,
         network: Arc<dyn Network>,
-        metrics: PublishMetrics,
+        metrics: &PublishMetrics,
     ) -> Self {
+        let metrics = metrics.of(group.id().to_string());
         let Witnesses { trust, asked, every } = witnesses;
         let cleared = asked.is_empty();
         let watching = asked.into_iter().map(|(witness, place)| Watching { witness, place, seen: 0 }).collect();

@@ -1,12 +1,13 @@
 //! The two states of an answer. `Released` has no public constructor: this folder alone makes it.
 
 use model::audit::event::{ChangeKind, EventHeader, EventPayload, ReleasedBy};
+use model::audit::groups::told;
 use model::command::Changed;
 use model::disclosure::Disclosure;
 use prost::Message;
 use proto::{metadata, v1};
 
-use super::pipeline::Receipt;
+use super::pipeline::{Kept, Receipt};
 use crate::error::ApiError;
 
 /// An answer whose event is durable, or that holds no record data at all.
@@ -74,8 +75,8 @@ impl<T: Answer> Unreleased<T> {
         self
     }
 
-    pub(super) fn release(mut self, receipt: &Receipt, by: ReleasedBy) -> Released<T> {
-        let audit = v1::AuditRef { receipt: receipt.to_string(), released_by: by.to_string() };
+    pub(super) fn release(mut self, Kept { receipt, by, group }: Kept) -> Released<T> {
+        let audit = v1::AuditRef { receipt: receipt.to_string(), released_by: by.to_string(), group: told(group) };
         let as_of = self.as_of.map(|as_of| match by {
             ReleasedBy::Spool => v1::AsOf { mode: metadata::ISLAND.into(), ..as_of },
             _ => v1::AsOf { mode: metadata::CONNECTED.into(), age_seconds: 0, ..as_of },
@@ -115,6 +116,7 @@ impl NoRecordDataHere for v1::ReferenceTable {}
 impl NoRecordDataHere for v1::IslandStatusResponse {}
 impl NoRecordDataHere for v1::Drill {}
 impl NoRecordDataHere for v1::PlacementResponse {}
+impl NoRecordDataHere for v1::AddAuditGroupResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
 impl NoRecordDataHere for v1::SlotsResponse {}
 impl NoRecordDataHere for v1::BackupsResponse {}

@@ -30,6 +30,7 @@ fn back_up(archive: &Archive, files: &[&str]) -> u64 {
     let (end, time) = (Mark { term: 1, node: 2, index: 3 }, WRITTEN);
     let state = Some(State { at: Some(end), time, files: files.iter().map(file).collect() });
     let manifest = |previous, state, log| Manifest {
+        behind: Vec::new(),
         format: FORMAT,
         cluster: ClusterId([7; 16]),
         epoch: Epoch::FOUNDED,

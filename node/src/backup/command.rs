@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use clap::Parser;
+use model::audit::groups::FIRST;
 use model::audit::note::Note;
 use model::backup::{FORMAT, Manifest, Plan, Wish};
 use model::ids::{GroupId, NodeId};
@@ -209,8 +210,13 @@ async fn run(command: Command) -> Result<()> {
             let (found, place) = (gather(&from.archives().await?, None)?, Empty::at(data_dir)?);
             let done = carry_out((place.engine()?, NodeId(node_id)), (&found, &ring), &note, &begins).await;
             let (plan, epoch) = done.or_else(|error| place.clear().and(Err(error)))?;
-            let key = ring.log_key(&epoch.origin(plan.cluster, GroupId::Audit(0))).map_err(refused)?.verifier();
-            print(json!({ "cluster": plan.cluster, "epoch": epoch, "node": node_id, "log_key": key.to_string() }))
+            let key = |group| ring.log_key(&epoch.origin(plan.cluster, group)).map(|key| key.verifier().to_string());
+            let added = Identity::of_directory(&place.0).map_err(refused)?.groups.into_iter().filter(|it| *it > FIRST);
+            let added = added.map(key).collect::<std::result::Result<Vec<_>, _>>().map_err(refused)?;
+            let first = key(FIRST).map_err(refused)?;
+            print(
+                json!({ "cluster": plan.cluster, "epoch": epoch, "node": node_id, "log_key": first, "added_log_keys": added }),
+            )
         }
     }
 }
@@ -353,7 +359,7 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
         }
         let replica = Replica::stopped(&engine, log.clone(), group)?;
         if group == GroupId::Directory {
-            left.extend(replica.read(|state| state.scale())?.added());
+            left.extend(replica.read(|state| state.added())?.into_keys());
         }
         let Some(part) = writer.all_of(&replica).await? else { continue };
         say(format!("{group}: up to entry {} of term {}", part.end.index, part.end.term));
@@ -361,8 +367,18 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
     }
     let Identity { cluster, epoch, node, .. } = identity;
     let (time, root_key) = (SystemClock.now(), writer.archive.ring.in_force());
-    let manifest =
-        Manifest { format: FORMAT, cluster, epoch, node, previous: None, time, salvaged: true, root_key, groups };
+    let manifest = Manifest {
+        format: FORMAT,
+        cluster,
+        epoch,
+        node,
+        previous: None,
+        time,
+        salvaged: true,
+        root_key,
+        groups,
+        behind: Vec::new(),
+    };
     writer.archive.seal(&writer.name, 0, &manifest)?;
     verify(&[writer.archive])
 }

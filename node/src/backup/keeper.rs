@@ -5,6 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::audit::groups::FIRST;
 use model::backup::{Digest, FORMAT, Manifest, Mark, Part};
 use model::envelope::Caller;
 use model::ids::{GroupId, RequestId};
@@ -18,7 +19,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::take::{Writer, beside, ends};
 use super::{Archive, Result, Schedule, Vault, refused};
-use crate::audit::Pipeline;
+use crate::audit::{Pipeline, is_in_reach};
 use crate::env::Work;
 use crate::keys::Keys;
 
@@ -108,6 +109,11 @@ pub struct Keeper {
     pub events: (Pipeline, Arc<dyn Entropy>, Caller),
     pub backups: Backups,
     pub metrics: BackupMetrics,
+}
+
+/// Before which time a chain has all that was acknowledged; None: of some group nobody knows.
+fn complete(last: &Manifest) -> Option<UnixMillis> {
+    last.behind.is_empty().then_some(last.time)
 }
 
 impl Keeper {
@@ -202,7 +208,7 @@ impl Keeper {
             manifests,
             last,
         });
-        open.iter().for_each(|open| self.stands_at(open, open.last.1.time));
+        open.iter().for_each(|open| self.stands_at(open, complete(&open.last.1)));
         Ok(open)
     }
 
@@ -214,10 +220,11 @@ impl Keeper {
         Ok(())
     }
 
-    fn stands_at(&self, open: &Open, complete: UnixMillis) {
+    fn stands_at(&self, open: &Open, complete: Option<UnixMillis>) {
         self.keep_logs(&ends(&open.last.1.groups));
         self.change(|standing| {
-            (standing.newest, standing.complete) = (Some((open.name.clone(), open.begun)), complete)
+            standing.newest = Some((open.name.clone(), open.begun));
+            standing.complete = complete.unwrap_or(standing.complete);
         });
     }
 
@@ -228,18 +235,21 @@ impl Keeper {
     }
 
     /// Waits until all that was acknowledged is applied here, and says before which time. Of the messages between groups, all that a state had
-    /// forgotten by then is at its receiver.
-    async fn barrier(&self) -> Result<UnixMillis> {
-        let time = self.now();
+    /// forgotten by then is at its receiver. A region that is lost stops no backup of all else: its audit group is named instead.
+    async fn barrier(&self) -> Result<(UnixMillis, Vec<GroupId>)> {
+        let (time, mut behind) = (self.now(), Vec::new());
         for group in self.groups.iter().filter(|_| !planted(KnownBug::BackupWithoutBarrier)) {
-            group.linearize(DEADLINE).await?;
+            match group.id() > FIRST && !is_in_reach(group) {
+                true => behind.push(group.id()),
+                false => drop(group.linearize(DEADLINE).await?),
+            }
         }
-        Ok(time)
+        Ok((time, behind))
     }
 
     /// The entries of each group after these, up to one moment. None: a log has them no more, or there is another group by now.
     async fn logs(&self, writer: &Writer<'_>, after: &BTreeMap<GroupId, Option<Mark>>) -> Result<Option<Manifest>> {
-        let (time, directory) = (self.barrier().await?, self.groups.get(GroupId::Directory)?);
+        let ((time, behind), directory) = (self.barrier().await?, self.groups.get(GroupId::Directory)?);
         let (mut cuts, mut groups) = (Vec::new(), BTreeMap::new());
         for group in self.groups.iter().filter(|group| group.id() != directory.id()).chain([directory]) {
             // The directory last: it has every key that the others' entries are sealed under, and knows every group that they name.
@@ -259,7 +269,7 @@ impl Keeper {
         }
         let (router, root_key) = (self.groups.router(), writer.archive.ring.in_force());
         let (cluster, epoch, node) = (router.cluster(), router.epoch(), router.me());
-        let is_whole = directory.read(|state| state.scale())?.added().all(|group| groups.contains_key(&group));
+        let is_whole = directory.read(|state| state.added())?.keys().all(|group| groups.contains_key(group));
         Ok(is_whole.then_some(Manifest {
             format: FORMAT,
             cluster,
@@ -270,6 +280,7 @@ impl Keeper {
             salvaged: false,
             root_key,
             groups,
+            behind,
         }))
     }
 
@@ -298,7 +309,7 @@ impl Keeper {
             *open = None;
             return Ok(());
         };
-        let complete = manifest.time;
+        let complete = complete(&manifest);
         if manifest.groups.values().any(|part| !part.log.is_empty()) {
             let manifest = Manifest { previous: Some(backup.last.0), ..manifest };
             backup.last = self.seal(&writer, backup.manifests, manifest).await?;
@@ -336,7 +347,7 @@ impl Keeper {
         let mut manifest = self.logs(&writer, &after).await?.ok_or_else(changed)?;
         manifest.groups.iter_mut().for_each(|(group, part)| part.state = states.remove(group));
         let open = Open { last: self.seal(&writer, 0, manifest).await?, name: writer.name, begun, manifests: 1 };
-        self.stands_at(&open, open.last.1.time);
+        self.stands_at(&open, complete(&open.last.1));
         tracing::info!(event = "backup", backup = open.name, "a backup was taken");
         self.record(&open).await;
         Ok(open)

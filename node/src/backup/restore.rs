@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Verdict};
+use model::audit::groups::FIRST;
 use model::audit::note::Note;
 use model::backup::{Digest, FORMAT, Manifest, Moment, Plan, Source, Wish, choose, may_approve};
 use model::certificate::{Bearer, CertificateName};
@@ -20,8 +21,6 @@ use raft::storage::Engine;
 
 use super::{Found, Result, refused};
 use crate::identity::Identity;
-
-const AUDIT: GroupId = GroupId::Audit(0);
 
 /// What an operator is told where [`can_be_approved`] says no.
 pub const NO_SIGNERS: &str = "nobody could approve a restore: it takes two in standing with signing keys on record (`portcullis signing-key`), \
@@ -98,18 +97,21 @@ pub async fn rehearse(
         begins(*group, found);
         let open = |object| found.archive.get(&found.name, object).map_err(|error| error.to_string());
         let index = restoring.take(*group, (&found.chain, &open), wish.until(*group)).await?;
-        let heard = if last.salvaged { restoring.read(*group, |state| state.position())?.time } else { last.time };
+        let is_open_ended = last.salvaged || last.behind.contains(group);
+        let heard = if is_open_ended { restoring.read(*group, |state| state.position())?.time } else { last.time };
         let complete_until = Moment(wish.until(*group).map_or(heard, |until| until.min(heard)));
         sources.insert(
             *group,
             Source { node: last.node, manifest: *manifest, salvaged: last.salvaged, complete_until, index },
         );
     }
-    let (cluster, scale, nodes) =
-        restoring.read(GroupId::Directory, |state| Ok((state.cluster()?, state.scale()?, state.nodes()?)))?;
+    let (cluster, added, nodes) =
+        restoring.read(GroupId::Directory, |state| Ok((state.cluster()?, state.added()?, state.nodes()?)))?;
     let groups = crate::config::groups_of(cluster.map_or(0, |cluster| cluster.records_groups));
-    for group in groups.iter().copied().filter(|group| !picks.contains_key(group)) {
-        match scale.added().any(|added| added == group) {
+    for group in
+        groups.iter().chain(added.keys()).copied().filter(|it| !picks.contains_key(it)).collect::<BTreeSet<_>>()
+    {
+        match added.contains_key(&group) {
             true => restoring.take_empty(group)?,
             false => return Err(lacking(group)),
         }
@@ -126,7 +128,7 @@ pub async fn rehearse(
     }
     refuse_lost_keys(&restoring, &sources)?;
     let losses = restoring.mend()?;
-    let (audit, may_be_lost) = (restoring.read(AUDIT, raft::backup::tree)?, in_words(&wish, &sources, losses));
+    let (audit, may_be_lost) = (restoring.read(FIRST, raft::backup::tree)?, in_words(&wish, &sources, losses));
     Ok((
         restoring,
         Plan { restore: FORMAT, cluster: last.cluster, epoch: last.epoch, wish, sources, audit, may_be_lost },

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures_util::future::{OptionFuture, join};
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
+use model::audit::groups::FIRST;
 use model::command::island::hand_over::HandOver;
 use model::command::{Command, Outcome};
 use model::ids::{GroupId, RequestId};
@@ -107,7 +108,7 @@ impl Island {
         if planted(KnownBug::SpoolForgottenUntaken) {
             self.0.spools.forget(last).await;
         }
-        let handed = match groups.get(GroupId::Audit(0))?.propose(&envelope, DEADLINE).await? {
+        let handed = match groups.get(FIRST)?.propose(&envelope, DEADLINE).await? {
             Outcome::HandedOver(handed) => handed,
             Outcome::Refused(refusal) => return Err(refusal.into()),
             other => return Err(ApiError::Internal(format!("a hand-over was answered with {}", other.name()))),
@@ -147,7 +148,7 @@ impl Island {
         if closed.is_some() {
             let Ground { groups, .. } = &self.0.ground;
             let tip = async {
-                let audit = groups.get(GroupId::Audit(0)).ok().filter(|_| connected)?;
+                let audit = groups.get(FIRST).ok().filter(|_| connected)?;
                 audit.linearize(DEADLINE).await.ok()?;
                 audit.read(|state| state.chain(groups.router().me())).ok().map(|chain| chain.tip)
             };

@@ -1,11 +1,14 @@
 //! Scale-out (decision 56): every node starts its replica of a group that is added (`replicas.rs`); whoever leads the directory makes that
-//! group fit for slots (`prepare.rs`) and carries them over (`mover.rs`, `parts.rs`).
+//! group fit for slots (`prepare.rs`) and carries them over (`mover.rs`, `parts.rs`). An audit group that is added is made fit by its own
+//! leader (`logs.rs`, decision 64).
 
+mod logs;
 mod mover;
 mod parts;
 mod prepare;
 mod replicas;
 
+pub use logs::LogKeeper;
 pub use mover::Mover;
 pub use prepare::hindrance;
 pub use replicas::{Replicas, Starter};

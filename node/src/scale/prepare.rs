@@ -1,4 +1,5 @@
-//! A group that was added is made like the others before it is given a slot: their feature level, the first slot map, and all members.
+//! A group that was added is made like the others before it is given a slot: their feature level, all members, and of
+//! records the first slot map.
 
 use std::time::Duration;
 
@@ -22,7 +23,7 @@ fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
     let ((level, map), (own_level, own_map)) = (told(directory)?, told(group)?);
     let command = match map {
         _ if own_level < level => Some(Command::RaiseLevel(level)),
-        Some(map) if own_map.is_none() => Some(Command::AssignSlots(map)),
+        Some(map) if own_map.is_none() && group.id().is_records() => Some(Command::AssignSlots(map)),
         _ => None,
     };
     let (all, own) = (directory.status().addresses, group.status().addresses);

@@ -1,6 +1,6 @@
-//! What runs beside each replica of a records group, from the start of the node or from when the group is added.
+//! What runs beside each replica of a records or audit group, from the start of the node or from when the group is added.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -12,6 +12,7 @@ use search::{Compartments, Place, Tables};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::LogKeeper;
 use crate::NodeError;
 use crate::deadlines::Sweeper;
 use crate::env::{Indexes, Work};
@@ -54,17 +55,29 @@ pub struct Starter {
     pub metrics: SearchMetrics,
     /// Where indexes work, and how long they wait for company.
     pub indexing: (Work, Duration),
+    pub logs: LogKeeper,
+    /// The groups that were started.
+    pub started: BTreeSet<GroupId>,
     pub tasks: TaskTracker,
     pub stopping: CancellationToken,
 }
 
 impl Starter {
-    /// Opens a group's index, and has it fed, its bodies sealed anew and its deadlines watched; unless that is so.
-    pub fn start(&self, group: &Group) -> Result<(), NodeError> {
-        let Self { groups, replicas, records, sweeper, indexes, tables, metrics, indexing, tasks, stopping } = self;
-        if replicas.get(group.id()).is_ok() {
-            return Ok(());
+    /// Starts what runs beside a replica, unless it runs.
+    pub fn start(&mut self, group: &Group) -> Result<(), NodeError> {
+        match group.id() {
+            id if self.started.contains(&id) => {}
+            GroupId::Directory => {}
+            GroupId::Records(_) => self.start_records(group)?,
+            GroupId::Audit(_) => self.logs.start(group, &self.tasks, &self.stopping)?,
         }
+        self.started.insert(group.id());
+        Ok(())
+    }
+
+    /// Opens a group's index, and has it fed, its bodies sealed anew and its deadlines watched.
+    fn start_records(&self, group: &Group) -> Result<(), NodeError> {
+        let Self { groups, replicas, records, sweeper, indexes, tables, metrics, indexing, tasks, stopping, .. } = self;
         let place = match indexes {
             Indexes::Directory(root) => Place::Directory(root.join(group.id().to_string())),
             Indexes::Memory => Place::Memory,
@@ -81,8 +94,8 @@ impl Starter {
     }
 
     /// Starts the groups that the directory adds, until the node stops. Must run inside `Seeded::scope`.
-    pub async fn keep(self, directory: Group) {
-        let mut progress = directory.machine().progress();
+    pub async fn keep(mut self, directory: Group) {
+        let (mut progress, stopping) = (directory.machine().progress(), self.stopping.clone());
         let work = async {
             loop {
                 let powers = progress.borrow_and_update().powers;
@@ -94,24 +107,23 @@ impl Starter {
                 }
             }
         };
-        self.stopping.run_until_cancelled(work).await;
+        stopping.run_until_cancelled(work).await;
     }
 
-    async fn start_added(&self, directory: &Group) -> Result<(), NodeError> {
+    async fn start_added(&mut self, directory: &Group) -> Result<(), NodeError> {
         let unread = |error: GroupError| NodeError::Failed { group: directory.id(), reason: error.to_string() };
-        for (number, founders) in directory.read(|state| state.scale()).map_err(unread)?.founders {
-            let id = GroupId::Records(number);
+        for (id, founders) in directory.read(|state| state.added()).map_err(unread)? {
             if self.groups.get(id).is_err() {
                 // The next start finds the group by this state, also where the directory has no quorum then.
                 directory.machine().flush().await?;
                 tracing::info!(event = "move", group = %id, "a group was added");
             }
-            let group = self.groups.add(id).await.map_err(NodeError::Groups)?;
+            let group = &self.groups.add(id).await.map_err(NodeError::Groups)?.clone();
             self.start(group)?;
             let place = founders.keys().position(|founder| *founder == self.groups.router().me());
             if let Some(place) = place.filter(|_| group.status().voters.is_empty()) {
                 // Groups begin at different founders, so that leaders are spread.
-                tokio::time::sleep(PAUSE * ((place + usize::from(number)) % founders.len()) as u32).await;
+                tokio::time::sleep(PAUSE * ((place + usize::from(id.number() as u16)) % founders.len()) as u32).await;
                 Groups::found(group, &founders).await.map_err(NodeError::Groups)?;
             }
         }

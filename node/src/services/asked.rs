@@ -148,6 +148,7 @@ asked! {
     TakeBackupRequest(_it) => [],
     SlotsStatusRequest(_it) => [],
     AddGroupRequest(it) => ["group" = it.group.clone()],
+    AddAuditGroupRequest(it) => ["group" = it.group.clone(), "region" = it.region.clone()],
     MoveSlotsRequest(it) => ["to" = it.to.clone(), "slots" = it.slots.clone(), "rate" = number(it.rate)],
     StopMoveRequest(_it) => [],
     RaiseLevelRequest(it) => ["level" = number(it.level)],

@@ -4,8 +4,10 @@ use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::denied::{Denied, DeniedRecord};
 use model::audit::event::{ChangeKind, EventKind, EventPayload, ReleasedBy, Term, Window};
+use model::audit::groups::{FIRST, told};
 use model::audit::leaf::{Leaf, StoredLeaf, receipt_of};
 use model::audit::merkle::{Hash, empty_root};
+use model::audit::note::SignerKey;
 use model::audit::published::Published;
 use model::audit::shard::FIRST_YEAR;
 use model::error::Invalid;
@@ -13,6 +15,7 @@ use model::ids::{GroupId, from_hex, to_hex};
 use model::island::Late;
 use model::time::UnixMillis;
 use proto::v1 as message;
+use raft::error::GroupError;
 use raft::group::Group;
 use raft::machine::State;
 use raft::storage::StorageError;
@@ -42,7 +45,7 @@ pub(super) const PUBLISHED: Call =
 impl Api {
     pub(super) fn audit_group(&self, name: &str) -> Result<&Group, ApiError> {
         let id = match name {
-            "" => GroupId::Audit(0),
+            "" => FIRST,
             name => name.parse()?,
         };
         if !matches!(id, GroupId::Audit(_)) {
@@ -51,13 +54,41 @@ impl Api {
         Ok(self.0.groups.get(id)?)
     }
 
+    /// The group that a request names; where it names none, the one that has its receipt, or else the first.
+    pub(super) async fn audit_group_of(
+        &self,
+        admitted: &Admitted,
+        name: &str,
+        receipt: &str,
+    ) -> Result<&Group, ApiError> {
+        let Some(receipt) = read_receipt(receipt)?.filter(|_| name.is_empty()) else { return self.audit_group(name) };
+        let has = |group: &&Group| group.read(|state| state.leaf_of(&receipt)).is_ok_and(|index| index.is_some());
+        if let Some(group) = self.0.groups.audit().find(has) {
+            return Ok(group);
+        }
+        let behind = self.current_logs(admitted).await?.behind;
+        match (self.0.groups.audit().find(has), behind.first()) {
+            (Some(group), _) => Ok(group),
+            (None, Some(&group)) => {
+                Err(GroupError::Unavailable { group, reason: "no other log has that receipt".into() }.into())
+            }
+            (None, None) => self.audit_group(name),
+        }
+    }
+
+    /// What the log of a group is signed with.
+    pub(super) fn log_key(&self, group: GroupId) -> Result<SignerKey, ApiError> {
+        let origin = self.0.groups.router().epoch().origin(self.0.gate.cluster(), group);
+        self.0.records.keys().ring().log_key(&origin).map_err(|error| ApiError::Internal(error.to_string()))
+    }
+
     async fn read_audit(
         &self,
         admitted: &Admitted,
         request: message::ReadAuditRequest,
     ) -> Result<Released<message::ReadAuditResponse>, ApiError> {
         let limit = page_size(request.limit)?;
-        let group = self.audit_group(&request.group)?;
+        let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
         group.linearize(admitted.left()?).await?;
         let receipt = read_receipt(&request.receipt)?;
         let (size, leaves) = group.read(|state| {
@@ -75,7 +106,7 @@ impl Api {
         }
         let mut sights = Sights::new(self, admitted);
         let events: Result<Vec<_>, _> =
-            leaves.iter().map(|(index, leaf)| self.event(*index, leaf, &mut sights)).collect();
+            leaves.iter().map(|(index, leaf)| self.event((group.id(), *index), leaf, &mut sights)).collect();
         let body = message::ReadAuditResponse { events: events?, size, audit: None };
         // Who reads a record's words here has looked at it, and is found by who asks for that.
         let payload = EventPayload { results: sights.told(), ..admitted.payload() };
@@ -93,7 +124,7 @@ impl Api {
     /// An event as the API gives it, its payload opened as far as its reader sees the records that it is about.
     pub(super) fn event(
         &self,
-        index: u64,
+        (group, index): (GroupId, u64),
         stored: &StoredLeaf,
         sights: &mut Sights<'_>,
     ) -> Result<message::AuditEvent, ApiError> {
@@ -176,6 +207,7 @@ impl Api {
             records_shown: records.iter().map(ToString::to_string).collect(),
             queries_shown: queries.iter().map(ToString::to_string).collect(),
             payload_destroyed,
+            group: told(group),
         })
     }
 
@@ -213,13 +245,7 @@ impl Api {
             Ok((year, shards, state.published_of(year)?))
         })?;
         let Published { latest, witnessed, split_at } = published;
-        let key = self
-            .0
-            .records
-            .keys()
-            .ring()
-            .log_key(&self.0.groups.router().epoch().origin(self.0.gate.cluster(), group.id()));
-        let key = key.map_err(|error| ApiError::Internal(error.to_string()))?.for_year(year);
+        let key = self.log_key(group.id())?.for_year(year);
         Ok(Released::without_record_data(message::PublishedResponse {
             group: group.id().to_string(),
             key: key.verifier().to_string(),
@@ -272,6 +298,7 @@ impl Api {
             consistency: proof.iter().map(|hash| hash.to_vec()).collect(),
             year: shard.year.into(),
             first: shard.first,
+            groups: self.0.groups.get(GroupId::Directory)?.read(|state| state.audit_groups())?.all().count() as u32,
         }))
     }
 }

@@ -127,7 +127,7 @@ impl Api {
         admitted: &Admitted,
         request: message::ProveRequest,
     ) -> Result<Released<message::ProveResponse>, ApiError> {
-        let group = self.audit_group(&request.group)?;
+        let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
         let (index, leaf) = self.named_leaf(admitted, group, (&request.receipt, request.index)).await?;
         let (place, proven) = group.read(|state| {
             let shard = state.shards()?.at(index + 1);

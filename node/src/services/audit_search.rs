@@ -68,7 +68,7 @@ impl Api {
         let from = request.from.unwrap_or(0);
         let found = group.read(|state| Ok(wanted.find(state, from, limit, &mut sights)))??;
         let events: Result<Vec<_>, _> =
-            found.leaves.iter().map(|(index, leaf)| self.event(*index, leaf, &mut sights)).collect();
+            found.leaves.iter().map(|(index, leaf)| self.event((group.id(), *index), leaf, &mut sights)).collect();
         let body = message::SearchAuditResponse { events: events?, next: found.next, size: found.size, audit: None };
         let payload = EventPayload { results: sights.told(), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, admitted.event(SEARCH.kind), payload)).await

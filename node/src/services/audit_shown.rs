@@ -101,10 +101,10 @@ impl Api {
         admitted: &Admitted,
         request: message::ShownRequest,
     ) -> Result<Released<message::ShownResponse>, ApiError> {
-        let group = self.audit_group(&request.group)?;
+        let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
         let (index, stored) = self.named_leaf(admitted, group, (&request.receipt, request.index)).await?;
         let mut sights = Sights::new(self, admitted);
-        let event = self.event(index, &stored, &mut sights)?;
+        let event = self.event((group.id(), index), &stored, &mut sights)?;
         let (Leaf { header, .. }, payload) = self.opened(index, &stored)?;
         let destroyed = payload.is_none();
         let payload = payload.unwrap_or_default();

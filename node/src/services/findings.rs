@@ -1,4 +1,4 @@
-//! Signs of misuse (T01, F61, F80): the rules of `model/src/misuse/` over the audit log, person by person, since a rule needs what one
+//! Signs of misuse (T01, F61, F80): the rules of `model/src/misuse/` over the audit logs as one, person by person, since a rule needs what one
 //! person did before. Nothing is stored: each search computes its findings from the log.
 //!
 //! Who asks hears nothing of himself, and nothing that tells that there is something: his own events are not even looked at. No metric
@@ -10,6 +10,7 @@ use std::time::Duration;
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload};
 use model::audit::found_by::FoundBy;
+use model::audit::groups::told;
 use model::audit::leaf::{Leaf, StoredLeaf};
 use model::error::Invalid;
 use model::ids::{GroupId, RecordId, UserId};
@@ -24,11 +25,10 @@ use model::subject::SubjectRecord;
 use model::time::UnixMillis;
 use model::travel_document::TravelDocument;
 use proto::v1 as message;
-use raft::group::Group;
-use raft::machine::State;
 use tokio::time::Instant;
 
 use super::audit_cut::Sights;
+use super::logs::{Logs, Met, Order};
 use super::{Api, Call};
 use crate::audit::{Receipt, Released, Unreleased};
 use crate::error::ApiError;
@@ -42,8 +42,7 @@ pub(super) const FINDINGS: Call =
 /// Events that one call looks at, and how long it looks; the next call goes on.
 const LOOKED_AT_MAX: usize = 20_000;
 const TIME_MAX: Duration = Duration::from_millis(500);
-/// Rows that are read at a time.
-const ROWS: usize = 512;
+/// Accounts that are read at a time.
 const ACCOUNTS: usize = 256;
 
 /// What is looked for.
@@ -53,15 +52,18 @@ struct Wanted {
     user: Option<UserId>,
 }
 
-/// Where a search is: at events of a user, and then at those of the users after him.
+/// Where a search is: at events of a user, and then at those of the users after him. It has an index for each log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Place {
     /// The events of each user that are looked at.
-    from: u64,
-    end: u64,
+    from: Vec<u64>,
+    end: Vec<u64>,
     /// The user, and the event from which on his are still to be looked at. None: the search begins.
-    at: Option<(UserId, u64)>,
+    at: Option<(UserId, Vec<u64>)>,
 }
+
+/// Findings, each with the group whose log has its event.
+type Found = Vec<(GroupId, Finding)>;
 
 impl Api {
     pub(super) async fn find_misuse(
@@ -73,20 +75,24 @@ impl Api {
             rules: rules(&request)?,
             user: if request.user.is_empty() { None } else { Some(UserId::new(&request.user)?) },
         };
-        let group = self.audit_group(&request.group)?.clone();
-        group.linearize(admitted.left()?).await?;
-        self.0.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
+        let logs = match request.group.as_str() {
+            "" => self.current_logs(admitted).await?,
+            group => {
+                self.0.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
+                Logs::only(self.audit_group(group)?, admitted).await?
+            }
+        };
         let place = match request.page_token.as_str() {
-            "" => begin(&group, &request)?,
+            "" => begin(&logs, &request)?,
             token => Place::read(token)
                 .ok_or_else(|| Invalid::new("page_token", "is not one that this search gave".into()))?,
         };
-        let end = place.end;
+        let (mut ends, behind) = (place.end.clone().into_iter(), logs.told_behind());
         let searches = self.0.searches.enter(admitted.left()?).await?;
         let (api, asker) = (self.clone(), admitted.clone());
         let look = move || {
             let _searches = searches;
-            api.look(&asker, &group, &wanted, place)
+            api.look(&asker, &logs, &wanted, place)
         };
         let looked = self.0.work.run(look).await;
         let (findings, next) =
@@ -94,7 +100,9 @@ impl Api {
         let body = message::FindingsResponse {
             findings: findings.into_iter().map(finding_message).collect(),
             next_page_token: next.map(|next| next.to_string()).unwrap_or_default(),
-            end,
+            end: ends.next().unwrap_or_default(),
+            end_added: ends.collect(),
+            behind,
             audit: None,
         };
         self.release(admitted, Unreleased::new(body, None, admitted.event(FINDINGS.kind), admitted.payload())).await
@@ -104,10 +112,10 @@ impl Api {
     fn look(
         &self,
         asker: &Admitted,
-        audit: &Group,
+        logs: &Logs,
         wanted: &Wanted,
         place: Place,
-    ) -> Result<(Vec<Finding>, Option<Place>), ApiError> {
+    ) -> Result<(Found, Option<Place>), ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
         let tables: &search::Tables = &self.0.tables;
         let with = (directory, &self.0.records, tables);
@@ -137,11 +145,10 @@ impl Api {
                 continue;
             }
             let goes_on = at.as_ref().filter(|(user, _)| *user == profile.user);
-            let from = goes_on.map_or(from, |(_, next)| *next);
-            let left = audit.read(|state| Ok(look.at(state, &profile, from, end)))??;
+            let left = look.at(logs, &profile, goes_on.map_or(&from, |(_, next)| next), &end)?;
             if left.is_some() || look.is_enough() {
-                let at = Some((profile.user, left.unwrap_or(end)));
-                return Ok((look.found, Some(Place { from: place.from, end, at })));
+                let at = Some((profile.user, left.unwrap_or_else(|| end.clone())));
+                return Ok((look.found, Some(Place { from, end, at })));
             }
         }
     }
@@ -178,23 +185,30 @@ fn codes() -> String {
     Rule::ALL.iter().map(|rule| rule.code()).collect::<Vec<_>>().join(", ")
 }
 
-/// The place where a search begins, as the log is now.
-fn begin(group: &Group, request: &message::FindingsRequest) -> Result<Place, ApiError> {
+/// The place where a search begins, as the logs are now.
+fn begin(logs: &Logs, request: &message::FindingsRequest) -> Result<Place, ApiError> {
     let time = |field: &str, text: &str| {
         if text.trim().is_empty() { Ok(None) } else { UnixMillis::read(field, text).map(Some) }
     };
     let (since, until) = (time("since", &request.since)?, time("until", &request.until)?);
-    let (from, end) = group.read(|state| {
-        let from = since.map_or(Ok(0), |since| state.first_leaf_at(since))?;
-        Ok((from, until.map_or_else(|| Ok(state.shards()?.size()), |until| state.first_leaf_at(until))?))
-    })?;
-    Ok(Place { from: from.max(request.from.unwrap_or(0)), end, at: None })
+    let mut resumed = [request.from.unwrap_or(0)].into_iter().chain(request.from_added.iter().copied());
+    let mut place = Place { from: Vec::new(), end: Vec::new(), at: None };
+    for group in &logs.groups {
+        let (from, end) = group.read(|state| {
+            let from = since.map_or(Ok(0), |since| state.first_leaf_at(since))?;
+            Ok((from, until.map_or_else(|| Ok(state.shards()?.size()), |until| state.first_leaf_at(until))?))
+        })?;
+        place.from.push(from.max(resumed.next().unwrap_or(0)));
+        place.end.push(end);
+    }
+    Ok(place)
 }
 
 impl std::fmt::Display for Place {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} {}", self.from, self.end)?;
-        self.at.as_ref().map_or(Ok(()), |(user, next)| write!(f, " {next} {user}"))
+        let list = |indexes: &[u64]| indexes.iter().map(u64::to_string).collect::<Vec<_>>().join(",");
+        write!(f, "{} {}", list(&self.from), list(&self.end))?;
+        self.at.as_ref().map_or(Ok(()), |(user, next)| write!(f, " {} {user}", list(next)))
     }
 }
 
@@ -202,18 +216,20 @@ impl Place {
     /// Reads what `Display` writes.
     fn read(text: &str) -> Option<Self> {
         let mut parts = text.split(' ');
-        let mut number = || parts.next()?.parse().ok();
-        let (from, end, next) = (number()?, number()?, number()?);
+        let mut list = || parts.next()?.split(',').map(|index| index.parse().ok()).collect::<Option<Vec<u64>>>();
+        let (from, end, next) = (list()?, list()?, list()?);
         let user = UserId::new(parts.next()?).ok()?;
-        parts.next().is_none().then_some(Self { from, end, at: Some((user, next)) })
+        let is_whole = parts.next().is_none() && from.len() == end.len() && next.len() == end.len();
+        is_whole.then_some(Self { from, end, at: Some((user, next)) })
     }
 }
 
-fn finding_message(finding: Finding) -> message::Finding {
+fn finding_message((group, finding): (GroupId, Finding)) -> message::Finding {
     let Finding { rule, index, receipt, recorded, user, port, kind, why } = finding;
     message::Finding {
         rule: rule.to_string(),
         user,
+        group: told(group),
         index,
         receipt: Receipt(receipt).to_string(),
         recorded_at: recorded.rfc3339(),
@@ -229,7 +245,7 @@ struct Look<'a> {
     rules: &'a Rules,
     circles: Circles<'a>,
     sights: Sights<'a>,
-    found: Vec<Finding>,
+    found: Found,
     looked_at: usize,
     begun: Instant,
 }
@@ -239,36 +255,31 @@ impl Look<'_> {
         self.found.len() >= PAGE_MAX || self.looked_at >= LOOKED_AT_MAX || self.begun.elapsed() >= TIME_MAX
     }
 
-    /// Looks at the events of a user from one on and before another. Returns from where on some are left.
-    fn at(&mut self, state: State<'_>, profile: &Profile, from: u64, end: u64) -> Result<Option<u64>, ApiError> {
+    /// Looks at the events of a user, in each log from one on and before another. Returns from where on some are left.
+    fn at(&mut self, logs: &Logs, profile: &Profile, from: &[u64], end: &[u64]) -> Result<Option<Vec<u64>>, ApiError> {
         let ways = [FoundBy::User(profile.user.to_string())];
-        let Some(first) = state.leaves_found(&ways, from, 1)?.rows.pop().filter(|first| *first < end) else {
-            return Ok(None);
-        };
+        let read =
+            |from: &[u64]| logs.read(&ways, from.iter().zip(end).map(|(from, end)| *from..*end), Order::OldestFirst);
+        let Some(first) = read(from).next()? else { return Ok(None) };
         let circle = self.circles.of(profile)?;
         let rules = self.rules;
         let mut watch = Watch::new(rules, &circle.near);
-        let (leaf, _) = self.api.opened(first, &leaf_at(state, first)?)?;
-        let time = UnixMillis(leaf.recorded_ms);
-        let back = rules.looks_back_to(time);
-        let mut next = if back < time { state.first_leaf_at(back)?.min(first) } else { first };
+        let time = UnixMillis(self.api.opened(first.index, &first.stored)?.0.recorded_ms);
+        let (back, mut begins) = (rules.looks_back_to(time), from.to_vec());
+        if back < time {
+            begins = logs.within(Some(back), None)?.iter().zip(from).map(|(all, from)| all.start.min(*from)).collect();
+        }
+        let (mut reading, mut has_got_on) = (read(&begins), false);
         loop {
-            let page = state.leaves_found(&ways, next, ROWS)?;
-            for index in page.rows {
-                if index >= end {
-                    return Ok(None);
-                }
-                // One at least, or the search would not go on.
-                if index > first && self.is_enough() {
-                    return Ok(Some(index));
-                }
-                let stored = leaf_at(state, index)?;
-                self.event(&mut watch, &circle, (index, &stored), index >= first)?;
-                next = index + 1;
+            let places = reading.places();
+            let Some(Met { group, log, index, stored }) = reading.next()? else { return Ok(None) };
+            // One at least, or the search would not go on.
+            if has_got_on && self.is_enough() {
+                return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));
             }
-            if !page.cut {
-                return Ok(None);
-            }
+            let is_due = from.get(log).is_some_and(|from| index >= *from);
+            self.event(&mut watch, &circle, (group, index, &stored), is_due)?;
+            has_got_on |= is_due;
         }
     }
 
@@ -277,7 +288,7 @@ impl Look<'_> {
         &mut self,
         watch: &mut Watch<'_>,
         circle: &Circle,
-        (index, stored): (u64, &StoredLeaf),
+        (group, index, stored): (GroupId, u64, &StoredLeaf),
         is_due: bool,
     ) -> Result<(), ApiError> {
         let (leaf, payload) = self.api.opened(index, stored)?;
@@ -300,7 +311,8 @@ impl Look<'_> {
         self.looked_at += 1;
         let (least, tables) = (self.rules.least_of_all(), &self.api.0.tables);
         let with_colleagues = self.rules.is_about_colleagues(at_the_lane(&leaf.header));
-        self.found.extend(watch.take(&event, |asked| circle.alike(asked, least, with_colleagues, tables)));
+        let found = watch.take(&event, |asked| circle.alike(asked, least, with_colleagues, tables));
+        self.found.extend(found.into_iter().map(|finding| (group, finding)));
         Ok(())
     }
 
@@ -339,20 +351,19 @@ impl Look<'_> {
     }
 }
 
-fn leaf_at(state: State<'_>, index: u64) -> Result<StoredLeaf, ApiError> {
-    let row = state.leaves(index, 1)?.rows.pop().filter(|(at, _)| *at == index);
-    row.map(|(_, leaf)| leaf).ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn a_place_reads_as_it_is_written_and_nothing_else_is_one() {
-        let place = Place { from: 3, end: 90, at: Some((UserId::new("officer-1").expect("code"), 17)) };
+        let place = Place {
+            from: vec![3, 0],
+            end: vec![90, 5],
+            at: Some((UserId::new("officer-1").expect("code"), vec![17, 2])),
+        };
         assert_eq!(Place::read(&place.to_string()), Some(place));
-        for text in ["", "1 2", "1 2 3", "1 2 x officer", "1 2 3 officer 4", "-1 2 3 officer"] {
+        for text in ["", "1 2", "1 2 3", "1 2 x officer", "1 2 3 officer 4", "-1 2 3 officer", "1,1 2,2 3 officer"] {
             assert_eq!(Place::read(text), None, "{text}");
         }
     }

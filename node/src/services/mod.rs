@@ -21,6 +21,7 @@ mod islands;
 mod life;
 mod links;
 mod loads;
+mod logs;
 mod lookouts;
 mod matching;
 mod notices;

@@ -5,11 +5,14 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
+use model::audit::groups::Added;
 use model::command::Command;
 use model::command::place::PutPlacement;
+use model::command::scale::AddAuditGroup;
 use model::error::Invalid;
 use model::ids::{GroupId, NodeId};
-use model::placement::{Applied, Next, Step, Wish, choose, foresee};
+use model::limits::AUDIT_GROUPS_MAX;
+use model::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, foresee};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
@@ -23,6 +26,8 @@ use crate::placement::Survey;
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 const PLAN: Call = Call { name: "placement_plan", kind: EventKind::Administration, need: ADMINISTRATION };
 const APPLY: Call = Call { name: "placement_apply", kind: EventKind::Administration, need: ADMINISTRATION };
+const ADD_AUDIT_GROUP: Call =
+    Call { name: "placement_add_audit_group", kind: EventKind::Administration, need: ADMINISTRATION };
 pub(super) const STATUS: Call = Call { name: "placement_status", kind: EventKind::Administration, need: Need::Status };
 
 /// The state of a placement that is not applied.
@@ -45,9 +50,9 @@ impl Api {
         }
         let before = self.directory(admitted, |state| state.placement()).await?;
         // A group that was just added must be placed too.
-        let scale = self.0.groups.get(GroupId::Directory)?.read(|state| state.scale())?;
+        let added = self.0.groups.get(GroupId::Directory)?.read(|state| state.added())?;
         let unknown = |group| raft::error::GroupError::Unavailable { group, reason: "it is being started here".into() };
-        scale.added().try_for_each(|group| self.0.groups.get(group).map(drop).map_err(|_| unknown(group)))?;
+        added.into_keys().try_for_each(|group| self.0.groups.get(group).map(drop).map_err(|_| unknown(group)))?;
         let last = before.as_ref().map(|before| before.placement.wish.clone()).unwrap_or_default();
         let wish = Wish {
             voters: if voters == 0 { last.voters } else { voters },
@@ -91,6 +96,40 @@ impl Api {
         Ok(told("under-way", &survey, Some(&planned)))
     }
 
+    async fn add_audit_group(
+        &self,
+        admitted: &Admitted,
+        request: message::AddAuditGroupRequest,
+    ) -> Result<Released<message::AddAuditGroupResponse>, ApiError> {
+        let message::AddAuditGroupRequest { group, region, plan } = request;
+        let Ok(id @ GroupId::Audit(number @ 1..AUDIT_GROUPS_MAX)) = group.parse() else {
+            return Err(
+                Invalid::new("group", format!("must be one of audit-1 to audit-{}", AUDIT_GROUPS_MAX - 1)).into()
+            );
+        };
+        let (placed, mut known) =
+            self.directory(admitted, |state| Ok((state.placement()?, state.audit_groups()?))).await?;
+        let cluster = Survey::of(&self.0.groups, &[], STATUS_WAIT).await?.cluster;
+        let group = match known.0.remove(&number).filter(|there| there.region == region) {
+            Some(there) => there,
+            None => founded(&cluster, id, region, placed.map(|applied| applied.placement.wish.voters))?,
+        };
+        let is_abroad =
+            |node: &&NodeId| cluster.nodes.get(*node).is_some_and(|found| found.site.region != group.region);
+        let body = message::AddAuditGroupResponse {
+            key: self.log_key(id)?.verifier().to_string(),
+            voters: group.founders.keys().map(|node| node.0).collect(),
+            abroad: group.founders.keys().filter(is_abroad).map(|node| node.0).collect(),
+        };
+        if plan {
+            self.note(ADD_AUDIT_GROUP, admitted, (Verdict::Answered, None)).await?;
+        } else {
+            let add = self.order(admitted, Command::AddAuditGroup(AddAuditGroup { number, group }));
+            self.administer(ADD_AUDIT_GROUP, admitted, add).await?;
+        }
+        Ok(Released::without_record_data(body))
+    }
+
     async fn placement_status(&self) -> Result<Released<message::PlacementResponse>, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
         // Without a quorum it is told as this node knows it.
@@ -103,6 +142,24 @@ impl Api {
         };
         Ok(told(state, &survey, applied.as_ref()))
     }
+}
+
+/// An audit group with the voters that a placement would give it: as many as the last one had, or three of a cluster that has so many.
+fn founded(cluster: &Cluster, group: GroupId, region: String, voters: Option<u32>) -> Result<Added, Invalid> {
+    let mut nodes = cluster.nodes.clone();
+    // Whoever does not hear the directory does not hear that he is a founder.
+    nodes.retain(|node, _| cluster.groups.get(&GroupId::Directory).is_some_and(|members| members.has(*node)));
+    let regions: BTreeSet<&str> = nodes.values().filter(|it| it.alive).map(|it| it.site.region.as_str()).collect();
+    if !regions.contains(region.as_str()) {
+        let regions = Vec::from_iter(regions).join(", ");
+        return Err(Invalid::new("region", format!("no member that answers stands there; some do in {regions}")));
+    }
+    let wish = Wish { voters: voters.unwrap_or(if nodes.len() < 3 { 1 } else { 3 }), audit_region: None };
+    let alone =
+        Cluster { nodes, groups: [(group, Members::default())].into(), homes: [(group, region.clone())].into() };
+    let model::placement::Placement { mut members, voters, .. } = choose(&alone, &wish, &BTreeSet::new())?;
+    members.retain(|node, _| voters.values().any(|voters| voters.contains(node)));
+    Ok(Added { region, founders: members })
 }
 
 fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<message::PlacementResponse> {
@@ -126,6 +183,7 @@ fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<mes
             voters: numbers(&members.voters),
             learners: numbers(&members.learners),
             wanted: applied.and_then(|it| it.placement.voters.get(&group.number())).map(numbers).unwrap_or_default(),
+            region: survey.cluster.homes.get(group).cloned().unwrap_or_default(),
         });
     }
     if let Some(Applied { id, placement, .. }) = applied {
@@ -168,5 +226,15 @@ impl Placement for Api {
         request: Request<message::PlacementStatusRequest>,
     ) -> Result<Response<Released<message::PlacementResponse>>, Status> {
         self.serve(STATUS, request, async |_, _| self.placement_status().await).await
+    }
+
+    async fn add_audit_group(
+        &self,
+        request: Request<message::AddAuditGroupRequest>,
+    ) -> Result<Response<Released<message::AddAuditGroupResponse>>, Status> {
+        self.serve(ADD_AUDIT_GROUP, request, async |admitted, request| {
+            Api::add_audit_group(self, admitted, request).await
+        })
+        .await
     }
 }

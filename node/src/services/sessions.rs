@@ -100,7 +100,7 @@ impl Api {
         header.verdict = Verdict::Changed.number();
         header.circumstances.get_or_insert_default().session = Some(session_name(&session.handle));
         admitted.tell();
-        Ok(self.0.pipeline.keep(self.keeping(admitted), header, &admitted.payload()).await?.0)
+        Ok(self.0.pipeline.keep(self.keeping(admitted), header, &admitted.payload()).await?.receipt)
     }
 
     /// What somebody proves by a password and a code. Whatever is wrong is recorded, counted and refused alike: whether he has an

@@ -102,7 +102,14 @@ fn without_a_majority_on_one_root_nothing_is_recorded_or_answered_and_every_node
         rewrite(&cluster, 2, 1);
         rewrite(&cluster, 3, 2);
         ask(&channel).await.expect("nobody has compared yet");
-        let alarm = |node| cluster.node(node).metrics().unwrap().lines().any(|line| line == "portcullis_audit_split 1");
+        let alarm = |node| {
+            cluster
+                .node(node)
+                .metrics()
+                .unwrap()
+                .lines()
+                .any(|line| line == r#"portcullis_audit_split{group="audit-0"} 1"#)
+        };
         until("every node raises the alarm", async || (1..=3).all(alarm)).await;
         let size = stands(&cluster, 1).0;
         let refused = ask(&channel).await.expect_err("an answer without an event");

@@ -206,6 +206,10 @@ impl<'a> Overlay<'a> {
                     self.powers = true;
                     self.put(keys::SCALE.to_vec(), &scale)?;
                 }
+                Write::PutAuditGroups(groups) => {
+                    self.powers = true;
+                    self.put(keys::AUDIT_GROUPS.to_vec(), &groups)?;
+                }
                 Write::PutHeld(slot, held) => {
                     self.holdings = true;
                     self.put(keys::held(slot), &held)?;

@@ -3,10 +3,13 @@
 //! Most rows are stored under their slot. Tokens, deadlines and the marks of lists are stored by what they are looked up by; they come and go with
 //! the newest version of their record.
 
+use std::collections::BTreeMap;
+
+use model::audit::groups::AuditGroups;
 use model::codec;
 use model::command::remember::put;
 use model::feed::Change;
-use model::ids::SlotId;
+use model::ids::{GroupId, NodeId, SlotId};
 use model::known_bugs::{KnownBug, planted};
 use model::record::StoredRecord;
 use model::scale::{Held, Moved, Row, Scale, SlotView};
@@ -70,6 +73,18 @@ impl State<'_> {
     /// How the cluster was grown.
     pub fn scale(&self) -> Result<Scale> {
         Ok(self.value(keys::SCALE)?.unwrap_or_default())
+    }
+
+    /// The audit groups that were added.
+    pub fn audit_groups(&self) -> Result<AuditGroups> {
+        Ok(self.value(keys::AUDIT_GROUPS)?.unwrap_or_default())
+    }
+
+    /// All groups that were added, each with its first voters and their addresses.
+    pub fn added(&self) -> Result<BTreeMap<GroupId, BTreeMap<NodeId, String>>> {
+        let records = self.scale()?.founders.into_iter().map(|(number, founders)| (GroupId::Records(number), founders));
+        let audit = self.audit_groups()?.0.into_iter().map(|(number, added)| (GroupId::Audit(number), added.founders));
+        Ok(records.chain(audit).collect())
     }
 
     /// What the group keeps about slots that moved.
@@ -142,6 +157,10 @@ impl Overlay<'_> {
 impl SlotView for Overlay<'_> {
     fn scale(&self) -> Read<Scale> {
         Ok(self.value(keys::SCALE)?.unwrap_or_default())
+    }
+
+    fn audit_groups(&self) -> Read<AuditGroups> {
+        Ok(self.value(keys::AUDIT_GROUPS)?.unwrap_or_default())
     }
 
     fn held(&self, slot: SlotId) -> Read<Option<Held>> {

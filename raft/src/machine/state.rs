@@ -385,14 +385,9 @@ impl State<'_> {
 
     /// The newest leaves of the audit log, oldest of them first.
     pub fn newest_leaves(&self, limit: usize) -> Result<Vec<(u64, StoredLeaf)>> {
-        let mut page = self.leaves_before(u64::MAX, limit)?;
+        let mut page = self.page((&keys::leaf(0), &keys::leaf(u64::MAX)), true, limit, leaf_of_row)?;
         page.rows.reverse();
         Ok(page.rows)
-    }
-
-    /// The newest leaves of the audit log before an index, newest first.
-    pub fn leaves_before(&self, before: u64, limit: usize) -> Result<Page<(u64, StoredLeaf)>> {
-        self.page((&keys::leaf(0), &keys::leaf(before)), true, limit, leaf_of_row)
     }
 
     /// Where a leaf with this hash stands.

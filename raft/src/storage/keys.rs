@@ -61,6 +61,7 @@
 //! | 0x5c | state | - | feature `Level`; there is none at the first |
 //! | 0x5d | state | slot u16 | `Held`; there is none before a move of the slot |
 //! | 0x5e | state | - | `Scale` |
+//! | 0x5f | state | - | `AuditGroups` that were added |
 //! | 0x60 | state | agency, 0x00 | `Agency` |
 //! | 0x61 | state | agency, 0x00, agreement, 0x00 | `Agreement` |
 //! | 0x62 | state | memorandum, 0x00 | `Memorandum` |
@@ -136,7 +137,7 @@ pub fn is_framed(key: &[u8]) -> bool {
     matches!(
         key.first(),
         Some(0x10 | 0x11 | 0x12 | 0x14 | 0x16 | 0x17 | 0x19 | 0x1b | 0x1e | 0x20 | 0x30)
-            | Some(0x40 | 0x42 | 0x44 | 0x4e..=0x5e)
+            | Some(0x40 | 0x42 | 0x44 | 0x4e..=0x5f)
             | Some(0x60..=0x62 | 0x64..=0x67 | 0x6a | 0x6d..=0x70 | 0x72 | 0x74 | 0x75 | 0x78..=0x7d)
     )
 }
@@ -195,6 +196,8 @@ pub const LEVEL: &[u8] = &[0x5c];
 pub const HELD: &[u8] = &[0x5d];
 /// How the cluster was grown.
 pub const SCALE: &[u8] = &[0x5e];
+/// The audit groups that were added.
+pub const AUDIT_GROUPS: &[u8] = &[0x5f];
 /// Of a spool: whose it is, and up to where it was handed over.
 pub const SPOOL_HEAD: &[u8] = &[0x05];
 

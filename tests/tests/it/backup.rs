@@ -15,6 +15,7 @@ use proto::peer::{self, peer_client::PeerClient};
 use proto::transport::Tcp;
 use serde_json::{Value, json};
 
+use crate::audit_groups::{add, answers_into, with_west};
 use crate::slots::{create, import, listed};
 
 const SOUGHT: &str = "Ottilie Vandermolen";
@@ -126,7 +127,9 @@ impl Restore<'_> {
         let made = (11..).zip(&self.addresses).map(|(id, _)| serde_json::from_str(&done(self.apply(id))).unwrap());
         let made: Vec<Value> = made.collect();
         let policy = self.playground.text_path(&format!("{}.policy", self.name));
-        std::fs::write(&policy, format!("log {}\nquorum none\n", made[0]["log_key"].as_str().unwrap())).unwrap();
+        let keys = std::iter::once(&made[0]["log_key"]).chain(made[0]["added_log_keys"].as_array().unwrap());
+        let logs: String = keys.map(|key| format!("log {}\n", key.as_str().unwrap())).collect();
+        std::fs::write(&policy, logs + "quorum none\n").unwrap();
         let (nodes, https): (Vec<_>, Vec<_>) =
             (11..).zip(&self.addresses).map(|(id, address)| self.node(id, address, &[])).unzip();
         wait_for("the restored nodes are ready", SOON, || {
@@ -377,4 +380,34 @@ fn a_node_that_joins_waits_for_a_member_that_is_starting() {
     wait_for("it finds nobody there", SOON, || node.said().contains("asked again").then_some(()));
     playground.restart(1);
     wait_for("it has joined", SOON, || (get(&http, "/livez").0 == 200).then_some(()));
+}
+
+#[test]
+fn backups_go_on_without_the_audit_group_of_a_lost_region_and_it_is_restored_of_another_nodes_copy() {
+    let playground = backed_up();
+    let cli = playground.cli_of(1);
+    with_west(&playground, &[4, 5]);
+    add(&cli, "audit-1", "west");
+    let answer = answers_into(&playground, 4, "audit-1");
+    wait_for_backup(&playground);
+    [4, 5].into_iter().for_each(|node| playground.kill(node));
+    let lost = SystemClock.now();
+    wait_for("node 1 misses it", SOON, || cli.json(&["query", "list"]).get("behind").cloned());
+    let later = create(&cli, SOUGHT, &[]);
+    let time = |told: &Value| UnixMillis::read("time", told["complete_until"].as_str().unwrap()).unwrap();
+    let kept = &cli.json(&["backup", "now"])["nodes"][0];
+    assert!(time(kept) < UnixMillis::read("begun", kept["begun"].as_str().unwrap()).unwrap(), "{kept}");
+    (1..=3).for_each(|node| playground.kill(node));
+
+    let restore =
+        Restore { playground: &playground, name: "plan", from: "--from @data/backup-1", addresses: vec![local()] };
+    let sources = &restore.plan("")["sources"];
+    assert!(time(&sources["audit-1"]) <= lost && time(&sources["audit-0"]) > lost, "{sources}");
+    let (_nodes, cli) = restore.carried_out();
+    assert_eq!(listed(&cli), [later]);
+    assert_eq!(
+        cli.json(&["audit", "tail", "--receipt", answer["audit"]["receipt"].as_str().unwrap()])["group"],
+        "audit-1"
+    );
+    assert_eq!(cli.run(&["audit", "verify"]).ok().lines().len(), 2);
 }

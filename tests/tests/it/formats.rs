@@ -32,6 +32,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
     reads! {
         model::access::policy_bundle => PolicyBundle, ProposedBundle;
         model::audit::event => EventDraft;
+        model::audit::groups => AuditGroups;
         model::audit::leaf => StoredLeaf;
         model::audit::merkle => Frontier;
         model::audit::published => Published;

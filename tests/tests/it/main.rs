@@ -7,6 +7,7 @@ mod access;
 mod admission;
 mod ailments;
 mod audit_case;
+mod audit_groups;
 mod audit_log;
 mod audit_questions;
 mod backup;

@@ -21,7 +21,7 @@ use raft::routing::Share;
 use search::PreparedQuery;
 use tokio::time::Instant;
 
-use super::{Alike, Findings, Kind, OLDER_PASSAGES, Row};
+use super::{Alike, Findings, Kind, NEWEST_QUERIES, OLDER_PASSAGES, Row};
 use crate::audit::Released;
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
@@ -69,9 +69,7 @@ impl Api {
         let Asks { query, threshold, freshness, .. } = asks(&asked, admitted.at, &self.0.tables)?;
         let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
         let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
-        if freshness == Freshness::Linearizable {
-            self.catch_up(admitted).await?;
-        }
+        let logs = if freshness == Freshness::Linearizable { self.catch_up(admitted).await? } else { self.logs() };
         let by = (self.policies()?, admitted.caller.purpose.clone());
         let question = Question::new((query, admitted.at), threshold, by, admitted.cut.clone(), &self.0.tables);
         let (asked, begun) = (Arc::new(vec![question.telling_denied()]), Instant::now());
@@ -79,6 +77,7 @@ impl Api {
         let Answered { mut hits, partial, denied, .. } = self.ask(admitted, &asked, freshness).await?;
         let mut findings = Findings { denied, ..Findings::default() };
         findings.unchecked.extend(partial.then_some(PARTIAL));
+        findings.unchecked.extend((kinds.contains(&Kind::Query) && !logs.behind.is_empty()).then_some(NEWEST_QUERIES));
         if kinds.contains(&Kind::Lookout) {
             findings.rows.extend(hits.pop().into_iter().flatten().map(Row::from));
             findings.unchecked.extend((findings.rows.len() == HITS_MAX).then_some(MORE_LOOKOUTS));

@@ -21,7 +21,7 @@ use proto::v1 as message;
 use search::PreparedQuery;
 use tokio::sync::mpsc;
 
-use super::{Alike, Findings, OLDER_PASSAGES, Page, Row};
+use super::{Alike, Findings, NEWEST_QUERIES, OLDER_PASSAGES, Page, Row};
 use crate::audit::Released;
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need, PRIMARY};
@@ -73,10 +73,11 @@ impl Api {
         let record = self.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?.into_inner();
         let quoted = Some(record.header.id);
         let has_registrations = !self.0.records.open(&record)?.registrations.is_empty();
-        self.catch_up(admitted).await?;
+        let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_cut) = self.aside(admitted, move |api, admitted| api.missed(admitted, &record, days)).await?;
         let rows = missed.into_iter().map(|(_, row)| row).collect();
-        let unchecked = is_cut.then_some(OLDER_PASSAGES).into_iter().chain(has_registrations.then_some(REGISTRATIONS));
+        let unchecked = [(is_cut, OLDER_PASSAGES), (is_behind, NEWEST_QUERIES), (has_registrations, REGISTRATIONS)];
+        let unchecked = unchecked.into_iter().filter_map(|(is_so, what)| is_so.then_some(what));
         let findings = Findings { rows, unchecked: unchecked.collect(), denied: None, quoted };
         self.release_page((LOOK_BACK, admitted), findings, page).await
     }
@@ -130,7 +131,7 @@ impl Api {
             while written.recv_many(&mut batch, NOTICES_QUEUE_MAX).await > 0 {
                 tokio::time::sleep(LINGER).await;
                 // A replica that stays behind still has nearly all of the last days.
-                if self.catch_up(&batch[0].1.renewed(DEADLINE)).await.is_err() {
+                if !self.catch_up(&batch[0].1.renewed(DEADLINE)).await.is_ok_and(|logs| logs.behind.is_empty()) {
                     self.0.notices.lose();
                 }
                 for Written(id, writer) in batch.drain(..) {

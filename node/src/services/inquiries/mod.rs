@@ -19,6 +19,7 @@ use proto::v1 as message;
 use search::{PreparedQuery, PreparedRecord, Scored, Tables, WordTeller, score, sentence};
 use tonic::{Request, Response, Status};
 
+use super::logs::Logs;
 use super::people::result_of;
 use super::primary::Passage;
 use super::v1::inquiries_server::Inquiries;
@@ -42,6 +43,7 @@ model::coded! {
 /// Inquiries that read and score at a time, on places that are not the lanes'. Who waits holds a place of admission.
 pub const INQUIRIES_MAX: usize = 2;
 const OLDER_PASSAGES: &str = "older crossings and queries: there are many; `crossing list` and `query list` show all";
+const NEWEST_QUERIES: &str = "the newest queries of an audit group that does not answer";
 
 /// How like a question somebody is.
 struct Alike {
@@ -124,11 +126,10 @@ impl Api {
         Ok(Page { size: page_size(size)?, after })
     }
 
-    /// Waits until this node has all records and events that were acknowledged before.
-    pub(super) async fn catch_up(&self, admitted: &Admitted) -> Result<(), ApiError> {
+    /// Waits until this node has all records and events that were acknowledged before, but for those of logs that are behind.
+    async fn catch_up(&self, admitted: &Admitted) -> Result<Logs, ApiError> {
         self.current(admitted).await?;
-        self.audit_group("")?.linearize(admitted.left()?).await?;
-        Ok(())
+        self.current_logs(admitted).await
     }
 
     /// Reads and scores beside the threads that carry Raft and the lanes.

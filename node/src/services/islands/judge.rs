@@ -8,6 +8,7 @@ use std::time::Duration;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
+use model::audit::groups::FIRST;
 use model::command::island::judge::{JudgeAnswers, Judged};
 use model::command::notices::{Met, TellOwners};
 use model::command::{Command, Outcome};
@@ -94,7 +95,7 @@ impl Api {
 
     /// Judges the oldest answers, and says how many.
     async fn judge_some(&self, node: &Caller, most: usize) -> Result<usize, ApiError> {
-        let audit = self.0.groups.get(GroupId::Audit(0))?;
+        let audit = self.0.groups.get(FIRST)?;
         let indexes = if audit.leads() { audit.read(|state| state.unjudged(most))? } else { Vec::new() };
         if indexes.is_empty() {
             return Ok(0);
@@ -136,7 +137,7 @@ impl Api {
 
     /// An event of this node's copy of the audit log, with what is left of its payload.
     pub(super) fn event_at(&self, index: u64) -> Result<(EventHeader, EventPayload), ApiError> {
-        let row = self.0.groups.get(GroupId::Audit(0))?.read(|state| state.leaves(index, 1))?.rows.pop();
+        let row = self.0.groups.get(FIRST)?.read(|state| state.leaves(index, 1))?.rows.pop();
         let (_, stored) = row.ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))?;
         let (leaf, payload) = self.opened(index, &stored)?;
         Ok((leaf.header, payload.unwrap_or_default()))

@@ -3,8 +3,9 @@
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
 use model::audit::found_by::FoundBy;
+use model::audit::groups::FIRST;
 use model::error::Invalid;
-use model::ids::{GroupId, PortId, RecordId, Token, to_hex};
+use model::ids::{PortId, RecordId, Token, to_hex};
 use model::screen::Score;
 use model::time::UnixMillis;
 use proto::v1 as message;
@@ -36,10 +37,11 @@ impl Api {
             "" => u64::MAX,
             token => token.parse().map_err(|_| Invalid::new("page_token", "is not one that this list gave".into()))?,
         };
-        self.catch_up(admitted).await?;
+        self.current(admitted).await?;
+        let audit = self.0.groups.get(FIRST)?;
+        audit.linearize(admitted.left()?).await?;
         let way = [FoundBy::Token(self.late_at(&admitted.caller.port))];
-        let mut found =
-            self.0.groups.get(GroupId::Audit(0))?.read(|state| state.newest_found(&way, before, size + 1))?;
+        let mut found = audit.read(|state| state.newest_found(&way, before, size + 1))?;
         let more = found.len() > size;
         found.truncate(size);
         let next_page_token = found.last().filter(|_| more).map(u64::to_string).unwrap_or_default();

@@ -8,6 +8,7 @@ use std::collections::BTreeSet;
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::audit::groups::FIRST;
 use model::command::Command;
 use model::command::island::authorise::AuthoriseIsland;
 use model::command::island::drill::StartDrill;
@@ -71,7 +72,7 @@ impl Api {
     fn island_status(&self, admitted: &Admitted) -> Result<Released<message::IslandStatusResponse>, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
         let (given, drill) = directory.read(|state| Ok((state.authorisations(PAGE_MAX)?, state.drill()?)))?;
-        let episodes = self.0.groups.get(GroupId::Audit(0))?.read(|state| state.episodes(PAGE_MAX, EPISODES_TOLD))?;
+        let episodes = self.0.groups.get(FIRST)?.read(|state| state.episodes(PAGE_MAX, EPISODES_TOLD))?;
         let in_force = given.into_iter().filter(|given| given.until > admitted.at);
         let island = self.0.island.as_ref();
         let (spooled, spooled_max) = island.map(|island| island.spooled()).unwrap_or_default();

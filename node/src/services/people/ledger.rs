@@ -2,9 +2,10 @@
 //! records that he may see, and of an agency other than the operator's own ones; the rest is left out, and nothing tells of it.
 
 use model::audit::beside::Beside;
-use model::audit::event::{EventHeader, EventPayload};
+use model::audit::event::EventPayload;
 use model::audit::found_by::FoundBy;
-use model::audit::leaf::StoredLeaf;
+use model::audit::groups;
+use model::audit::leaf::Leaf;
 use model::disclosure::ledger::{self, Way};
 use model::disclosure::subject::told;
 use model::disclosure::{DisclosedRecord, Disclosure};
@@ -14,19 +15,17 @@ use model::limits::PAGE_MAX;
 use model::time::UnixMillis;
 use proto::convert::disclosure::{entry_to, id};
 use proto::v1 as message;
-use raft::machine::State;
 
 use super::{Reader, calls};
 use crate::audit::{Receipt, Released, Unreleased};
 use crate::error::ApiError;
 use crate::gate::Admitted;
 use crate::services::audit_cut::Sights;
+use crate::services::logs::{Logs, Met, Order};
 use crate::services::{Api, page_size};
 
 /// Leaves that one call looks at; where they do not fill its page, the next call goes on.
 const LOOKED_AT_MAX: usize = 5_000;
-/// Rows that are read at a time.
-const ROWS: usize = 512;
 /// Leaves of one event that are looked at: more attempts than any answer waits for.
 const ATTEMPTS_MAX: usize = 64;
 
@@ -43,8 +42,7 @@ struct Wanted {
 
 /// An event of the log that discloses.
 struct Found {
-    index: u64,
-    leaf: StoredLeaf,
+    met: Met,
     recorded: UnixMillis,
     disclosure: Disclosure,
 }
@@ -86,9 +84,13 @@ impl Api {
     ) -> Result<Released<message::ListDisclosuresResponse>, ApiError> {
         let (limit, wanted) = (page_size(request.limit)?, Wanted::of(&request)?);
         let reader = self.reader(calls::DISCLOSURE_LIST, admitted).await?;
-        let group = self.audit_group("")?;
-        group.linearize(admitted.left()?).await?;
-        let (found, next) = group.read(|state| Ok(self.disclosures(state, &wanted, request.from, limit)))??;
+        let logs = self.current_logs(admitted).await?;
+        if request.from.is_some() && request.from_added.is_empty() && logs.groups.len() > 1 {
+            let text = "is missing: the cluster has several audit groups; list again from the first page";
+            return Err(Invalid::new("from_added", text.into()).into());
+        }
+        let from = [request.from.unwrap_or(0)].into_iter().chain(request.from_added.iter().copied());
+        let (found, next) = self.disclosures(&logs, &wanted, from, limit)?;
         let (mut sights, mut entries, mut named) = (Sights::new(self, admitted), Vec::new(), Vec::new());
         for found in &found {
             for record in found.disclosure.records.iter().filter(|record| wanted.is(&found.disclosure, record)) {
@@ -98,48 +100,37 @@ impl Api {
                 }
             }
         }
-        let body = message::ListDisclosuresResponse { entries, next, audit: None };
+        let mut places = next.into_iter();
+        let (next, next_added, behind) = (places.next(), places.collect(), logs.told_behind());
+        let body = message::ListDisclosuresResponse { entries, next, next_added, behind, audit: None };
         let event = admitted.event(calls::DISCLOSURE_LIST.kind);
         let payload = EventPayload { beside: Beside::of(named, Vec::new()), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, event, payload)).await
     }
 
-    /// The next events that disclose what is asked for, and where the list goes on.
+    /// The next events that disclose what is asked for, and where the list goes on in each log; nowhere after the last.
     fn disclosures(
         &self,
-        state: State<'_>,
+        logs: &Logs,
         wanted: &Wanted,
-        from: Option<u64>,
+        mut from: impl Iterator<Item = u64>,
         limit: usize,
-    ) -> Result<(Vec<Found>, Option<u64>), ApiError> {
-        let mut next = from.unwrap_or(0);
-        if let Some(since) = wanted.since {
-            next = next.max(state.first_leaf_at(since)?);
-        }
-        let end = wanted.until.map(|until| state.end_of_leaves_before(until)).transpose()?.unwrap_or(u64::MAX);
+    ) -> Result<(Vec<Found>, Vec<u64>), ApiError> {
+        let among = logs.within(wanted.since, wanted.until)?.into_iter();
+        let among = among.map(|all| all.start.max(from.next().unwrap_or(0))..all.end);
         let (way, mut found, mut looked_at, mut entries) = ([self.way(&wanted.way)], Vec::new(), 0, 0);
+        let mut reading = logs.read(&way, among, Order::OldestFirst);
         loop {
-            let page = state.leaves_found(&way, next, ROWS)?;
-            for index in page.rows {
-                if index >= end {
-                    return Ok((found, None));
-                }
-                // One event may disclose a page of records, and answer and event name each.
-                if found.len() == limit || entries >= PAGE_MAX || looked_at == LOOKED_AT_MAX {
-                    return Ok((found, Some(index)));
-                }
-                looked_at += 1;
-                next = index + 1;
-                let in_time =
-                    |one: &Found| one.leaf.open(index).is_ok_and(|leaf| leaf.is_within(wanted.since, wanted.until));
-                if let Some(one) = self.disclosure(state, index)?.filter(in_time) {
-                    entries +=
-                        one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
-                    found.push(one);
-                }
+            let places = reading.places();
+            let Some(met) = reading.next()? else { return Ok((found, Vec::new())) };
+            // One event may disclose a page of records, and answer and event name each.
+            if found.len() == limit || entries >= PAGE_MAX || looked_at == LOOKED_AT_MAX {
+                return Ok((found, places));
             }
-            if !page.cut {
-                return Ok((found, None));
+            looked_at += 1;
+            if let Some(one) = self.disclosure(logs, wanted, met)? {
+                entries += one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
+                found.push(one);
             }
         }
     }
@@ -148,19 +139,22 @@ impl Api {
         FoundBy::Token(self.0.records.keys().ring().disclosed(way))
     }
 
-    /// The disclosure of a leaf, if it is the one of its event that counts.
-    fn disclosure(&self, state: State<'_>, index: u64) -> Result<Option<Found>, ApiError> {
-        let (leaf, recorded, header) = leaf_at(state, index)?;
-        let mut attempts = Vec::new();
-        for attempt in state.leaves_found(&[self.way(&Way::Event(header.id))], 0, ATTEMPTS_MAX)?.rows {
-            attempts.push((attempt, leaf_at(state, attempt)?.2.verdict));
+    /// The disclosure of a leaf, if it is of the time that is asked for, and the one of its event that counts, in whichever logs that stands.
+    fn disclosure(&self, logs: &Logs, wanted: &Wanted, met: Met) -> Result<Option<Found>, ApiError> {
+        let leaf = open(&met)?;
+        let (way, mut attempts) = ([self.way(&Way::Event(leaf.header.id))], Vec::new());
+        let mut reading = logs.read(&way, std::iter::repeat(0..u64::MAX), Order::OldestFirst);
+        while attempts.len() < ATTEMPTS_MAX
+            && let Some(attempt) = reading.next()?
+        {
+            attempts.push(((attempt.group, attempt.index), open(&attempt)?.header.verdict));
         }
-        if ledger::entry(attempts) != Some(index) {
+        if !leaf.is_within(wanted.since, wanted.until) || ledger::entry(attempts) != Some((met.group, met.index)) {
             return Ok(None);
         }
         // An entry is a part of the payload, and goes with it at the end of its term.
-        let disclosure = self.opened(index, &leaf)?.1.and_then(|payload| payload.disclosure);
-        Ok(disclosure.map(|disclosure| Found { index, leaf, recorded, disclosure }))
+        let disclosure = self.opened(met.index, &met.stored)?.1.and_then(|payload| payload.disclosure);
+        Ok(disclosure.map(|disclosure| Found { met, recorded: UnixMillis(leaf.recorded_ms), disclosure }))
     }
 }
 
@@ -169,12 +163,8 @@ fn sees(reader: &Reader, record: &DisclosedRecord) -> bool {
     AgencyId::new(&record.component).is_ok_and(|component| reader.viewer().sees_own_of(&component))
 }
 
-fn leaf_at(state: State<'_>, index: u64) -> Result<(StoredLeaf, UnixMillis, EventHeader), ApiError> {
-    let damaged = |reason: String| ApiError::Internal(format!("audit leaf {index}: {reason}"));
-    let row = state.leaves(index, 1)?.rows.pop().filter(|(at, _)| *at == index);
-    let (_, leaf) = row.ok_or_else(|| damaged("is missing".into()))?;
-    let opened = leaf.open(index).map_err(|error| damaged(error.to_string()))?;
-    Ok((leaf, UnixMillis(opened.recorded_ms), opened.header))
+fn open(Met { group, index, stored, .. }: &Met) -> Result<Leaf, ApiError> {
+    stored.open(*index).map_err(|error| ApiError::Internal(format!("leaf {index} of {group}: {error}")))
 }
 
 impl Found {
@@ -184,7 +174,13 @@ impl Found {
             true => entry_to(&told(&self.disclosure, record)?, record),
             false => entry_to(&self.disclosure, record),
         };
-        let receipt = Receipt(self.leaf.hash()).to_string();
-        Some(message::DisclosureEntry { index: self.index, receipt, entered_at: self.recorded.rfc3339(), ..entry })
+        let (group, receipt) = (groups::told(self.met.group), Receipt(self.met.stored.hash()).to_string());
+        Some(message::DisclosureEntry {
+            group,
+            index: self.met.index,
+            receipt,
+            entered_at: self.recorded.rfc3339(),
+            ..entry
+        })
     }
 }

@@ -44,7 +44,7 @@ impl Api {
         given: &Given<'_>,
     ) -> Result<Built, ApiError> {
         let Given { header, payload } = given;
-        self.catch_up(reader).await?;
+        self.current(reader).await?;
         let mut shown = EventPayload::clone(payload);
         Sights::new(self, reader).cut(header, &mut shown)?;
         if shown.terms != payload.terms || shown.results != payload.results {

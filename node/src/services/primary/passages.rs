@@ -20,6 +20,7 @@ use crate::error::ApiError;
 use crate::gate::Admitted;
 use crate::services::Api;
 use crate::services::audit_cut::Sights;
+use crate::services::logs::{Met, Order};
 
 /// A crossing or a primary query, as the caller sees it.
 pub struct Passage {
@@ -86,29 +87,26 @@ impl Api {
         whom: &Lookout,
         from: UnixMillis,
     ) -> Result<Passages, ApiError> {
-        let (mut passages, mut indexes) = (Passages::default(), BTreeSet::new());
-        let group = self.audit_group("")?;
-        let first = group.read(|state| state.first_leaf_at(from))?;
+        let (mut passages, mut leaves, logs) = (Passages::default(), BTreeSet::new(), self.logs());
+        let among = logs.within(Some(from), None)?;
         let mut sights = Sights::new(self, admitted);
         let mut encounters = BTreeSet::new();
         for key in keys(whom) {
             let way = [FoundBy::Token(self.0.records.keys().ring().asked(&key))];
-            let (mut before, mut queries) = (u64::MAX, 0);
+            let (mut reading, mut queries) = (logs.read(&way, among.clone(), Order::NewestFirst), 0);
             // Events of other kinds are found by the same tokens and do not count: they may be about hidden records.
-            while queries < PASSAGES_MAX {
-                let found = group.read(|state| state.newest_found(&way, before, PASSAGES_MAX - queries))?;
-                let found: Vec<u64> = found.into_iter().filter(|index| *index >= first).collect();
-                let Some(oldest) = found.last() else { break };
-                before = *oldest;
-                for index in found.into_iter().filter(|index| indexes.insert(*index)) {
-                    admitted.left()?;
-                    let Some((_, leaf)) = group.read(|state| state.leaves(index, 1))?.rows.pop() else { continue };
-                    let Some((encounter, query)) = self.any_query(index, &leaf, &mut sights)? else { continue };
-                    let passage = self.passage_of(encounter, &query)?;
-                    if passage.who.iter().any(|who| shares_a_key(who, whom)) && encounters.insert(encounter) {
-                        passages.all.push(passage);
-                        queries += 1;
-                    }
+            while queries < PASSAGES_MAX
+                && let Some(Met { group, index, stored, .. }) = reading.next()?
+            {
+                admitted.left()?;
+                if !leaves.insert((group, index)) {
+                    continue;
+                }
+                let Some((encounter, query)) = self.any_query(index, &stored, &mut sights)? else { continue };
+                let passage = self.passage_of(encounter, &query)?;
+                if passage.who.iter().any(|who| shares_a_key(who, whom)) && encounters.insert(encounter) {
+                    passages.all.push(passage);
+                    queries += 1;
                 }
             }
             passages.is_cut |= queries >= PASSAGES_MAX;

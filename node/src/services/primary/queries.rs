@@ -17,20 +17,17 @@ use model::limits::{PAGE_BYTES_MAX, QUERIES_LOOKED_AT_MAX, TRAVELLERS_MAX};
 use model::primary::{Advice, Ground, decide};
 use model::time::UnixMillis;
 use proto::v1 as message;
-use raft::machine::State;
 
 use super::crossings::{given, time};
 use crate::audit::{Released, Unreleased};
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::services::audit_cut::Sights;
+use crate::services::logs::{Met, Order, Reading};
 use crate::services::{Api, Call, page_size};
 
 pub(super) const QUERY_HISTORY: Call =
     Call { name: "query_history", kind: EventKind::QueryHistory, need: Need::Function(Function::QueryHistory) };
-
-/// Rows that are read at a time.
-const ROWS: usize = 512;
 
 /// What is asked for: all that is given must hold.
 #[derive(Debug, Default)]
@@ -112,8 +109,8 @@ impl Wanted {
 /// A part of the history.
 struct Page {
     queries: Vec<(RequestId, message::QueryRecord)>,
-    /// The index before which the next one goes on.
-    next: Option<u64>,
+    /// Of each log, the index before which the next one goes on.
+    next: Option<Vec<u64>>,
 }
 
 impl Api {
@@ -126,26 +123,25 @@ impl Api {
         let before = match request.page_token.as_str() {
             "" => None,
             token => {
-                let place = self.0.records.place_of(token).and_then(|place| place.try_into().ok());
-                let bad = || Invalid::new("page_token", "is not one that this list gave".into());
-                Some(u64::from_be_bytes(place.ok_or_else(bad)?))
+                let places = self.0.records.place_of(token).and_then(|bytes| places_of(&bytes));
+                Some(places.ok_or_else(|| Invalid::new("page_token", "is not one that this list gave".into()))?)
             }
         };
-        let group = self.audit_group("")?;
-        group.linearize(admitted.left()?).await?;
+        let logs = self.current_logs(admitted).await?;
         let mut sights = Sights::new(self, admitted);
         // Not even the length of a page tells how often a hidden lookout was hit.
         let is_hidden = match wanted.lookout {
             Some(Subject::Record(id)) => !sights.sees(id)?,
             _ => false,
         };
-        let before = if is_hidden { Some(0) } else { before };
-        let Page { queries, next } = group.read(|state| {
-            let first = wanted.from.map_or(Ok(0), |from| state.first_leaf_at(from))?;
-            let end = wanted.to.map_or_else(|| Ok(state.shards()?.size()), |to| state.end_of_leaves_before(to))?;
-            let range = (first, before.map_or(end, |before| before.min(end)));
-            Ok(self.queries_before(state, &wanted, range, size, &mut sights))
-        })??;
+        let mut among = logs.within(wanted.from, wanted.to)?;
+        // A log that was added since the first page has nothing older than that.
+        if let Some(before) = if is_hidden { Some(Vec::new()) } else { before } {
+            among = among.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
+        }
+        let ways = wanted.ways(self);
+        let reading = logs.read(&ways, among, Order::NewestFirst);
+        let Page { queries, next } = self.newest_queries(reading, &wanted, size, &mut sights)?;
         let mut shown = Vec::new();
         let mut encounters = Vec::new();
         for (encounter, mut query) in queries {
@@ -153,46 +149,37 @@ impl Api {
             encounters.push(encounter);
             shown.push(query);
         }
-        let next_page_token = next.map(|next| self.0.records.place_token(&next.to_be_bytes())).transpose()?;
-        let next_page_token = next_page_token.unwrap_or_default();
-        let body = message::QueriesResponse { queries: shown, next_page_token, audit: None };
+        let next_page_token =
+            next.map(|next| self.0.records.place_token(&bytes_of(&next))).transpose()?.unwrap_or_default();
+        let body =
+            message::QueriesResponse { queries: shown, next_page_token, behind: logs.told_behind(), audit: None };
         let payload = EventPayload { beside: Beside::of(Vec::new(), encounters), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, admitted.event(QUERY_HISTORY.kind), payload)).await
     }
 
-    /// The newest queries from one event on and before another.
-    fn queries_before(
+    /// A page of the queries that a reading comes to.
+    fn newest_queries(
         &self,
-        state: State<'_>,
+        mut reading: Reading<'_>,
         wanted: &Wanted,
-        (first, before): (u64, u64),
         size: usize,
         sights: &mut Sights<'_>,
     ) -> Result<Page, ApiError> {
-        let ways = wanted.ways(self);
-        let (mut queries, mut next, mut bytes, mut looked_at) = (Vec::new(), before, 0, 0);
+        let (mut queries, mut bytes, mut looked_at) = (Vec::new(), 0, 0);
         // An attempt that was repeated may have left its event twice.
         let mut seen = BTreeSet::new();
         loop {
-            let (leaves, is_last) = leaves_before(state, &ways, next)?;
-            for (index, leaf) in leaves {
-                if index < first {
-                    return Ok(Page { queries, next: None });
-                }
-                let is_full = queries.len() == size || bytes > PAGE_BYTES_MAX;
-                if is_full || looked_at == QUERIES_LOOKED_AT_MAX {
-                    return Ok(Page { queries, next: Some(next) });
-                }
-                (looked_at, next) = (looked_at + 1, index);
-                if let Some((encounter, query)) = self.query(index, &leaf, wanted, sights)?
-                    && seen.insert(encounter)
-                {
-                    bytes += leaf.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
-                    queries.push((encounter, query));
-                }
+            let places = reading.places();
+            let Some(Met { index, stored, .. }) = reading.next()? else { return Ok(Page { queries, next: None }) };
+            if queries.len() == size || bytes > PAGE_BYTES_MAX || looked_at == QUERIES_LOOKED_AT_MAX {
+                return Ok(Page { queries, next: Some(places) });
             }
-            if is_last {
-                return Ok(Page { queries, next: None });
+            looked_at += 1;
+            if let Some((encounter, query)) = self.query(index, &stored, wanted, sights)?
+                && seen.insert(encounter)
+            {
+                bytes += stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
+                queries.push((encounter, query));
             }
         }
     }
@@ -237,24 +224,16 @@ impl Api {
     }
 }
 
-/// The next leaves that may be wanted before an index, newest first, and whether they are the last.
-fn leaves_before(
-    state: State<'_>,
-    ways: &[FoundBy],
-    before: u64,
-) -> raft::storage::Result<(Vec<(u64, StoredLeaf)>, bool)> {
-    if ways.is_empty() {
-        let page = state.leaves_before(before, ROWS)?;
-        return Ok((page.rows, !page.cut));
-    }
-    let indexes = state.newest_found(ways, before, ROWS)?;
-    let is_last = indexes.len() < ROWS;
-    let mut leaves = Vec::new();
-    for index in indexes {
-        leaves.extend(state.leaves(index, 1)?.rows.into_iter().filter(|(at, _)| *at == index));
-    }
-    let is_last = is_last || leaves.is_empty();
-    Ok((leaves, is_last))
+/// Places in the logs, for a page token. Its length says of which list it is, so commas keep several from passing for the id of a record.
+fn bytes_of(places: &[u64]) -> Vec<u8> {
+    places.iter().map(|place| place.to_be_bytes()).collect::<Vec<_>>().join(&b',')
+}
+
+/// Reads what [`bytes_of`] writes.
+fn places_of(bytes: &[u8]) -> Option<Vec<u64>> {
+    let place = |chunk: &[u8]| chunk.first_chunk().copied().map(u64::from_be_bytes);
+    let places: Vec<u64> = bytes.chunks(size_of::<u64>() + 1).map(place).collect::<Option<_>>()?;
+    (!places.is_empty() && bytes_of(&places) == bytes).then_some(places)
 }
 
 /// An event as a row of the history: what was asked of whom, and what the grounds that are left in it come to.
@@ -331,6 +310,14 @@ mod tests {
             message::Traveller { document: "P1234567".into(), document_kind: "passport".into(), ..Default::default() };
         let (lane, plate, device) = ("4".into(), "TX:ABC1234".into(), "reader".into());
         message::InspectRequest { lane, plate, device, travellers: vec![typed, read], ..Default::default() }
+    }
+
+    #[test]
+    fn places_in_the_logs_read_as_they_are_written_and_those_of_other_lists_are_none() {
+        for places in [vec![7], vec![u64::MAX, 0, 44]] {
+            assert_eq!(places_of(&bytes_of(&places)), Some(places));
+        }
+        assert!([0, 9, 16, 24, 28].iter().all(|length| places_of(&vec![b','; *length]).is_none()));
     }
 
     #[test]

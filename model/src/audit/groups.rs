@@ -1,0 +1,99 @@
+//! The audit groups of a cluster, and which of them takes the events of a node (decision 64).
+//!
+//! Each is a log of its own, with its own tree, key and numbers. [`FIRST`] has the events of changes, what islands hand over, and the
+//! answers of regions that have no other.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::codec::Stored;
+use crate::ids::{GroupId, NodeId};
+
+/// The one that every cluster has.
+pub const FIRST: GroupId = GroupId::Audit(0);
+
+/// Those that were added, by their numbers from 1 on, as the directory keeps them.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AuditGroups(pub BTreeMap<u16, Added>);
+
+impl Stored for AuditGroups {
+    const TAG: u16 = 181;
+    const VERSION: u8 = 1;
+}
+
+/// An audit group that was added.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Added {
+    /// Whose nodes give it their events, and vote in it.
+    pub region: String,
+    /// Its first voters, with their addresses.
+    pub founders: BTreeMap<NodeId, String>,
+}
+
+impl AuditGroups {
+    /// All of them, in their order.
+    pub fn all(&self) -> impl Iterator<Item = GroupId> {
+        std::iter::once(FIRST).chain(self.regions().map(|(group, _)| group))
+    }
+
+    /// Those that were added, each with its region.
+    pub fn regions(&self) -> impl Iterator<Item = (GroupId, &str)> {
+        self.0.iter().map(|(number, added)| (GroupId::Audit(*number), added.region.as_str()))
+    }
+
+    /// All of them, in the order in which a node gives them its events: its region's, the first, those of other regions. Where there
+    /// is a choice nodes begin at different ones, so that they share a region's load, and that of a group that is lost.
+    pub fn preferred_by(&self, node: NodeId, region: &str) -> Vec<GroupId> {
+        let spread = |is_own: bool| {
+            let such = self.regions().filter(|(_, of)| (*of == region) == is_own);
+            let mut groups: Vec<GroupId> = such.map(|(group, _)| group).collect();
+            let by = node.0.checked_rem(groups.len() as u64).unwrap_or(0);
+            groups.rotate_left(by as usize);
+            groups
+        };
+        [spread(true), vec![FIRST], spread(false)].concat()
+    }
+}
+
+/// How a message names the log of an event: the first by nothing, as programs do that know no other.
+pub fn told(group: GroupId) -> String {
+    if group == FIRST { String::new() } else { group.to_string() }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    fn of(regions: &[u8]) -> AuditGroups {
+        let added = |region: &u8| Added { region: format!("r{region}"), founders: BTreeMap::new() };
+        AuditGroups((1..).zip(regions.iter().map(added)).collect())
+    }
+
+    proptest! {
+        #[test]
+        fn a_node_tries_every_group_once_and_none_of_another_region_before_its_own_and_the_first(
+            regions in prop::collection::vec(0u8..3, 0..8),
+            (node, own) in (1u64..20, 0u8..4),
+        ) {
+            let (groups, own) = (of(&regions), format!("r{own}"));
+            let mut order = groups.preferred_by(NodeId(node), &own);
+            let distance = |group: &GroupId| match groups.regions().find(|(added, _)| added == group) {
+                Some((_, region)) if region == own => 0,
+                None => 1,
+                Some(_) => 2,
+            };
+            prop_assert!(order.iter().map(distance).is_sorted());
+            order.sort();
+            prop_assert_eq!(order, groups.all().collect::<Vec<_>>());
+        }
+    }
+
+    #[test]
+    fn the_nodes_of_a_region_share_its_groups() {
+        let home = |node| of(&[0, 1, 0]).preferred_by(NodeId(node), "r0")[0];
+        assert_eq!([1, 2, 3].map(home), [3, 1, 3].map(GroupId::Audit));
+    }
+}

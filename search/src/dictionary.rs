@@ -4,6 +4,8 @@
 //! Words only come; those that no record has any more meet a question in vain and go when the index is opened again. Most
 //! keys lie packed: a table that is built anew when the words have grown by half, so that a word is packed a few times.
 
+use std::sync::{PoisonError, RwLock};
+
 use model::known_bugs::{KnownBug, planted};
 use rustc_hash::FxHashMap;
 
@@ -18,6 +20,8 @@ use crate::words::Word;
 
 /// Words from which the keys are packed.
 const PACK_FROM: usize = 4_096;
+/// Words that are added while questions wait.
+const ADDED_AT_ONCE: usize = 128;
 /// Keys of a word, and of one bucket, about.
 const KEYS: usize = 48;
 const BUCKET: usize = 4;
@@ -69,20 +73,27 @@ impl Dictionary {
     }
 
     /// Adds words that are not there yet; says their numbers. If there are so many that it is time to pack, they have no keys
-    /// before [`Dictionary::pack`]: until then they are of no segment that is searched.
-    pub fn add(&mut self, texts: &[&str], tables: &Tables) -> Vec<WordId> {
-        let due = self.is_due(texts.len());
-        let add = |text: &&str| {
+    /// before [`Dictionary::pack`]: until then they are of no segment that is searched. Of one writer at a time.
+    pub fn add(shared: &RwLock<Self>, texts: &[&str], tables: &Tables) -> Vec<WordId> {
+        let due = shared.read().unwrap_or_else(PoisonError::into_inner).is_due(texts.len());
+        let with_keys = |text: &&str| {
             let token = Token::of(text, tables);
-            if !due {
-                let leave_out = if planted(KnownBug::KeyMissing) { 2 } else { 1 };
-                for key in keys::of_held(&token, tables).into_iter().step_by(leave_out) {
-                    self.fresh.entry(key).or_default().push(self.words.len() as WordId);
-                }
-            }
-            self.push(&token, tables)
+            let keys = if due { Vec::new() } else { keys::of_held(&token, tables) };
+            (token, keys)
         };
-        texts.iter().map(add).collect()
+        let leave_out = if planted(KnownBug::KeyMissing) { 2 } else { 1 };
+        let mut numbers = Vec::with_capacity(texts.len());
+        for texts in texts.chunks(ADDED_AT_ONCE) {
+            // Making keys takes most of the time, and every question would wait for it behind the lock.
+            let words: Vec<_> = texts.iter().map(with_keys).collect();
+            let mut all = shared.write().unwrap_or_else(PoisonError::into_inner);
+            for (token, keys) in words {
+                let id = all.push(&token, tables);
+                keys.into_iter().step_by(leave_out).for_each(|key| all.fresh.entry(key).or_default().push(id));
+                numbers.push(id);
+            }
+        }
+        numbers
     }
 
     fn push(&mut self, token: &Token, tables: &Tables) -> WordId {
@@ -283,6 +294,13 @@ mod tests {
     use super::*;
     use proptest::prelude::*;
 
+    fn add(dictionary: &mut Dictionary, texts: &[&str], tables: &Tables) -> Vec<WordId> {
+        let shared = RwLock::new(std::mem::take(dictionary));
+        let numbers = Dictionary::add(&shared, texts, tables);
+        *dictionary = shared.into_inner().unwrap_or_else(PoisonError::into_inner);
+        numbers
+    }
+
     /// Compounds grow with every word that belongs to them: a letter has up to four bytes.
     #[test]
     fn the_longest_word_is_kept_whole() {
@@ -292,7 +310,7 @@ mod tests {
             let mut dictionary = Dictionary::default();
             for token in crate::normalise::normalise(&name, tables) {
                 assert!(token.text.chars().count() <= crate::normalise::TOKEN_CHARS_MAX);
-                let id = dictionary.add(&[&token.text], tables)[0];
+                let id = add(&mut dictionary, &[&token.text], tables)[0];
                 assert_eq!(dictionary.token(id, tables), token);
                 assert_eq!(dictionary.number(&token.text), Some(id));
             }
@@ -310,11 +328,11 @@ mod tests {
         };
         let words: Vec<String> = (0..5_100).map(word).collect();
         let texts: Vec<&str> = words.iter().map(String::as_str).collect();
-        assert_eq!(dictionary.add(&texts[..5_000], tables).len(), 5_000);
+        assert_eq!(add(&mut dictionary, &texts[..5_000], tables).len(), 5_000);
         assert!(dictionary.fresh.is_empty(), "they get their keys when they are packed");
         let packed = dictionary.packing(tables).expect("it is time to pack");
         dictionary.pack(packed);
-        dictionary.add(&texts[5_000..], tables);
+        add(&mut dictionary, &texts[5_000..], tables);
         assert!(dictionary.packing(tables).is_none(), "a few more are not packed anew");
         for (text, id) in texts.iter().zip(0..) {
             assert_eq!(dictionary.number(text), Some(id), "{text}");
@@ -331,8 +349,8 @@ mod tests {
             let tables = Tables::shared();
             let (mut fresh, mut packed) = (Dictionary::default(), Dictionary::default());
             for (number, word) in words.iter().enumerate() {
-                fresh.add(&[word], tables);
-                packed.add(&[word], tables);
+                add(&mut fresh, &[word], tables);
+                add(&mut packed, &[word], tables);
                 if number == words.len() / 2 {
                     let table = Packed::of(&packed, tables);
                     packed.pack(table);

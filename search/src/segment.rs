@@ -92,11 +92,9 @@ impl Segment {
             }
         }
         drop(known);
-        let mut all = dictionary.write().unwrap_or_else(PoisonError::into_inner);
         let texts: Vec<&str> = unknown.iter().map(|(text, _)| text.as_str()).collect();
-        let numbers = all.add(&texts, tables);
+        let numbers = Dictionary::add(dictionary, &texts, tables);
         words.extend(numbers.into_iter().zip(unknown.iter().map(|(_, place)| place.clone())));
-        drop(all);
         let packing = dictionary.read().unwrap_or_else(PoisonError::into_inner).packing(tables);
         if let Some(packed) = packing {
             dictionary.write().unwrap_or_else(PoisonError::into_inner).pack(packed);

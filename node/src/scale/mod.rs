@@ -4,6 +4,7 @@
 
 mod logs;
 mod mover;
+mod pace;
 mod parts;
 mod prepare;
 mod replicas;

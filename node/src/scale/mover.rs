@@ -21,7 +21,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Replicas;
-use super::parts::{self, Pass, Steps, rows_of};
+use super::pace::Pace;
+use super::parts::{self, PART_ROWS, Pass, Steps, rows_of};
 use super::prepare::{hindrance, prepare};
 use crate::env::Work;
 use crate::error::ApiError;
@@ -65,8 +66,8 @@ struct Scene<'a> {
 }
 
 impl Scene<'_> {
-    fn rate(&self) -> u32 {
-        self.order.map_or(RATE_WITHOUT_ORDER, |order| order.rate.max(1))
+    fn pace(&self, factor: u32) -> Pace {
+        Pace::of(self.order.map_or(RATE_WITHOUT_ORDER, |order| order.rate).saturating_mul(factor))
     }
 
     /// Whether this node still leads, towards the same.
@@ -74,9 +75,9 @@ impl Scene<'_> {
         Ok(self.directory.leads() && self.directory.read(|state| state.scale())?.open() == self.order)
     }
 
-    /// Waits as long as so many rows take; false as soon as the scene has changed.
-    async fn pace(&self, rows: usize, factor: u32) -> Result<bool, GroupError> {
-        let end = Instant::now() + Duration::from_secs(rows as u64) / self.rate().saturating_mul(factor);
+    /// Waits so long; false as soon as the scene has changed.
+    async fn rest(&self, pause: Duration) -> Result<bool, GroupError> {
+        let end = Instant::now() + pause;
         while self.stands()? {
             if Instant::now() >= end {
                 return Ok(true);
@@ -209,10 +210,11 @@ impl Mover {
                 take(from, each(&due, Step::Drop)).await?;
             }
             Task::Purge => {
-                let steps = self.read(from, move |state| parts::litter(state, &moves)).await?;
+                let (pace, begun) = (scene.pace(PURGE_FACTOR), Instant::now());
+                let steps = self.read(from, move |state| parts::litter(state, &moves, pace.rows())).await?;
                 let rows = rows_of(&steps);
                 take(from, steps).await?;
-                scene.pace(rows, PURGE_FACTOR).await?;
+                scene.rest(pace.pause(rows, begun.elapsed())).await?;
             }
         }
         Ok(true)
@@ -226,9 +228,10 @@ impl Mover {
         moves: &Moves,
         frozen: bool,
     ) -> Result<Option<BTreeMap<SlotId, Hash>>, ApiError> {
-        let (mut pass, mut copied) = (Pass::over(moves), 0);
+        let pace = scene.pace(1);
+        let (mut pass, mut copied) = (Pass::over(moves, if frozen { PART_ROWS } else { pace.rows() }), 0);
         while !pass.is_over() {
-            let taker = scene.to.clone();
+            let (taker, begun) = (scene.to.clone(), Instant::now());
             let next = move |owner: State<'_>| Ok((taker.machine().read(|taker| pass.next(owner, taker))?, pass));
             let steps;
             (steps, pass) = self.read(scene.from, next).await?;
@@ -237,7 +240,7 @@ impl Mover {
             if rows > 0 || !frozen {
                 take(scene.to, steps).await?;
             }
-            if !frozen && !scene.pace(rows, 1).await? {
+            if !frozen && !scene.rest(pace.pause(rows, begun.elapsed())).await? {
                 return Ok(None);
             }
         }

@@ -12,7 +12,7 @@ use raft::machine::{Page, State};
 use raft::storage::Result;
 
 /// Rows of one entry of a log at most: each replica indexes them in one go.
-const PART_ROWS: usize = 256;
+pub const PART_ROWS: usize = 256;
 /// Their bytes, unless one alone has more.
 const PART_BYTES: usize = 192 * 1024;
 const _: () =
@@ -39,14 +39,16 @@ pub struct Pass {
     left: VecDeque<(SlotId, MoveId)>,
     /// Of the first of them.
     after: Vec<u8>,
+    /// Rows that are read at a time.
+    part: usize,
     /// Of the owner's rows that were read.
     pub digests: BTreeMap<SlotId, Hash>,
 }
 
 impl Pass {
-    /// From the beginning.
-    pub fn over(moves: &[(SlotId, MoveId)]) -> Self {
-        Self { left: moves.iter().copied().collect(), after: Vec::new(), digests: BTreeMap::new() }
+    /// From the beginning, so many rows at a time.
+    pub fn over(moves: &[(SlotId, MoveId)], part: usize) -> Self {
+        Self { left: moves.iter().copied().collect(), after: Vec::new(), part, digests: BTreeMap::new() }
     }
 
     /// Whether all was read.
@@ -57,8 +59,8 @@ impl Pass {
     /// The next rows that differ; each slot that is looked at has a step, since the first makes the group its taker.
     pub fn next(&mut self, owner: State<'_>, taker: State<'_>) -> Result<Steps> {
         let (mut steps, mut rows, mut bytes) = (Vec::new(), 0, 0);
-        while let Some((slot, id)) = self.left.front().copied().filter(|_| rows < PART_ROWS) {
-            let page = |state: State<'_>| state.slot_rows(slot, &self.after, (PART_ROWS - rows, PART_BYTES));
+        while let Some((slot, id)) = self.left.front().copied().filter(|_| rows < self.part) {
+            let page = |state: State<'_>| state.slot_rows(slot, &self.after, (self.part - rows, PART_BYTES));
             let (read, part, upto) = differences(page(owner)?, page(taker)?);
             bytes += part.put.iter().map(Row::bytes).sum::<usize>();
             if bytes > PART_BYTES && !steps.is_empty() {
@@ -117,12 +119,12 @@ pub fn together(state: State<'_>, moves: &[(SlotId, MoveId)]) -> Result<usize> {
     Ok(moves.len())
 }
 
-/// The next rows to go of slots that a group is without.
-pub fn litter(state: State<'_>, moves: &[(SlotId, MoveId)]) -> Result<Steps> {
+/// The next rows to go of slots that a group is without, so many at most.
+pub fn litter(state: State<'_>, moves: &[(SlotId, MoveId)], part: usize) -> Result<Steps> {
     let (mut steps, mut rows) = (Vec::new(), 0);
     for (slot, _) in moves.iter().take(TOGETHER_SLOTS) {
-        if rows < PART_ROWS {
-            let page = state.slot_rows(*slot, &[], (PART_ROWS - rows, PART_BYTES))?;
+        if rows < part {
+            let page = state.slot_rows(*slot, &[], (part - rows, PART_BYTES))?;
             let keys: Vec<_> = page.rows.into_iter().map(|row| row.key).collect();
             rows += keys.len();
             steps.push((*slot, if keys.is_empty() { Step::Purged(()) } else { Step::Purge(keys) }));

@@ -179,10 +179,8 @@ impl Machine {
         self.0.moves.load(Ordering::SeqCst)
     }
 
-    fn take_note_of_moves(&self) -> Result<()> {
-        let moved = (self.moves(), Arc::new(State(&*self.0.store).moved()?));
-        *self.0.moved.lock().unwrap_or_else(PoisonError::into_inner) = moved;
-        Ok(())
+    fn take_note_of_moves(&self, moved: Moved) {
+        *self.0.moved.lock().unwrap_or_else(PoisonError::into_inner) = (self.moves(), Arc::new(moved));
     }
 
     /// By slot, the versions of records that this replica has applied since its start.
@@ -251,8 +249,8 @@ impl Machine {
 
     /// Commits what was decided; returns the position it leads to.
     fn commit(&self, overlay: Overlay<'_>, position: &Position) -> io::Result<()> {
-        let moves = overlay.changes_holdings();
-        self.0.moves.fetch_add(moves.into(), Ordering::SeqCst);
+        let held = overlay.held_anew().clone();
+        self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
         let stored = codec::encode(position).map_err(io::Error::other)?;
         if planted(KnownBug::AppliedIndexOutsideTheBatch) {
@@ -260,7 +258,13 @@ impl Machine {
         }
         batch.push(Op::Put(keys::APPLIED.to_vec(), stored));
         self.0.store.write(batch).map_err(io::Error::other)?;
-        if moves { self.take_note_of_moves().map_err(io::Error::other) } else { Ok(()) }
+        if !held.is_empty() {
+            // Not read again: each part of a move changes one row of a thousand, which all have a long history in the store.
+            let mut moved = Moved::clone(&self.moved().1);
+            moved.extend(held);
+            self.take_note_of_moves(moved);
+        }
+        Ok(())
     }
 
     /// Forgets the feed up to an index, unless a snapshot replaced the state since `installs` was read: the new state's feed
@@ -488,7 +492,7 @@ impl RaftStateMachine<Config> for Machine {
             self.0.moves.fetch_add(1, Ordering::SeqCst);
             // Whoever received it has read every row already.
             self.0.store.install(&manifest).await.map_err(io::Error::other)?;
-            self.take_note_of_moves().map_err(io::Error::other)?;
+            self.take_note_of_moves(State(&*self.0.store).moved().map_err(io::Error::other)?);
             let installed = State(&*self.0.store).position().map_err(io::Error::other)?;
             if planted(KnownBug::RequestIdsNotInSnapshot) {
                 let forgotten = Op::DeleteRange(vec![0x14], vec![0x16]);

@@ -35,6 +35,7 @@ use model::policy::Policies;
 use model::record::{Dataset, StoredRecord};
 use model::reference::{Table, TableName};
 use model::root_register::RootRegister;
+use model::scale::Moved;
 use model::session::Session;
 use model::slots::SlotMap;
 use model::time::UnixMillis;
@@ -47,13 +48,13 @@ pub struct Overlay<'a> {
     store: &'a dyn Reader,
     changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     powers: bool,
-    holdings: bool,
+    held_anew: Moved,
 }
 
 impl<'a> Overlay<'a> {
     /// No changes yet.
     pub fn new(store: &'a dyn Reader) -> Self {
-        Self { store, changes: BTreeMap::new(), powers: false, holdings: false }
+        Self { store, changes: BTreeMap::new(), powers: false, held_anew: Moved::new() }
     }
 
     /// Whether agencies, agreements, memoranda, roles, access policies, keys of data, the register of root keys or how the
@@ -62,9 +63,9 @@ impl<'a> Overlay<'a> {
         self.powers
     }
 
-    /// Whether what the group is to some slot is among them.
-    pub fn changes_holdings(&self) -> bool {
-        self.holdings
+    /// Those of them that change what the group keeps about a slot.
+    pub fn held_anew(&self) -> &Moved {
+        &self.held_anew
     }
 
     /// The changes as one batch.
@@ -211,7 +212,7 @@ impl<'a> Overlay<'a> {
                     self.put(keys::AUDIT_GROUPS.to_vec(), &groups)?;
                 }
                 Write::PutHeld(slot, held) => {
-                    self.holdings = true;
+                    self.held_anew.insert(slot, held);
                     self.put(keys::held(slot), &held)?;
                 }
                 Write::PutRow(row) => self.put_row(row, (index, &mut fed))?,

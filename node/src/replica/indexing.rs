@@ -10,6 +10,8 @@ use model::feed::Change;
 use model::ids::RecordId;
 use model::known_bugs::{KnownBug, planted};
 use model::record::{RecordKind, RecordState, StoredRecord};
+use model::scale::Moved;
+use model::slot_move::Role;
 use raft::machine::{Fed, State};
 use raft::storage;
 use search::{IndexChange, PreparedRecord};
@@ -22,6 +24,9 @@ use crate::records::DATASET;
 
 /// Changes in one commit of the index.
 const COMMIT_CHANGES_MAX: usize = 1_000;
+/// Changes that no question reads wait for so many more lingers, unless they are so many (decision 65).
+const UNREAD_LINGERS: usize = 9;
+const UNREAD_MAX: usize = 512;
 /// Records read at a time when the index is built anew.
 const REBUILD_PAGE: usize = 500;
 /// Pause before indexing that failed is tried again.
@@ -51,8 +56,25 @@ impl Replica {
             };
             tokio::select! {
                 () = stopping.cancelled() => return,
-                () = tokio::time::sleep(pause) => {}
+                () = self.linger(pause) => {}
             }
+        }
+    }
+
+    /// Waits so long, and longer while nothing has changed but what a move brings or purges: a commit costs more than its records.
+    async fn linger(&self, pause: Duration) {
+        tokio::time::sleep(pause).await;
+        for _ in 0..UNREAD_LINGERS {
+            let (moved, this) = (self.0.group.machine().moved().1, self.clone());
+            if moved.is_empty() {
+                return;
+            }
+            let fed = self.0.work.run(move || this.0.group.read(|state| state.feed(this.covered(), UNREAD_MAX))).await;
+            // What cannot be read is told by the indexer, who meets it next.
+            if !fed.and_then(Result::ok).is_some_and(|fed| may_wait(&fed, &moved)) {
+                return;
+            }
+            tokio::time::sleep(self.0.linger).await;
         }
     }
 
@@ -139,6 +161,15 @@ impl Replica {
     }
 }
 
+/// Whether some changes, and not too many, are all of slots that the group does not answer for: not yet, or no more.
+fn may_wait(fed: &[Fed], moved: &Moved) -> bool {
+    let is_unread = |fed: &Fed| {
+        let role = moved.get(&fed.change.id.slot()).map(|held| held.holding.role);
+        matches!(role, Some(Role::Taker { .. } | Role::Without { .. }))
+    };
+    (1..UNREAD_MAX).contains(&fed.len()) && fed.iter().all(is_unread)
+}
+
 /// A record at some version; None: it has left the group.
 type Versioned = (RecordId, Option<StoredRecord>);
 
@@ -204,4 +235,36 @@ struct Commit {
     installs: u64,
     upto: u64,
     more: bool,
+}
+
+#[cfg(test)]
+mod tests {
+    use model::ids::{GroupId, SlotId};
+    use model::scale::Held;
+    use model::slot_move::{Holding, MoveId};
+
+    use super::*;
+
+    #[test]
+    fn only_what_no_question_reads_waits_longer_and_not_much_of_it() {
+        let to = GroupId::Records(1);
+        let roles = [
+            Role::Taker { id: MoveId { epoch: 1, attempt: 1, to }, sealed: None },
+            Role::Without { to: Some(to) },
+            Role::Keeper { to },
+            Holding::first().role,
+        ];
+        let held = |role| Held { holding: Holding { role, ..Holding::never() }, ..Held::at_first(None, to, SlotId(0)) };
+        let moved: Moved = (0..).map(SlotId).zip(roles.map(held)).collect();
+        let waits = |slots: &[u8]| {
+            let change =
+                |slot| Change { dataset: DATASET, id: RecordId((u128::from(slot) << 112).to_be_bytes()), version: 1 };
+            may_wait(&slots.iter().map(|slot| Fed { index: 1, change: change(*slot) }).collect::<Vec<_>>(), &moved)
+        };
+        assert!(waits(&[0, 1]) && waits(&[0; UNREAD_MAX - 1]));
+        assert!(!waits(&[]) && !waits(&[0; UNREAD_MAX]));
+        for (slot, why) in [(2, "it is kept"), (3, "it is owned"), (4, "it never moved")] {
+            assert!(!waits(&[0, slot]), "{why}");
+        }
+    }
 }

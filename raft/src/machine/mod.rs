@@ -28,7 +28,7 @@ use model::error::RefusalCode;
 use model::ids::{GroupId, SlotId};
 use model::known_bugs::{KnownBug, planted};
 use model::level::Level;
-use model::scale::Moved;
+use model::scale::{Held, Moved};
 use model::view::{View, Write};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
@@ -169,8 +169,8 @@ impl Machine {
         result.ok_or_else(|| self.damaged("a view was not read".into()))
     }
 
-    /// What the group keeps about slots that moved, and how many changes of that it is of.
-    pub(crate) fn moved(&self) -> (u64, Arc<Moved>) {
+    /// What the group keeps about slots that moved, and how many changes of that it is of. The digest of a copy is not kept up in it.
+    pub fn moved(&self) -> (u64, Arc<Moved>) {
         self.0.moved.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
@@ -249,7 +249,9 @@ impl Machine {
 
     /// Commits what was decided; returns the position it leads to.
     fn commit(&self, overlay: Overlay<'_>, position: &Position) -> io::Result<()> {
-        let held = overlay.held_anew().clone();
+        let (mut held, known) = (overlay.held_anew().clone(), self.moved().1);
+        // Each part of a copy changes its digest, which no reader asks for; each change that counts has all of them look again.
+        held.retain(|slot, held| known.get(slot).is_none_or(|known| Held { staged: known.staged, ..*held } != *known));
         self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
         let stored = codec::encode(position).map_err(io::Error::other)?;
@@ -259,8 +261,8 @@ impl Machine {
         batch.push(Op::Put(keys::APPLIED.to_vec(), stored));
         self.0.store.write(batch).map_err(io::Error::other)?;
         if !held.is_empty() {
-            // Not read again: each part of a move changes one row of a thousand, which all have a long history in the store.
-            let mut moved = Moved::clone(&self.moved().1);
+            // Not read again: it is one row of a thousand, which all have a long history in the store.
+            let mut moved = Moved::clone(&known);
             moved.extend(held);
             self.take_note_of_moves(moved);
         }

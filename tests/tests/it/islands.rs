@@ -52,6 +52,15 @@ fn ask(cli: &Cli, name: &str) -> Value {
     cli.json(&["screen", "--name", name])
 }
 
+/// Its report, once all is handed over and judged.
+fn end_the_drill(inland: &Cli) -> Value {
+    inland.json(&["drill", "stop"]);
+    wait_for("all is handed over and judged", SOON, || {
+        let ran = inland.run(&["drill", "report"]);
+        (ran.code == Some(0)).then(|| ran.json())
+    })
+}
+
 #[test]
 fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it_let_pass() {
     let (playground, port) = with_a_port();
@@ -85,11 +94,7 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
     inland.run(&["cluster", "remove-node", "4"]).fails(7, &["in its spools"]);
     assert_eq!(inland.run(&["drill", "report"]).code, Some(1), "nothing is handed over yet");
 
-    inland.json(&["drill", "stop"]);
-    let report = wait_for("all is handed over and judged", SOON, || {
-        let ran = inland.run(&["drill", "report"]);
-        (ran.code == Some(0)).then(|| ran.json())
-    });
+    let report = end_the_drill(&inland);
     let node = &report["nodes"][0];
     assert!(node["answers"].as_u64() >= Some(3) && node["late_hits"].as_u64() >= Some(2), "{report}");
     assert_eq!((&node["closed_by"], &node["incidents"]), (&json!("connected"), &json!(0)));
@@ -117,6 +122,52 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
     let ran = Command::new("python3").args(["-c", &script, "receipts"]).args(files).arg("0").output().unwrap();
     let said = String::from_utf8_lossy(&ran.stdout);
     assert!(ran.status.success() && said.contains("and 0 are of another log or time"), "{said} {ran:?}");
+}
+
+#[test]
+fn in_the_drill_of_a_region_each_of_its_ports_answers_alone_and_is_told_of_its_own_late_hit() {
+    let playground = Playground::start();
+    let inland = playground.cli_of(1);
+    let west = [(4, "2404", MISSED), (5, "2506", GONE)];
+    let [one, other] = west.map(|(node, port, _)| playground.add_node(node, &["--region", "west", "--port", port]));
+    inland.json(&["placement", "apply", "--add", &one, "--add", &other]);
+    let known = create(&inland, KNOWN);
+    west.iter().for_each(|(node, ..)| playground.wait_ready(*node));
+    playground.caught_up();
+    let drill = ["drill", "start", "--region", "west", "--for", "10m"];
+    let ports = west.map(|(_, code, name)| {
+        let port = Cli::with_context(&playground.path(&format!("data/context-port-{code}.json")));
+        status_when(&port, "the port could be an island", |status| status["spools"] == "ready");
+        inland.run(&drill).fails(7, &["not authorised"]);
+        port.json(&["island", "authorise", "--hours", "2"]);
+        let has_heard =
+            |status: &Value| status["authorisations"].as_array().unwrap().iter().any(|it| it["port"] == code);
+        status_when(&port, "the port has heard of it", has_heard);
+        (port, name)
+    });
+
+    inland.json(&drill);
+    for (port, _) in &ports {
+        status_when(port, "the port is cut off", |status| status["connected"] == false);
+    }
+    let missed = ports.each_ref().map(|(_, name)| create(&inland, name));
+    for (port, name) in &ports {
+        let found = ask(port, KNOWN);
+        assert_eq!((&found["as_of"]["mode"], &found["hits"][0]["id"]), (&json!("island"), &json!(known)));
+        assert_eq!(ask(port, name)["hits"], json!([]));
+    }
+    assert_eq!(ask(&inland, MISSED)["as_of"]["mode"], "connected", "the rest goes on");
+
+    let report = end_the_drill(&inland);
+    let judged: Vec<_> =
+        report["nodes"].as_array().unwrap().iter().map(|it| [&it["late_hits"], &it["incidents"]]).collect();
+    assert_eq!(json!(judged), json!([[1, 0], [1, 0]]), "{report}");
+    for ((port, _), missed) in ports.iter().zip(missed) {
+        let late = port.json(&["island", "late-hits"]);
+        let hits: Vec<_> = late["answers"].as_array().unwrap().iter().map(|it| &it["hits"][0]["id"]).collect();
+        assert_eq!(json!(hits), json!([missed]), "{late}");
+        assert_eq!(port.json(&["audit", "verify", "--receipts"])["ok"], true);
+    }
 }
 
 /// A chain whose end was cut off on both devices has no gap that the cluster could see: only whoever was answered knows better.

@@ -24,8 +24,10 @@ use crate::records::DATASET;
 
 /// Changes in one commit of the index.
 const COMMIT_CHANGES_MAX: usize = 1_000;
-/// Changes that no question reads wait for so many more lingers, unless they are so many (decision 65).
-const UNREAD_LINGERS: usize = 9;
+/// Changes that no question reads wait for so many pauses more, unless they are so many (decision 65). The pause is not the linger:
+/// however long that is, what was purged leaves the index less than two seconds later than any other change would.
+const UNREAD_PAUSES: usize = 9;
+const UNREAD_PAUSE: Duration = Duration::from_millis(200);
 const UNREAD_MAX: usize = 512;
 /// Records read at a time when the index is built anew.
 const REBUILD_PAGE: usize = 500;
@@ -64,7 +66,7 @@ impl Replica {
     /// Waits so long, and longer while nothing has changed but what a move brings or purges: a commit costs more than its records.
     async fn linger(&self, pause: Duration) {
         tokio::time::sleep(pause).await;
-        for _ in 0..UNREAD_LINGERS {
+        for _ in 0..UNREAD_PAUSES {
             let (moved, this) = (self.0.group.machine().moved().1, self.clone());
             if moved.is_empty() {
                 return;
@@ -74,7 +76,7 @@ impl Replica {
             if !fed.and_then(Result::ok).is_some_and(|fed| may_wait(&fed, &moved)) {
                 return;
             }
-            tokio::time::sleep(self.0.linger).await;
+            tokio::time::sleep(UNREAD_PAUSE).await;
         }
     }
 

@@ -226,6 +226,21 @@ async fn a_feed_is_trimmed_up_to_what_is_indexed_and_never_back() {
     assert_eq!(feed_of(&machine), (vec![fed(4), fed(5)], 3));
 }
 
+/// A range for each commit of the index had every reader of the group wait, longer with each.
+#[tokio::test]
+async fn a_feed_is_deleted_row_by_row_unless_it_is_very_long() {
+    let machine = machine();
+    feed(&machine, 1..=5_000);
+    let row = |index| keys::feed(index, 0);
+    let deletion = |from, to| crate::storage::deletion(&**machine.store(), row(from), row(to)).expect("reads");
+    assert_eq!(deletion(2, 4), [Op::Delete(row(2)), Op::Delete(row(3))]);
+    assert_eq!((deletion(1, 4_097).len(), deletion(1, 4_098)), (4_096, vec![Op::DeleteRange(row(1), row(4_098))]));
+    for upto in [1, 2, 4_998] {
+        machine.trim_feed(0, upto).await.expect("trims");
+        assert_eq!(feed_of(&machine).0.first(), Some(&fed(upto + 1)));
+    }
+}
+
 /// The indexer has indexed the feed of the old state; the new state's feed holds what no index has seen.
 #[tokio::test]
 async fn a_feed_that_came_with_a_snapshot_is_not_trimmed_by_who_indexed_the_one_before() {

@@ -37,7 +37,7 @@ use tokio::time::Instant;
 
 pub(crate) use self::overlay::Overlay;
 use crate::metrics::GroupMetrics;
-use crate::storage::{Check, Engine, Op, Result, StateStore, StorageError, keys};
+use crate::storage::{Check, Engine, Op, Result, StateStore, StorageError, deletion, keys};
 use crate::types::{
     Applied, Config, LogId, Position, Snapshot, SnapshotFiles, SnapshotMeta, StoredLogId, StoredMembership,
 };
@@ -273,14 +273,15 @@ impl Machine {
     /// is another one, and what it lacks must not look as if it were indexed.
     pub async fn trim_feed(&self, installs: u64, upto: u64) -> Result<()> {
         let _unchanged = self.0.position.lock().await;
-        if self.0.progress.borrow().installs != installs || State(&*self.0.store).feed_trimmed()? >= upto {
+        let trimmed = State(&*self.0.store).feed_trimmed()?;
+        if self.0.progress.borrow().installs != installs || trimmed >= upto {
             return Ok(());
         }
         let gone = if planted(KnownBug::FeedTrimmedTooFar) { self.0.progress.borrow().applied } else { upto };
-        self.0.store.write(vec![
-            Op::Put(keys::FEED_TRIMMED.to_vec(), upto.to_be_bytes().to_vec()),
-            Op::DeleteRange(keys::feed(0, 0), keys::feed(gone.saturating_add(1), 0)),
-        ])
+        let (from, to) = (keys::feed(trimmed + 1, 0), keys::feed(gone.saturating_add(1), 0));
+        let mut batch = deletion(&*self.0.store, from, to)?;
+        batch.push(Op::Put(keys::FEED_TRIMMED.to_vec(), upto.to_be_bytes().to_vec()));
+        self.0.store.write(batch)
     }
 
     /// Keeps a checkpoint until the guard is dropped.

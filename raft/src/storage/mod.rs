@@ -22,12 +22,26 @@ use proto::transport::BoxFuture;
 pub enum Op {
     Put(Vec<u8>, Vec<u8>),
     Delete(Vec<u8>),
-    /// From the first key up to, without, the second.
+    /// From the first key up to, without, the second. Readers pay for it: what is deleted often goes by [`deletion`].
     DeleteRange(Vec<u8>, Vec<u8>),
 }
 
 /// Changes that take place together or not at all.
 pub type Batch = Vec<Op>;
+
+/// Rows that a [`deletion`] names one by one at most.
+const DELETED_SINGLY_MAX: usize = 4_096;
+
+/// What deletes the rows from a key up to, without, another, into which nobody writes meanwhile: each by its key, unless they are very many.
+/// After each range that is deleted, readers wait while RocksDB sorts all those that it has not flushed (decision 66).
+pub(crate) fn deletion(store: &dyn Reader, from: Vec<u8>, to: Vec<u8>) -> Result<Batch> {
+    let mut singly = Vec::new();
+    store.scan(&from, &to, &mut |key, _| {
+        singly.push(Op::Delete(key.to_vec()));
+        singly.len() <= DELETED_SINGLY_MAX
+    })?;
+    Ok(if singly.len() <= DELETED_SINGLY_MAX { singly } else { vec![Op::DeleteRange(from, to)] })
+}
 
 /// Why storage failed. Each of these stops the node: going on could lose or invent data.
 #[derive(Debug, Clone, thiserror::Error)]

@@ -54,6 +54,9 @@ impl Default for Limits {
 /// A tag and a token. Nearly every token that a lane asks for is in no file, which their filters then say unread.
 const PREFIX_BYTES: usize = 17;
 
+/// A store is flushed when so many ranges were deleted: what each costs its readers grows with the square of their number (decision 66).
+const UNFLUSHED_RANGES_MAX: u32 = 128;
+
 /// Where the checkpoints of a replaced state go until they are removed.
 const GONE: &str = "checkpoints.gone";
 
@@ -74,7 +77,7 @@ impl RocksEngine {
         Ok(Self { root: root.to_path_buf(), cache, buffers, limits })
     }
 
-    fn options(&self, write_buffer: usize) -> Options {
+    fn options(&self, write_buffer: usize) -> Result<Options> {
         let mut table = BlockBasedOptions::default();
         table.set_block_cache(&self.cache);
         table.set_bloom_filter(10.0, false);
@@ -84,7 +87,10 @@ impl RocksEngine {
         table.set_partition_filters(true);
         table.set_pin_top_level_index_and_filter(true);
         table.set_format_version(5);
-        let mut options = Options::default();
+        // The binding has no setter for it.
+        let ranges = format!("memtable_max_range_deletions={UNFLUSHED_RANGES_MAX}");
+        let options = Options::default().get_options_from_string(ranges);
+        let mut options = options.map_err(|error| broken("setting options", &self.root, error))?;
         options.create_if_missing(true);
         options.set_block_based_table_factory(&table);
         options.set_write_buffer_manager(&self.buffers);
@@ -96,7 +102,7 @@ impl RocksEngine {
         options.set_max_log_file_size(4 << 20);
         options.set_max_manifest_file_size(16 << 20);
         options.set_paranoid_checks(true);
-        options
+        Ok(options)
     }
 }
 
@@ -146,7 +152,7 @@ impl Engine for RocksEngine {
         let path = self.root.join("raft-log");
         // States are opened after the log, so where there is one there was a log, with votes that must not be forgotten.
         refuse_lost(&path, self.root.join("groups").exists())?;
-        let mut options = self.options(16 << 20);
+        let mut options = self.options(16 << 20)?;
         // A record cut off at the end of the WAL is taken for one that was never acknowledged, which a crash leaves; damage
         // before it is an error. A whole file cut short reads the same, so groups ask their peers what this node had.
         options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);
@@ -177,7 +183,7 @@ impl Engine for RocksEngine {
         refuse_lost(&home.join(&current), number > 1 || others || holds(&home.join("checkpoints"), |_| true)?)?;
         remove_others(&home, &current)?;
         remove_dir(&home.join(GONE))?;
-        let mut options = self.options(self.limits.write_buffer_bytes / 3);
+        let mut options = self.options(self.limits.write_buffer_bytes / 3)?;
         options.set_prefix_extractor(SliceTransform::create_fixed_prefix(PREFIX_BYTES));
         options.set_memtable_prefix_bloom_ratio(0.02);
         // A state that a snapshot replaces is unlinked while readers still hold it: all its files must be open already.
@@ -572,6 +578,18 @@ mod tests {
         let path = home.path().to_path_buf();
         let open = move || Arc::new(RocksEngine::new(&path, Limits::default()).expect("opens")) as Arc<dyn Engine>;
         conformance::run(open(), &open).await;
+    }
+
+    #[test]
+    fn deleted_ranges_do_not_pile_up_in_memory() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        let db = DB::open(&engine.options(16 << 20).expect("options"), home.path().join("store")).expect("opens");
+        for end in 1..4 * UNFLUSHED_RANGES_MAX {
+            write(&db, vec![Op::DeleteRange(vec![0], end.to_be_bytes().to_vec())], false).expect("writes");
+            let held = db.property_int_value("rocksdb.num-entries-active-mem-table").expect("tells").expect("is known");
+            assert!(held <= u64::from(UNFLUSHED_RANGES_MAX) + 1, "{held} after {end}");
+        }
     }
 
     #[test]

@@ -5,6 +5,9 @@
 //! Each is written with the same changes and covers a log index of its own; a moment of both is what the older one covers.
 //! What changed since then stands in the feed and is judged from there, as with one index. A record is put into the one that
 //! its labels name and deleted from the other, so a relabelled one moves in one step.
+//!
+//! Few changes are of level 4, and a commit costs the same without any: so that index is committed only when it changes, and each commit
+//! of the other one says which of its commits still holds.
 
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -15,6 +18,7 @@ use model::known_bugs::{KnownBug, planted};
 use crate::candidate::{Candidate, Met, in_order};
 use crate::index::{Index, IndexChange, IndexError, Place, View};
 use crate::labelled::Sought;
+use crate::layout::Payload;
 use crate::prepared::PreparedQuery;
 use crate::tables::Tables;
 
@@ -52,7 +56,12 @@ impl Compartments {
     /// Opens or makes both, the one of level 4 beside the place; see [`Index::open`].
     pub fn open(place: Place, tables: Arc<Tables>) -> Result<Self, IndexError> {
         let named = Index::open(place.named(), tables.clone())?;
-        Ok(Self { open: Index::open(place, tables)?, named })
+        let open = Index::open(place, tables)?;
+        let Payload { covered, beside } = open.last_commit();
+        if beside > 0 && beside == named.last_commit().covered {
+            named.unchanged_to(covered);
+        }
+        Ok(Self { open, named })
     }
 
     /// The applied index that both cover.
@@ -81,10 +90,18 @@ impl Compartments {
             };
             changes.iter().map(share).collect()
         };
-        for (index, named) in [(&self.named, true), (&self.open, false)] {
-            if index.covered() <= covered {
-                index.write(&share(named), covered)?;
+        let open_is_due = self.open.covered() <= covered;
+        if self.named.covered() <= covered {
+            let share = share(true);
+            // One that covers nothing cannot be told from one that was lost.
+            if open_is_due && self.named.last_commit().covered > 0 && !self.named.is_touched_by(&share)? {
+                self.named.unchanged_to(covered);
+            } else {
+                self.named.write(&share, covered)?;
             }
+        }
+        if open_is_due {
+            self.open.write_as(&share(false), Payload { covered, beside: self.named.last_commit().covered })?;
         }
         Ok(())
     }

@@ -202,6 +202,36 @@ fn between_the_two_commits_the_older_one_says_what_is_covered() {
     assert_eq!((both.covered(), both.views().counts().map(|(_, count)| count)), (0, [0, 0]));
 }
 
+#[test]
+fn level_4_is_committed_when_it_changes_and_a_restart_knows_how_far_that_holds() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let place = Place::Directory(directory.path().join("records-0"));
+    let open = || Compartments::open(place.clone(), tables()).expect("opens");
+    let ordinary = |n| put(n, "Aurelio Zawahiri", testing::level_one());
+    // Each after a restart: the change, then the last commit of level 4 and its records.
+    let steps = [
+        (ordinary(1), 1, 0),
+        (ordinary(2), 1, 0),
+        (put(3, "Bertille Okonjo", named("smith")), 3, 1),
+        (IndexChange::Delete(id(1)), 3, 1),
+        (ordinary(4), 3, 1),
+        (ordinary(3), 6, 0),
+        (ordinary(5), 6, 0),
+    ];
+    for (covered, (change, committed, records)) in (1..).zip(steps) {
+        open().write(&[change], covered).expect("writes");
+        let both = open();
+        let found = (both.covered(), both.named.last_commit().covered, both.named.view().records());
+        assert_eq!(found, (covered, committed, records));
+    }
+    open().named.write(&[], 5).expect("writes");
+    assert_eq!(open().covered(), 5, "another commit than the one that is named covers what it says itself");
+    open().write(&[], 6).expect("writes");
+    assert_eq!(open().covered(), 7, "behind the other one it is committed, since nothing else would say how far it is");
+    std::fs::remove_dir_all(directory.path().join("records-0.level-4")).expect("removes");
+    assert_eq!(open().covered(), 0);
+}
+
 /// Directories of an older layout know no labels: they are emptied, and so fed again from the records.
 #[test]
 fn an_index_of_the_layout_before_is_emptied_whichever_of_the_two_it_is() {

@@ -21,7 +21,7 @@ use tantivy::{IndexReader, IndexWriter, ReloadPolicy, Searcher, TantivyError};
 use crate::candidate::{Candidate, Met};
 use crate::dictionary::Dictionary;
 use crate::labelled::Sought;
-use crate::layout::{self, Fields};
+use crate::layout::{Fields, Payload};
 use crate::lookup::Lookup;
 use crate::merging;
 use crate::prepared::{PreparedQuery, PreparedRecord};
@@ -86,6 +86,8 @@ pub struct Index {
     reader: IndexReader,
     writer: Mutex<IndexWriter>,
     view: RwLock<View>,
+    /// Of the last commit; nothing while it is not sure that the view shows it.
+    committed: Mutex<Payload>,
 }
 
 impl Index {
@@ -121,7 +123,7 @@ impl Index {
         let (_, fields) = Fields::schema();
         let writer: IndexWriter = index.writer_with_num_threads(1, WRITER_BYTES)?;
         writer.set_merge_policy(Box::new(NoMergePolicy));
-        let covered = index.load_metas()?.payload.as_deref().and_then(layout::covered);
+        let payload = index.load_metas()?.payload.as_deref().and_then(Payload::read);
         let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
         let mut view = View {
             tables,
@@ -129,13 +131,14 @@ impl Index {
             searcher: reader.searcher(),
             segments: BTreeMap::new(),
             fields,
-            covered: covered.unwrap_or(0),
+            covered: payload.unwrap_or_default().covered,
         };
-        if covered.is_some() {
+        if payload.is_some() {
             view.open_segments()?;
         }
-        let opened = Self { fields, reader, writer: Mutex::new(writer), view: RwLock::new(view) };
-        if covered.is_none() && opened.view().searcher.num_docs() > 0 {
+        let committed = Mutex::new(payload.unwrap_or_default());
+        let opened = Self { fields, reader, writer: Mutex::new(writer), view: RwLock::new(view), committed };
+        if payload.is_none() && opened.view().searcher.num_docs() > 0 {
             opened.clear()?;
         }
         Ok(opened)
@@ -158,8 +161,14 @@ impl Index {
 
     /// Makes changes, in order, and commits them as covering an applied index; then merges what is due and shows it all.
     pub fn write(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
+        self.write_as(changes, Payload { covered, beside: 0 })
+    }
+
+    /// The same, with all that the commit is to say.
+    pub(crate) fn write_as(&self, changes: &[IndexChange], payload: Payload) -> Result<(), IndexError> {
         let mut writer = self.writer();
-        let written = self.stage(&writer, changes).and_then(|()| commit(&mut writer, covered));
+        *self.committed() = Payload::default();
+        let written = self.stage(&writer, changes).and_then(|()| commit(&mut writer, payload));
         if written.is_err() {
             // What was staged must not slip into the next commit. The writer is another one then.
             writer.rollback()?;
@@ -167,11 +176,29 @@ impl Index {
         }
         written?;
         // Shown before merging, which may take long and changes no answer.
-        self.show(covered)?;
+        self.show(payload.covered)?;
+        *self.committed() = payload;
         if merge(&mut writer)? {
-            self.show(covered)?;
+            self.show(payload.covered)?;
         }
         Ok(())
+    }
+
+    /// What the last commit says; nothing if there was none, or a write has failed since.
+    pub(crate) fn last_commit(&self) -> Payload {
+        *self.committed()
+    }
+
+    /// Whether changes may change it: they put a record, or delete one that it holds or held.
+    pub(crate) fn is_touched_by(&self, changes: &[IndexChange]) -> Result<bool, IndexError> {
+        let searcher = self.view().searcher;
+        for change in changes {
+            match change {
+                IndexChange::Delete(id) if searcher.doc_freq(&self.fields.id_term(*id))? == 0 => {}
+                _ => return Ok(true),
+            }
+        }
+        Ok(false)
     }
 
     /// Takes note that nothing changed up to an applied index. The next commit makes it durable; until then a restart knows
@@ -186,10 +213,11 @@ impl Index {
         let mut writer = self.writer();
         // First of all: should it fail midway, what is staged removes all that the next commit does not put in again.
         self.view.write().unwrap_or_else(PoisonError::into_inner).covered = 0;
+        *self.committed() = Payload::default();
         // Not `delete_all_documents`: it turns back the numbers by which tantivy orders operations, and deletes of before that no
         // segment has met yet would then be later than what is put in next, and delete it.
         writer.delete_query(Box::new(AllQuery))?;
-        commit(&mut writer, 0)?;
+        commit(&mut writer, Payload::default())?;
         self.show(0)
     }
 
@@ -214,6 +242,10 @@ impl Index {
         view.open_segments()?;
         *self.view.write().unwrap_or_else(PoisonError::into_inner) = view;
         Ok(())
+    }
+
+    fn committed(&self) -> MutexGuard<'_, Payload> {
+        self.committed.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     // A panic of another writer leaves at worst staged changes, which the next commit's owner replays anyway.
@@ -273,9 +305,9 @@ impl View {
     }
 }
 
-fn commit(writer: &mut IndexWriter, covered: u64) -> Result<(), IndexError> {
+fn commit(writer: &mut IndexWriter, payload: Payload) -> Result<(), IndexError> {
     let mut commit = writer.prepare_commit()?;
-    commit.set_payload(&layout::payload(covered));
+    commit.set_payload(&payload.text());
     commit.commit()?;
     Ok(())
 }

@@ -20,7 +20,7 @@ use crate::outline::Outline;
 use crate::prepared::PreparedRecord;
 use crate::tables::Tables;
 
-const LAYOUT_VERSION: u32 = 9;
+const LAYOUT_VERSION: u32 = 10;
 /// Names of the two columns of an id.
 const ID_HIGH: &str = "id_high";
 const ID_LOW: &str = "id_low";
@@ -167,14 +167,26 @@ impl Columns {
     }
 }
 
-/// What a commit says of itself: layout, tables, and the applied index that it covers.
-pub fn payload(covered: u64) -> String {
-    format!("{} {covered}", fingerprint())
+/// What a commit says of itself, beside layout and tables.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Payload {
+    /// The applied index that it covers.
+    pub covered: u64,
+    /// The commit of the index beside this one that holds as far, by what that commit itself covers; 0: none.
+    pub beside: u64,
 }
 
-/// The applied index of a commit of this layout and these tables.
-pub fn covered(payload: &str) -> Option<u64> {
-    payload.strip_prefix(&fingerprint())?.strip_prefix(' ')?.parse().ok()
+impl Payload {
+    /// As it is stored.
+    pub fn text(self) -> String {
+        format!("{} {} {}", fingerprint(), self.covered, self.beside)
+    }
+
+    /// Of a commit of this layout and these tables.
+    pub fn read(text: &str) -> Option<Self> {
+        let (covered, beside) = text.strip_prefix(&fingerprint())?.strip_prefix(' ')?.split_once(' ')?;
+        Some(Self { covered: covered.parse().ok()?, beside: beside.parse().ok()? })
+    }
 }
 
 fn fingerprint() -> String {
@@ -187,9 +199,9 @@ mod tests {
 
     #[test]
     fn a_payload_reads_as_it_is_written_and_another_version_does_not() {
-        assert_eq!(covered(&payload(77)), Some(77));
-        assert_eq!(covered("names/0/0 77"), None);
-        assert_eq!(covered(""), None);
+        let payload = Payload { covered: 77, beside: 55 };
+        assert_eq!(Payload::read(&payload.text()), Some(payload));
+        assert_eq!(["names/0/0 77 55", "names/0/0 77", ""].map(Payload::read), [None; 3]);
     }
 
     #[test]

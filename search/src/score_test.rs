@@ -132,6 +132,24 @@ fn a_copy_with_one_slip_ranks_above_a_rare_name_in_part() {
 }
 
 #[test]
+fn a_title_that_is_a_name_as_well_tells_people_apart_and_costs_no_hit() {
+    for (asked, held, without) in [
+        ("Tsai Ing-wen", "TSAI, Ing-wen", "TSAI, Wen"),
+        ("Ng Hon Man", "NG, Hon Man", "NG, Man"),
+        ("Michael Herr", "HERR, Michael", "Michael"),
+    ] {
+        assert!(name_parts(asked, held) > name_parts(asked, without), "{asked} / {held}");
+    }
+    for (asked, held) in [
+        ("Tsai Ingwen", "TSAI, Ing-wen"),
+        ("Herr Dipl. Ing. Aurelio Zawahiri", "ZAWAHIRI, Aurelio"),
+        ("Aurelio Zawahiri", "Hon. Aurelio Zawahiri"),
+    ] {
+        assert!(name_parts(asked, held) >= THRESHOLD_DEFAULT.parts(), "{asked} / {held}");
+    }
+}
+
+#[test]
 fn other_schemes_of_romanisation_and_short_forms_are_hits() {
     for (asked, held) in [
         ("Michail Gorbatschow", "Mikhail Gorbachev"),

@@ -82,7 +82,7 @@ pub struct Tables {
 
 impl Tables {
     /// Raised with every change of the tables or of how names become keys: an index of another version is rebuilt.
-    pub const VERSION: u32 = 10;
+    pub const VERSION: u32 = 11;
 
     /// The tables that the crate carries.
     pub fn standard() -> Self {

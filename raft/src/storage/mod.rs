@@ -22,7 +22,7 @@ use proto::transport::BoxFuture;
 pub enum Op {
     Put(Vec<u8>, Vec<u8>),
     Delete(Vec<u8>),
-    /// From the first key up to, without, the second. Readers pay for it: what is deleted often goes by [`deletion`].
+    /// From the first key up to, without, the second. Readers pay for it: what is deleted often goes by `deletion`.
     DeleteRange(Vec<u8>, Vec<u8>),
 }
 

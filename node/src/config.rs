@@ -244,7 +244,7 @@ pub struct Config {
     pub names: Vec<String>,
     /// Policies of which a card of another issuer must have one; none: it needs none.
     pub card_policies: BTreeSet<String>,
-    /// A change waits so long for others before the search index is committed.
+    /// A change waits so long for others before the search index takes it.
     pub index_linger: Duration,
     /// What callers see of the records.
     pub cuts: Cuts,

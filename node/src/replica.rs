@@ -92,8 +92,8 @@ struct Inner {
 }
 
 impl Replica {
-    /// A replica over its indexes, which wait so long for company after a change: a commit costs the same for one record as
-    /// for many.
+    /// A replica over its indexes, which wait so long for company after a change: to take one record costs nearly as much as
+    /// to take many.
     pub fn new(
         group: Group,
         index: Arc<Compartments>,

@@ -79,20 +79,28 @@ impl Compartments {
         Views { open: self.open.view(), named: self.named.view() }
     }
 
-    /// Makes changes in both and commits them as covering an applied index. If it fails between the two, one covers more than
-    /// the other, and the same changes come again: the one that is ahead has them, and what it has beyond them must not be said
+    /// Makes changes in both and shows them as covering an applied index; see [`Index::take`]. If it fails between the two, one covers more
+    /// than the other, and the same changes come again: the one that is ahead has them, and what it has beyond them must not be said
     /// to be older than it is.
+    pub fn take(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
+        for (index, named) in [(&self.named, true), (&self.open, false)] {
+            if index.covered() <= covered {
+                index.take(&share(changes, named), covered)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// The same, and commits both: after a restart they cover so much at least.
     pub fn write(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
-        let share = |named: bool| -> Vec<IndexChange> {
-            let share = |change: &IndexChange| match change {
-                IndexChange::Put(_, _, labels) if is_named(&labels.visibility) == named => change.clone(),
-                IndexChange::Put(id, ..) | IndexChange::Delete(id) => IndexChange::Delete(*id),
-            };
-            changes.iter().map(share).collect()
-        };
+        for ahead in [&self.named, &self.open] {
+            if ahead.covered() > covered && ahead.is_touched_by(&[])? {
+                ahead.write(&[], ahead.covered())?;
+            }
+        }
         let open_is_due = self.open.covered() <= covered;
         if self.named.covered() <= covered {
-            let share = share(true);
+            let share = share(changes, true);
             // One that covers nothing cannot be told from one that was lost.
             if open_is_due && self.named.last_commit().covered > 0 && !self.named.is_touched_by(&share)? {
                 self.named.unchanged_to(covered);
@@ -101,7 +109,8 @@ impl Compartments {
             }
         }
         if open_is_due {
-            self.open.write_as(&share(false), Payload { covered, beside: self.named.last_commit().covered })?;
+            self.open
+                .write_as(&share(changes, false), Payload { covered, beside: self.named.last_commit().covered })?;
         }
         Ok(())
     }
@@ -117,6 +126,15 @@ impl Compartments {
         self.named.clear()?;
         self.open.clear()
     }
+}
+
+/// The changes as one of the two takes them.
+fn share(changes: &[IndexChange], named: bool) -> Vec<IndexChange> {
+    let share = |change: &IndexChange| match change {
+        IndexChange::Put(_, _, labels) if is_named(&labels.visibility) == named => change.clone(),
+        IndexChange::Put(id, ..) | IndexChange::Delete(id) => IndexChange::Delete(*id),
+    };
+    changes.iter().map(share).collect()
 }
 
 fn is_named(visibility: &Visibility) -> bool {

@@ -73,6 +73,7 @@ enum Step {
     /// Under labels that may be others than before: then the record moves.
     Put(u8, Content, Labels),
     Delete(u8),
+    Take,
     Commit,
 }
 
@@ -80,6 +81,7 @@ fn step() -> impl Strategy<Value = Step> {
     prop_oneof![
         6 => (0u8..24, (name(), number()), testing::labels()).prop_map(|(n, content, labels)| Step::Put(n, content, labels)),
         1 => (0u8..24).prop_map(Step::Delete),
+        1 => Just(Step::Take),
         1 => Just(Step::Commit),
     ]
 }
@@ -112,7 +114,7 @@ fn expected<'a>(
 fn two_worlds(steps: Vec<Step>, asked: Vec<(Question, Grants)>) -> Result<(), TestCaseError> {
     let both = memory();
     let (mut world, mut staged) = (BTreeMap::new(), Vec::new());
-    for step in steps.into_iter().chain([Step::Commit]) {
+    for step in [Step::Commit].into_iter().chain(steps).chain([Step::Take]) {
         match step {
             Step::Put(n, content, labels) => {
                 let record = person(&content);
@@ -123,6 +125,7 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Question, Grants)>) -> Result<(), Te
                 world.remove(&id(n));
                 staged.push(IndexChange::Delete(id(n)));
             }
+            Step::Take => both.take(&std::mem::take(&mut staged), 1).expect("takes"),
             Step::Commit => both.write(&std::mem::take(&mut staged), 1).expect("writes"),
         }
     }
@@ -230,6 +233,23 @@ fn level_4_is_committed_when_it_changes_and_a_restart_knows_how_far_that_holds()
     assert_eq!(open().covered(), 7, "behind the other one it is committed, since nothing else would say how far it is");
     std::fs::remove_dir_all(directory.path().join("records-0.level-4")).expect("removes");
     assert_eq!(open().covered(), 0);
+}
+
+/// The feed is trimmed after a commit, so what that left young would be lost for good.
+#[test]
+fn a_commit_leaves_nothing_of_level_4_young_even_where_that_is_ahead() {
+    for taken_as in [6, 9] {
+        let directory = tempfile::tempdir().expect("a directory");
+        let open =
+            || Compartments::open(Place::Directory(directory.path().join("records-0")), tables()).expect("opens");
+        let both = open();
+        both.write(&[], 5).expect("writes");
+        both.named.take(&[put(1, "Bertille Okonjo", named("smith"))], taken_as).expect("takes");
+        both.write(&[], 7).expect("writes");
+        drop(both);
+        let both = open();
+        assert_eq!((both.covered(), both.named.view().records()), (7, 1), "{taken_as}");
+    }
 }
 
 /// Directories of an older layout know no labels: they are emptied, and so fed again from the records.

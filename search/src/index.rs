@@ -4,6 +4,9 @@
 //! Assumes one writer of the place at a time (a lock file sees to it). Answers depend on the records alone and never on
 //! segments: exact look-ups, no relevance, ids in order. Nor do they depend on records that the asker may not see: each is
 //! judged by itself, and who is hidden is left out before. A [`View`] joins what is searched with what it covers.
+//!
+//! Changes are searched from when they are taken ([`Index::take`]), which touches no file, and outlast the process from when they are
+//! committed ([`Index::write`]).
 
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
@@ -21,12 +24,13 @@ use tantivy::{IndexReader, IndexWriter, ReloadPolicy, Searcher, TantivyError};
 use crate::candidate::{Candidate, Met};
 use crate::dictionary::Dictionary;
 use crate::labelled::Sought;
-use crate::layout::{Fields, Payload};
+use crate::layout::{Fields, Payload, Row};
 use crate::lookup::Lookup;
 use crate::merging;
 use crate::prepared::{PreparedQuery, PreparedRecord};
 use crate::segment::{self, Segment};
 use crate::tables::Tables;
+use crate::young::{Rows, Young};
 
 /// Memory of the writer, the least that tantivy takes for a thread with some room.
 const WRITER_BYTES: usize = 20_000_000;
@@ -69,13 +73,14 @@ pub enum IndexChange {
     Delete(RecordId),
 }
 
-/// What is searched: the state of one commit, and the applied index that it covers.
+/// What is searched: the state of one commit with what was taken since, and the applied index that they cover.
 #[derive(Clone)]
 pub struct View {
     tables: Arc<Tables>,
     dictionary: Arc<RwLock<Dictionary>>,
     searcher: Searcher,
     segments: BTreeMap<SegmentId, Arc<Segment>>,
+    young: Arc<Young>,
     fields: Fields,
     covered: u64,
 }
@@ -130,6 +135,7 @@ impl Index {
             dictionary: Arc::default(),
             searcher: reader.searcher(),
             segments: BTreeMap::new(),
+            young: Arc::default(),
             fields,
             covered: payload.unwrap_or_default().covered,
         };
@@ -144,7 +150,7 @@ impl Index {
         Ok(opened)
     }
 
-    /// The applied index that the last commit covers.
+    /// The applied index that what is searched covers.
     pub fn covered(&self) -> u64 {
         self.view().covered
     }
@@ -159,7 +165,23 @@ impl Index {
         self.view().candidates(query, sought, &|| true)
     }
 
-    /// Makes changes, in order, and commits them as covering an applied index; then merges what is due and shows it all.
+    /// Makes changes, in order, and shows them as covering an applied index; a restart knows nothing of it. Each call costs by all that
+    /// was taken since the last commit, so write after some thousand. An index whose last commit covers nothing is written at once.
+    pub fn take(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
+        let writer = self.writer();
+        // After a write that failed, the files may hold records that the view does not know of, and so would not delete.
+        if self.last_commit().covered == 0 {
+            drop(writer);
+            return self.write(changes, covered);
+        }
+        let view = self.view();
+        let is_committed = |id| segment::holds(&view.searcher, self.fields, id);
+        let young = view.young.with(rows(changes), is_committed, (&view.dictionary, &view.tables))?;
+        self.replace(View { young: Arc::new(young), covered, ..view });
+        Ok(())
+    }
+
+    /// Makes changes, in order, and commits them with all that was taken as covering an applied index; then merges what is due and shows it all.
     pub fn write(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
         self.write_as(changes, Payload { covered, beside: 0 })
     }
@@ -189,16 +211,16 @@ impl Index {
         *self.committed()
     }
 
-    /// Whether changes may change it: they put a record, or delete one that it holds or held.
+    /// Whether a commit with these changes may differ from the last one: some were taken, or they put a record, or delete one that it holds.
     pub(crate) fn is_touched_by(&self, changes: &[IndexChange]) -> Result<bool, IndexError> {
-        let searcher = self.view().searcher;
+        let View { searcher, young, .. } = self.view();
         for change in changes {
             match change {
-                IndexChange::Delete(id) if searcher.doc_freq(&self.fields.id_term(*id))? == 0 => {}
+                IndexChange::Delete(id) if !segment::holds(&searcher, self.fields, *id)? => {}
                 _ => return Ok(true),
             }
         }
-        Ok(false)
+        Ok(!young.rows.is_empty())
     }
 
     /// Takes note that nothing changed up to an applied index. The next commit makes it durable; until then a restart knows
@@ -212,7 +234,7 @@ impl Index {
     pub fn clear(&self) -> Result<(), IndexError> {
         let mut writer = self.writer();
         // First of all: should it fail midway, what is staged removes all that the next commit does not put in again.
-        self.view.write().unwrap_or_else(PoisonError::into_inner).covered = 0;
+        self.replace(View { young: Arc::default(), covered: 0, ..self.view() });
         *self.committed() = Payload::default();
         // Not `delete_all_documents`: it turns back the numbers by which tantivy orders operations, and deletes of before that no
         // segment has met yet would then be later than what is put in next, and delete it.
@@ -222,26 +244,30 @@ impl Index {
     }
 
     fn stage(&self, writer: &IndexWriter, changes: &[IndexChange]) -> Result<(), IndexError> {
-        for change in changes {
-            match change {
-                IndexChange::Put(id, record, labels) => {
-                    writer.delete_term(self.fields.id_term(*id));
-                    writer.add_document(self.fields.record(*id, record, labels))?;
-                }
-                IndexChange::Delete(id) => {
-                    writer.delete_term(self.fields.id_term(*id));
-                }
+        let mut all = self.view().young.rows.clone();
+        all.extend(rows(changes));
+        for (id, row) in all {
+            writer.delete_term(self.fields.id_term(id));
+            if let Some(row) = row {
+                writer.add_document(self.fields.document(&row))?;
             }
         }
         Ok(())
     }
 
+    /// Shows the last commit, which holds all that was young.
     fn show(&self, covered: u64) -> Result<(), IndexError> {
         self.reader.reload()?;
-        let mut view = View { searcher: self.reader.searcher(), covered, ..self.view() };
+        let mut view = View { searcher: self.reader.searcher(), young: Arc::default(), covered, ..self.view() };
         view.open_segments()?;
-        *self.view.write().unwrap_or_else(PoisonError::into_inner) = view;
+        self.replace(view);
         Ok(())
+    }
+
+    fn replace(&self, view: View) {
+        let before = std::mem::replace(&mut *self.view.write().unwrap_or_else(PoisonError::into_inner), view);
+        // Not under the lock: segments that were merged are unmapped here, and every question would wait for that.
+        drop(before);
     }
 
     fn committed(&self) -> MutexGuard<'_, Payload> {
@@ -262,10 +288,10 @@ impl View {
 
     /// How many records it holds.
     pub fn records(&self) -> u64 {
-        self.searcher.num_docs()
+        self.searcher.num_docs() - self.young.replaced + self.young.records()
     }
 
-    /// In how many segments they lie.
+    /// In how many segments those lie that are committed.
     pub fn segments(&self) -> usize {
         self.searcher.segment_readers().len()
     }
@@ -293,8 +319,8 @@ impl View {
         waits: &dyn Fn() -> bool,
     ) -> Result<Met, IndexError> {
         let dictionary = self.dictionary.read().unwrap_or_else(PoisonError::into_inner);
-        let Self { searcher, segments, fields, tables, .. } = self;
-        let lookup = Lookup { dictionary: &dictionary, searcher, segments, fields: *fields, tables, waits };
+        let Self { searcher, segments, young, tables, .. } = self;
+        let lookup = Lookup { dictionary: &dictionary, searcher, segments, young, tables, waits };
         lookup.met(query, sought, with_hidden)
     }
 
@@ -303,6 +329,18 @@ impl View {
         self.segments = segment::of_searcher(searcher, segments, *fields, dictionary, tables)?;
         Ok(())
     }
+}
+
+/// Of each record the last change counts.
+fn rows(changes: &[IndexChange]) -> Rows {
+    let mut rows = Rows::new();
+    for change in changes {
+        match change {
+            IndexChange::Put(id, record, labels) => rows.insert(*id, Some(Arc::new(Row::of(*id, record, labels)))),
+            IndexChange::Delete(id) => rows.insert(*id, None),
+        };
+    }
+    rows
 }
 
 fn commit(writer: &mut IndexWriter, payload: Payload) -> Result<(), IndexError> {

@@ -122,6 +122,7 @@ fn date() -> impl Strategy<Value = Option<&'static str>> {
 enum Step {
     Put(u8, Vec<String>, Option<String>, Option<&'static str>),
     Delete(u8),
+    Take,
     Commit,
 }
 
@@ -155,6 +156,7 @@ fn step() -> impl Strategy<Value = Step> {
         6 => (0u8..20, proptest::collection::vec(name(), 1..3), number(), date())
             .prop_map(|(n, names, number, date)| Step::Put(n, names, number, date)),
         2 => (0u8..20).prop_map(Step::Delete),
+        2 => Just(Step::Take),
         1 => Just(Step::Commit),
     ]
 }
@@ -163,7 +165,8 @@ fn follows_the_predicate(steps: Vec<Step>, questions: Vec<Question>) -> Result<(
     let (index, tables) = memory();
     let mut world = BTreeMap::new();
     let mut staged = Vec::new();
-    for step in steps.into_iter().chain([Step::Commit]) {
+    // Questions meet what is committed, what is young, and what that has replaced.
+    for step in [Step::Commit].into_iter().chain(steps).chain([Step::Take]) {
         match step {
             Step::Put(n, names, number, date) => {
                 let names: Vec<&str> = names.iter().map(String::as_str).collect();
@@ -176,6 +179,7 @@ fn follows_the_predicate(steps: Vec<Step>, questions: Vec<Question>) -> Result<(
                 world.remove(&id(n));
                 staged.push(IndexChange::Delete(id(n)));
             }
+            Step::Take => index.take(&std::mem::take(&mut staged), 1).expect("takes"),
             Step::Commit => index.write(&std::mem::take(&mut staged), 1).expect("writes"),
         }
     }
@@ -208,7 +212,10 @@ fn the_index_is_the_predicate() {
 #[test]
 fn a_character_of_han_is_no_initial() {
     let steps = vec![Step::Put(0, vec!["习近平".into()], None, None)];
-    follows_the_predicate(steps, vec![(Some("习近平 xi".into()), None, None, false, 0)]).expect("the same candidates");
+    for steps in [steps.clone(), [steps, vec![Step::Commit]].concat()] {
+        let question = (Some("习近平 xi".into()), None, None, false, 0);
+        follows_the_predicate(steps, vec![question]).expect("the same candidates");
+    }
 }
 
 /// Beyond what a property has time for: more than one window of records, and frequent words of which only some are read.
@@ -390,6 +397,35 @@ fn what_is_known_to_be_unchanged_is_covered_until_a_restart_and_never_taken_back
     assert_eq!(open().covered(), 42, "it was never committed");
 }
 
+#[test]
+fn what_is_taken_is_found_at_once_touches_no_file_and_outlasts_a_restart_from_the_next_commit_on() {
+    let directory = tempfile::tempdir().expect("a directory");
+    let tables = tables();
+    let open = || Index::open(Place::Directory(directory.path().into()), tables.clone()).expect("opens");
+    let zawahiri = query(Some("Zawahiri"), None, &tables);
+    let found = |view: View| (view.covered(), ids(view.candidates(&zawahiri, Sought::All, &|| true)));
+    let files = || {
+        let paths = std::fs::read_dir(directory.path()).expect("lists").map(|entry| entry.expect("an entry").path());
+        paths.map(|path| (path.clone(), std::fs::read(path).expect("reads"))).collect::<BTreeMap<_, _>>()
+    };
+    let changes = [IndexChange::Delete(id(1)), put(2, "Somebody Else", &tables), put(3, "Zawahiri", &tables)];
+
+    let index = open();
+    index.take(&[put(1, "Zawahiri", &tables), put(2, "Zawahiri", &tables)], 5).expect("takes");
+    let (before, written) = (index.view(), files());
+    index.take(&changes, 6).expect("takes");
+    assert_eq!([before, index.view()].map(found), [(5, vec![id(1), id(2)]), (6, vec![id(3)])]);
+    assert!(files() == written);
+    drop(index);
+
+    let index = open();
+    assert_eq!(found(index.view()), (5, vec![id(1), id(2)]), "only the first was committed, since none was before");
+    index.take(&changes, 6).expect("takes");
+    index.write(&[], 7).expect("writes");
+    drop(index);
+    assert_eq!(found(open().view()), (7, vec![id(3)]));
+}
+
 /// What was deleted before the index was emptied deleted records that were put in afterwards: a lookout was not found.
 #[test]
 fn what_is_put_in_after_the_index_was_emptied_stays() {
@@ -407,7 +443,7 @@ fn what_is_put_in_after_the_index_was_emptied_stays() {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Whatever is put, deleted and emptied, in whatever commits: it holds what was put last and nothing else.
+    /// Whatever is put, deleted and emptied, committed or not: it holds what was put last and nothing else.
     #[test]
     fn an_index_holds_what_was_put_since_it_was_emptied(
         commits in proptest::collection::vec(
@@ -418,6 +454,7 @@ proptest! {
             ],
             1..14,
         ),
+        is_taken in any::<[bool; 14]>(),
     ) {
         let (index, tables) = memory();
         let record = Arc::new(PreparedRecord::new(&lookout(&["john smith"], None), &tables));
@@ -436,7 +473,8 @@ proptest! {
             for (n, puts) in &changes {
                 if *puts { held.insert(id(*n)) } else { held.remove(&id(*n)) };
             }
-            index.write(&changes.iter().map(change).collect::<Vec<_>>(), covered).expect("writes");
+            let make = if is_taken[covered as usize] { Index::take } else { Index::write };
+            make(&index, &changes.iter().map(change).collect::<Vec<_>>(), covered).expect("makes them");
             prop_assert_eq!(index.view().records(), held.len() as u64);
             let found = ids(index.candidates(&query(Some("john smith"), None, &tables), Sought::All));
             prop_assert_eq!(found, held.iter().copied().collect::<Vec<_>>());

@@ -11,8 +11,9 @@ use model::access::principal::ClassId;
 use model::ids::{AgencyId, UserId};
 use model::record::Dataset;
 use rustc_hash::FxHashSet;
-use tantivy::columnar::Column;
 use tantivy::{DocId, TantivyError};
+
+use crate::column::Column;
 
 /// So many sets of labels are decided on at once: if none of them hides anything, no record is asked.
 const FEW: usize = 32;
@@ -84,12 +85,12 @@ pub struct Labelled {
     sets: Vec<Labels>,
     /// All that stands in them.
     labels: FxHashSet<Label>,
-    column: Column<u64>,
+    column: Column,
 }
 
 impl Labelled {
     /// Of the texts of the column's numbers, in their order.
-    pub fn new<'a>(texts: impl Iterator<Item = &'a [u8]>, column: Column<u64>) -> Result<Self, TantivyError> {
+    pub fn new<'a>(texts: impl Iterator<Item = &'a [u8]>, column: Column) -> Result<Self, TantivyError> {
         let corrupt = || tantivy::error::DataCorruption::comment_only("labels that this program does not read");
         let read = |text: &[u8]| std::str::from_utf8(text).ok().and_then(read).ok_or_else(corrupt);
         let sets: Vec<Labels> = texts.map(read).collect::<Result<_, _>>()?;

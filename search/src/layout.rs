@@ -4,15 +4,17 @@
 //!
 //! Raise `LAYOUT_VERSION` with any change: an index of another layout is emptied and fed again.
 
+use std::collections::BTreeSet;
+
 use model::access::labels::Labels;
 use model::date::{BirthDate, PartialDate};
 use model::ids::RecordId;
-use tantivy::columnar::Column;
 use tantivy::error::DataCorruption;
 use tantivy::index::SegmentReader;
 use tantivy::schema::{BytesOptions, FAST, Field, Schema};
 use tantivy::{DocId, TantivyDocument, TantivyError, Term};
 
+use crate::column::Column;
 use crate::copy::Print;
 use crate::keys;
 use crate::labelled::{self, Asker, Labelled, Shown};
@@ -76,24 +78,50 @@ impl Fields {
     }
 
     /// The document of a record.
-    pub fn record(&self, id: RecordId, record: &PreparedRecord, labels: &Labels) -> TantivyDocument {
+    pub fn document(&self, row: &Row) -> TantivyDocument {
         let mut document = TantivyDocument::default();
-        let number = u128::from_be_bytes(id.0);
-        document.add_bytes(self.id, &id.0);
-        document.add_u64(self.id_high, (number >> 64) as u64);
-        document.add_u64(self.id_low, number as u64);
-        record.birth_dates.iter().for_each(|date| document.add_u64(self.born, pack_date(*date)));
-        document.add_u64(self.outline, record.outline().pack());
-        record.prints().for_each(|print| document.add_u64(self.print, print.pack()));
-        document.add_bytes(self.labels, labelled::written(labels).as_bytes());
-        for token in record.words() {
-            document.add_bytes(self.word, token.text.as_bytes());
-        }
-        for key in &record.numbers {
-            document.add_bytes(self.word, keys::number(key).as_bytes());
-        }
+        let [high, low] = halves(row.id);
+        document.add_bytes(self.id, &row.id.0);
+        document.add_u64(self.id_high, high);
+        document.add_u64(self.id_low, low);
+        row.born.iter().for_each(|date| document.add_u64(self.born, *date));
+        document.add_u64(self.outline, row.outline);
+        row.prints.iter().for_each(|print| document.add_u64(self.print, *print));
+        document.add_bytes(self.labels, row.labels.as_bytes());
+        row.terms.iter().for_each(|term| document.add_bytes(self.word, term.as_bytes()));
         document
     }
+}
+
+/// All that an index holds of a record, young or committed.
+pub struct Row {
+    id: RecordId,
+    born: Vec<u64>,
+    outline: u64,
+    prints: Vec<u64>,
+    labels: String,
+    /// Its words and numbers, each once.
+    pub terms: BTreeSet<String>,
+}
+
+impl Row {
+    /// Of a record.
+    pub fn of(id: RecordId, record: &PreparedRecord, labels: &Labels) -> Self {
+        let words = record.words().into_iter().map(|token| token.text.to_string());
+        Self {
+            id,
+            born: record.birth_dates.iter().copied().map(pack_date).collect(),
+            outline: record.outline().pack(),
+            prints: record.prints().map(Print::pack).collect(),
+            labels: labelled::written(labels),
+            terms: words.chain(record.numbers.iter().map(keys::number)).collect(),
+        }
+    }
+}
+
+fn halves(id: RecordId) -> [u64; 2] {
+    let number = u128::from_be_bytes(id.0);
+    [(number >> 64) as u64, number as u64]
 }
 
 /// A date of birth as a number: from, to, whether there is a to, about.
@@ -118,10 +146,10 @@ fn unpack_date(number: u64) -> Option<BirthDate> {
 
 /// What is kept of a segment's records in columns.
 pub struct Columns {
-    id: [Column<u64>; 2],
-    born: Column<u64>,
-    outline: Column<u64>,
-    print: Column<u64>,
+    id: [Column; 2],
+    born: Column,
+    outline: Column,
+    print: Column,
     labelled: Labelled,
 }
 
@@ -129,15 +157,31 @@ impl Columns {
     /// The columns of a segment.
     pub fn of(segment: &SegmentReader) -> Result<Self, TantivyError> {
         let columns = segment.fast_fields();
-        let id = [columns.u64(ID_HIGH)?, columns.u64(ID_LOW)?];
+        let column = |name| columns.u64(name).map(Column::Stored);
+        let id = [column(ID_HIGH)?, column(ID_LOW)?];
         let missing = || DataCorruption::comment_only("a segment without labels");
         let labels = columns.bytes(LABELS)?.ok_or_else(missing)?;
         let (mut texts, mut stream) = (Vec::new(), labels.dictionary().stream()?);
         while stream.advance() {
             texts.push(stream.key().to_vec());
         }
-        let labelled = Labelled::new(texts.iter().map(Vec::as_slice), labels.ords().clone())?;
-        Ok(Self { id, born: columns.u64(BORN)?, outline: columns.u64(OUTLINE)?, print: columns.u64(PRINT)?, labelled })
+        let labelled = Labelled::new(texts.iter().map(Vec::as_slice), Column::Stored(labels.ords().clone()))?;
+        Ok(Self { id, born: column(BORN)?, outline: column(OUTLINE)?, print: column(PRINT)?, labelled })
+    }
+
+    /// The same of rows, in their order.
+    pub fn young(rows: &[&Row]) -> Result<Self, TantivyError> {
+        let mut texts: Vec<&[u8]> = rows.iter().map(|row| row.labels.as_bytes()).collect();
+        texts.sort_unstable();
+        texts.dedup();
+        let set = |row: &&Row| texts.binary_search(&row.labels.as_bytes()).ok().map(|set| set as u64);
+        Ok(Self {
+            id: [0, 1].map(|half| Column::young(rows.iter().map(|row| [halves(row.id)[half]]))),
+            born: Column::young(rows.iter().map(|row| row.born.iter().copied())),
+            outline: Column::young(rows.iter().map(|row| [row.outline])),
+            print: Column::young(rows.iter().map(|row| row.prints.iter().copied())),
+            labelled: Labelled::new(texts.iter().copied(), Column::young(rows.iter().map(set)))?,
+        })
     }
 
     /// Which records are shown to whoever asks.
@@ -158,12 +202,12 @@ impl Columns {
 
     /// The prints of its names.
     pub fn prints(&self, record: DocId) -> impl Iterator<Item = Print> {
-        self.print.values_for_doc(record).map(Print::unpack)
+        self.print.all(record).map(Print::unpack)
     }
 
     /// Its dates of birth.
     pub fn born(&self, record: DocId) -> impl Iterator<Item = BirthDate> {
-        self.born.values_for_doc(record).filter_map(unpack_date)
+        self.born.all(record).filter_map(unpack_date)
     }
 }
 

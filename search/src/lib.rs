@@ -16,6 +16,7 @@ mod bound;
 mod candidate;
 pub mod channel;
 mod clues;
+mod column;
 mod compartments;
 mod compounds;
 mod copy;
@@ -50,6 +51,7 @@ pub mod travel_document;
 mod words;
 mod words_met;
 mod written;
+mod young;
 
 pub use acquaintance::{Acquaintance, alike};
 pub use candidate::{Best, Candidate, Met, is_candidate};

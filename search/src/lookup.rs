@@ -23,13 +23,13 @@ use crate::dictionary::{Dictionary, WordId};
 use crate::index::IndexError;
 use crate::keys;
 use crate::labelled::{Asker, Sought};
-use crate::layout::Fields;
 use crate::near::{Meets, Near};
 use crate::prepared::PreparedQuery;
 use crate::segment::{MANY_WORDS, Posting, Segment, mark};
 use crate::sieve::{self, Sieve};
 use crate::tables::Tables;
 use crate::words::{Reading, Word};
+use crate::young::Young;
 
 /// Records of a list between two questions whether somebody still waits.
 const LONG: usize = 4_096;
@@ -43,7 +43,7 @@ pub struct Lookup<'a> {
     pub dictionary: &'a Dictionary,
     pub searcher: &'a Searcher,
     pub segments: &'a BTreeMap<SegmentId, Arc<Segment>>,
-    pub fields: Fields,
+    pub young: &'a Young,
     pub tables: &'a Tables,
     /// Asked between steps of bounded work: whether somebody still waits for the answer.
     pub waits: &'a dyn Fn() -> bool,
@@ -55,9 +55,12 @@ impl Lookup<'_> {
     pub fn met(&self, query: &PreparedQuery, sought: Sought<'_>, with_hidden: bool) -> Result<Met, IndexError> {
         let mut met = Met::default();
         let (asker, mut asked) = (Asker::of(sought), Vec::new());
-        for reader in self.searcher.segment_readers() {
+        let stored = self.searcher.segment_readers().iter().map(|reader| {
             let unopened = || TantivyError::InternalError(format!("segment {} is not opened", reader.segment_id()));
-            let segment = self.segments.get(&reader.segment_id()).ok_or_else(unopened)?;
+            self.segments.get(&reader.segment_id()).map(|segment| (Some(reader), &**segment)).ok_or_else(unopened)
+        });
+        for segment in stored.chain(self.young.segment.iter().map(|segment| Ok((None, segment)))) {
+            let (reader, segment) = segment?;
             let shown = segment.columns.shown(asker.as_ref());
             if with_hidden || shown.any() {
                 asked.push((reader, segment, shown));
@@ -67,13 +70,8 @@ impl Lookup<'_> {
             return Ok(met);
         }
         let Self { dictionary, tables, waits, .. } = *self;
-        let near = Near {
-            query,
-            dictionary,
-            segments: asked.iter().map(|(_, segment, _)| &***segment).collect(),
-            tables,
-            waits,
-        };
+        let near =
+            Near { query, dictionary, segments: asked.iter().map(|(_, segment, _)| *segment).collect(), tables, waits };
         let readings = query.readings.iter().map(|reading| Some((reading, near.meets(reading)?)));
         let readings: Vec<(&Reading, Vec<Meets>)> = readings.collect::<Option<_>>().ok_or(IndexError::GivenUp)?;
         let best_date = query.birth_date.map(|_| birth::GAIN_MAX);
@@ -86,12 +84,13 @@ impl Lookup<'_> {
                     false if with_hidden => &mut met.hidden,
                     false => return,
                 };
-                if !reader.is_deleted(record) {
-                    side.extend(segment.columns.id(record).map(|id| Candidate { id, most }));
-                }
+                let counts = |id: &_| {
+                    reader.is_none_or(|reader| !reader.is_deleted(record) && !self.young.rows.contains_key(id))
+                };
+                side.extend(segment.columns.id(record).filter(counts).map(|id| Candidate { id, most }));
             };
             for key in query.number_keys() {
-                let records = segment.of_number(&self.fields.word_term(&keys::number(key)))?;
+                let records = segment.of_number(&keys::number(key))?;
                 records.into_iter().for_each(|record| add(record, Score::MAX));
             }
             for (record, print) in segment.prints.of_sums(&sums) {

@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::{Arc, PoisonError, RwLock};
 
+use model::ids::RecordId;
 use rustc_hash::FxHashMap;
 use tantivy::index::{SegmentId, SegmentReader};
 use tantivy::postings::SegmentPostings;
@@ -16,7 +17,7 @@ use crate::birth::Hint;
 use crate::dictionary::{Dictionary, WordId};
 use crate::index::IndexError;
 use crate::keys;
-use crate::layout::{Columns, Fields};
+use crate::layout::{Columns, Fields, Row};
 use crate::outline::Outline;
 use crate::prints::Prints;
 use crate::tables::Tables;
@@ -52,6 +53,32 @@ struct Head {
     outline: Outline,
 }
 
+/// Where the records of a number are found.
+enum Numbers {
+    Stored(Arc<InvertedIndexReader>, Fields),
+    Young(BTreeMap<String, Vec<DocId>>),
+}
+
+/// The records of each word, while a segment is made.
+#[derive(Default)]
+struct Lists {
+    records: Vec<DocId>,
+    /// Where those of each word lie among them.
+    known: FxHashMap<WordId, Range<u32>>,
+    unknown: Vec<(String, Range<u32>)>,
+}
+
+impl Lists {
+    /// The records from here on are those of a word.
+    fn close(&mut self, from: usize, text: &str, dictionary: &Dictionary) {
+        let place = from as u32..self.records.len() as u32;
+        match dictionary.number(text) {
+            Some(id) => drop(self.known.insert(id, place)),
+            None => self.unknown.push((text.to_string(), place)),
+        }
+    }
+}
+
 /// A segment.
 pub struct Segment {
     /// Where in `postings` those of each word lie.
@@ -60,52 +87,79 @@ pub struct Segment {
     /// Of each record, and one more where the words of the last one end.
     heads: Vec<Head>,
     words: Vec<WordId>,
-    index: Arc<InvertedIndexReader>,
+    numbers: Numbers,
     pub prints: Prints,
     pub columns: Columns,
 }
 
 impl Segment {
-    /// Reads the words of a segment; those that the dictionary does not know are added to it.
-    fn of(
+    /// Reads the words of a segment.
+    fn stored(
         reader: &SegmentReader,
         fields: Fields,
         dictionary: &RwLock<Dictionary>,
         tables: &Tables,
     ) -> Result<Self, IndexError> {
-        let index = reader.inverted_index(fields.word)?;
-        let (mut words, mut records, mut unknown) = (FxHashMap::default(), Vec::new(), Vec::new());
+        let (index, mut lists) = (reader.inverted_index(fields.word)?, Lists::default());
         let mut terms = index.terms().stream()?;
         let known = dictionary.read().unwrap_or_else(PoisonError::into_inner);
         while terms.advance() {
             let text = std::str::from_utf8(terms.key())
                 .map_err(|error| TantivyError::DataCorruption(tantivy::error::DataCorruption::comment_only(error)))?;
-            if keys::is_number(text) {
-                continue;
-            }
-            let from = records.len();
-            read(index.read_postings_from_terminfo(terms.value(), IndexRecordOption::Basic)?, &mut records);
-            let place = from as u32..records.len() as u32;
-            match known.number(text) {
-                Some(id) => drop(words.insert(id, place)),
-                None => unknown.push((text.to_string(), place)),
+            if !keys::is_number(text) {
+                let from = lists.records.len();
+                read(index.read_postings_from_terminfo(terms.value(), IndexRecordOption::Basic)?, &mut lists.records);
+                lists.close(from, text, &known);
             }
         }
         drop(known);
+        let numbers = Numbers::Stored(index.clone(), fields);
+        Ok(Self::of(reader.max_doc(), (lists, numbers, Columns::of(reader)?), dictionary, tables))
+    }
+
+    /// Of rows that no file holds yet.
+    pub fn young(rows: &[&Row], dictionary: &RwLock<Dictionary>, tables: &Tables) -> Result<Self, IndexError> {
+        let mut terms: Vec<(&str, DocId)> = Vec::new();
+        for (record, row) in (0..).zip(rows) {
+            terms.extend(row.terms.iter().map(|term| (term.as_str(), record)));
+        }
+        terms.sort_unstable();
+        let (mut lists, mut numbers) = (Lists::default(), BTreeMap::new());
+        let known = dictionary.read().unwrap_or_else(PoisonError::into_inner);
+        for held in terms.chunk_by(|one, next| one.0 == next.0) {
+            let (text, records) = (held[0].0, held.iter().map(|(_, record)| *record));
+            if keys::is_number(text) {
+                numbers.insert(text.to_string(), records.collect());
+            } else {
+                let from = lists.records.len();
+                lists.records.extend(records);
+                lists.close(from, text, &known);
+            }
+        }
+        drop(known);
+        Ok(Self::of(rows.len() as DocId, (lists, Numbers::Young(numbers), Columns::young(rows)?), dictionary, tables))
+    }
+
+    /// Of so many records; words that the dictionary does not know are added to it.
+    fn of(
+        count: DocId,
+        (Lists { records, known: mut lists, unknown }, numbers, columns): (Lists, Numbers, Columns),
+        dictionary: &RwLock<Dictionary>,
+        tables: &Tables,
+    ) -> Self {
         let texts: Vec<&str> = unknown.iter().map(|(text, _)| text.as_str()).collect();
-        let numbers = Dictionary::add(dictionary, &texts, tables);
-        words.extend(numbers.into_iter().zip(unknown.iter().map(|(_, place)| place.clone())));
+        let added = Dictionary::add(dictionary, &texts, tables);
+        lists.extend(added.into_iter().zip(unknown.iter().map(|(_, place)| place.clone())));
         let packing = dictionary.read().unwrap_or_else(PoisonError::into_inner).packing(tables);
         if let Some(packed) = packing {
             dictionary.write().unwrap_or_else(PoisonError::into_inner).pack(packed);
         }
-        let (lists, columns) = (words, Columns::of(reader)?);
-        let prints = (0..reader.max_doc()).flat_map(|record| columns.prints(record).map(move |print| (print, record)));
+        let prints = (0..count).flat_map(|record| columns.prints(record).map(move |print| (print, record)));
         let (prints, postings, heads) = (Prints::of(prints), Vec::new(), Vec::new());
-        let mut segment = Self { lists, postings, heads, words: Vec::new(), index, prints, columns };
-        segment.invert(&records, reader.max_doc());
-        segment.accompany(&records, reader.max_doc());
-        Ok(segment)
+        let mut segment = Self { lists, postings, heads, words: Vec::new(), numbers, prints, columns };
+        segment.invert(&records, count);
+        segment.accompany(&records, count);
+        segment
     }
 
     /// Makes the words of each record of the records of each word.
@@ -166,10 +220,15 @@ impl Segment {
     }
 
     /// Those that hold a number.
-    pub fn of_number(&self, number: &tantivy::Term) -> Result<Vec<DocId>, IndexError> {
+    pub fn of_number(&self, number: &str) -> Result<Vec<DocId>, IndexError> {
         let mut records = Vec::new();
-        if let Some(held) = self.index.read_postings(number, IndexRecordOption::Basic)? {
-            read(held, &mut records);
+        match &self.numbers {
+            Numbers::Young(numbers) => records.extend(numbers.get(number).into_iter().flatten()),
+            Numbers::Stored(index, fields) => {
+                if let Some(held) = index.read_postings(&fields.word_term(number), IndexRecordOption::Basic)? {
+                    read(held, &mut records);
+                }
+            }
         }
         Ok(records)
     }
@@ -187,6 +246,20 @@ fn read(mut held: SegmentPostings, records: &mut Vec<DocId>) {
     }
 }
 
+/// Whether a searcher holds a record that is not deleted.
+pub fn holds(searcher: &Searcher, fields: Fields, id: RecordId) -> Result<bool, IndexError> {
+    let (term, mut records) = (fields.id_term(id), Vec::new());
+    for reader in searcher.segment_readers() {
+        if let Some(held) = reader.inverted_index(term.field())?.read_postings(&term, IndexRecordOption::Basic)? {
+            read(held, &mut records);
+            if records.drain(..).any(|record| !reader.is_deleted(record)) {
+                return Ok(true);
+            }
+        }
+    }
+    Ok(false)
+}
+
 /// The segments of a searcher, in its order; those of before are taken over.
 pub fn of_searcher(
     searcher: &Searcher,
@@ -200,7 +273,7 @@ pub fn of_searcher(
         let id = reader.segment_id();
         let segment = match before.get(&id) {
             Some(segment) => segment.clone(),
-            None => Arc::new(Segment::of(reader, fields, dictionary, tables)?),
+            None => Arc::new(Segment::stored(reader, fields, dictionary, tables)?),
         };
         Ok((id, segment))
     });

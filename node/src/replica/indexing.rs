@@ -1,5 +1,5 @@
-//! Feeds a replica's index from the feed in its state, and builds it anew where the feed does not reach back to it. The feed is
-//! trimmed only up to what the index has committed.
+//! Feeds a replica's index from the feed in its state, and builds it anew where the feed does not reach back to it. Changes are
+//! searched as soon as the index has taken them, and committed some seconds later (decision 67); the feed is trimmed only up to what is committed.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,11 +10,10 @@ use model::feed::Change;
 use model::ids::RecordId;
 use model::known_bugs::{KnownBug, planted};
 use model::record::{RecordKind, RecordState, StoredRecord};
-use model::scale::Moved;
-use model::slot_move::Role;
 use raft::machine::{Fed, State};
 use raft::storage;
-use search::{IndexChange, PreparedRecord};
+use search::{IndexChange, IndexError, PreparedRecord};
+use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Replica;
@@ -22,13 +21,10 @@ use super::hits::Judge;
 use crate::error::ApiError;
 use crate::records::DATASET;
 
-/// Changes in one commit of the index.
+/// Changes that are read at a time, and records from which those that were taken are committed.
 const COMMIT_CHANGES_MAX: usize = 1_000;
-/// Changes that no question reads wait for so many pauses more, unless they are so many (decision 65). The pause is not the linger:
-/// however long that is, what was purged leaves the index less than two seconds later than any other change would.
-const UNREAD_PAUSES: usize = 9;
-const UNREAD_PAUSE: Duration = Duration::from_millis(200);
-const UNREAD_MAX: usize = 512;
+/// Fewer are committed when the first of them is so old: a restart takes them from the feed again.
+const COMMIT_AFTER: Duration = Duration::from_secs(5);
 /// Records read at a time when the index is built anew.
 const REBUILD_PAGE: usize = 500;
 /// Pause before indexing that failed is tried again.
@@ -38,16 +34,33 @@ impl Replica {
     /// Feeds the index until the node stops.
     pub async fn keep_indexed(self, stopping: CancellationToken) {
         let mut progress = self.0.group.machine().progress();
+        // Of what is taken and not committed: when that is due, and how many records it is.
+        let (mut due, mut taken) = (None, 0);
         while !stopping.is_cancelled() {
             let (this, stop) = (self.clone(), stopping.clone());
-            let worked = self.0.work.run(move || this.index_some(&stop)).await;
-            let worked = worked.unwrap_or_else(|| Err(ApiError::Internal("indexing panicked".into())));
-            let pause = match self.trim(worked).await {
+            let is_due = due.is_some_and(|due| due <= Instant::now());
+            let room = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(taken) };
+            let done = self.0.work.run(move || this.index_some(room, &stop)).await;
+            let more = match done.unwrap_or_else(|| Err(ApiError::Internal("indexing panicked".into()))) {
+                Ok(Done::Nothing) => Ok(false),
+                Ok(Done::Taken(records)) => {
+                    due.get_or_insert_with(|| Instant::now() + COMMIT_AFTER);
+                    taken += records;
+                    Ok(false)
+                }
+                Ok(Done::Committed { installs, upto, more }) => {
+                    (due, taken) = (None, 0);
+                    self.0.group.trim_feed(installs, upto).await.map(|()| more).map_err(ApiError::from)
+                }
+                Err(error) => Err(error),
+            };
+            let pause = match more {
                 Ok(true) => continue,
                 Ok(false) => {
                     tokio::select! {
                         () = stopping.cancelled() => return,
                         changed = progress.changed() => if changed.is_err() { return },
+                        () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
                     }
                     self.0.linger
                 }
@@ -58,62 +71,45 @@ impl Replica {
             };
             tokio::select! {
                 () = stopping.cancelled() => return,
-                () = self.linger(pause) => {}
+                () = tokio::time::sleep(pause) => {}
             }
         }
     }
 
-    /// Waits so long, and longer while nothing has changed but what a move brings or purges: a commit costs more than its records.
-    async fn linger(&self, pause: Duration) {
-        tokio::time::sleep(pause).await;
-        for _ in 0..UNREAD_PAUSES {
-            let (moved, this) = (self.0.group.machine().moved().1, self.clone());
-            if moved.is_empty() {
-                return;
-            }
-            let fed = self.0.work.run(move || this.0.group.read(|state| state.feed(this.covered(), UNREAD_MAX))).await;
-            // What cannot be read is told by the indexer, who meets it next.
-            if !fed.and_then(Result::ok).is_some_and(|fed| may_wait(&fed, &moved)) {
-                return;
-            }
-            tokio::time::sleep(UNREAD_PAUSE).await;
-        }
-    }
-
-    /// Forgets the part of the feed that is indexed and committed; true if there is more to index.
-    async fn trim(&self, worked: Result<Option<Commit>, ApiError>) -> Result<bool, ApiError> {
-        let Some(commit) = worked? else { return Ok(false) };
-        self.0.group.trim_feed(commit.installs, commit.upto).await?;
-        Ok(commit.more)
-    }
-
-    /// One commit's worth of work, if there is any. Afterwards the index holds every record as of the log index that it
-    /// covers, no older and no newer: so a state that replays the log after a crash meets an index of its own past or waits.
-    fn index_some(&self, stopping: &CancellationToken) -> Result<Option<Commit>, ApiError> {
+    /// One step's worth of work; a commit unless fewer records have changed than there is room for. Afterwards the index holds every record
+    /// as of the log index that it covers, no older and no newer: so a state that replays the log after a crash meets an index of its own past or waits.
+    fn index_some(&self, room: usize, stopping: &CancellationToken) -> Result<Done, ApiError> {
         let group = &self.0.group;
         let installs = group.machine().progress().borrow().installs;
         let covered = self.0.index.covered();
         let due = group.read(|state| Due::of(state, covered))?;
         if due.trimmed > covered && planted(KnownBug::IndexerSkipsAfterRestart) {
-            self.0.index.write(&[], due.applied).map_err(|error| ApiError::Internal(error.to_string()))?;
-            return Ok(None);
+            self.0.index.write(&[], due.applied).map_err(failed)?;
+            return Ok(Done::Nothing);
         }
         if due.trimmed > covered {
             let upto = self.rebuild(stopping)?;
-            return Ok(upto.map(|upto| Commit { installs, upto, more: true }));
+            return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed { installs, upto, more: true }));
         }
-        if due.records.is_empty() {
+        let commits = due.more || due.records.len() >= room;
+        if due.records.is_empty() && !commits {
             // Nothing is trimmed for it: the feed goes only as far as what the index has made durable.
             self.0.index.unchanged_to(due.applied);
             self.0.metrics.indexed(group.id(), 0);
-            return Ok(None);
+            return Ok(Done::Nothing);
         }
         let changes: Result<Vec<_>, _> = due.records.iter().map(|(id, record)| self.change(*id, record)).collect();
         let changes = changes?;
-        self.0.index.write(&changes, due.upto).map_err(|error| ApiError::Internal(error.to_string()))?;
+        let done = if commits {
+            self.0.index.write(&changes, due.upto).map_err(failed)?;
+            Done::Committed { installs, upto: due.upto, more: due.more }
+        } else {
+            self.0.index.take(&changes, due.upto).map_err(failed)?;
+            Done::Taken(changes.len())
+        };
         self.0.metrics.indexed(group.id(), changes.len());
         self.0.metrics.held(group.id(), self.0.index.views().counts());
-        Ok(Some(Commit { installs, upto: due.upto, more: due.more }))
+        Ok(done)
     }
 
     /// What the index must take over of a record.
@@ -134,7 +130,6 @@ impl Replica {
     /// Builds the index from the records of one moment: after it was deleted, or the state came as a snapshot. Returns what
     /// it covers; None if the node stops.
     fn rebuild(&self, stopping: &CancellationToken) -> Result<Option<u64>, ApiError> {
-        let failed = |error: search::IndexError| ApiError::Internal(error.to_string());
         let group = &self.0.group;
         tracing::info!(group = %group.id(), "building the search index from the records");
         self.0.index.clear().map_err(failed)?;
@@ -163,19 +158,14 @@ impl Replica {
     }
 }
 
-/// Whether some changes, and not too many, are all of slots that the group does not answer for: not yet, or no more.
-fn may_wait(fed: &[Fed], moved: &Moved) -> bool {
-    let is_unread = |fed: &Fed| {
-        let role = moved.get(&fed.change.id.slot()).map(|held| held.holding.role);
-        matches!(role, Some(Role::Taker { .. } | Role::Without { .. }))
-    };
-    (1..UNREAD_MAX).contains(&fed.len()) && fed.iter().all(is_unread)
+fn failed(error: IndexError) -> ApiError {
+    ApiError::Internal(error.to_string())
 }
 
 /// A record at some version; None: it has left the group.
 type Versioned = (RecordId, Option<StoredRecord>);
 
-/// What the next commit of the index takes over, read at one moment.
+/// What the index takes over next, read at one moment.
 struct Due {
     trimmed: u64,
     applied: u64,
@@ -231,42 +221,16 @@ impl Due {
     }
 }
 
-/// What was committed to the index.
-struct Commit {
-    /// How often the state had been replaced when it was read.
-    installs: u64,
-    upto: u64,
-    more: bool,
-}
-
-#[cfg(test)]
-mod tests {
-    use model::ids::{GroupId, SlotId};
-    use model::scale::Held;
-    use model::slot_move::{Holding, MoveId};
-
-    use super::*;
-
-    #[test]
-    fn only_what_no_question_reads_waits_longer_and_not_much_of_it() {
-        let to = GroupId::Records(1);
-        let roles = [
-            Role::Taker { id: MoveId { epoch: 1, attempt: 1, to }, sealed: None },
-            Role::Without { to: Some(to) },
-            Role::Keeper { to },
-            Holding::first().role,
-        ];
-        let held = |role| Held { holding: Holding { role, ..Holding::never() }, ..Held::at_first(None, to, SlotId(0)) };
-        let moved: Moved = (0..).map(SlotId).zip(roles.map(held)).collect();
-        let waits = |slots: &[u8]| {
-            let change =
-                |slot| Change { dataset: DATASET, id: RecordId((u128::from(slot) << 112).to_be_bytes()), version: 1 };
-            may_wait(&slots.iter().map(|slot| Fed { index: 1, change: change(*slot) }).collect::<Vec<_>>(), &moved)
-        };
-        assert!(waits(&[0, 1]) && waits(&[0; UNREAD_MAX - 1]));
-        assert!(!waits(&[]) && !waits(&[0; UNREAD_MAX]));
-        for (slot, why) in [(2, "it is kept"), (3, "it is owned"), (4, "it never moved")] {
-            assert!(!waits(&[0, slot]), "{why}");
-        }
-    }
+/// What came of a step.
+enum Done {
+    Nothing,
+    /// So many records are searched as they are now, and not committed.
+    Taken(usize),
+    Committed {
+        /// How often the state had been replaced when it was read.
+        installs: u64,
+        upto: u64,
+        /// Whether there is more to index.
+        more: bool,
+    },
 }

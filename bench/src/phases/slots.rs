@@ -20,6 +20,8 @@ const CLIENTS: [(Kind, u64); 5] =
     [(Kind::Local, 97), (Kind::Local, 99), (Kind::Local, 101), (Kind::Linearizable, 103), (Kind::Write, 250)];
 /// Questions of each, which he asks again and again, so that answers can be compared.
 const QUESTIONS: usize = 100;
+/// The least warm-up. Indexes and stores still merge what was loaded, and a p99 that held their work would flatter the move.
+const SETTLING: Duration = Duration::from_secs(60);
 
 /// One span of time.
 #[derive(Debug, Serialize)]
@@ -58,7 +60,7 @@ pub async fn measure(
             .await
             .map(drop)
     };
-    span("warm-up", (cluster, supply), &mut found, rest(warm_up)).await?;
+    span("warm-up", (cluster, supply), &mut found, rest(warm_up.max(SETTLING))).await?;
     Ok(vec![
         span("before", (cluster, supply), &mut found, rest(time)).await?,
         span("while slots move", (cluster, supply), &mut found, moved).await?,

@@ -21,7 +21,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::Replicas;
-use super::pace::Pace;
+use super::pace::{Distance, Pace};
 use super::parts::{self, PART_ROWS, Pass, Steps, rows_of};
 use super::prepare::{hindrance, prepare};
 use crate::env::Work;
@@ -54,6 +54,7 @@ pub struct Mover {
     work: Work,
     /// Since when this node has seen that the ownership after one has begun.
     adopted: BTreeMap<(SlotId, u64), Instant>,
+    distances: BTreeMap<GroupId, Distance>,
 }
 
 /// What a task is done with.
@@ -63,11 +64,14 @@ struct Scene<'a> {
     holdings: &'a Holdings,
     from: &'a Group,
     to: &'a Group,
+    distances: &'a BTreeMap<GroupId, Distance>,
 }
 
 impl Scene<'_> {
-    fn pace(&self, factor: u32) -> Pace {
-        Pace::of(self.order.map_or(RATE_WITHOUT_ORDER, |order| order.rate).saturating_mul(factor))
+    /// Of entries to a group, at so many times the rate.
+    fn pace(&self, group: &Group, factor: u32) -> Pace {
+        let rate = self.order.map_or(RATE_WITHOUT_ORDER, |order| order.rate);
+        Pace::of(rate.saturating_mul(factor), self.distances.get(&group.id()))
     }
 
     /// Whether this node still leads, towards the same.
@@ -91,7 +95,7 @@ impl Scene<'_> {
 impl Mover {
     /// Of a node.
     pub fn new(groups: Groups, replicas: Replicas, work: Work) -> Self {
-        Self { groups, replicas, work, adopted: BTreeMap::new() }
+        Self { groups, replicas, work, adopted: BTreeMap::new(), distances: BTreeMap::new() }
     }
 
     /// Until the node stops.
@@ -133,13 +137,16 @@ impl Mover {
         }
         directory.linearize(DEADLINE).await?;
         let scale = directory.read(|state| state.scale())?;
-        let words = join_all(
-            groups
-                .records()
-                .filter(|group| is_heard(group.id()))
-                .map(async |group| group.linearize(WORD).await.err().map(|_| group.id())),
-        );
-        let mut silent: BTreeSet<GroupId> = words.await.into_iter().flatten().collect();
+        let (asked, mut silent) = (Instant::now(), BTreeSet::new());
+        let heard = groups.records().filter(|group| is_heard(group.id()));
+        let words =
+            join_all(heard.map(async |group| (group.id(), group.linearize(WORD).await.ok().map(|_| asked.elapsed()))));
+        for (group, round_trip) in words.await {
+            match round_trip {
+                Some(round_trip) => self.distances.entry(group).or_default().note(round_trip),
+                None => drop(silent.insert(group)),
+            }
+        }
         silent.extend(scale.added().filter(|group| groups.get(*group).is_err()));
         let (routing, order) = (groups.routing()?, scale.open());
         let holdings = routing.holdings();
@@ -148,7 +155,8 @@ impl Mover {
         let since = |key| (key, self.adopted.get(&key).copied().unwrap_or_else(Instant::now));
         self.adopted = dropping.map(|(slot, id)| since((*slot, id.epoch))).collect();
         for ((task, from, to), moves) in open {
-            let scene = Scene { directory, order, holdings, from: groups.get(from)?, to: groups.get(to)? };
+            let (from, to) = (groups.get(from)?, groups.get(to)?);
+            let scene = Scene { directory, order, holdings, from, to, distances: &self.distances };
             if scene.stands()? && self.carry_out(&scene, task, moves).await? {
                 return Ok(true);
             }
@@ -210,7 +218,7 @@ impl Mover {
                 take(from, each(&due, Step::Drop)).await?;
             }
             Task::Purge => {
-                let (pace, begun) = (scene.pace(PURGE_FACTOR), Instant::now());
+                let (pace, begun) = (scene.pace(from, PURGE_FACTOR), Instant::now());
                 let steps = self.read(from, move |state| parts::litter(state, &moves, pace.rows())).await?;
                 let rows = rows_of(&steps);
                 take(from, steps).await?;
@@ -228,7 +236,7 @@ impl Mover {
         moves: &Moves,
         frozen: bool,
     ) -> Result<Option<BTreeMap<SlotId, Hash>>, ApiError> {
-        let pace = scene.pace(1);
+        let pace = scene.pace(scene.to, 1);
         let (mut pass, mut copied) = (Pass::over(moves, if frozen { PART_ROWS } else { pace.rows() }), 0);
         while !pass.is_over() {
             let (taker, begun) = (scene.to.clone(), Instant::now());

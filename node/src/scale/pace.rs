@@ -1,37 +1,61 @@
 //! How fast a move goes: in parts so small that no answer waits long behind one, and slower when the cluster is slow to take them
 //! (decision 65).
 
+use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::parts::PART_ROWS;
 
 /// A part is what the rate allows in such a fraction of a second, but no smaller than is worth an entry.
-const PARTS_A_SECOND: u32 = 32;
+const PARTS_A_SECOND: u32 = 128;
 const PART_ROWS_MIN: usize = 16;
-/// After a part the move rests so many times as long as the part took, so it has a fifth of the time at most.
-const REST_FACTOR: u32 = 4;
+/// After a part the move rests so many times as long as the cluster was busy with it, so it has an eighth of the time at most.
+const REST_FACTOR: u32 = 7;
 /// A part that waited for an election says nothing of the load.
 const REST_MAX: Duration = Duration::from_secs(1);
+/// Round trips that are remembered: enough that one of them met no queue, and so few that a leader who has gone far away is noticed.
+const ROUND_TRIPS: usize = 16;
 
-/// Rows a second at most.
+/// How far a group's quorum is: the shortest of the last round trips, which is the base delay of RFC 6817.
+#[derive(Debug, Default)]
+pub struct Distance(VecDeque<Duration>);
+
+impl Distance {
+    /// Takes note of a round trip to the quorum that carried nothing.
+    pub fn note(&mut self, round_trip: Duration) {
+        self.0.push_front(round_trip);
+        self.0.truncate(ROUND_TRIPS);
+    }
+
+    fn least(&self) -> Duration {
+        self.0.iter().min().copied().unwrap_or_default()
+    }
+}
+
+/// Of the entries to one group.
 #[derive(Debug, Clone, Copy)]
-pub struct Pace(u32);
+pub struct Pace {
+    /// Rows a second at most.
+    rate: u32,
+    /// What an entry spends on the wires, where it is in nobody's way.
+    travel: Duration,
+}
 
 impl Pace {
-    /// Of a rate, which is one at least.
-    pub fn of(rate: u32) -> Self {
-        Self(rate.max(1))
+    /// Of a rate, which is one at least; a group whose distance is not known counts as near.
+    pub fn of(rate: u32, distance: Option<&Distance>) -> Self {
+        Self { rate: rate.max(1), travel: distance.map(Distance::least).unwrap_or_default() }
     }
 
     /// Rows of one entry.
     pub fn rows(self) -> usize {
-        ((self.0 / PARTS_A_SECOND) as usize).clamp(PART_ROWS_MIN, PART_ROWS)
+        ((self.rate / PARTS_A_SECOND) as usize).clamp(PART_ROWS_MIN, PART_ROWS)
     }
 
     /// After so many rows, which took so long from being read to being applied.
     pub fn pause(self, rows: usize, took: Duration) -> Duration {
-        let rest = if rows == 0 { Duration::ZERO } else { took.saturating_mul(REST_FACTOR).min(REST_MAX) };
-        rest.max(Duration::from_secs(rows as u64) / self.0)
+        let busy = if rows == 0 { Duration::ZERO } else { took.saturating_sub(self.travel) };
+        busy.saturating_mul(REST_FACTOR).min(REST_MAX).max(Duration::from_secs(rows as u64) / self.rate)
     }
 }
 
@@ -41,24 +65,41 @@ mod tests {
 
     use super::*;
 
+    fn distance(round_trips: impl IntoIterator<Item = u64>) -> Distance {
+        let mut distance = Distance::default();
+        round_trips.into_iter().for_each(|ms| distance.note(Duration::from_millis(ms)));
+        distance
+    }
+
     #[test]
     fn parts_grow_with_the_rate_within_their_bounds() {
-        assert_eq!([0, 500, 2_000, 8_192, u32::MAX].map(|rate| Pace::of(rate).rows()), [16, 16, 62, 256, 256]);
+        assert_eq!([0, 2_000, 8_000, 32_768, u32::MAX].map(|rate| Pace::of(rate, None).rows()), [16, 16, 62, 256, 256]);
     }
 
     #[test]
     fn a_slow_cluster_slows_the_move_but_an_election_or_an_empty_slot_does_not() {
-        let pause = |rows, took| Pace::of(2_000).pause(rows, Duration::from_millis(took)).as_millis();
-        assert_eq!([pause(62, 2), pause(62, 30), pause(62, 2_500), pause(0, 30)], [31, 120, 1_000, 0]);
+        let pause = |rows, took| Pace::of(2_000, None).pause(rows, Duration::from_millis(took)).as_millis();
+        assert_eq!([pause(16, 1), pause(16, 30), pause(16, 2_500), pause(0, 30)], [8, 210, 1_000, 0]);
+    }
+
+    #[test]
+    fn a_far_quorum_is_not_taken_for_a_busy_one_nor_a_busy_one_for_a_far_one() {
+        let pause = |distance| Pace::of(2_000, Some(&distance)).pause(16, Duration::from_millis(65)).as_millis();
+        assert_eq!(pause(distance([64, 60, 90])), 35);
+        assert_eq!(pause(distance([64, 1, 90])), 448, "one round trip met no queue");
+        assert_eq!(pause(distance([1].into_iter().chain([60; ROUND_TRIPS]))), 35, "the leader has gone far away");
+        assert_eq!(pause(distance([200])), 8, "the rate still bounds");
     }
 
     proptest! {
         #[test]
-        fn neither_the_rate_nor_a_fifth_of_the_time_is_passed(rate in 1..100_000u32, rows in 1..=PART_ROWS, took in 0..=250u64) {
-            let took = Duration::from_millis(took);
-            let whole = took + Pace::of(rate).pause(rows, took);
+        fn neither_the_rate_nor_an_eighth_of_the_time_is_passed(
+            rate in 1..100_000u32, rows in 1..=PART_ROWS, busy in 0..=140u64, travel in 0..=200u64,
+        ) {
+            let took = Duration::from_millis(busy + travel);
+            let whole = took + Pace::of(rate, Some(&distance([travel]))).pause(rows, took);
             prop_assert!((whole + Duration::from_nanos(1)) * rate >= Duration::from_secs(rows as u64));
-            prop_assert!(took * 5 <= whole);
+            prop_assert!(Duration::from_millis(busy) * 8 <= whole);
         }
     }
 }

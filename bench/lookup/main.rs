@@ -7,6 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::HashMap;
 use std::fs;
+use std::hash::{BuildHasher, BuildHasherDefault, DefaultHasher};
 use std::io::Write;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
@@ -61,7 +62,7 @@ struct Args {
     /// asked for
     #[arg(long, default_value_t = 64)]
     owners: usize,
-    /// Where the index lies while it is measured; one of as many records that lies there is measured again, and not built
+    /// Where the index lies while it is measured; one of the same names that lies there is measured again, and not built
     #[arg(long, value_name = "DIR")]
     directory: Option<PathBuf>,
     /// Also writes names and questions as `kind TAB number TAB name`, for bench/lookup/peers
@@ -247,7 +248,12 @@ fn run(args: &Args) -> Result<Report, Failure> {
     let index = Index::open(Place::Directory(place.clone()), tables.clone())?;
     let begun = Instant::now();
     let records: HashMap<RecordId, &str> = listed.iter().enumerate().map(|(at, name)| (id_of(at), &**name)).collect();
-    let is_built = index.view().records() == listed.len() as u64;
+    // An index says which names it was built of by what it covers.
+    let of_these = BuildHasherDefault::<DefaultHasher>::new().hash_one((&listed, args.owners));
+    let is_built = index.covered() == of_these;
+    if !is_built {
+        index.clear()?;
+    }
     for (number, some) in listed.chunks(COMMIT).enumerate().filter(|_| !is_built) {
         let mut changes = Vec::with_capacity(some.len());
         for (at, name) in some.iter().enumerate() {
@@ -255,7 +261,7 @@ fn run(args: &Args) -> Result<Report, Failure> {
             let record = Arc::new(PreparedRecord::new(&lookout(name), &tables));
             changes.push(IndexChange::Put(id, record, labels_of(at % args.owners.max(1))?));
         }
-        index.write(&changes, number as u64 + 1)?;
+        index.write(&changes, if (number + 1) * COMMIT < listed.len() { 0 } else { of_these })?;
         if (number + 1) % 10 == 0 {
             eprintln!(
                 "portcullis-lookup: {} of {} records, {:.0} s",

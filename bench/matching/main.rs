@@ -271,7 +271,7 @@ impl<'a> Matcher<'a> {
 }
 
 /// What a name speaks with, by the names that `train/fit.py` knows. Bits are hundredths.
-fn features(query: &Query, lookout: &Lookout, scored: &Scored) -> Option<[(&'static str, i64); 22]> {
+fn features(query: &Query, lookout: &Lookout, scored: &Scored) -> Option<[(&'static str, i64); 28]> {
     let name = scored.name.as_ref()?;
     let (laid, copy) = (&name.alignment, name.copy);
     let born = query.birth_date.and_then(|asked| birth::best(asked, &lookout.birth_dates));
@@ -288,6 +288,12 @@ fn features(query: &Query, lookout: &Lookout, scored: &Scored) -> Option<[(&'sta
         ("family_left", laid.family_left.into()),
         ("asked_first_left", laid.asked_first_left.into()),
         ("held_first_left", laid.held_first_left.into()),
+        ("asked_last_left", laid.asked_last_left.into()),
+        ("held_last_left", laid.held_last_left.into()),
+        ("other_initial", (laid.asked_other_initial || laid.held_other_initial).into()),
+        ("loose_joins", laid.loose_joins.into()),
+        ("in_common", name.in_common.map_or(-1, i64::from)),
+        ("thing", (lookout.subject != SubjectKind::Person).into()),
         ("crossed", laid.crossed.into()),
         ("turns", laid.turns.into()),
         ("initials", laid.asked_initials.into()),

@@ -26,6 +26,13 @@ pub struct Met {
     pub likeness: Likeness,
 }
 
+impl Met {
+    /// Whether they met only when written together, or without a particle, and in another spelling as well.
+    pub(crate) fn is_loose_join(&self) -> bool {
+        self.likeness.how == How::Joined && self.likeness.cost > 0
+    }
+}
+
 /// Two names, laid beside each other.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Alignment {
@@ -44,6 +51,14 @@ pub struct Alignment {
     /// Whether the first word that carries the name met none: of the question, of the record.
     pub asked_first_left: bool,
     pub held_first_left: bool,
+    /// The same of the last one; of a record only where its family name is not known.
+    pub asked_last_left: bool,
+    pub held_last_left: bool,
+    /// Whether a name is left for which the other side has an initial that fits nothing: of the record, or else of the question.
+    pub held_other_initial: bool,
+    pub asked_other_initial: bool,
+    /// Words that met only when written together and misspelt.
+    pub loose_joins: u32,
     /// Whether one word met, which stands first in the one name and not in the other, both having more.
     pub crossed: bool,
     /// How unlikely the words that met are written so, together.
@@ -229,6 +244,11 @@ pub(crate) fn first(tokens: &[Token]) -> (usize, bool) {
     (places.next().unwrap_or(0), places.next().is_some())
 }
 
+/// The place of the last one.
+pub(crate) fn last(tokens: &[Token]) -> usize {
+    tokens.iter().rposition(|token| carries(tokens, token)).unwrap_or(0)
+}
+
 /// Adds initials, counts what is left and how often the order turns.
 fn finish(mut met: Vec<Met>, asked: &[Token], held: &[Token], family: u32) -> Alignment {
     let open =
@@ -276,6 +296,16 @@ fn finish(mut met: Vec<Met>, asked: &[Token], held: &[Token], family: u32) -> Al
     let ((asked_first, asked_more), (held_first, held_more)) = (first(asked), first(held));
     alignment.asked_first_left = open(&met, asked_first, |met| met.asked);
     alignment.held_first_left = open(&met, held_first, |met| met.held);
+    alignment.asked_last_left = open(&met, last(asked), |met| met.asked);
+    alignment.held_last_left = !known && open(&met, last(held), |met| met.held);
+    let initial_left =
+        |tokens: &[Token], part| (0..tokens.len()).any(|at| tokens[at].class == Class::Initial && open(&met, at, part));
+    alignment.held_other_initial =
+        initial_left(asked, |met| met.asked) && alignment.held_left > alignment.held_business;
+    alignment.asked_other_initial = !alignment.held_other_initial
+        && initial_left(held, |met| met.held)
+        && alignment.asked_left > alignment.asked_business;
+    alignment.loose_joins = met.iter().filter(|met| met.is_loose_join()).count() as u32;
     let crosses = |met: &&Met| (met.asked.0 == asked_first) != (met.held.0 == held_first);
     alignment.crossed = alignment.words == 1 && asked_more && held_more && in_full().any(crosses);
     alignment.cost = carried.iter().map(|met| met.likeness.cost).sum();

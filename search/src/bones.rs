@@ -3,8 +3,6 @@
 //!
 //! These only choose which words are compared (`pair.rs`); what the comparison says comes from the learned tables.
 
-use crate::normalise::TOKEN_CHARS_MAX;
-
 /// The folded form: doubled letters single, `ph` as `f`, `ou` and `oo` as `u`, `ee` and `y` as `i`, `ck`, `q` and most `c`
 /// as `k`, `h` after a consonant and before none but vowels away, `z` as `s`.
 pub fn fold(latin: &str) -> String {
@@ -51,17 +49,6 @@ pub fn bones(folded: &str) -> String {
     bones
 }
 
-/// Asks something of a folded word's bones, without keeping them.
-pub fn with_bones<T: Default>(folded: &str, ask: impl FnOnce(&str) -> T) -> T {
-    let mut own = [0; TOKEN_CHARS_MAX];
-    let mut length = 0;
-    for letter in letters_of_bones(folded.as_bytes()).take(TOKEN_CHARS_MAX) {
-        own[length] = letter;
-        length += 1;
-    }
-    std::str::from_utf8(&own[..length]).map(ask).unwrap_or_default()
-}
-
 fn letters_of_bones(folded: &[u8]) -> impl Iterator<Item = u8> {
     let mut last = 0;
     let bone = |letter: &u8| !vowel(*letter) && *letter != b'w';
@@ -87,7 +74,8 @@ fn letters_of_consonants(latin: &str) -> impl Iterator<Item = u8> {
     latin.bytes().filter(consonant).filter(move |letter| std::mem::replace(&mut last, *letter) != *letter)
 }
 
-fn vowel(letter: u8) -> bool {
+/// Whether a letter of `a` to `z` is one.
+pub fn vowel(letter: u8) -> bool {
     matches!(letter, b'a' | b'e' | b'i' | b'o' | b'u' | b'y')
 }
 

@@ -152,8 +152,7 @@ impl PreparedQuery {
 
     /// The likeliest slip by which the question may be a copy of a name with this print.
     pub(crate) fn may_copy(&self, held: Print) -> Option<Slip> {
-        let at = self.sums.binary_search_by_key(&held.sum, |(sum, _)| *sum).ok()?;
-        self.letters.as_ref()?.may_copy(held, self.sums[at].1)
+        self.originals.as_ref()?.may_have(held)
     }
 
     fn admits_name(&self, name: i32, date: Option<i32>) -> Option<Score> {

@@ -197,7 +197,7 @@ proptest! {
 
     #[test]
     fn who_scores_enough_is_a_candidate(
-        (asked, name) in two_names(), threshold in select(&[500_000, 600_000, 700_000, 700_000, 800_000][..]),
+        (asked, name) in two_names(), threshold in select(vec![THRESHOLD_COMPLETE.parts(), 100_000, 500_000, 600_000, 700_000, 700_000, 800_000]),
         dated in any::<bool>(), national in any::<bool>(), alias in proptest::option::of(name()), parted in any::<bool>(),
     ) {
         let query = Query {

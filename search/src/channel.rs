@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashMap;
 
 use crate::script::Script;
-use latin::{Latin, Step};
+use latin::{Latin, Profile};
 
 /// Joint costs of a letter too much, too few, another one, two that changed places: what no table explains is a typo.
 const INSERTED: u32 = 1_500;
@@ -35,6 +35,8 @@ const RUNS_MAX: usize = 12;
 /// The same for a script of which a letter is a syllable or a word: few letters, many readings.
 const READINGS_MAX: usize = 30;
 const SPELLINGS_WITHIN: u32 = 1_100;
+/// An `h` between vowels that are not written, which would else be taken for a part of the consonant before it: `Shehata`, `Bahadori`.
+const SPOKEN: u32 = 100;
 /// The longest runs of a pair.
 const SOURCE_RUN: usize = 6;
 const TARGET_RUN: usize = 2;
@@ -62,13 +64,15 @@ pub struct Target {
     /// What the letters from each place on cost at least, whatever they come from.
     rest: Box<[u32]>,
     /// Of a Latin word.
-    steps: Box<[Step]>,
+    profile: Option<Profile>,
 }
 
 /// The channel of one script.
 #[derive(Debug)]
 pub struct Channel {
     latin: bool,
+    /// Whether the script leaves short vowels unwritten.
+    abjad: bool,
     /// The letters of the script that the pairs know, numbered from 1; of Latin, `a` to `z` in their order.
     alphabet: BTreeMap<char, u16>,
     /// The runs of either side, numbered from 1.
@@ -95,6 +99,7 @@ impl Channel {
         let latin = script == Script::Latin;
         let mut channel = Self {
             latin,
+            abjad: matches!(script, Script::Arabic | Script::Hebrew),
             alphabet: if latin { ('a'..='z').zip(1..).collect() } else { BTreeMap::new() },
             sources: Runs::new(),
             targets: FxHashMap::default(),
@@ -162,7 +167,7 @@ impl Channel {
     }
 
     /// The likeliest Latin words that a word may stand for, in the form that a caller compares them by, each form once, the
-    /// likeliest first. For that alone: letters that nobody writes (vowels of Arabic) are not guessed.
+    /// likeliest first. For that alone: letters that nobody writes (vowels of Arabic) are not guessed, but around an `h`.
     pub fn spellings(&self, text: &str, form: impl Fn(&str) -> String) -> Vec<String> {
         let ends: Vec<usize> = text.char_indices().map(|(at, _)| at).chain([text.len()]).take(LETTERS_MAX).collect();
         let (most, tried) = if self.target_max == 1 { (READINGS_MAX, READINGS_MAX) } else { (SPELLINGS_MAX, RUNS_MAX) };
@@ -178,10 +183,14 @@ impl Channel {
                     let runs = self.stand_for.get(&text[ends[at]..ends[to]]).map_or(&[][..], Vec::as_slice);
                     let skipped = [("", REPLACED as u16)];
                     let runs = if runs.is_empty() && to == at + 1 { &skipped[..] } else { runs };
-                    for (latin, more) in runs.iter().take(tried) {
-                        let longer = format!("{so_far}{latin}");
+                    let longer = |(latin, more): &(&str, u16)| {
                         let cost = cost + u32::from(*more);
-                        let held = read[to].entry(form(&longer)).or_insert((cost, longer.clone()));
+                        let spoken = self.abjad && latin.starts_with('h');
+                        let spoken = spoken.then(|| (cost + SPOKEN, [&so_far, "a", latin, "a"].concat()));
+                        [(cost, [&so_far, *latin].concat())].into_iter().chain(spoken)
+                    };
+                    for (cost, longer) in runs.iter().take(tried).flat_map(longer) {
+                        let held = read[to].entry(form(&longer)).or_insert((u32::MAX, String::new()));
                         if cost < held.0 {
                             *held = (cost, longer);
                         }
@@ -256,8 +265,8 @@ impl Channel {
             }
             rest[from] = least;
         }
-        let steps = if self.latin { latin::steps(&letters, &runs) } else { Box::default() };
-        Target { letters, runs: runs.into(), rest: rest.into(), steps }
+        let profile = self.table.as_ref().and_then(|table| table.profile(&letters, &runs));
+        Target { letters, runs: runs.into(), rest: rest.into(), profile }
     }
 
     /// What it costs to write the one as the other; `None` beyond a limit.
@@ -271,8 +280,8 @@ impl Channel {
 
     /// The same of two Latin words, several times as fast: a question has it asked of a thousand words.
     pub fn cost_in_latin(&self, source: &str, target: &Target, limit: u32) -> Option<u32> {
-        match &self.table {
-            Some(table) => Some(table.cost(source.as_bytes(), &target.steps)).filter(|cost| *cost <= limit),
+        match self.table.as_ref().and_then(|table| table.cost(source.as_bytes(), target.profile.as_ref()?)) {
+            Some(cost) => Some(cost).filter(|cost| *cost <= limit),
             None => self.cost(&self.source(source), target, limit),
         }
     }

@@ -10,7 +10,7 @@ const ARTICLES: [&str; 26] = [
     "al", "el", "ul", "ur", "ud", "us", "ar", "ad", "as", "ash", "an", "az", "at", "il", "ol", "or", "er", "ed", "ez",
     "es", "аль", "ал", "ар", "эль", "эр", "ас",
 ];
-const SERVANT: [&str; 18] = [
+const SERVANT: [&str; 19] = [
     "abd",
     "abdul",
     "abdel",
@@ -20,6 +20,7 @@ const SERVANT: [&str; 18] = [
     "abdur",
     "abdus",
     "abdour",
+    "abdoor",
     "abder",
     "abdol",
     "abdool",

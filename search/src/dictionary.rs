@@ -12,7 +12,7 @@ use rustc_hash::FxHashMap;
 use crate::candidate::{self, Found};
 use crate::keys::{self, Key};
 use crate::normalise::{TOKEN_CHARS_MAX, Token};
-use crate::pair::{self, Glance, Shape};
+use crate::pair::{self, Asked, Shape};
 use crate::script::Script;
 use crate::sound::Marks;
 use crate::tables::{Class, Tables};
@@ -29,16 +29,15 @@ const BUCKET: usize = 4;
 /// The number of a word.
 pub type WordId = u32;
 
-/// A word with what takes long to find out; its text, its folded form and that of print, where there is another, and the bones
-/// of one of another script follow each other in `letters`.
+/// A word with what takes long to find out; its text, its folded form and that of print, where there is another, and its bones
+/// follow each other in `letters`.
 #[derive(Debug)]
-#[repr(align(32))]
 struct Known {
     from: u32,
     text: u8,
     folded: u8,
     in_print: u8,
-    /// Of a word of another script: all its bones, a blank after each.
+    /// All its bones, a blank after each.
     bones: u16,
     script: Script,
     class: Class,
@@ -46,7 +45,6 @@ struct Known {
     letters_rarity: u16,
     has_variants: bool,
     sounds: Marks,
-    glance: Glance,
 }
 
 /// The words of an index.
@@ -102,8 +100,7 @@ impl Dictionary {
         const { assert!(4 * TOKEN_CHARS_MAX <= u8::MAX as usize) };
         let (from, length) = (self.letters.len() as u32, |form: &str| form.len() as u8);
         // They take long to make, and each question that comes near would make them again.
-        let bones = if *script == Script::Latin { &[][..] } else { token.bones(tables) };
-        let bones: String = bones.iter().flat_map(|bones| [bones, " "]).collect();
+        let bones: String = token.bones(tables).iter().flat_map(|bones| [bones, " "]).collect();
         [text, folded, print, &bones].into_iter().for_each(|form| self.letters.push_str(form));
         self.words.push(Known {
             from,
@@ -117,7 +114,6 @@ impl Dictionary {
             letters_rarity: *letters_rarity,
             has_variants: !token.variants.is_empty(),
             sounds: *sounds,
-            glance: Glance::at(text, folded),
         });
         self.words.len() as WordId - 1
     }
@@ -151,22 +147,14 @@ impl Dictionary {
         found
     }
 
-    /// The same without those of which a glance says that they are not near to the word asked for. In a loop of its own, as
-    /// most of the time is spent waiting for memory.
-    pub fn found_near(&self, keys: &[Key], asked: &Token) -> Vec<WordId> {
-        let mut found = self.found(keys);
-        if asked.script == Script::Latin && asked.class.compared() {
-            let own = Glance::at(&asked.text, &asked.folded);
-            std::hint::black_box(found.iter().fold(0, |all, id| all ^ self.words[*id as usize].from));
-            found.retain(|id| {
-                let Known { script, class, in_print, has_variants, sounds, glance, .. } = self.words[*id as usize];
-                let latin = script == Script::Latin && class.compared();
-                let variant = has_variants && !asked.variants.is_empty();
-                let print = in_print > 0 || asked.print.is_some();
-                !latin || variant || print || asked.sounds.may_be_alike(sounds) || pair::may_be_near(own, glance)
-            });
-        }
-        found
+    /// Those of these words that may say more than [`pair::FAR_MAX`] to a Latin one of a question.
+    pub fn close(&self, words: &[WordId], asked: &Asked) -> Vec<WordId> {
+        self.fetch(words);
+        let is_close = |id: &WordId| {
+            let Known { script, rarity, .. } = self.words[*id as usize];
+            script != Script::Latin || u32::from(rarity) > pair::FAR_MAX && asked.is_close_to(self.shape(*id))
+        };
+        words.iter().copied().filter(is_close).collect()
     }
 
     /// Has the letters of words fetched together, as each by itself would be waited for.
@@ -179,12 +167,23 @@ impl Dictionary {
     }
 
     /// The forms of a word.
+    #[inline]
     fn shape(&self, id: WordId) -> Shape<'_> {
         let word = &self.words[id as usize];
         let (text, rest) = self.letters[word.from as usize..].split_at(word.text.into());
         let (folded, rest) = rest.split_at(word.folded.into());
-        let in_print = if word.in_print > 0 { &rest[..word.in_print.into()] } else { folded };
-        Shape { text, folded, in_print, rarity: word.rarity, has_variants: word.has_variants, sounds: word.sounds }
+        let (in_print, rest) = rest.split_at(word.in_print.into());
+        let in_print = if in_print.is_empty() { folded } else { in_print };
+        let bones = if word.script == Script::Latin { &rest[..usize::from(word.bones) - 1] } else { "" };
+        Shape {
+            text,
+            folded,
+            in_print,
+            bones,
+            rarity: word.rarity,
+            has_variants: word.has_variants,
+            sounds: word.sounds,
+        }
     }
 
     /// The word of a number.
@@ -228,8 +227,15 @@ impl Dictionary {
 pub struct Packed {
     /// Where each bucket begins.
     begins: Vec<u32>,
-    marks: Vec<u16>,
-    words: Vec<WordId>,
+    entries: Vec<Entry>,
+}
+
+/// Side by side, so that a bucket is one wait for memory.
+#[derive(Debug, Clone, Copy, Default)]
+#[repr(Rust, packed(2))]
+struct Entry {
+    mark: u16,
+    word: WordId,
 }
 
 impl Packed {
@@ -246,24 +252,24 @@ impl Packed {
             begins[at + 1] += begins[at];
         }
         let total = begins[buckets] as usize;
-        let (mut marks, mut numbers) = (vec![0; total], vec![0; total]);
+        let mut entries = vec![Entry::default(); total];
         let mut next = begins.clone();
         for id in words() {
             for key in keys_of(id) {
                 let place = &mut next[bucket(key, buckets)];
-                (marks[*place as usize], numbers[*place as usize]) = (mark(key), id);
+                entries[*place as usize] = Entry { mark: mark(key), word: id };
                 *place += 1;
             }
         }
-        Self { begins, marks, words: numbers }
+        Self { begins, entries }
     }
 
     /// Has the buckets of keys fetched together, as each by itself would be waited for.
     fn fetch(&self, keys: &[Key]) {
         let Some(buckets) = self.begins.len().checked_sub(1) else { return };
         let begins = keys.iter().map(|key| self.begins[bucket(*key, buckets)] as usize);
-        let firsts = begins.filter_map(|at| self.marks.get(at).zip(self.words.get(at)));
-        std::hint::black_box(firsts.fold(0, |all, (mark, word)| all ^ u32::from(*mark) ^ word));
+        let firsts = begins.filter_map(|at| self.entries.get(at));
+        std::hint::black_box(firsts.fold(0, |all, entry| all ^ entry.mark));
     }
 
     fn under(&self, key: Key, each: &mut impl FnMut(WordId)) {
@@ -272,11 +278,8 @@ impl Packed {
             return;
         }
         let bucket = bucket(key, buckets);
-        for at in self.begins[bucket] as usize..self.begins[bucket + 1] as usize {
-            if self.marks[at] == mark(key) {
-                each(self.words[at]);
-            }
-        }
+        let place = self.begins[bucket] as usize..self.begins[bucket + 1] as usize;
+        self.entries[place].iter().filter(|entry| entry.mark == mark(key)).for_each(|entry| each(entry.word));
     }
 }
 
@@ -336,7 +339,7 @@ mod tests {
         assert!(dictionary.packing(tables).is_none(), "a few more are not packed anew");
         for (text, id) in texts.iter().zip(0..) {
             assert_eq!(dictionary.number(text), Some(id), "{text}");
-            let misspelt = Token::of(&format!("{text}x"), tables);
+            let misspelt = Asked::new(Token::of(&format!("{text}x"), tables), false, tables);
             assert!(dictionary.found(&keys::of_asked(&misspelt, tables)).contains(&id), "{text}");
         }
     }
@@ -356,7 +359,7 @@ mod tests {
                     packed.pack(table);
                 }
             }
-            let keys = keys::of_asked(&Token::of(&asked, tables), tables);
+            let keys = keys::of_asked(&Asked::new(Token::of(&asked, tables), false, tables), tables);
             let near = |dictionary: &Dictionary| {
                 let own = |id: &WordId| {
                     let held = keys::of_held(&dictionary.token(*id, tables), tables);

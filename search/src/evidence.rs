@@ -68,6 +68,14 @@ impl Tally {
         });
     }
 
+    /// Makes it so many bits, on account of a field that was added.
+    pub fn amend(&mut self, field: &str, bits: i32) {
+        let Some(at) = self.evidence.iter().position(|part| part.field == field) else { return };
+        let before = self.score();
+        self.bits = bits;
+        self.evidence[at].weight += self.score().parts() as i32 - before.parts() as i32;
+    }
+
     /// The score and its parts.
     pub fn finish(self) -> (Score, Vec<Evidence>) {
         (self.so_far(), self.evidence)
@@ -78,7 +86,11 @@ impl Tally {
 pub fn name_note(found: &NameFound) -> String {
     let mut notes = match found.copy.filter(|_| found.told_as_copy) {
         Some(Copied { slip, turned, .. }) => {
-            let how = if slip == Slip::None { "the same letters" } else { "the same letters but for one slip" };
+            let how = match slip {
+                Slip::None => "the same letters",
+                Slip::Likely | Slip::Unlikely => "the same letters but for one slip",
+                Slip::Two => "the same letters but for two slips",
+            };
             [how].into_iter().chain(turned.then_some("other order")).collect()
         }
         None => of_words(&found.alignment),

@@ -129,7 +129,7 @@ fn by_words(
 
 /// The word of a record of which a word of the question says most, what it says, and whether they have a key in common.
 fn best_of<'a>(word: &Word, record: &'a PreparedRecord, tables: &Tables) -> Option<(&'a Token, u32, bool)> {
-    let asked = keys::of_asked(&word.asked.token, tables);
+    let asked = keys::of_asked(&word.asked, tables);
     let judge = |held: &'a Token| {
         let says = find(word, held, tables);
         let meets = says.bits > 0

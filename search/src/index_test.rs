@@ -440,6 +440,25 @@ fn what_is_put_in_after_the_index_was_emptied_stays() {
     assert_eq!(ids(index.candidates(&query(Some("john smith"), None, &tables), Sought::All)), [id(1)]);
 }
 
+/// The one word is a letter from the question's and dear, the other two likely slips and cheap.
+#[test]
+fn a_far_word_counts_beside_a_close_one_of_the_same_record() {
+    let (index, tables) = memory();
+    let name = Some("john kravdumzelix".to_string());
+    let query = PreparedQuery::new(&Query { name, threshold: Score::from_parts(700_000), ..Query::default() }, &tables);
+    let (mut changes, mut expected) = (Vec::new(), Vec::new());
+    for (n, close) in
+        (1..).zip(["kravdumzolix", "kravdumzalix", "kravdomzelix", "kravtumzelix", "krafdumzelix", "kravdumzeleix"])
+    {
+        let record = Arc::new(PreparedRecord::new(&lookout(&[close, "kravdunzelixe"], None), &tables));
+        expected.extend(candidate::most(&query, &record, &tables).map(|most| Candidate { id: id(n), most }));
+        changes.push(IndexChange::Put(id(n), record, level_one()));
+    }
+    index.write(&changes, 1).expect("writes");
+    assert!(!expected.is_empty());
+    assert_eq!(index.candidates(&query, Sought::All).expect("answers"), candidate::in_order(expected));
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { cases: 64, failure_persistence: None, ..ProptestConfig::default() })]
 

@@ -8,7 +8,7 @@ use model::number::{NumberForm, NumberKey, NumberKind};
 
 use crate::bones;
 use crate::normalise::Token;
-use crate::pair::{BONES_EDIT_FROM, BONES_FROM, CONSONANTS_FROM, CUT_FROM, NATIVE_EDIT_FROM, Shape, edits};
+use crate::pair::{Asked, BONES_EDIT_FROM, BONES_FROM, CONSONANTS_FROM, CUT_FROM, NATIVE_EDIT_FROM, Shape, edits};
 use crate::script::Script;
 use crate::sound::{self, SOUNDS_FROM};
 use crate::tables::Tables;
@@ -95,7 +95,7 @@ pub fn of_held(token: &Token, tables: &Tables) -> Vec<Key> {
 }
 
 /// The keys under which a word of a question is looked up, sorted.
-pub fn of_asked(token: &Token, tables: &Tables) -> Vec<Key> {
+pub fn of_asked(Asked { token, respelt, .. }: &Asked, tables: &Tables) -> Vec<Key> {
     let mut keys = vec![key(Kind::Text, &token.text)];
     if token.class.compared() {
         match token.script {
@@ -110,6 +110,7 @@ pub fn of_asked(token: &Token, tables: &Tables) -> Vec<Key> {
                 if token.text.len() >= CUT_FROM {
                     keys.push(key(Kind::Beginning, &token.text));
                 }
+                keys.extend(respelt.iter().map(|form| of_folded(form)));
                 // Held words of other scripts that may stand for this one.
                 keys.push(key(Kind::StandsFor, &token.bones(tables)[0]));
                 keys.push(key(Kind::StandsFor, &token.text));
@@ -214,10 +215,9 @@ pub fn is_number(term: &str) -> bool {
 }
 
 #[cfg(test)]
-pub mod tests {
+mod tests {
     use super::*;
     use crate::normalise::normalise;
-    use crate::pair::near;
     use proptest::prelude::*;
 
     fn token(word: &str) -> Token {
@@ -225,7 +225,7 @@ pub mod tests {
     }
 
     /// A word, and what it becomes by edits: where, which, and with which letter.
-    pub fn two_tokens(word: &str, edits: Vec<(usize, u8, u8)>) -> (Token, Token) {
+    fn two_tokens(word: &str, edits: Vec<(usize, u8, u8)>) -> (Token, Token) {
         let mut other = word.as_bytes().to_vec();
         for (at, edit, letter) in edits {
             let at = at % other.len().max(1);
@@ -239,9 +239,15 @@ pub mod tests {
         (token(word), token(&String::from_utf8(other).expect("ascii")))
     }
 
+    fn near(asked: &Token, held: &Token, tables: &Tables) -> bool {
+        crate::pair::near(&Asked::new(asked.clone(), false, tables), held, tables)
+    }
+
     fn found(asked: &Token, held: &Token) -> bool {
         let held = of_held(held, Tables::shared());
-        of_asked(asked, Tables::shared()).iter().any(|key| held.binary_search(key).is_ok())
+        of_asked(&Asked::new(asked.clone(), false, Tables::shared()), Tables::shared())
+            .iter()
+            .any(|key| held.binary_search(key).is_ok())
     }
 
     #[test]
@@ -250,6 +256,8 @@ pub mod tests {
             ("smith", "smyth"),
             ("mohammed", "muhammad"),
             ("zawahiri", "الظواهري"),
+            ("shehata", "شحاتة"),
+            ("bahadori", "بهادری"),
             ("wang", "王"),
             ("kim", "김"),
             ("lee", "이"),
@@ -257,6 +265,7 @@ pub mod tests {
             ("papadopoulos", "Παπαδόπουλος"),
             ("cohen", "כהן"),
             ("tanaka", "たなか"),
+            ("tsetung", "zedong"),
             ("christopher", "christo"),
             ("alexander", "aleksandr"),
         ] {
@@ -277,7 +286,9 @@ pub mod tests {
         #[test]
         fn words_that_are_near_are_found(a in "[a-d]{2,9}|[m-z]{2,12}", edits in proptest::collection::vec((0usize..12, 0u8..4, 0u8..26), 0..4)) {
             let (a, b) = two_tokens(&a, edits);
-            prop_assert!(!near(&a, &b, Tables::shared()) || a.text == b.text || (found(&a, &b) && found(&b, &a)), "{} {}", a.text, b.text);
+            for (a, b) in [(&a, &b), (&b, &a)] {
+                prop_assert!(!near(a, b, Tables::shared()) || found(a, b), "{} {}", a.text, b.text);
+            }
         }
 
         #[test]

@@ -18,7 +18,6 @@ use tantivy::{DocId, Searcher, TantivyError};
 use crate::birth::{self, Hint};
 use crate::bound::{self, Held};
 use crate::candidate::{self, Candidate, Found, Met};
-use crate::copy::Slip;
 use crate::dictionary::{Dictionary, WordId};
 use crate::index::IndexError;
 use crate::keys;
@@ -75,8 +74,8 @@ impl Lookup<'_> {
         let readings = query.readings.iter().map(|reading| Some((reading, near.meets(reading)?)));
         let readings: Vec<(&Reading, Vec<Meets>)> = readings.collect::<Option<_>>().ok_or(IndexError::GivenUp)?;
         let best_date = query.birth_date.map(|_| birth::GAIN_MAX);
-        let enough = |(sum, slip): &(u32, Slip)| query.admits_copy(*slip, best_date).map(|_| *sum);
-        let sums: Vec<u32> = query.sums.iter().filter_map(enough).collect();
+        let is_enough = |slip| query.admits_copy(slip, best_date).is_some();
+        let sums = query.originals.as_ref().map(|originals| originals.sums(is_enough)).unwrap_or_default();
         for (reader, segment, shown) in asked {
             let mut add = |record: DocId, most: Score| {
                 let side = match shown.has(record) {

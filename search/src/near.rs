@@ -7,7 +7,9 @@ use crate::bound::{self, Held};
 use crate::candidate::Found;
 use crate::dictionary::{Dictionary, WordId};
 use crate::keys;
+use crate::pair::FAR_MAX;
 use crate::prepared::PreparedQuery;
+use crate::script::Script;
 use crate::segment::{MANY_WORDS, Mark, Posting, Segment, mark};
 use crate::tables::Tables;
 use crate::words::{Reading, Word};
@@ -36,20 +38,28 @@ pub struct Near<'a> {
     pub waits: &'a dyn Fn() -> bool,
 }
 
+/// Which words near to one of the question may make a record a candidate that has nothing else for it, and no date.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Alone {
+    Any,
+    Close,
+    None,
+}
+
 /// A bit for each mark.
 struct Marks(Box<[u64; (1 << Mark::BITS) / 64]>);
 
 impl Marks {
-    fn new() -> Self {
-        Self(Box::new([0; _]))
+    /// Of words, and that of a record whose words are not told.
+    fn of<'a>(words: impl Iterator<Item = &'a WordId>) -> Self {
+        let mut bits = Box::new([0; _]);
+        let marks = words.map(|word| mark(*word)).chain([MANY_WORDS]);
+        marks.for_each(|mark| bits[usize::from(mark / 64)] |= 1 << (mark % 64));
+        Self(bits)
     }
 
     fn has(&self, mark: Mark) -> bool {
         self.0[usize::from(mark / 64)] >> (mark % 64) & 1 == 1
-    }
-
-    fn add(&mut self, mark: Mark) {
-        self.0[usize::from(mark / 64)] |= 1 << (mark % 64);
     }
 }
 
@@ -58,42 +68,57 @@ impl Near<'_> {
     pub fn meets(&self, reading: &Reading) -> Option<Vec<Meets>> {
         let mut all: Vec<Meets> = reading.words.iter().map(|word| self.in_other_ways(word)).collect();
         let near = reading.words.iter().map(|Word { asked, .. }| {
-            (self.waits)().then(|| self.dictionary.found_near(&keys::of_asked(&asked.token, self.tables), &asked.token))
+            (self.waits)().then(|| self.dictionary.found(&keys::of_asked(asked, self.tables)))
         });
         let mut near: Vec<Vec<WordId>> = near.collect::<Option<_>>()?;
-        let (mut any, mut twice) = (Marks::new(), Marks::new());
-        let apart = all.iter().flat_map(|meets| &meets.apart).flat_map(|(one, other)| one.iter().chain(other));
-        for id in near.iter().flatten().chain(apart).chain(all.iter().flat_map(|meets| &meets.initial)) {
-            let marks = if any.has(mark(*id)) { &mut twice } else { &mut any };
-            marks.add(mark(*id));
-        }
-        any.add(MANY_WORDS);
-        for (at, (near, meets)) in near.iter_mut().zip(&mut all).enumerate() {
+        // Of most words near to one nothing is left after comparing, so each that is done spares work for those after it.
+        let mut order: Vec<_> = (0..all.len()).map(|at| (self.alone(reading, at), near[at].len(), at)).collect();
+        order.sort_unstable();
+        for (alone, _, at) in order {
             (self.waits)().then_some(())?;
-            if !self.may_be_enough(reading, at) {
-                self.keep_accompanied(near, &any, &twice);
+            let mut own = std::mem::take(&mut near[at]);
+            if alone != Alone::Any && !own.is_empty() {
+                let apart = all.iter().flat_map(|meets| &meets.apart).flat_map(|(one, other)| one.iter().chain(other));
+                let initials = all.iter().flat_map(|meets| &meets.initial);
+                // A record that a close word makes a candidate is bounded by all of its words, so that one is company as well.
+                let close = if alone == Alone::Close {
+                    self.dictionary.close(&own, &reading.words[at].asked)
+                } else {
+                    Vec::new()
+                };
+                let others = Marks::of(near.iter().flatten().chain(apart).chain(initials).chain(&close));
+                self.keep_accompanied(&mut own, &others);
             }
-            self.dictionary.fetch(near);
-            let found = near.iter().map(|id| (*id, self.dictionary.find(*id, &reading.words[at], self.tables)));
-            meets.held = found.filter(|(_, found)| found.bits > 0).collect();
-            meets.held.sort_unstable_by_key(|(id, found)| (found.bits, *id));
+            self.dictionary.fetch(&own);
+            let found = own.iter().map(|id| (*id, self.dictionary.find(*id, &reading.words[at], self.tables)));
+            all[at].held = found.filter(|(_, found)| found.bits > 0).collect();
+            all[at].held.sort_unstable_by_key(|(id, found)| u64::from(found.bits) << WordId::BITS | u64::from(*id));
+            near[at] = all[at].held.iter().map(|(id, _)| *id).collect();
         }
         Some(all)
     }
 
-    /// Whether a record may be a candidate in which one word finds all that it can and no other anything, with no date for it.
-    fn may_be_enough(&self, reading: &Reading, at: usize) -> bool {
+    fn alone(&self, reading: &Reading, at: usize) -> Alone {
         let initial = |word: &Word| Found { initial: word.is_initial_of(u32::MAX), ..Found::default() };
         let mut found: Vec<Found> = reading.words.iter().map(initial).collect();
-        found[at].bits = reading.words[at].asked.token.rarity.into();
-        bound::most(reading, &found, Held::ANY, false) >= self.query.need(None)
+        let token = &reading.words[at].asked.token;
+        let mut is_enough = |bits| {
+            found[at].bits = bits;
+            bound::most(reading, &found, Held::ANY, false) >= self.query.need(None)
+        };
+        match is_enough(token.rarity.into()) {
+            false => Alone::None,
+            true if token.script == Script::Latin && !is_enough(FAR_MAX) => Alone::Close,
+            true => Alone::Any,
+        }
     }
 
-    /// Keeps the words that are met in two ways, and those of a record with another word that is met or a date that may speak for it.
-    fn keep_accompanied(&self, words: &mut Vec<WordId>, any: &Marks, twice: &Marks) {
+    /// Keeps the words that are among others, and those of a record with one of the others or a date that may speak for it.
+    fn keep_accompanied(&self, words: &mut Vec<WordId>, others: &Marks) {
         let born = Hint::of(self.query.birth_date.into_iter());
-        let more = |posting: &Posting| posting.company.iter().any(|mark| any.has(*mark)) || born.may_gain(posting.born);
-        let mut kept: Vec<bool> = words.iter().map(|word| twice.has(mark(*word))).collect();
+        let more =
+            |posting: &Posting| posting.company.iter().any(|mark| others.has(*mark)) || born.may_gain(posting.born);
+        let mut kept: Vec<bool> = words.iter().map(|word| others.has(mark(*word))).collect();
         for segment in &self.segments {
             // Lists, then their records are fetched together, as each by itself would be waited for.
             let lists: Vec<&[Posting]> = words.iter().map(|word| segment.postings(*word)).collect();

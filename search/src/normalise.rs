@@ -79,6 +79,12 @@ impl Token {
         })
     }
 
+    /// The bones of a Latin word; none of another.
+    pub(crate) fn latin_bones(&self) -> &str {
+        let bones = self.bones.0.get().filter(|_| self.script == Script::Latin);
+        bones.and_then(|bones| bones.first()).map_or("", |bones| bones)
+    }
+
     /// The token of a word that is in its form already.
     pub(crate) fn of(text: &str, tables: &Tables) -> Self {
         Self::new(text.to_string(), script_of(text), tables)

@@ -7,10 +7,12 @@
 
 use crate::bones;
 use crate::channel::Target;
+use crate::copy;
+use crate::distance::Pattern;
 use crate::normalise::Token;
 use crate::script::Script;
 use crate::sound::{self, Marks};
-use crate::tables::Tables;
+use crate::tables::{Class, Tables};
 
 /// A word that people write the same costs this, another spelling this beside the channel's cost: nine of ten are the same.
 const SAME: u32 = 30;
@@ -50,6 +52,17 @@ const SOUND: u32 = 200;
 const SOUND_LOSS: u32 = 400;
 const SOUND_COST: u32 = 800;
 
+/// What a word costs that another scheme of romanisation writes so (`schemes.rs`).
+const SCHEME: u32 = 500;
+/// A word that nobody is known to bear is a way of writing some other one: it costs so much at most where a habit or a scheme explains it, and
+/// for each likely slip that does.
+const STRANGE_HABIT: u32 = 100;
+const STRANGE_SLIP: u32 = 250;
+
+/// What a Latin word says at most that is not close ([`Asked::is_close_to`]): just too little, as one of two words, for the usual
+/// threshold. So most of them are never compared (`near.rs`).
+pub const FAR_MAX: u32 = 1_600;
+
 /// How two words agree.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum How {
@@ -80,13 +93,56 @@ pub struct Asked {
     target: Option<Target>,
     /// Made of neighbours: of which a word that is one of them is no beginning.
     joined: bool,
+    /// Whether it is a name in Latin letters, not made of neighbours, that nobody is known to bear.
+    pub strange: bool,
+    /// Its folded forms in other schemes.
+    pub respelt: Vec<String>,
+    /// Of its text, its folded form and its bones.
+    patterns: Box<[Pattern; 3]>,
+    sounds: [Vec<u8>; 2],
 }
 
 impl Asked {
     /// Prepares a word.
     pub fn new(token: Token, joined: bool, tables: &Tables) -> Self {
         let target = tables.channel(token.script).map(|channel| channel.target(&token.text));
-        Self { token, target, joined }
+        let is_name = token.script == Script::Latin && token.class == Class::Name && !joined;
+        let strange = is_name && !tables.is_borne(&token.text);
+        let respelt = if is_name { tables.schemes.respelt(&token.text) } else { Vec::new() };
+        let Shape { text, folded, bones, .. } = Shape::of(&token);
+        let patterns = Box::new([text, folded, bones].map(|form| Pattern::of(form.as_bytes())));
+        Self { sounds: sound::sounds(text), token, target, joined, strange, respelt, patterns }
+    }
+
+    /// Whether a Latin word is this one in another scheme.
+    pub fn is_respelt_as(&self, held: Shape<'_>) -> bool {
+        self.respelt.iter().any(|form| equal(form, held.folded))
+    }
+
+    /// Whether a Latin word is this one but for a few edits, or to a reader of print.
+    pub fn is_spelt_like(&self, held: Shape<'_>) -> bool {
+        let (own, [text, folded, _]) = (Shape::of(&self.token), &*self.patterns);
+        let edits = edits(own).min(edits(held));
+        folded.is_within(held.folded, edits)
+            || text.is_within(held.text, edits.min(1))
+            || equal(own.in_print, held.in_print)
+    }
+
+    /// Whether a Latin word is this one but for one edit of the folded form, or in another scheme.
+    pub fn is_close_to(&self, held: Shape<'_>) -> bool {
+        let [_, folded, _] = &*self.patterns;
+        folded.is_within(held.folded, 1) || self.is_respelt_as(held)
+    }
+
+    fn has_the_bones_of(&self, held: Shape<'_>) -> bool {
+        let (own, [.., bones]) = (Shape::of(&self.token), &*self.patterns);
+        own.folded.len().abs_diff(held.folded.len()) <= VOWELS_MORE
+            && match own.bones.len().min(held.bones.len()) {
+                ..BONES_FROM => false,
+                BONES_FROM => equal(own.bones, held.bones) && own.folded.as_bytes()[0] == held.folded.as_bytes()[0],
+                BONES_EDIT_FROM.. => bones.is_within(held.bones, 1),
+                _ => equal(own.bones, held.bones),
+            }
     }
 }
 
@@ -101,7 +157,7 @@ pub fn likeness(asked: &Asked, held: &Token, tables: &Tables) -> Option<Likeness
         return if compared { likeness_in_latin(asked, Shape::of(held), tables) } else { None };
     }
     if token.script == held.script {
-        let bits = evidence(token.rarity.into(), NATIVE_TYPO, held.rarity).filter(|_| near(token, held, tables))?;
+        let bits = evidence(token.rarity.into(), NATIVE_TYPO, held.rarity).filter(|_| near(asked, held, tables))?;
         return Some(Likeness { bits, how: How::Spelt, cost: NATIVE_TYPO });
     }
     // The channel is asked first, as bones of another script take longest.
@@ -117,7 +173,7 @@ pub fn likeness(asked: &Asked, held: &Token, tables: &Tables) -> Option<Likeness
         Some(target) if token.script == script => channel.cost(&source, target, limit),
         _ => channel.cost(&source, &channel.target(&held.text), limit),
     };
-    let cost = cost.filter(|_| near(token, held, tables));
+    let cost = cost.filter(|_| near(asked, held, tables));
     let cost = VARIANT + doubted(cheaper(cost, variant(token, Shape::of(held), tables))?);
     let bits = evidence(rarity, cost, other)?;
     Some(Likeness { bits, how: How::Script, cost: cost.saturating_sub(SCRIPT_USUAL) })
@@ -135,26 +191,29 @@ struct Nearness {
     alike: bool,
     /// One begins the other.
     cut: bool,
+    /// The same in another scheme.
+    respelt: bool,
     /// What the one costs as a known variant of the other.
     variant: Option<u32>,
     /// How many sounds they have, if they sound alike.
     sounds: Option<usize>,
 }
 
-/// The rule of nearness in Latin letters; bones last, as they take longest.
-fn nearness(asked: &Token, held: Shape<'_>, tables: &Tables) -> Option<Nearness> {
-    let (alike, cut) = (spelt_alike(Shape::of(asked), held), begins(&asked.text, held.text));
-    let variant = variant(asked, held, tables);
-    let sounds = asked.sounds.may_be_alike(held.sounds).then(|| sound::alike(&asked.text, held.text)).flatten();
-    let near = alike || cut || variant.is_some() || sounds.is_some();
-    let near = near || consonants_meet(&asked.text, held.text) || bones_meet(asked, held, tables);
-    near.then_some(Nearness { alike, cut, variant, sounds })
+/// The rule of nearness in Latin letters.
+fn nearness(asked: &Asked, held: Shape<'_>, tables: &Tables) -> Option<Nearness> {
+    let token = &asked.token;
+    let (alike, cut, respelt) = (asked.is_spelt_like(held), begins(&token.text, held.text), asked.is_respelt_as(held));
+    let variant = variant(token, held, tables);
+    let sounds = token.sounds.may_be_alike(held.sounds).then(|| sound::alike(&asked.sounds, held.text)).flatten();
+    let near = alike || cut || respelt || variant.is_some() || sounds.is_some();
+    let near = near || asked.has_the_bones_of(held) || consonants_meet(&token.text, held.text);
+    near.then_some(Nearness { alike, cut, respelt, variant, sounds })
 }
 
 /// What a Latin word says when it is met by another one, both of them compared.
 pub fn likeness_in_latin(asked: &Asked, held: Shape<'_>, tables: &Tables) -> Option<Likeness> {
     let token = &asked.token;
-    let Nearness { alike, cut, variant, sounds } = nearness(token, held, tables)?;
+    let Nearness { alike, cut, respelt, variant, sounds } = nearness(asked, held, tables)?;
     let channel = tables.channel(Script::Latin)?;
     let believed = u32::from(token.rarity);
     let rarity = believed + u32::from(token.letters_rarity).saturating_sub(believed) * LETTERS / 100;
@@ -164,7 +223,7 @@ pub fn likeness_in_latin(asked: &Asked, held: Shape<'_>, tables: &Tables) -> Opt
     let short = token.text.len().min(held.text.len()) <= SHORT && !one_sound;
     let short = if short { SHORT_COST } else { 0 };
     // One sound written by another habit is never dear, however seldom the classes had it.
-    let cost = cheaper(cost, one_sound.then_some(HABIT));
+    let cost = cheaper(cost, one_sound.then_some(HABIT).or(respelt.then_some(SCHEME)));
     let cost = cheaper(cost, variant).map(|cost| doubted(cost) + short).filter(|cost| *cost <= limit);
     let cut = Some(CUT + rarity.saturating_sub(believed.min(held.rarity.into()))).filter(|_| cut && !asked.joined);
     let (cost, how) = match (cost, cut) {
@@ -184,6 +243,14 @@ pub fn likeness_in_latin(asked: &Asked, held: Shape<'_>, tables: &Tables) -> Opt
         let bits = (sounds as u32 * SOUND).min(believed).min(held.rarity.into()).saturating_sub(SOUND_LOSS).min(most);
         let how = if likeness.cost > SOUND_COST && !alike && how == How::Spelt { How::Variant } else { how };
         likeness = Likeness { bits: bits.max(likeness.bits), how, cost: likeness.cost.min(SOUND_COST) };
+    }
+    if likeness.bits > FAR_MAX && !asked.is_close_to(held) {
+        likeness.bits = FAR_MAX;
+    }
+    if asked.strange {
+        let slips = || alike.then(|| copy::likely_slips(token.text.as_bytes(), held.text.as_bytes()))?;
+        let explained = (one_sound || respelt).then_some(STRANGE_HABIT).or_else(|| Some(slips()? * STRANGE_SLIP));
+        likeness.cost = likeness.cost.min(explained.unwrap_or(u32::MAX));
     }
     Some(likeness).filter(|likeness| likeness.bits > 0)
 }
@@ -230,6 +297,7 @@ pub struct Shape<'a> {
     pub text: &'a str,
     pub folded: &'a str,
     pub in_print: &'a str,
+    pub bones: &'a str,
     pub rarity: u16,
     pub has_variants: bool,
     pub sounds: Marks,
@@ -243,6 +311,7 @@ impl<'a> Shape<'a> {
             text: &token.text,
             folded: &token.folded,
             in_print,
+            bones: token.latin_bones(),
             rarity: token.rarity,
             has_variants,
             sounds: token.sounds,
@@ -261,12 +330,13 @@ pub fn edits(word: Shape<'_>) -> usize {
 }
 
 /// Whether two different words are compared at all.
-pub fn near(a: &Token, b: &Token, tables: &Tables) -> bool {
+pub fn near(asked: &Asked, b: &Token, tables: &Tables) -> bool {
+    let a = &asked.token;
     if !a.class.compared() || !b.class.compared() {
         return false;
     }
     match (a.script, b.script) {
-        (Script::Latin, Script::Latin) => nearness(a, Shape::of(b), tables).is_some(),
+        (Script::Latin, Script::Latin) => nearness(asked, Shape::of(b), tables).is_some(),
         (one, other) if one == other => spelt_alike_natively(&a.text, &b.text),
         _ if variant(a, Shape::of(b), tables).is_some() => true,
         (Script::Latin, Script::Han) => b.bones(tables).contains(&a.text),
@@ -275,104 +345,6 @@ pub fn near(a: &Token, b: &Token, tables: &Tables) -> bool {
         (_, Script::Latin) => stands_for(a, b, tables),
         _ => false,
     }
-}
-
-/// Whether two Latin words are the same but for a few edits, or to a reader of print.
-pub(crate) fn spelt_alike(a: Shape<'_>, b: Shape<'_>) -> bool {
-    let edits = edits(a).min(edits(b));
-    within(a.folded, b.folded, edits) || within(a.text, b.text, edits.min(1)) || equal(a.in_print, b.in_print)
-}
-
-/// A bit for each letter of a word; digits share theirs with letters.
-fn letters(word: &str) -> u32 {
-    word.bytes().fold(0u32, |bits, letter| bits | 1 << (letter & 31))
-}
-
-/// What a glance at a Latin word sees, kept beside a word so that most of those that are not near are never looked at.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct Glance {
-    /// A bit for each letter of the text and of its folded form.
-    letters: u32,
-    folded: u32,
-    text_length: u8,
-    folded_length: u8,
-    /// Bones of the folded form.
-    bones: u8,
-}
-
-impl Glance {
-    /// At a word of the length that a token may have.
-    pub fn at(text: &str, folded: &str) -> Self {
-        let bones = bones::with_bones(folded, |own| own.len() as u8);
-        let (text_length, folded_length) = (text.len() as u8, folded.len() as u8);
-        Self { letters: letters(text), folded: letters(folded), text_length, folded_length, bones }
-    }
-}
-
-/// Whether two different Latin words may be near that are no known variants, nor alike in sound or print: `false` is sure.
-pub fn may_be_near(a: Glance, b: Glance) -> bool {
-    let text_apart = a.text_length.abs_diff(b.text_length);
-    let folded_apart = a.folded_length.abs_diff(b.folded_length);
-    let (text_differs, differs) = (a.letters ^ b.letters, a.folded ^ b.folded);
-    // An edit changes at most two of the letters that a word has.
-    let spelt = folded_apart <= 2 && differs.count_ones() <= 4 || text_apart <= 1 && text_differs.count_ones() <= 2;
-    let bones_differ = (differs & CONSONANTS).count_ones();
-    let bones = match a.bones.min(b.bones) {
-        ..2 => false,
-        2..5 => a.bones == b.bones && bones_differ == 0,
-        5.. => a.bones.abs_diff(b.bones) <= 1 && bones_differ <= 2,
-    };
-    let bones = bones && usize::from(folded_apart) <= VOWELS_MORE;
-    let consonants = text_differs & !VOWELS == 0 && usize::from(text_apart) <= VOWELS_MORE;
-    let shared = a.letters & b.letters;
-    let begins =
-        usize::from(a.text_length.min(b.text_length)) >= CUT_FROM && (shared == a.letters || shared == b.letters);
-    spelt || bones || consonants || begins
-}
-
-/// Letters that are no consonants as a word is written.
-const VOWELS: u32 =
-    1 << (b'a' & 31) | 1 << (b'e' & 31) | 1 << (b'i' & 31) | 1 << (b'o' & 31) | 1 << (b'u' & 31) | 1 << (b'y' & 31);
-
-/// Letters that are bones.
-const CONSONANTS: u32 = {
-    let (mut bits, mut letter) = (u32::MAX, 0);
-    while letter < 7 {
-        bits &= !(1 << (b"aeiouyw"[letter] & 31));
-        letter += 1;
-    }
-    bits
-};
-
-fn within(a: &str, b: &str, edits: usize) -> bool {
-    if a.len().abs_diff(b.len()) > edits {
-        return false;
-    }
-    // An edit changes at most two of the letters that a word has. This spares most of the distances.
-    equal(a, b)
-        || edits > 0 && (letters(a) ^ letters(b)).count_ones() as usize <= 2 * edits && distance_within(a, b, edits)
-}
-
-/// Whether letters of `a` to `z` added, left out, replaced or swapped with their neighbour, each place once, are so many at most.
-/// A column of the usual table is two numbers here, its steps up and down (Hyyrö's algorithm).
-fn distance_within(a: &str, b: &str, edits: usize) -> bool {
-    if !(1..=u32::BITS as usize).contains(&a.len()) {
-        return strsim::osa_distance(a, b) <= edits;
-    }
-    let mut places = [0u32; 32];
-    a.bytes().enumerate().for_each(|(at, letter)| places[usize::from(letter & 31)] |= 1 << at);
-    let (last, mut distance) = (a.len() - 1, a.len() as u32);
-    let (mut up, mut down, mut diagonal, mut before) = (u32::MAX, 0, 0u32, 0);
-    for letter in b.bytes() {
-        let same = places[usize::from(letter & 31)];
-        let swapped = (!diagonal & same) << 1 & before;
-        diagonal = ((same & up).wrapping_add(up) ^ up) | same | down | swapped;
-        let (more, less) = (down | !(diagonal | up), diagonal & up);
-        distance = distance + (more >> last & 1) - (less >> last & 1);
-        let more = more << 1 | 1;
-        (up, down, before) = (less << 1 | !(diagonal | more), more & diagonal, same);
-    }
-    distance as usize <= edits
 }
 
 /// One edit in words of four letters and more of another script.
@@ -400,22 +372,6 @@ fn consonants_meet(a: &str, b: &str) -> bool {
     a.len().abs_diff(b.len()) <= VOWELS_MORE && bones::same_consonants(a, b, CONSONANTS_FROM)
 }
 
-fn bones_meet(a: &Token, b: Shape<'_>, tables: &Tables) -> bool {
-    let [one] = a.bones(tables) else { return false };
-    let folded = (a.folded.as_bytes(), b.folded.as_bytes());
-    if folded.0.len().abs_diff(folded.1.len()) > VOWELS_MORE {
-        return false;
-    }
-    bones::with_bones(b.folded, |other| match one.len().min(other.len()) {
-        ..BONES_FROM => false,
-        2 => **one == *other && folded.0[0] == folded.1[0],
-        BONES_EDIT_FROM.. => {
-            **one == *other || (one.len().abs_diff(other.len()) <= 1 && distance_within(one, other, 1))
-        }
-        _ => **one == *other,
-    })
-}
-
 /// Whether one Latin word is the beginning of the other.
 fn begins(a: &str, b: &str) -> bool {
     a.len().min(b.len()) >= CUT_FROM && a.bytes().zip(b.bytes()).all(|(a, b)| a == b)
@@ -429,7 +385,6 @@ pub(crate) fn equal(a: &str, b: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::keys::tests::two_tokens;
     use crate::normalise::normalise;
     use proptest::prelude::*;
 
@@ -455,22 +410,6 @@ mod tests {
     }
 
     proptest! {
-        #[test]
-        fn who_is_near_is_not_taken_for_far(a in "[acehiorsuyz]{1,8}|[a-z]{3,10}|(ca|ch|ph|th|oo|ou|ck|ee|sz|dj|cc){1,4}[a-z]{0,2}", edits in proptest::collection::vec((0usize..12, 0u8..4, 0u8..26), 0..3)) {
-            let (a, b) = two_tokens(&a, edits);
-            let known = a.sounds.may_be_alike(b.sounds) || a.print.is_some() || b.print.is_some() || variant(&a, Shape::of(&b), Tables::shared()).is_some();
-            if near(&a, &b, Tables::shared()) && !known {
-                let glance = |token: &Token| Glance::at(&token.text, &token.folded);
-                prop_assert!(may_be_near(glance(&a), glance(&b)), "{} {}", a.text, b.text);
-            }
-        }
-
-        #[test]
-        fn few_edits_are_told_as_the_whole_distance_tells_them(a in "[ab]{0,9}|[a-e]{0,9}", b in "[ab]{0,9}|[a-e]{0,9}", edits in 1usize..3) {
-            let distance = strsim::osa_distance(&a, &b);
-            prop_assert_eq!(distance_within(&a, &b, edits), distance <= edits);
-        }
-
         #[test]
         fn a_word_says_most_when_it_is_the_same(a in "[a-z]{2,12}", b in "[a-z]{2,12}") {
             prop_assert!(bits(&a, &b) <= bits(&a, &a));

@@ -8,11 +8,11 @@ use model::number::{Number, NumberKey};
 use model::screen::Query;
 
 use crate::compounds;
-use crate::copy::{Letters, Print, Slip};
+use crate::copy::{Letters, Originals, Print};
 use crate::normalise::{TOKENS_MAX, Token, letters, normalise, readings};
 use crate::score;
 use crate::tables::Tables;
-use crate::words::Reading;
+use crate::words::{Kind, Reading};
 
 /// A question, ready to be compared with records.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -20,11 +20,9 @@ pub struct PreparedQuery {
     /// The ways in which the name is read; none without a name.
     pub(crate) readings: Vec<Reading>,
     /// Of a name in Latin letters.
-    pub(crate) letters: Option<Letters>,
+    pub(crate) originals: Option<Originals>,
     /// See [`rarity`].
     pub(crate) rarity: u32,
-    /// The sums of the names of which it may be a copy.
-    pub(crate) sums: Vec<(u32, Slip)>,
     /// Hundredths of a bit that a hit needs at least, and what the nationality may add to them.
     pub(crate) enough: i32,
     pub(crate) country_most: i32,
@@ -42,11 +40,14 @@ impl PreparedQuery {
         let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
         let number_keys = numbers.iter().flat_map(Number::keys).collect();
         let readings: Vec<Reading> = read.map(|tokens| Reading::new(tokens, tables)).collect();
-        let (enough, country_most) = (score::enough(query.threshold), score::country_most(query));
-        let letters = query.name.as_deref().and_then(letters);
-        let sums = letters.as_ref().map(Letters::sums).unwrap_or_default();
+        let is_strange = readings
+            .iter()
+            .flat_map(|reading| &reading.words)
+            .any(|word| word.kind == Kind::Single && word.asked.strange);
+        let originals = query.name.as_deref().and_then(letters).map(|letters| Originals::of(letters, is_strange));
+        let (enough, country_most) = (score::enough(query.threshold, originals.is_some()), score::country_most(query));
         let (rarity, birth_date) = (readings.first().map_or(0, |reading| rarity(&reading.tokens)), query.birth_date);
-        Self { enough, country_most, birth_date, readings, letters, rarity, sums, numbers, number_keys }
+        Self { enough, country_most, birth_date, readings, originals, rarity, numbers, number_keys }
     }
 
     /// The keys of the numbers asked for: whoever has one of them is scored. At most `number::KEYS_MAX` a number.

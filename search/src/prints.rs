@@ -13,6 +13,8 @@ pub struct Prints {
     prints: Vec<(Print, DocId)>,
     /// Where each bucket begins, and where the last one ends.
     begins: Vec<u32>,
+    /// For each bucket, two bits for each of its sums: of the thousands that a question asks for, nearly all are of no name.
+    filter: Vec<u32>,
 }
 
 impl Prints {
@@ -25,7 +27,9 @@ impl Prints {
         let mut begins = vec![0; buckets + 1];
         prints.iter().for_each(|(print, _)| begins[bucket(print.sum, buckets) + 1] += 1);
         (0..buckets).for_each(|at| begins[at + 1] += begins[at]);
-        Self { prints, begins }
+        let mut filter = vec![0; buckets];
+        prints.iter().for_each(|(print, _)| filter[bucket(print.sum, buckets)] |= marks(print.sum));
+        Self { prints, begins, filter }
     }
 
     /// The records with a name that has one of these sums, each with its print.
@@ -34,14 +38,19 @@ impl Prints {
             let at = bucket(*sum, self.begins.len() - 1);
             (*sum, &self.prints[self.begins[at] as usize..self.begins[at + 1] as usize])
         };
+        let may_be_here = |sum: &&u32| !self.filter[bucket(**sum, self.filter.len())] & marks(**sum) == 0;
         // Buckets, then their prints are fetched together, as each by itself would be waited for.
-        let buckets: Vec<_> = sums.iter().map(of_sum).collect();
+        let buckets: Vec<_> = sums.iter().filter(may_be_here).map(of_sum).collect();
         let firsts = buckets.iter().map(|(_, prints)| prints.first().map_or(0, |(_, record)| *record));
         std::hint::black_box(firsts.fold(0, |all, record| all ^ record));
         buckets.into_iter().flat_map(|(sum, prints)| {
             prints.iter().filter(move |(print, _)| print.sum == sum).map(|(print, record)| (*record, *print))
         })
     }
+}
+
+fn marks(sum: u32) -> u32 {
+    1 << (sum % u32::BITS) | 1 << (sum / u32::BITS % u32::BITS)
 }
 
 fn bucket(sum: u32, buckets: usize) -> usize {

@@ -5,12 +5,12 @@
 //! Pure and in whole numbers. Assumes that `prepared` and `record` were made from `query` and `lookout` with these tables.
 
 use model::date::BirthDate;
-use model::lookout::{CountryRole, DocumentState, Lookout, NameKind};
+use model::lookout::{CountryRole, DocumentState, Lookout, NameKind, SubjectKind};
 use model::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE};
 
 use crate::align::{Alignment, JOINED, Known, Met, align};
 use crate::birth;
-use crate::copy::{Letters, Slip};
+use crate::copy::Slip;
 use crate::evidence::{Field, Tally, name_note};
 use crate::normalise::Token;
 use crate::numbers;
@@ -30,42 +30,51 @@ const COUNTRY_OTHER: i32 = -100;
 /// Hundredths: words of one name are not independent, so together they say less than their sum.
 pub(crate) const WORDS: i64 = 57;
 /// Each bit that the words which met cost, in hundredths.
-pub(crate) const COST: i64 = 13;
+pub(crate) const COST: i64 = 14;
 const TURN: i32 = -285;
 const WEAK: i32 = -100;
 /// An initial of the question that fits, beside what it says among the words. One of the record fits too many.
 pub(crate) const INITIAL_FITS: i32 = 160;
 /// A name that met none, of the question and of the record, by how many did: one, two, more; a word of many firms that met
 /// none says nothing. The bound (`bound.rs`) needs the first of them in rising order and the second in falling order.
-pub(crate) const ASKED_LEFT: [i32; 3] = [-145, -110, -55];
-pub(crate) const HELD_LEFT: [i32; 3] = [-55, -135, -250];
+pub(crate) const ASKED_LEFT: [i32; 3] = [-145, -95, -30];
+pub(crate) const HELD_LEFT: [i32; 3] = [-55, -130, -220];
 /// The family name of the record, where it is known, is not among what was asked.
-const FAMILY_LEFT: [i32; 3] = [-105, -130, 0];
+const FAMILY_LEFT: [i32; 3] = [-90, -110, 0];
 /// Names lose and gain words in the middle and at the end: whose first word differs is somebody's brother.
 pub(crate) const ASKED_FIRST_LEFT: [i32; 3] = [0, -210, -210];
-const HELD_FIRST_LEFT: i32 = -85;
+const HELD_FIRST_LEFT: i32 = -120;
+/// The last word of a person is mostly the family name: of the question, and of a record that does not say which that is.
+const ASKED_LAST_LEFT: [i32; 3] = [0, -45, -45];
+const HELD_LAST_LEFT: [i32; 3] = [0, -90, -90];
+/// An initial of a person that fits no word, though one is left.
+const OTHER_INITIAL: i32 = -95;
+/// Of two words written together something is always near to some word.
+const LOOSE_JOIN: i32 = -185;
 /// The one word that met is a given name here and none there.
-const CROSSED: i32 = -125;
+const CROSSED: i32 = -160;
 /// Words left that count at most.
 pub(crate) const LEFT_MAX: u32 = 6;
 /// A company of one name and a person who bears it: `IGNATIA LLC` is no Ignatia Daniels.
 const COMPANY: i32 = -175;
+/// The same of one word of a vessel, or of a firm without a legal form.
+const THING: i32 = -65;
 /// Each word of both names met its like.
-pub(crate) const WHOLE: i32 = 120;
+pub(crate) const WHOLE: i32 = 130;
 /// Such a name is a hit at the usual threshold however frequent its words are, the more so the more letters it has and the
 /// less unlikely it is written: hundredths of a bit, for each letter beyond the fourth, and lost for each bit of cost. One
 /// word alone is no name of a person but by chance.
 const WHOLE_LEAST: i32 = 805;
 const WHOLE_LETTER: i32 = 30;
 const WHOLE_LETTERS: std::ops::Range<u32> = 4..13;
-const WHOLE_COST: i32 = 35;
+const WHOLE_COST: i32 = 32;
 /// Lost for each turn of the order.
 const WHOLE_TURN: i32 = -80;
 /// What a word may cost without a loss.
 const WHOLE_SPELLING: u32 = 100;
-/// What a copy says at least (`copy.rs`): without a slip, with a likely and with another one; so much more for each letter beyond
+/// What a copy says at least (`copy.rs`): without a slip, with a likely one, with two, with another; so much more for each letter beyond
 /// the fourth, and in hundredths for each bit that the name is rarer than a frequent one; less where it begins at another word.
-const COPY: [i32; 3] = [1_030, 780, 420];
+const COPY: [i32; 4] = [1_090, 840, 660, 420];
 const COPY_LETTER: i32 = 48;
 const COPY_LETTERS: std::ops::Range<u32> = 4..16;
 const COPY_RARITY: i32 = 19;
@@ -79,6 +88,11 @@ const COPY_COST: u32 = 2;
 const BROKEN: u32 = 2_000;
 /// What names say that have nothing in common.
 const NOTHING: i32 = -300;
+/// Below so much, which no usual threshold takes for a hit, many records share one word with the question and nothing else. They are moved
+/// towards it by the hundredths of letters that they have in common beyond the usual, up to the most, and away by those that they lack.
+const RANKED_BELOW: i32 = 500;
+const IN_COMMON_USUAL: u32 = 40;
+const IN_COMMON_MAX: u32 = 90;
 /// What a date may add beyond what the name says: beside an unlikely name it is chance.
 const DATE_BEYOND: i32 = 1_200;
 
@@ -104,6 +118,8 @@ pub struct NameFound {
     pub weak: bool,
     pub alignment: Alignment,
     pub copy: Option<Copied>,
+    /// Hundredths of their letters that the question has in common with a name of the record at most, where these are Latin ones.
+    pub in_common: Option<u32>,
     /// Whether it is told as that copy: it says more so, and its words do not show it.
     pub(crate) told_as_copy: bool,
     /// Hundredths of a bit that it says.
@@ -153,13 +169,24 @@ pub(crate) fn scaled(bits: i32) -> Score {
     Score::from_parts(from + ((i64::from(to - from) * i64::from(bits - low)) / i64::from(high - low)) as u32)
 }
 
-/// Hundredths of a bit from which a score is a hit.
-pub(crate) fn enough(threshold: Score) -> i32 {
+/// What evidence becomes by the letters that two names have in common; never less for more of either.
+fn ranked(bits: i32, in_common: u32) -> i32 {
+    let beyond = in_common.min(IN_COMMON_MAX) as i32 - IN_COMMON_USUAL as i32;
+    bits + (RANKED_BELOW - bits).max(0) * beyond / 100
+}
+
+/// The most that it may become; letters are compared of questions in Latin ones alone.
+fn ranked_most(bits: i32, in_latin: bool) -> i32 {
+    if in_latin { ranked(bits, IN_COMMON_MAX) } else { bits }
+}
+
+/// Hundredths of a bit from which a score may be a hit.
+pub(crate) fn enough(threshold: Score, in_latin: bool) -> i32 {
     let threshold = threshold.max(THRESHOLD_COMPLETE);
-    let (mut low, mut high) = (NOTHING, 200_000);
+    let (mut low, mut high) = (2 * NOTHING - RANKED_BELOW, 200_000);
     while low < high {
         let middle = low + (high - low) / 2;
-        if scaled(middle) >= threshold { high = middle } else { low = middle + 1 }
+        if scaled(ranked_most(middle, in_latin)) >= threshold { high = middle } else { low = middle + 1 }
     }
     low
 }
@@ -183,21 +210,22 @@ impl PreparedQuery {
 
     /// The highest score of a record of which the name says so much at most.
     pub(crate) fn most_with(&self, name: i32, date: Option<i32>) -> Score {
-        scaled(name + date.map_or(0, |gain| gain.min(date_most(name))) + self.country_most)
+        let bits = name + date.map_or(0, |gain| gain.min(date_most(name))) + self.country_most;
+        scaled(ranked_most(bits, self.originals.is_some()))
     }
 
     /// What it says at most that the question is such a copy of a name, as long as no date speaks against it.
     pub(crate) fn copy_most(&self, slip: Slip) -> i32 {
-        let letters = self.letters.as_ref().map_or(0, Letters::count);
+        let letters = self.originals.as_ref().map_or(0, |originals| originals.letters.count());
         Copied { slip, turned: false, letters, rarity: self.rarity }.most()
     }
 
     /// How the question is a copy of a name.
     fn copy_of(&self, name: &PreparedName) -> Option<Copied> {
-        let (asked, held) = self.letters.as_ref().zip(name.letters.as_ref())?;
-        let (slip, turned) = asked.copy_of(held)?;
+        let (asked, held) = self.originals.as_ref().zip(name.letters.as_ref())?;
+        let (slip, turned) = asked.slip_from(held)?;
         let rarity = self.rarity.min(rarity(&name.tokens) + if slip == Slip::None { 0 } else { SLIP_RARITY });
-        Some(Copied { slip, turned, letters: asked.count().min(held.count()), rarity })
+        Some(Copied { slip, turned, letters: asked.letters.count().min(held.count()), rarity })
     }
 }
 
@@ -274,6 +302,9 @@ impl<'a> Scorer<'a> {
                 );
             }
             nationality(query, lookout, &mut tally);
+            if let Some(in_common) = name.as_ref().and_then(|name| name.in_common).filter(|_| !by_number) {
+                tally.amend("name", ranked(tally.bits(), in_common));
+            }
         }
         let (score, evidence) = tally.finish();
         Scored { score, evidence, name, document_state }
@@ -290,17 +321,31 @@ impl<'a> Scorer<'a> {
         let asked = self.query.name.as_ref()?;
         let mut best: Option<NameFound> = None;
         let counts = |name: &PreparedName| !(self.query.without_weak_aliases && name.kind == NameKind::WeakAlias);
+        let in_common =
+            |name: &PreparedName| Some(self.prepared.originals.as_ref()?.letters.in_common(name.letters.as_ref()?));
+        let in_common = record.names.iter().filter(|name| counts(name)).filter_map(in_common).max();
+        let is_person = lookout.subject == SubjectKind::Person;
         for (at, (reading, known)) in self.prepared.readings.iter().zip(&mut self.known).enumerate() {
             for (prepared, name) in record.names.iter().enumerate().filter(|(_, name)| counts(name)) {
                 let (alignment, weak) = (align(reading, name, known, self.tables), name.kind == NameKind::WeakAlias);
-                let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, conflict));
+                let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, is_person, conflict));
                 let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
                 let told_as_copy = as_copy > by_words && alignment.whole.is_none();
                 let bits = as_copy.max(by_words).map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
                 // The first of equals, in the order of the record.
                 if best.as_ref().is_none_or(|best| bits > best.bits) {
                     let name = name.name.into();
-                    best = Some(NameFound { name, reading: at, prepared, weak, alignment, copy, told_as_copy, bits });
+                    best = Some(NameFound {
+                        name,
+                        reading: at,
+                        prepared,
+                        weak,
+                        alignment,
+                        copy,
+                        in_common,
+                        told_as_copy,
+                        bits,
+                    });
                 }
             }
         }
@@ -322,22 +367,26 @@ impl<'a> Scorer<'a> {
 
 /// What the laid out name says, if a word met: initials and particles alone are chance. A whole one says at least so much as
 /// long as no date speaks against it.
-fn by_words(alignment: &Alignment, conflict: bool) -> Option<i32> {
+fn by_words(alignment: &Alignment, is_person: bool, conflict: bool) -> Option<i32> {
     let met = (alignment.words as usize).checked_sub(1)?.min(2);
     let left = |count: u32, each: [i32; 3]| each[met] * count.min(LEFT_MAX) as i32;
     let turns = alignment.turns.min(2) as i32;
+    let (asked, held) = left_bits(alignment, is_person);
     let against = [
         (alignment.family_left, FAMILY_LEFT[met]),
         (alignment.asked_first_left, ASKED_FIRST_LEFT[met]),
         (alignment.held_first_left, HELD_FIRST_LEFT),
+        (!is_person && !alignment.company && alignment.asked_left > 0 && met == 0, THING),
         (alignment.crossed, CROSSED),
         (alignment.company && alignment.asked_left > 0, COMPANY),
     ];
     let bits = counted(alignment.total) - (i64::from(alignment.cost) * COST / 100) as i32
         + TURN * turns
+        + LOOSE_JOIN * alignment.loose_joins as i32
         + INITIAL_FITS * alignment.asked_initials as i32
         + left(alignment.asked_left - alignment.asked_business, ASKED_LEFT)
         + left(alignment.held_left - alignment.held_business, HELD_LEFT)
+        + (asked.last + asked.other_initial + held.last + held.other_initial)
         + against.iter().filter(|(holds, _)| *holds).map(|(_, bits)| bits).sum::<i32>();
     Some(match alignment.whole {
         Some(_) if conflict => bits + WHOLE,
@@ -358,7 +407,7 @@ pub(crate) fn whole_least(cost: u32, words: u32, letters: u32) -> i32 {
 pub(crate) fn met_bits(met: &Met, asked: &Token, carries: bool) -> i32 {
     let fits = if met.likeness.how == How::Initial && asked.class == Class::Initial { INITIAL_FITS } else { 0 };
     let cost = if carries { (i64::from(met.likeness.cost) * COST / 100) as i32 } else { 0 };
-    counted(met.likeness.bits) + fits - cost
+    counted(met.likeness.bits) + fits - cost + if met.is_loose_join() { LOOSE_JOIN } else { 0 }
 }
 
 /// What words of a name take that met none.
@@ -367,14 +416,28 @@ pub(crate) struct Left {
     pub each: i32,
     /// The first word of the name, besides.
     pub first: i32,
+    /// Besides too, and 0 where it is not so: the last word, and one for which the other side has another initial.
+    pub last: i32,
+    pub other_initial: i32,
 }
 
 /// Of the question and of the record.
-pub(crate) fn left_bits(alignment: &Alignment) -> (Left, Left) {
+pub(crate) fn left_bits(alignment: &Alignment, is_person: bool) -> (Left, Left) {
     let met = (alignment.words.max(1) as usize - 1).min(2);
+    let if_so = |holds: bool, bits: i32| if is_person && holds { bits } else { 0 };
     (
-        Left { each: ASKED_LEFT[met], first: ASKED_FIRST_LEFT[met] },
-        Left { each: HELD_LEFT[met], first: HELD_FIRST_LEFT },
+        Left {
+            each: ASKED_LEFT[met],
+            first: ASKED_FIRST_LEFT[met],
+            last: if_so(alignment.asked_last_left, ASKED_LAST_LEFT[met]),
+            other_initial: if_so(alignment.asked_other_initial, OTHER_INITIAL),
+        },
+        Left {
+            each: HELD_LEFT[met],
+            first: HELD_FIRST_LEFT,
+            last: if_so(alignment.held_last_left, HELD_LAST_LEFT[met]),
+            other_initial: if_so(alignment.held_other_initial, OTHER_INITIAL),
+        },
     )
 }
 

@@ -132,6 +132,38 @@ fn a_copy_with_one_slip_ranks_above_a_rare_name_in_part() {
 }
 
 #[test]
+fn two_likely_slips_are_a_hit_and_say_less_than_one() {
+    for (two, one, held) in [
+        ("YALIBQN", "YALIBAN", "TALIBAN"),
+        ("Bangk of Irann", "Bangk of Iran", "Bank of Iran"),
+        ("Ali Hamnyud", "Ali Hamnud", "HAMMUD, Ali"),
+        ("Petwr Briffin", "Petwr Griffin", "GRIFFIN, Peter"),
+        ("COKERCIALIZADORA TRAEE CLEAR", "COKERCIALIZADORA TRADE CLEAR", "COMERCIALIZADORA TRADE CLEAR"),
+    ] {
+        let scores = [two, one, held].map(|asked| name_parts(asked, held));
+        assert!(THRESHOLD_DEFAULT.parts() <= scores[0] && scores.is_sorted_by(|a, b| a < b), "{two}: {scores:?}");
+    }
+}
+
+#[test]
+fn of_those_who_share_one_frequent_word_the_other_letters_tell_who_is_first() {
+    let [alike, other] = ["KHATTALAH, Ahmad", "SANTOS, Ahmad"].map(|held| name_parts("Ahmad Bukhattalawi", held));
+    assert!(other < alike && alike < THRESHOLD_DEFAULT.parts(), "{other} {alike}");
+    for names in [["KHATTALAH, Ahmad", "SANTOS, Ahmad"], ["SANTOS, Ahmad", "KHATTALAH, Ahmad"]] {
+        assert_eq!(parts(&asks("Ahmad Bukhattalawi"), &record(&names)), alike, "{names:?}");
+    }
+}
+
+#[test]
+fn letters_in_common_keep_the_order_of_evidence_and_make_no_hit() {
+    for (bits, in_common) in (-2_000..800).flat_map(|bits| (0..100).map(move |in_common| (bits, in_common))) {
+        let here = ranked(bits, in_common);
+        assert!(here <= ranked(bits + 1, in_common) && here <= ranked(bits, in_common + 1), "{bits} {in_common}");
+        assert!(here <= bits.max(RANKED_BELOW));
+    }
+}
+
+#[test]
 fn a_title_that_is_a_name_as_well_tells_people_apart_and_costs_no_hit() {
     for (asked, held, without) in [
         ("Tsai Ing-wen", "TSAI, Ing-wen", "TSAI, Wen"),
@@ -154,6 +186,8 @@ fn other_schemes_of_romanisation_and_short_forms_are_hits() {
     for (asked, held) in [
         ("Michail Gorbatschow", "Mikhail Gorbachev"),
         ("Viktor Grigoriyevich Golovanov", "HALAVANAU, Viktar Hryhoryavich"),
+        ("Teng Hsiaoping", "DENG, Xiaoping"),
+        ("Abd El Nour Chalane", "SHALAN, Abd Al Nur"),
         ("Hafez Assad", "Hafiz Assad"),
         ("Paco Quintero", "Francisco Quintero"),
         ("Sasha Lukashenko", "Aleksandr Lukashenko"),
@@ -182,8 +216,7 @@ fn what_follows_abdul_and_short_words_of_the_same_consonants_are_met() {
 /// Too little by name alone for a hit at the usual threshold, and enough with the date of birth.
 #[test]
 fn what_half_agrees_needs_a_date() {
-    for (asked, held) in [("J. Smith", "John Smith"), ("Bangk of Irann", "Bank of Iran"), ("Ali Bolkiev", "Ali Bakiev")]
-    {
+    for (asked, held) in [("J. Smith", "John Smith"), ("Ali Bolkiev", "Ali Bakiev")] {
         let alone = name_parts(asked, held);
         assert!(alone < THRESHOLD_DEFAULT.parts(), "{asked} / {held}: {alone}");
         let query = Query { birth_date: Some("1950-03-04".parse().expect("a date")), ..asks(asked) };

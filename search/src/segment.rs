@@ -1,5 +1,5 @@
 //! One segment of the index as it is searched, in memory: the records of each word, by the word's number in the
-//! dictionary, the words of each record, and the prints of its names (16 bytes for each word of a record, 14 for each name and
+//! dictionary, the words of each record, and the prints of its names (16 bytes for each word of a record, 16 for each name and
 //! 12 for the record). Made once of each segment, which never changes but for what is deleted of it.
 
 use std::collections::BTreeMap;
@@ -7,7 +7,6 @@ use std::ops::Range;
 use std::sync::{Arc, PoisonError, RwLock};
 
 use model::ids::RecordId;
-use rustc_hash::FxHashMap;
 use tantivy::index::{SegmentId, SegmentReader};
 use tantivy::postings::SegmentPostings;
 use tantivy::schema::IndexRecordOption;
@@ -18,6 +17,7 @@ use crate::dictionary::{Dictionary, WordId};
 use crate::index::IndexError;
 use crate::keys;
 use crate::layout::{Columns, Fields, Row};
+use crate::lists::Lists;
 use crate::outline::Outline;
 use crate::prints::Prints;
 use crate::tables::Tables;
@@ -61,19 +61,19 @@ enum Numbers {
 
 /// The records of each word, while a segment is made.
 #[derive(Default)]
-struct Lists {
+struct Gathered {
     records: Vec<DocId>,
     /// Where those of each word lie among them.
-    known: FxHashMap<WordId, Range<u32>>,
+    known: Vec<(WordId, Range<u32>)>,
     unknown: Vec<(String, Range<u32>)>,
 }
 
-impl Lists {
+impl Gathered {
     /// The records from here on are those of a word.
     fn close(&mut self, from: usize, text: &str, dictionary: &Dictionary) {
         let place = from as u32..self.records.len() as u32;
         match dictionary.number(text) {
-            Some(id) => drop(self.known.insert(id, place)),
+            Some(id) => self.known.push((id, place)),
             None => self.unknown.push((text.to_string(), place)),
         }
     }
@@ -82,7 +82,7 @@ impl Lists {
 /// A segment.
 pub struct Segment {
     /// Where in `postings` those of each word lie.
-    lists: FxHashMap<WordId, Range<u32>>,
+    lists: Lists,
     postings: Vec<Posting>,
     /// Of each record, and one more where the words of the last one end.
     heads: Vec<Head>,
@@ -100,7 +100,7 @@ impl Segment {
         dictionary: &RwLock<Dictionary>,
         tables: &Tables,
     ) -> Result<Self, IndexError> {
-        let (index, mut lists) = (reader.inverted_index(fields.word)?, Lists::default());
+        let (index, mut lists) = (reader.inverted_index(fields.word)?, Gathered::default());
         let mut terms = index.terms().stream()?;
         let known = dictionary.read().unwrap_or_else(PoisonError::into_inner);
         while terms.advance() {
@@ -124,7 +124,7 @@ impl Segment {
             terms.extend(row.terms.iter().map(|term| (term.as_str(), record)));
         }
         terms.sort_unstable();
-        let (mut lists, mut numbers) = (Lists::default(), BTreeMap::new());
+        let (mut lists, mut numbers) = (Gathered::default(), BTreeMap::new());
         let known = dictionary.read().unwrap_or_else(PoisonError::into_inner);
         for held in terms.chunk_by(|one, next| one.0 == next.0) {
             let (text, records) = (held[0].0, held.iter().map(|(_, record)| *record));
@@ -143,13 +143,16 @@ impl Segment {
     /// Of so many records; words that the dictionary does not know are added to it.
     fn of(
         count: DocId,
-        (Lists { records, known: mut lists, unknown }, numbers, columns): (Lists, Numbers, Columns),
+        (Gathered { records, mut known, unknown }, numbers, columns): (Gathered, Numbers, Columns),
         dictionary: &RwLock<Dictionary>,
         tables: &Tables,
     ) -> Self {
         let texts: Vec<&str> = unknown.iter().map(|(text, _)| text.as_str()).collect();
         let added = Dictionary::add(dictionary, &texts, tables);
-        lists.extend(added.into_iter().zip(unknown.iter().map(|(_, place)| place.clone())));
+        known.extend(added.into_iter().zip(unknown.iter().map(|(_, place)| place.clone())));
+        known.sort_unstable_by_key(|(word, _)| *word);
+        let held: Vec<(WordId, &[DocId])> = known.iter().map(|(word, place)| (*word, &records[wide(place)])).collect();
+        let lists = Lists::of(held.iter().map(|(word, records)| (*word, records.len())));
         let packing = dictionary.read().unwrap_or_else(PoisonError::into_inner).packing(tables);
         if let Some(packed) = packing {
             dictionary.write().unwrap_or_else(PoisonError::into_inner).pack(packed);
@@ -157,19 +160,19 @@ impl Segment {
         let prints = (0..count).flat_map(|record| columns.prints(record).map(move |print| (print, record)));
         let (prints, postings, heads) = (Prints::of(prints), Vec::new(), Vec::new());
         let mut segment = Self { lists, postings, heads, words: Vec::new(), numbers, prints, columns };
-        segment.invert(&records, count);
-        segment.accompany(&records, count);
+        segment.invert(&held, count);
+        segment.accompany(&held, count);
         segment
     }
 
     /// Makes the words of each record of the records of each word.
-    fn invert(&mut self, records: &[DocId], count: DocId) {
+    fn invert(&mut self, held: &[(WordId, &[DocId])], count: DocId) {
         let mut ends = vec![0u32; count as usize + 1];
-        records.iter().for_each(|record| ends[*record as usize] += 1);
+        held.iter().flat_map(|(_, records)| *records).for_each(|record| ends[*record as usize] += 1);
         (1..ends.len()).for_each(|at| ends[at] += ends[at - 1]);
-        self.words = vec![0; records.len()];
-        for (word, list) in &self.lists {
-            for record in &records[wide(list)] {
+        self.words = vec![0; ends[count as usize] as usize];
+        for (word, records) in held {
+            for record in *records {
                 ends[*record as usize] -= 1;
                 self.words[ends[*record as usize] as usize] = *word;
             }
@@ -179,28 +182,28 @@ impl Segment {
         self.heads = heads.map(|(from, outline)| Head { from, outline: outline.unwrap_or_default() }).collect();
     }
 
-    fn accompany(&mut self, records: &[DocId], count: DocId) {
+    fn accompany(&mut self, held: &[(WordId, &[DocId])], count: DocId) {
         let born: Vec<Hint> = (0..count).map(|record| Hint::of(self.columns.born(record))).collect();
-        let alone =
-            |record: &DocId| Posting { record: *record, company: [NO_WORD; COMPANY], born: born[*record as usize] };
-        let mut postings: Vec<Posting> = records.iter().map(alone).collect();
-        for (word, list) in &self.lists {
-            for Posting { record, company, .. } in &mut postings[wide(list)] {
-                let words = self.words(*record);
+        let mut postings = Vec::with_capacity(self.words.len());
+        for (word, records) in held {
+            for record in *records {
+                let (words, mut company) = (self.words(*record), [NO_WORD; COMPANY]);
                 if words.len() > COMPANY + 1 {
                     company[0] = MANY_WORDS;
                 } else {
                     let others = words.iter().filter(|other| *other != word);
                     company.iter_mut().zip(others).for_each(|(place, other)| *place = mark(*other));
                 }
+                postings.push(Posting { record: *record, company, born: born[*record as usize] });
             }
         }
         self.postings = postings;
     }
 
     /// The records that hold a word, in their order.
+    #[inline]
     pub fn postings(&self, word: WordId) -> &[Posting] {
-        self.lists.get(&word).map_or(&[], |list| &self.postings[wide(list)])
+        &self.postings[self.lists.place(word)]
     }
 
     /// The words of a record, each once, in no order.

@@ -134,7 +134,8 @@ fn name_clauses(part: &Evidence, detail: Detail, clauses: &mut Vec<String>) {
             .map(|word| format!("{}~{}", cut(&word.asked, detail.letters), cut(&word.found, detail.letters)))
             .collect();
         let name = if at == 0 { "name " } else { "" };
-        let way = if words.len() > 1 && *way == "with a typing error" { "with typing errors" } else { way };
+        let are_several = words.len() > 1 || words.iter().any(|word| word.edits > 1);
+        let way = if are_several && *way == "with a typing error" { "with typing errors" } else { way };
         clauses.push(format!("{name}{way}{}", in_brackets(pairs.iter().map(String::as_str), detail)));
     }
     if part.words.iter().any(|word| word.swapped)

@@ -84,11 +84,11 @@ impl Marks {
     }
 }
 
-/// How many sounds two words have that sound alike.
-pub fn alike(one: &str, other: &str) -> Option<usize> {
+/// How many sounds a word has that sounds like one with these.
+pub fn alike(one: &[Vec<u8>; 2], other: &str) -> Option<usize> {
     let others = sounds(other);
-    let shared = sounds(one).into_iter().filter(|sound| others.contains(sound));
-    shared.map(|sound| sound.len()).filter(|length| *length >= SOUNDS_FROM).max()
+    let shared = one.iter().filter(|sound| others.contains(sound));
+    shared.map(Vec::len).filter(|length| *length >= SOUNDS_FROM).max()
 }
 
 #[cfg(test)]
@@ -109,7 +109,7 @@ mod tests {
             ("gaddafi", "qadhafi"),
             ("jamaluddin", "djamaleddine"),
         ] {
-            assert!(alike(one, other).is_some(), "{one} {other}");
+            assert!(alike(&sounds(one), other).is_some(), "{one} {other}");
             assert!(Marks::of(one).may_be_alike(Marks::of(other)), "{one} {other}");
         }
         for (one, other) in [
@@ -119,7 +119,7 @@ mod tests {
             ("yongshan", "yongchun"),
             ("martin", "marten2"),
         ] {
-            assert_eq!(alike(one, other), None, "{one} {other}");
+            assert_eq!(alike(&sounds(one), other), None, "{one} {other}");
         }
     }
 }

@@ -11,6 +11,7 @@ use rustc_hash::FxHashMap;
 use crate::channel::Channel;
 use crate::learned::{Learned, Variant};
 use crate::normalise::Word;
+use crate::schemes::Schemes;
 use crate::script::Script;
 
 const TITLES: &str = include_str!("../data/titles.txt");
@@ -77,12 +78,13 @@ pub struct Tables {
     business: FxHashMap<&'static str, &'static str>,
     firms: FxHashMap<&'static str, u16>,
     dropped: BTreeSet<&'static str>,
+    pub(crate) schemes: Schemes,
     learned: Learned,
 }
 
 impl Tables {
     /// Raised with every change of the tables or of how names become keys: an index of another version is rebuilt.
-    pub const VERSION: u32 = 11;
+    pub const VERSION: u32 = 12;
 
     /// The tables that the crate carries.
     pub fn standard() -> Self {
@@ -99,6 +101,7 @@ impl Tables {
             business: FxHashMap::default(),
             firms: FxHashMap::default(),
             dropped: BTreeSet::new(),
+            schemes: Schemes::standard(),
             learned: Learned::default(),
         };
         tables.read_words();

@@ -1,14 +1,14 @@
 //! Which word met which, and how, for the hits that are answered: texts are made for these alone, since hundreds of
 //! records are scored for one answer.
 
-use model::lookout::Lookout;
+use model::lookout::{Lookout, SubjectKind};
 use model::screen::{Evidence, Query, WordHow, WordMet};
 use unicode_normalization::UnicodeNormalization;
 
-use crate::align::{Alignment, Met, carries, first, overlap};
+use crate::align::{Alignment, Met, carries, first, last, overlap};
 use crate::copy::Slip;
 use crate::normalise::{OF_PARTICLES, Token};
-use crate::pair::{How, Shape, spelt_alike, variant};
+use crate::pair::{Asked, How, Shape, variant};
 use crate::prepared::{PreparedName, PreparedQuery, PreparedRecord};
 use crate::score::{Copied, LEFT_MAX, Left, NameFound, left_bits, met_bits};
 use crate::script::{self, Script};
@@ -62,7 +62,7 @@ impl<'a> WordTeller<'a> {
         }
         let open =
             |at: usize, part: fn(&Met) -> (usize, usize)| !alignment.met.iter().any(|met| overlap(part(met), (at, 1)));
-        let (of_asked, of_held) = left_bits(alignment);
+        let (of_asked, of_held) = left_bits(alignment, lookout.subject == SubjectKind::Person);
         let mut told: Vec<(usize, WordMet)> = Vec::new();
         let mut before: Option<usize> = None;
         for met in &alignment.met {
@@ -116,7 +116,11 @@ fn of_copy(
         let others = (0..words.len()).filter(|at| !same.iter().any(|met| part(met) == *at));
         others.map(|at| &*words[at]).collect::<Vec<_>>().join(" ")
     };
-    let (how, edits) = if slip == Slip::None { (WordHow::TogetherOrApart, 0) } else { (WordHow::TypingError, 1) };
+    let (how, edits) = match slip {
+        Slip::None => (WordHow::TogetherOrApart, 0),
+        Slip::Likely | Slip::Unlikely => (WordHow::TypingError, 1),
+        Slip::Two => (WordHow::TypingError, 2),
+    };
     let (word, found) = (others(asked, |met| met.asked.0), others(held, |met| met.held.0));
     let tell = |met: &&Met| {
         let (token, found) = (&tokens[met.asked.0], held[met.held.0].clone());
@@ -136,11 +140,12 @@ fn range((from, length): (usize, usize)) -> std::ops::Range<usize> {
 /// What a word takes that met none, after so many that counted.
 fn of_left(tokens: &[Token], at: usize, counted: &mut u32, left: &Left) -> i32 {
     let as_first = if at == first(tokens).0 { left.first } else { 0 };
+    let by_place = as_first + if at == last(tokens) { left.last } else { 0 };
     if tokens[at].class == Class::Business || *counted == LEFT_MAX {
-        return as_first;
+        return by_place;
     }
     *counted += 1;
-    left.each + as_first
+    left.each + by_place + if *counted == 1 { left.other_initial } else { 0 }
 }
 
 fn left_over(how: WordHow, word: &str, bits: i32) -> WordMet {
@@ -198,10 +203,10 @@ fn spelt(asked: &Token, held: &Token, how: How, tables: &Tables) -> (WordHow, u3
     if asked.script != Script::Latin {
         return (WordHow::TypingError, edits());
     }
-    let other = Shape::of(held);
+    let (word, other) = (Asked::new(asked.clone(), false, tables), Shape::of(held));
     if asked.folded == held.folded || variant(asked, other, tables).is_some() {
         (WordHow::Spelling, 0)
-    } else if how == How::Spelt && spelt_alike(Shape::of(asked), other) {
+    } else if how == How::Spelt && word.is_spelt_like(other) {
         (WordHow::TypingError, edits())
     } else {
         (WordHow::SoundsAlike, 0)

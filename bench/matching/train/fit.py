@@ -17,17 +17,21 @@ import numpy as np
 # Some are held back, as the data know too little: nearly all of their names have the given name first or a comma, and nearly
 # none of their innocents is asked for by an initial.
 CONSTANTS = {
-    "words": (0.57, 0.4, 0.8), "cost": (-0.13, -0.4, 0), "turn": (-2.85, -2.85, -2.85), "initial": (1.6, 0, 1.6),
-    "asked_1": (-1.45, -4, 0), "asked_2": (-1.1, -4, 0), "asked_3": (-0.55, -4, 0),
-    "held_1": (-0.55, -4, 0), "held_2": (-1.35, -4, 0), "held_3": (-2.5, -4, 0),
-    "family_1": (-1.05, -3, 0), "family_2": (-1.3, -3, 0), "asked_first": (-2.1, -2.2, 0), "held_first": (-0.85, -2, 0),
-    "crossed": (-1.25, -3, 0), "company": (-1.75, -3, -1.5), "whole": (1.2, 0, 3),
-    "whole_letter": (0.3, 0, 1), "whole_cost": (-0.35, -1, -0.3), "whole_turn": (-0.8, -1.1, -0.3),
-    "copy_likely": (7.8, 5, 8), "copy_unlikely": (4.2, 0, 6), "copy_letter": (0.48, 0, 1), "copy_rarity": (0.19, 0, 0.4),
-    "copy_turn": (-1.3, -1.6, -0.5),
+    "words": (0.57, 0.4, 0.8), "cost": (-0.14, -0.4, 0), "turn": (-2.85, -2.85, -2.85), "initial": (1.6, 0, 1.6),
+    "asked_1": (-1.45, -4, 0), "asked_2": (-0.95, -4, 0), "asked_3": (-0.3, -4, 0),
+    "held_1": (-0.55, -4, 0), "held_2": (-1.3, -4, 0), "held_3": (-2.2, -4, 0),
+    "family_1": (-0.9, -3, 0), "family_2": (-1.1, -3, 0), "asked_first": (-2.1, -2.2, 0), "held_first": (-1.2, -2, 0),
+    "crossed": (-1.6, -3, 0), "company": (-1.75, -3, -1.5), "whole": (1.3, 0, 3),
+    "whole_letter": (0.3, 0, 1), "whole_cost": (-0.32, -1, -0.3), "whole_turn": (-0.8, -1.1, -0.3),
+    "copy_likely": (8.4, 5, 9), "copy_two": (6.6, 4, 7),
+    "copy_unlikely": (4.2, 0, 6), "copy_letter": (0.48, 0, 1), "copy_rarity": (0.19, 0, 0.4),
+    "copy_turn": (-1.3, -1.6, -0.5), "asked_last": (-0.45, -2, 0), "held_last": (-0.9, -2, 0),
+    "other_initial": (-0.95, -3, 0), "loose_join": (-1.85, -3, 0), "thing": (-0.65, -2, 0), "usual": (0.4, 0.3, 0.6),
 }
 # Not fitted: the least of a whole name, what a copy without a slip says more, the usual threshold and the lowest, in bits.
 WHOLE_LEAST, COPY_SAME, USUAL, LOWEST = 8.05, 2.5, 7.7, -1.0
+# Below so many bits the letters that two names have in common rank them.
+RANKED_BELOW = 5.0
 SCRIPTS = {"Arab": 0.06, "Cyrl": 0.06, "Hebr": 0.015, "Deva": 0.015, "Kana": 0.015, "Hang": 0.015}
 RATES = np.array([0.0007, 0.001, 0.0014, 0.002, 0.003, 0.005])
 
@@ -54,9 +58,13 @@ class Rows:
             self.truths[asked[ids[at]]["kind"]].append(at)
         self.truths = {"all": np.flatnonzero(self.true), **{kind: np.array(at) for kind, at in sorted(self.truths.items())}}
         met = [self.words == 1, self.words == 2, self.words >= 3]
+        person = 1 - self.thing
         terms = {"words": self.total, "cost": self.cost, "turn": np.minimum(self.turns, 2), "initial": self.initials,
                  "family_1": self.family_left * met[0], "family_2": self.family_left * met[1], "crossed": self.crossed,
                  "asked_first": self.asked_first_left * ~met[0], "held_first": self.held_first_left, "whole": self.whole,
+                 "asked_last": self.asked_last_left * ~met[0] * person, "held_last": self.held_last_left * ~met[0] * person,
+                 "other_initial": self.other_initial * person,
+                 "loose_join": self.loose_joins, "thing": self.thing * (self.asked_left > 0) * met[0] * (1 - self.company),
                  "company": self.company * (self.asked_left > 0)}
         for number, so_many in enumerate(met, 1):
             terms[f"asked_{number}"] = np.minimum(self.asked_names_left, 6) * so_many
@@ -71,14 +79,15 @@ class Rows:
         least += p["whole_cost"] * np.maximum(0, self.cost[at] - self.words[at]) + p["whole_turn"] * np.minimum(self.turns[at], 2)
         name[at] = np.maximum(name[at], least)
         at = np.flatnonzero(self.slip >= 0)
-        copy = np.array([p["copy_likely"] + COPY_SAME, p["copy_likely"], p["copy_unlikely"]])[self.slip[at].astype(int)]
+        copy = np.array([p["copy_likely"] + COPY_SAME, p["copy_likely"], p["copy_two"], p["copy_unlikely"]])[self.slip[at].astype(int)]
         copy += p["copy_letter"] * np.clip(self.copy_letters[at] - 4, 0, 12) + p["copy_turn"] * self.copy_turned[at]
         copy += p["copy_rarity"] * (np.minimum(self.rarity[at], 50) - 15)
         name[at] = np.maximum(name[at], copy - 0.02 * np.where(self.whole[at], np.minimum(self.cost[at], 20), 20))
         # What a whole name and a copy say at least they say only where no date speaks against it.
         dated = np.where(self.date < 0, words, name)
         dated += np.minimum(self.date, np.maximum(0, dated + 12)) + np.where(self.country > 0, 1.5, self.country)
-        return name, dated
+        closer = (np.minimum(self.in_common / 100, 0.9) - p["usual"]) * (self.in_common >= 0)
+        return name + closer * np.maximum(0, RANKED_BELOW - name), dated + closer * np.maximum(0, RANKED_BELOW - dated)
 
     def of_innocents(self, said):
         """Their best scores, the highest first, and the thresholds of RATES."""
@@ -129,6 +138,7 @@ def worth(sets, p, allowed):
 def permitted(p):
     """The bound of search/src/bound.rs needs the orders."""
     within = all(least <= p[name] <= most for name, (_, least, most) in CONSTANTS.items())
+    within = within and p["copy_likely"] >= p["copy_two"] >= p["copy_unlikely"]
     return within and p["asked_1"] <= p["asked_2"] <= p["asked_3"] and p["held_1"] >= p["held_2"] >= p["held_3"]
 
 

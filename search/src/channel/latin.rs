@@ -1,20 +1,40 @@
-//! The channel from Latin to Latin as dense tables. Its runs have two letters at most, so that a cell has a fixed number
-//! of ways to it and no branch. Says what `Channel::cost` says, which a property test holds.
+//! The channel from Latin to Latin as dense tables. Its runs have two letters at most, so that a cell has a fixed number of ways to
+//! it and no branch; and what each letter costs at each place of the question's word is laid out once (a [`Profile`]), so that the compiler
+//! has a row of cells computed at a time. Says what `Channel::cost` says, which a property test holds.
 
-use super::{BESIDE, Channel, DELETED, INSERTED, LETTERS_MAX, REPLACED, SLIPPED, SWAPPED, TARGET_RUN};
+use std::array::from_fn;
+
+use super::{BESIDE, Channel, DELETED, INSERTED, REPLACED, SLIPPED, SWAPPED, TARGET_RUN};
 
 /// Runs of the other side that there is room for; 0 is the number of none.
 const WIDTH: usize = 512;
-/// Dearer than any spelling of typing errors alone.
-const NEVER: u16 = u16::MAX;
+/// Places of a row: one before the first letter of the other side, and one after each.
+const PLACES: usize = 16;
+/// Sums stop here, which is dearer than any spelling of typing errors alone, of a word of so many letters.
+const NEVER: Cost = Cost::MAX;
+const SOURCE_MAX: usize = NEVER as usize / REPLACED as usize;
+
+/// Signed, since every processor has the least of such numbers in one step.
+type Cost = i16;
+type Row = [Cost; PLACES];
+
+fn narrow(cost: u32) -> Cost {
+    cost.try_into().unwrap_or(NEVER)
+}
 
 /// A run of the Latin side.
 #[derive(Debug, Clone)]
 struct Run {
     /// What it costs as each run of the other side.
-    written_as: [u16; WIDTH],
-    left_out: u32,
+    written_as: [Cost; WIDTH],
+    left_out: Cost,
     alone: u32,
+}
+
+impl Run {
+    fn written_as<const N: usize>(&self, runs: &[u16; PLACES]) -> [Cost; N] {
+        from_fn(|at| self.written_as[usize::from(runs[at]) % WIDTH])
+    }
 }
 
 /// The tables.
@@ -27,21 +47,27 @@ pub(super) struct Latin {
     empty: usize,
 }
 
-/// A letter of the other side, with the numbers of the runs of one and of two letters that end with it.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) struct Step {
-    letter: u16,
-    before: u16,
-    runs: [u16; 2],
+/// What a letter of the Latin side costs at each place.
+#[derive(Debug, Clone, PartialEq, Eq)]
+struct Letter {
+    /// Written as the letter that ends there, and as the two that do.
+    as_one: Row,
+    as_two: Row,
+    /// What the letter there costs as one too many beside it.
+    added: Row,
+    /// [`SWAPPED`] where it is the letter there, and where it is the one before.
+    here: Row,
+    before: Row,
 }
 
-/// The steps of a word, by its letters and the runs that begin at each.
-pub(super) fn steps(letters: &[u16], runs: &[[u16; TARGET_RUN]]) -> Box<[Step]> {
-    let step = |at: usize| {
-        let (before, two) = at.checked_sub(1).map_or((u16::MAX, 0), |before| (letters[before], runs[before][1]));
-        Step { letter: letters[at], before, runs: [runs[at][0], two] }
-    };
-    (0..letters.len()).map(step).collect()
+/// A word of the other side.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Profile {
+    length: usize,
+    /// The numbers of the runs of one and of two letters that end at each place.
+    runs: [[u16; PLACES]; 2],
+    /// By their numbers in the alphabet.
+    letters: Box<[Letter]>,
 }
 
 impl Latin {
@@ -61,53 +87,101 @@ impl Latin {
         }
         let run = |(number, (alone, _)): (u16, &(u16, u16))| {
             let left_out = channel.targets.get(&0).and_then(|none| channel.pair(number, *none));
-            Run { written_as: [NEVER; WIDTH], left_out: left_out.unwrap_or(NEVER.into()), alone: (*alone).into() }
+            Run { written_as: [NEVER; WIDTH], left_out: left_out.map_or(NEVER, narrow), alone: (*alone).into() }
         };
         let mut runs: Vec<Run> = (0..).zip(&channel.alone).map(run).collect();
         for ((source, target), cost) in &channel.pairs {
-            runs[usize::from(*source)].written_as[usize::from(*target)] = *cost;
+            runs[usize::from(*source)].written_as[usize::from(*target)] = narrow((*cost).into());
         }
         Some(Self { numbers, runs, empty: empty.into() })
     }
 
-    /// What it costs to write the one as the other.
-    pub fn cost(&self, source: &[u8], target: &[Step]) -> u32 {
-        const FAR: u32 = u32::MAX / 4;
-        let (source, target) = (&source[..source.len().min(LETTERS_MAX)], &target[..target.len().min(LETTERS_MAX)]);
+    /// Of a word, by its letters and the runs that begin at each; none of one that is longer than a row.
+    pub fn profile(&self, word: &[u16], begun: &[[u16; TARGET_RUN]]) -> Option<Profile> {
+        let length = Some(word.len()).filter(|length| *length < PLACES)?;
+        let runs = [1, 2].map(|back| from_fn(|at| begun.get(at.wrapping_sub(back)).map_or(0, |runs| runs[back - 1])));
+        let written: [[u16; PLACES]; 2] =
+            [1, 2].map(|back| from_fn(|at| word.get(at.wrapping_sub(back)).copied().unwrap_or(u16::MAX)));
+        let keys = written[0].map(|letter| 1u32 << (letter & 31));
+        let besides: Row = self.runs[self.empty].written_as(&runs[0]);
+        let letter = |letter: usize| {
+            let by_keys = |else_| from_fn(|at| narrow(if BESIDE[letter] & keys[at] != 0 { SLIPPED } else { else_ }));
+            let is = |row: &[u16; PLACES]| from_fn(|at| if row[at] == letter as u16 { narrow(SWAPPED) } else { NEVER });
+            let run = self.run(0, letter);
+            Letter {
+                as_one: least(run.written_as(&runs[0]), by_keys(REPLACED)),
+                as_two: run.written_as(&runs[1]),
+                added: least(besides, by_keys(INSERTED)),
+                here: is(&written[0]),
+                before: is(&written[1]),
+            }
+        };
+        Some(Profile { length, runs, letters: (0..BESIDE.len()).map(letter).collect() })
+    }
+
+    fn run(&self, before: usize, letter: usize) -> &Run {
+        &self.runs[usize::from(self.numbers[before][letter])]
+    }
+
+    /// What it costs to write the one as the other; none of a word whose cost may not fit.
+    pub fn cost(&self, source: &[u8], target: &Profile) -> Option<u32> {
+        (source.len() <= SOURCE_MAX).then(|| match target.length < PLACES / 2 {
+            true => self.cost_within::<{ PLACES / 2 }>(source, target),
+            false => self.cost_within::<PLACES>(source, target),
+        })
+    }
+
+    /// The same of a word that has fewer than `N` letters.
+    fn cost_within<const N: usize>(&self, source: &[u8], target: &Profile) -> u32 {
         let letter = |at: usize| source.get(at).map_or(0, |letter| usize::from(letter & 31));
-        let cost = |run: &Run, other: u16| u32::from(run.written_as[usize::from(other) % WIDTH]);
-        let by_keys =
-            |beside: u32, step: &Step, else_: u32| else_ - (beside >> (step.letter & 31) & 1) * (else_ - SLIPPED);
-        let empty = &self.runs[self.empty];
-        let added = |beside: u32, step: &Step| cost(empty, step.runs[0]).min(by_keys(beside, step, INSERTED));
-        // Three rows of the table, each with a place before its first one.
-        let mut rows = [[FAR; LETTERS_MAX + 2]; 3];
-        let [mut two_up, mut up, mut row] = rows.each_mut();
-        up[1] = 0;
-        for (at, step) in target.iter().enumerate() {
-            up[at + 2] = up[at + 1] + added(BESIDE[letter(0)], step);
-        }
-        let (mut alone, mut before) = ([FAR, 0], 0);
+        let part = |row: &Row| -> [Cost; N] { from_fn(|at| row[at]) };
+        let first = from_fn(|at| if at == 0 { 0 } else { NEVER });
+        let (mut two_up, mut up) = ([NEVER; N], with_added(first, part(&target.letters[letter(0)].added)));
+        let (mut alone, mut before) = ([u32::MAX / 2, 0], 0);
         for place in 0..source.len() {
             let this = letter(place);
-            let [one, two] = [0, before].map(|before| &self.runs[usize::from(self.numbers[before][this])]);
-            let (left_out, beside) = (one.left_out.min(DELETED), BESIDE[this] | BESIDE[letter(place + 1)]);
-            row[1] = (up[1] + left_out).min(two_up[1] + two.left_out);
-            for (at, step) in target.iter().enumerate() {
-                let is_swapped = (usize::from(step.letter) == before) & (usize::from(step.before) == this);
-                let of_one = (up[at + 2] + left_out)
-                    .min(up[at + 1] + cost(one, step.runs[0]).min(by_keys(BESIDE[this], step, REPLACED)))
-                    .min(up[at] + cost(one, step.runs[1]));
-                let of_two = (two_up[at + 2] + two.left_out)
-                    .min(two_up[at + 1] + cost(two, step.runs[0]))
-                    .min(two_up[at] + cost(two, step.runs[1]).min(if is_swapped { SWAPPED } else { FAR }));
-                row[at + 2] = of_one.min(of_two).min(row[at + 1] + added(beside, step));
-            }
+            let (one, two, own) = (self.run(0, this), self.run(before, this), &target.letters[this]);
+            let (last, next) = (&target.letters[before], &target.letters[letter(place + 1)]);
+            let swapped = from_fn(|at| last.here[at].max(own.before[at]));
+            let as_none = least(sum(up, [one.left_out.min(narrow(DELETED)); N]), sum(two_up, [two.left_out; N]));
+            let as_one = least(
+                sum(moved::<N, 1>(up), part(&own.as_one)),
+                sum(moved::<N, 1>(two_up), two.written_as(&target.runs[0])),
+            );
+            let two_as_two = least(two.written_as(&target.runs[1]), swapped);
+            let as_two = least(sum(moved::<N, 2>(up), part(&own.as_two)), sum(moved::<N, 2>(two_up), two_as_two));
+            let row = with_added(least(as_none, least(as_one, as_two)), least(part(&own.added), part(&next.added)));
             alone = [alone[1], (alone[1] + one.alone.min(REPLACED)).min(alone[0] + two.alone)];
-            (two_up, up, row, before) = (up, row, two_up, this);
+            (two_up, up, before) = (up, row, this);
         }
-        up[target.len() + 1].saturating_sub(alone[1])
+        u32::from(up[target.length].unsigned_abs()).saturating_sub(alone[1])
     }
+}
+
+#[inline(always)]
+fn least<const N: usize>(one: [Cost; N], other: [Cost; N]) -> [Cost; N] {
+    from_fn(|at| one[at].min(other[at]))
+}
+
+#[inline(always)]
+fn sum<const N: usize>(one: [Cost; N], other: [Cost; N]) -> [Cost; N] {
+    from_fn(|at| one[at].saturating_add(other[at]))
+}
+
+/// Each cell `BY` places further.
+#[inline(always)]
+fn moved<const N: usize, const BY: usize>(row: [Cost; N]) -> [Cost; N] {
+    from_fn(|at| if at < BY { NEVER } else { row[at - BY] })
+}
+
+/// A row in which each cell may also be reached from those before it, by letters too many: from one before, then two, four and eight.
+#[inline(always)]
+fn with_added<const N: usize>(row: [Cost; N], added: [Cost; N]) -> [Cost; N] {
+    #[inline(always)]
+    fn step<const N: usize, const BY: usize>((row, added): ([Cost; N], [Cost; N])) -> ([Cost; N], [Cost; N]) {
+        (least(row, sum(moved::<N, BY>(row), added)), sum(moved::<N, BY>(added), added))
+    }
+    step::<N, 8>(step::<N, 4>(step::<N, 2>(step::<N, 1>((row, added))))).0
 }
 
 #[cfg(test)]

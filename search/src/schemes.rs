@@ -1,0 +1,120 @@
+//! A Latin word as other schemes of romanisation write it (`data/schemes.txt`): `Hsiaoping` is `Xiaoping`, `Chalane` is `Shalan`.
+//! The learned channel prices each letter by itself, and so takes a word in which one habit changes many for another word.
+
+use crate::bones;
+
+const SCHEMES: &str = include_str!("../data/schemes.txt");
+/// Ways in which one scheme reads a word; beyond them the first of what may be meant is taken.
+const WAYS_MAX: usize = 8;
+/// Shorter words are near to too many in some scheme.
+const LETTERS_FROM: usize = 5;
+
+/// What must follow the letters of a rule.
+#[derive(Debug, Clone, Copy)]
+enum Before {
+    Anything,
+    Vowel,
+    End,
+}
+
+#[derive(Debug)]
+struct Rule {
+    written: &'static [u8],
+    begins: bool,
+    before: Before,
+    instead: Vec<&'static str>,
+}
+
+impl Rule {
+    fn read(text: &'static str) -> Option<Self> {
+        let (place, instead) = text.split_once('>')?;
+        let before = match place.as_bytes().last()? {
+            b'_' => Before::Vowel,
+            b'$' => Before::End,
+            _ => Before::Anything,
+        };
+        let written = Some(place.trim_matches(['^', '_', '$']).as_bytes()).filter(|written| !written.is_empty())?;
+        Some(Self { written, begins: place.starts_with('^'), before, instead: instead.split('|').collect() })
+    }
+
+    fn fits(&self, word: &[u8], at: usize) -> bool {
+        let goes_on = |rest: &[u8]| match self.before {
+            Before::Anything => true,
+            Before::Vowel => rest.first().is_some_and(|next| bones::vowel(*next)),
+            Before::End => rest.is_empty(),
+        };
+        self.written[0] == word[at]
+            && (at == 0 || !self.begins)
+            && word[at..].strip_prefix(self.written).is_some_and(goes_on)
+    }
+}
+
+/// The rules of each scheme.
+#[derive(Debug)]
+pub struct Schemes(Vec<Vec<Rule>>);
+
+impl Schemes {
+    /// Those that the crate carries.
+    pub fn standard() -> Self {
+        Self(rows().map(|rules| rules.filter_map(Rule::read).collect()).collect())
+    }
+
+    /// The folded forms of a word of `a` to `z` in other schemes, sorted.
+    pub fn respelt(&self, word: &str) -> Vec<String> {
+        if word.len() < LETTERS_FROM {
+            return Vec::new();
+        }
+        let ways = self.0.iter().flat_map(|rules| ways(rules, word)).filter(|way| way != word);
+        let mut forms: Vec<String> = ways.map(|way| bones::fold(&way)).collect();
+        forms.sort_unstable();
+        forms.dedup();
+        forms
+    }
+}
+
+fn rows() -> impl Iterator<Item = impl Iterator<Item = &'static str>> {
+    SCHEMES.lines().filter(|row| !row.starts_with('#')).map(|row| row.split(' ').skip(1))
+}
+
+/// What the rules of one scheme make of a word.
+fn ways(rules: &[Rule], word: &str) -> Vec<String> {
+    let (mut ways, mut done) = (vec![String::new()], 0);
+    let fitting = |at| Some((at, rules.iter().find(|rule| rule.fits(word.as_bytes(), at))?));
+    while let Some((at, rule)) = (done..word.len()).find_map(fitting) {
+        let (meant, kept) = (rule.instead.iter().take(WAYS_MAX / ways.len()), &word[done..at]);
+        ways = meant.flat_map(|instead| ways.iter().map(move |way| [way, kept, instead].concat())).collect();
+        done = at + rule.written.len();
+    }
+    ways.into_iter().map(|way| way + &word[done..]).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_rule_is_read() {
+        assert!(SCHEMES.starts_with("# "), "a data file names its source");
+        rows().flatten().for_each(|rule| assert!(Rule::read(rule).is_some(), "{rule}"));
+    }
+
+    #[test]
+    fn a_word_is_respelt_in_both_directions_and_by_one_scheme_at_a_time() {
+        let is_respelt = |word, other| Schemes::standard().respelt(word).contains(&bones::fold(other));
+        for (one, other) in [
+            ("hsiaoping", "xiaoping"),
+            ("tsetung", "zedong"),
+            ("scharow", "zharov"),
+            ("chalane", "shalan"),
+            ("hosein", "husayn"),
+        ] {
+            assert!(is_respelt(one, other) && is_respelt(other, one), "{one} {other}");
+        }
+        assert!(!is_respelt("hsarow", "xarov") && !is_respelt("chan", "shan"));
+    }
+
+    #[test]
+    fn a_word_of_ambiguous_letters_alone_has_few_forms() {
+        assert!(Schemes::standard().respelt(&"che".repeat(16)).len() <= WAYS_MAX * rows().count());
+    }
+}

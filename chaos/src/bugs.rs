@@ -114,10 +114,17 @@ fn passes(ledger: &mut Ledger, seed: u64) -> Result<bool> {
     Ok(passed)
 }
 
-/// The world in which a bug was once found, where few drawn ones come to it.
+/// The world in which a bug was once found, or one made for it, where few drawn ones come to it.
 fn kept_world(bug: KnownBug) -> Option<&'static str> {
-    (bug == KnownBug::LeaderAlwaysFresh)
-        .then_some(include_str!("../scenarios/a-leader-whose-disk-was-slow-called-its-copy-fresh.json"))
+    match bug {
+        KnownBug::LeaderAlwaysFresh => {
+            Some(include_str!("../scenarios/a-leader-whose-disk-was-slow-called-its-copy-fresh.json"))
+        }
+        KnownBug::BatchAcknowledgedBeforeQuorum => {
+            Some(include_str!("../worlds/each-node-in-turn-is-alone-with-its-clients.json"))
+        }
+        _ => None,
+    }
 }
 
 /// The oracle that catches a bug in a world which passes without it.
@@ -155,7 +162,7 @@ pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
     let mut ledger = Ledger::open()?;
     for bug in bugs {
         if let Some(promise) = kept_world(bug).map(|world| caught_in(world, bug)).transpose()?.flatten() {
-            writeln!(out, "{bug}: caught by {promise} in the world in which it was found")?;
+            writeln!(out, "{bug}: caught by {promise} in the world that is kept for it")?;
             continue;
         }
         let mut caught: Option<(u64, String)> = None;

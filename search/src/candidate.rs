@@ -189,9 +189,14 @@ pub(crate) fn most(query: &PreparedQuery, record: &PreparedRecord, tables: &Tabl
 
 /// What each word of a reading finds among the words of a record, and what that leaves of the record.
 pub(crate) fn find_all(reading: &Reading, words: &[&Token], outline: Outline, tables: &Tables) -> (Vec<Found>, Held) {
-    let holds = |folded: &str| words.iter().any(|held| held.folds_to(folded));
-    let apart =
-        |word: &Word| word.parts.iter().any(|(one, other)| holds(one) && holds(other)).then(|| find_apart(word));
+    // One `Li` is no `Lili`.
+    let holds = |(one, other): &(Box<str>, Box<str>)| {
+        let follows = |first: &&Token| {
+            words.iter().any(|held| held.folds_to(other) && (outline.repeats || held.text != first.text))
+        };
+        words.iter().filter(|held| held.folds_to(one)).any(follows)
+    };
+    let apart = |word: &Word| word.parts.iter().any(holds).then(|| find_apart(word));
     let mut all: Vec<Found> = reading.words.iter().map(|word| apart(word).unwrap_or_default()).collect();
     let mut held = Held::of(outline);
     for token in words {

@@ -242,6 +242,17 @@ fn a_word_of_a_record_serves_one_word_of_the_question() {
 }
 
 #[test]
+fn one_word_of_a_record_is_not_both_halves_of_one_of_the_question() {
+    let tables = Tables::shared();
+    let query = PreparedQuery::new(&Query { name: Some("Chongchong".into()), ..Query::default() }, tables);
+    let is_apart = |name| {
+        let record = PreparedRecord::new(&held(name), tables);
+        find_all(&query.readings[0], &record.words(), record.outline(), tables).0[0].apart
+    };
+    assert_eq!(["Chong Berg", "Chong Chong", "Chong Chhong"].map(is_apart), [false, true, true]);
+}
+
+#[test]
 fn a_question_of_frequent_words_finds_who_has_enough_of_them() {
     let candidate = |asked: &str, name: &str| {
         let query = Query { name: Some(asked.into()), threshold: model::screen::THRESHOLD_DEFAULT, ..Query::default() };

@@ -218,6 +218,30 @@ fn a_character_of_han_is_no_initial() {
     }
 }
 
+/// A word that meets two of the question, or both halves of one, or stands beside what an initial fits.
+#[test]
+fn records_of_one_word_for_the_question_are_told_apart_by_their_outlines() {
+    let names = [
+        "Thomas",
+        "Thomas Thomas",
+        "Thomas Berg",
+        "Thomas Ek Berg",
+        "Li",
+        "Li Li",
+        "Li Lee",
+        "Li Berg",
+        "Ariyoshi",
+        "Mika Ariyoshi",
+        "Denis Ariyoshi",
+        "Akio Mika Ariyoshi",
+    ];
+    let steps = (0..).zip(names).map(|(n, name)| Step::Put(n, vec![name.into()], None, None));
+    let ask = |name: &str| [20, 50, 70, 90, 98].map(|threshold| (Some(name.into()), None, None, false, threshold));
+    let questions =
+        ["Thomas Tomas", "Thomas Thomas", "Thomas", "Lili", "Lili Berg", "A. M. Ariyoshi"].map(ask).concat();
+    follows_the_predicate(steps.collect(), questions).expect("the same candidates");
+}
+
 /// Beyond what a property has time for: more than one window of records, and frequent words of which only some are read.
 #[test]
 fn a_long_list_is_the_predicate() {

@@ -6,6 +6,7 @@
 //! Exact: finds the records that `candidate::is_candidate` says, of all segments and of those that are sought, and no other.
 //! What one record may score never depends on another one, so that what is hidden changes nothing of what is found.
 
+use std::cell::OnceCell;
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,10 +24,11 @@ use crate::index::IndexError;
 use crate::keys;
 use crate::labelled::{Asker, Sought};
 use crate::near::{Meets, Near};
+use crate::outline::{self, Outline};
 use crate::prepared::PreparedQuery;
 use crate::segment::{MANY_WORDS, Posting, Segment, mark};
 use crate::sieve::{self, Sieve};
-use crate::tables::Tables;
+use crate::tables::{Class, Tables};
 use crate::words::{Reading, Word};
 use crate::young::Young;
 
@@ -192,6 +194,8 @@ struct Records<'a> {
     query: &'a PreparedQuery,
     reading: &'a Reading,
     words: Vec<InSegment<'a>>,
+    /// See [`Records::finds_by_word`]; in most segments no record asks for it.
+    finds: OnceCell<(FxHashMap<WordId, usize>, Vec<Found>)>,
     segment: &'a Segment,
     waits: &'a dyn Fn() -> bool,
 }
@@ -204,39 +208,42 @@ impl<'a> Records<'a> {
         (segment, waits): (&'a Segment, &'a dyn Fn() -> bool),
     ) -> Self {
         let words = reading.words.iter().zip(meets).map(|(word, meets)| InSegment::new(word, meets, segment)).collect();
-        Self { query, reading, words, segment, waits }
+        Self { query, reading, words, finds: OnceCell::new(), segment, waits }
     }
 
     /// Those that are scored, with the highest score that each may have.
     fn find(self) -> Result<Vec<(DocId, Score)>, IndexError> {
         let records = self.possible()?;
-        if records.is_empty() {
-            return Ok(Vec::new());
-        }
-        let count = self.words.len();
-        let (rows, table) = self.finds_by_word();
-        let (mut admitted, mut finds) = (Vec::new(), Vec::with_capacity(count));
+        let (mut admitted, mut finds) = (Vec::new(), Vec::new());
         for some in records.chunks(FETCHED) {
             self.goes_on()?;
             self.segment.fetch(some);
             for record in some {
-                let outline = self.segment.outline(*record);
                 finds.clear();
                 finds.extend(self.reading.words.iter().zip(&self.words).map(|(word, here)| {
-                    let apart = here.apart.binary_search(record).map(|_| candidate::find_apart(word));
-                    Found { initial: word.is_initial_of(outline.letters), ..apart.unwrap_or_default() }
+                    here.apart.binary_search(record).map(|_| candidate::find_apart(word)).unwrap_or_default()
                 }));
-                let mut held = Held::of(outline);
-                for row in self.segment.words(*record).iter().filter_map(|word| rows.get(word)) {
-                    let row = &table[*row..*row + count];
-                    held.add(bound::of_word(self.reading, row));
-                    finds.iter_mut().zip(row).for_each(|(find, found)| *find = find.or(*found));
-                }
+                let held = self.find_among(self.segment.words(*record), self.segment.outline(*record), &mut finds);
                 let most = self.query.admits(self.reading, &finds, held, self.date_gain(*record));
                 admitted.extend(most.map(|most| (*record, most)));
             }
         }
         Ok(admitted)
+    }
+
+    /// Adds what each word of the question finds in a record of these words, and says what that leaves of the record.
+    fn find_among(&self, words: &[WordId], outline: Outline, finds: &mut [Found]) -> Held {
+        let (rows, table) = self.finds.get_or_init(|| self.finds_by_word());
+        for (find, word) in finds.iter_mut().zip(&self.reading.words) {
+            find.initial |= word.is_initial_of(outline.letters);
+        }
+        let mut held = Held::of(outline);
+        for row in words.iter().filter_map(|word| rows.get(word)) {
+            let row = &table[*row..*row + finds.len()];
+            held.add(bound::of_word(self.reading, row));
+            finds.iter_mut().zip(row).for_each(|(find, found)| *find = find.or(*found));
+        }
+        held
     }
 
     /// For each word that was met, where its row begins in a table of what each word of the question finds in it.
@@ -299,11 +306,13 @@ impl<'a> Records<'a> {
         // A question meets few kinds of records and many of each.
         let mut known: FxHashMap<u64, bool> = FxHashMap::default();
         let mut enough = |bits| *known.entry(bits).or_insert_with(|| self.most_of(bits, &tiers) >= need);
-        let (mut records, mut long) = (Vec::new(), Vec::new());
+        let (mut records, mut long, mut lone) = (Vec::new(), Vec::new(), Vec::new());
         for list in self.to_read(None) {
             let own = sieve.bits_of(mark(list.word));
             if enough(own) {
-                records.extend(list.postings.iter().map(|posting| posting.record));
+                for Posting { record, company, .. } in list.postings {
+                    if sieve.has_any(company) { records.push(*record) } else { lone.push((*record, list.word)) }
+                }
                 continue;
             }
             for some in list.postings.chunks(LONG) {
@@ -326,7 +335,31 @@ impl<'a> Records<'a> {
                 |record| self.segment.words(record).iter().fold(0, |bits, word| bits | sieve.bits_of(mark(*word)));
             records.extend(some.iter().filter(|record| enough(bits(**record))));
         }
+        self.by_one_word(&lone, &mut records)?;
         Ok(records)
+    }
+
+    /// Of records that have one word for the question and nothing else, adds those for which it is enough. To `Thomas Hans` the
+    /// sieve takes any Thomas for enough, as the word meets both; but records of one word and outline say the same.
+    fn by_one_word(&self, lone: &[(DocId, WordId)], records: &mut Vec<DocId>) -> Result<(), IndexError> {
+        let initials = self.reading.tokens.iter().filter(|token| token.class == Class::Initial);
+        let initials = initials.fold(0, |letters, token| letters | outline::letter(&token.text));
+        let (mut known, mut finds) = (FxHashMap::default(), vec![Found::default(); self.words.len()]);
+        for some in lone.chunks(LONG) {
+            self.goes_on()?;
+            // Fetched together, as each by itself would be waited for.
+            let outlines: Vec<Outline> = some.iter().map(|(record, _)| self.segment.outline(*record)).collect();
+            for ((record, word), outline) in some.iter().zip(outlines) {
+                let outline = Outline { letters: outline.letters & initials, ..outline };
+                let is_enough = known.entry((*word, outline.pack())).or_insert_with(|| {
+                    finds.fill(Found::default());
+                    let held = self.find_among(&[*word], outline, &mut finds);
+                    bound::most(self.reading, &finds, held, false) >= self.query.need(None)
+                });
+                records.extend(is_enough.then_some(record));
+            }
+        }
+        Ok(())
     }
 
     /// Adds those for which a date speaks, and whose words may be enough with the best of dates.
@@ -384,7 +417,7 @@ fn date_gain(query: &PreparedQuery, segment: &Segment, record: DocId) -> Option<
     query.birth_date.and_then(|_| query.date_gain(segment.columns.born(record)))
 }
 
-/// The records that hold one of these words and one of those, by the shorter lists.
+/// The records that hold one of these words and another one of those, or maybe the same again; by the shorter lists.
 fn with_both(segment: &Segment, one: &[WordId], other: &[WordId]) -> Vec<DocId> {
     let length = |words: &[WordId]| words.iter().map(|word| segment.postings(*word).len()).sum::<usize>();
     let (read, sought) = if length(one) <= length(other) { (one, other) } else { (other, one) };
@@ -392,9 +425,12 @@ fn with_both(segment: &Segment, one: &[WordId], other: &[WordId]) -> Vec<DocId> 
     let mut records = Vec::new();
     for word in read {
         let is_both = sought.contains(word);
-        let may_hold = |posting: &&Posting| is_both || marks.iter().any(|mark| posting.company.contains(mark));
-        records.extend(segment.postings(*word).iter().filter(may_hold).map(|posting| posting.record));
+        let holds = |Posting { record, company, .. }: &&Posting| {
+            let may_hold = marks.iter().any(|mark| company.contains(mark));
+            may_hold && segment.words(*record).iter().any(|other| other != word && sought.contains(other))
+                || is_both && segment.outline(*record).repeats
+        };
+        records.extend(segment.postings(*word).iter().filter(holds).map(|posting| posting.record));
     }
-    records.retain(|record| segment.words(*record).iter().any(|word| sought.contains(word)));
     records
 }

@@ -163,15 +163,22 @@ impl Originals {
 
     /// How the question is a copy of a listed name, if it is one, and whether it begins at another word.
     pub fn slip_from(&self, held: &Letters) -> Option<(Slip, bool)> {
-        let (own, likeliest) = (&self.letters, self.may_have(held.print)?);
+        // What the print rules out is never looked up, so it must not be scored either.
+        let likeliest = self.may_have(held.print)?;
+        self.slips_from(held).filter(|(slip, _)| *slip >= likeliest).min()
+    }
+
+    /// Each way in which it is one, by the letters alone.
+    fn slips_from(&self, held: &Letters) -> impl Iterator<Item = (Slip, bool)> {
+        let own = &self.letters;
         let slips = |written: &[u8], meant: &[u8]| {
             let two = || (!self.steps.is_empty() && likely_slips(written, meant).is_some()).then_some(Slip::Two);
-            slip(written, meant).or_else(two).filter(|slip| *slip >= likeliest)
+            slip(written, meant).or_else(two)
         };
-        let asked = own.turns().map(|(at, row)| (slips(&row, &held.row), at > 0));
-        let listed = held.turns().skip(1).map(|(_, row)| (slips(&own.row, &row), true));
+        let asked = own.turns().map(move |(at, row)| (slips(&row, &held.row), at > 0));
+        let listed = held.turns().skip(1).map(move |(_, row)| (slips(&own.row, &row), true));
         let copies = asked.chain(listed).filter_map(|(slip, turned)| Some((slip?, turned)));
-        copies.filter(|(slip, _)| *slip == Slip::None || own.row.len() >= SLIP_FROM).min()
+        copies.filter(|(slip, _)| *slip == Slip::None || own.row.len() >= SLIP_FROM)
     }
 }
 
@@ -325,6 +332,9 @@ mod tests {
             }
             let asked = Originals::of(letters(&String::from_utf8(row).expect("ascii")), turn == 0);
             prop_assert!(asked.slip_from(&held).is_some() || !of_letters);
+            if let Some((slip, _)) = asked.slips_from(&held).filter(|(slip, _)| *slip != Slip::Two).min() {
+                prop_assert!(asked.may_have(held.print).is_some_and(|likeliest| likeliest <= slip), "{:?}", slip);
+            }
             if let Some((slip, _)) = asked.slip_from(&held) {
                 prop_assert!(asked.sums(|wanted| wanted <= slip).contains(&held.print.sum), "{:?}", slip);
             }

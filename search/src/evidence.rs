@@ -1,6 +1,8 @@
 //! The parts of a score as the officer reads them. Each part's weight is what the score moved by, so the weights of an
 //! answer add up to its score. Assumes parts are taken in one fixed order.
 
+use std::fmt::Display;
+
 use model::screen::{Evidence, Score};
 
 use crate::align::Alignment;
@@ -68,12 +70,15 @@ impl Tally {
         });
     }
 
-    /// Makes it so many bits, on account of a field that was added.
-    pub fn amend(&mut self, field: &str, bits: i32) {
+    /// Makes it so many bits, on account of a field that was added, whose note says why.
+    pub fn amend(&mut self, field: &str, bits: i32, why: impl Display) {
         let Some(at) = self.evidence.iter().position(|part| part.field == field) else { return };
         let before = self.score();
         self.bits = bits;
         self.evidence[at].weight += self.score().parts() as i32 - before.parts() as i32;
+        if self.score() != before {
+            self.evidence[at].note += &format!(", {why}");
+        }
     }
 
     /// The score and its parts.

@@ -144,3 +144,20 @@ impl Near<'_> {
         Meets { held: Vec::new(), apart, initial: initial.and_then(|initial| self.dictionary.number(&initial)) }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use model::screen::{Query, THRESHOLD_DEFAULT};
+
+    use super::*;
+
+    /// No answer depends on it, but most of the time of a lookup does: who changes a weight must look at `FAR_MAX`.
+    #[test]
+    fn a_far_word_alone_is_too_little_for_the_usual_threshold() {
+        let query = Query { name: Some("John Kravdumzelix".into()), threshold: THRESHOLD_DEFAULT, ..Query::default() };
+        let (tables, dictionary) = (Tables::shared(), &Dictionary::default());
+        let query = &PreparedQuery::new(&query, tables);
+        let near = Near { query, dictionary, segments: Vec::new(), tables, waits: &|| true };
+        assert!(near.alone(&query.readings[0], 1) == Alone::Close);
+    }
+}

@@ -303,7 +303,8 @@ impl<'a> Scorer<'a> {
             }
             nationality(query, lookout, &mut tally);
             if let Some(in_common) = name.as_ref().and_then(|name| name.in_common).filter(|_| !by_number) {
-                tally.amend("name", ranked(tally.bits(), in_common));
+                let why = format_args!("{in_common} % of the letters in common");
+                tally.amend("name", ranked(tally.bits(), in_common), why);
             }
         }
         let (score, evidence) = tally.finish();

@@ -64,6 +64,13 @@ fn name_parts(asked: &str, held: &str) -> u32 {
 }
 
 #[test]
+fn letters_that_moved_a_score_are_named() {
+    let note = |held| judge(&asks("Ivan Sidorov"), &record(&[held])).evidence.remove(0).note;
+    assert_eq!(note("Ivan Petrov"), "part of the name differs, 66 % of the letters in common");
+    assert_eq!(note("Ivan Sidorov"), "same name");
+}
+
+#[test]
 fn one_person_written_in_two_ways_is_a_hit() {
     for (asked, held) in [
         ("John Smith", "John Smith"),

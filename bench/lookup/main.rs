@@ -1,4 +1,4 @@
-//! `portcullis-lookup`: how fast names are found among many, on one core: build time, size, and how long a lookup takes for
+//! `portcullis-lookup`: how fast names are found among many, on one core: build time, size, memory, and how long a lookup takes for
 //! who is listed, who is listed with a typing error, who is not, and the worst that we know to ask.
 //!
 //! A lookup is what a node does for a question: prepare it, find the candidates that the asker may see, score them. Opening
@@ -109,6 +109,8 @@ struct Report {
     /// None where the index was there.
     build_seconds: Option<f64>,
     index_bytes: u64,
+    /// By how much the process has grown with the index and its lookups, where the system tells.
+    memory_bytes: Option<u64>,
     segments: usize,
     kinds: Vec<Measured>,
     at_once: AtOnce,
@@ -143,7 +145,9 @@ fn table(report: &Report) -> String {
     let Report { records, build_seconds, index_bytes, segments, .. } = report;
     let megabytes = index_bytes / 1_000_000;
     let built = build_seconds.map_or("built before".to_string(), |seconds| format!("built in {seconds:.1} s"));
-    let mut text = format!("{records} records: {built}, {megabytes} MB, {segments} segments\n");
+    let memory = report.memory_bytes.map_or("?".to_string(), |bytes| (bytes / 1_000_000).to_string());
+    let mut text =
+        format!("{records} records: {built}, {megabytes} MB on disk, {memory} MB in memory, {segments} segments\n");
     let mut row = |cells: [String; 7]| {
         let [kind, numbers @ ..] = cells;
         text += &format!("{kind:<12}");
@@ -245,9 +249,10 @@ fn run(args: &Args) -> Result<Report, Failure> {
     let tables = Arc::new(Tables::standard());
     let temporary = tempfile::tempdir()?;
     let place = args.directory.clone().unwrap_or_else(|| temporary.path().to_path_buf());
+    let records: HashMap<RecordId, &str> = listed.iter().enumerate().map(|(at, name)| (id_of(at), &**name)).collect();
+    let without_index = resident();
     let index = Index::open(Place::Directory(place.clone()), tables.clone())?;
     let begun = Instant::now();
-    let records: HashMap<RecordId, &str> = listed.iter().enumerate().map(|(at, name)| (id_of(at), &**name)).collect();
     // An index says which names it was built of by what it covers.
     let of_these = BuildHasherDefault::<DefaultHasher>::new().hash_one((&listed, args.owners));
     let is_built = index.covered() == of_these;
@@ -293,9 +298,18 @@ fn run(args: &Args) -> Result<Report, Failure> {
     let asked_at_once: Vec<Question> = questions.iter().take(3).flat_map(|(_, questions)| questions.clone()).collect();
     let measured = questions.into_iter().map(|(kind, questions)| matcher.measure(kind, questions));
     let kinds = measured.collect::<Result<_, Failure>>()?;
+    let memory_bytes = resident().zip(without_index).map(|(with, without)| with.saturating_sub(without));
     let at_once = matcher.measure_at_once(args.clients.max(1), &asked_at_once)?;
     let segments = index.view().segments();
-    Ok(Report { records: listed.len(), build_seconds, index_bytes: size(&place)?, segments, kinds, at_once })
+    Ok(Report {
+        records: listed.len(),
+        build_seconds,
+        index_bytes: size(&place)?,
+        memory_bytes,
+        segments,
+        kinds,
+        at_once,
+    })
 }
 
 /// A question: a name, and who is meant by it.
@@ -332,6 +346,13 @@ fn size(place: &Path) -> Result<u64, Failure> {
         bytes += entry?.metadata()?.len();
     }
     Ok(bytes)
+}
+
+/// Bytes of this process that are in memory.
+fn resident() -> Option<u64> {
+    let status = fs::read_to_string("/proc/self/status").ok()?;
+    let kibibytes = status.lines().find_map(|line| line.strip_prefix("VmRSS:")?.strip_suffix("kB"))?;
+    Some(kibibytes.trim().parse::<u64>().ok()? * 1_024)
 }
 
 struct Matcher<'a> {

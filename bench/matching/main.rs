@@ -38,7 +38,7 @@ struct Arguments {
     /// Directory that prepare.py wrote
     #[arg(long)]
     data: PathBuf,
-    /// Which queries: real, made or script
+    /// Which queries: real, made, script or original
     #[arg(long)]
     set: String,
     /// Which half of the people: tune or report

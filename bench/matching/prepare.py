@@ -1,9 +1,10 @@
 """Writes the test data by which name matchers are measured side by side.
 
-Three sets: "real" (aliases of the OFAC list asked against its primary names), "made" (names with one known change each) and
-"script" (people listed in Latin letters, asked for in their own script), each with innocents who stand on no list.
+Four sets: "real" (aliases of the OFAC list asked against its primary names), "made" (names with one known change each),
+"script" (people listed in Latin letters, asked for in their own script) and "original" (the same with names that people really wrote),
+each with innocents who stand on no list.
 Written to --out: lists/ofac_full.jsonl (with aliases), lists/ofac.jsonl (primary names only: the list of the set real),
-lists/made.jsonl (the same and 2,000 people more), lists/latin.jsonl (the list of the set script), queries.jsonl (each with
+lists/made.jsonl (the same and 2,000 people more), lists/latin.jsonl (of the set script), lists/un.jsonl (of original), queries.jsonl (each with
 the id of the record it should find, or null), heldout_classes.txt (rare classes of equal names kept for the part "report")
 and summary.txt (counts). A query of kind "namesake" comes from an innocent who bears a listed name.
 
@@ -22,6 +23,7 @@ import corpus
 import innocents
 import ofac
 import people_in_scripts
+import united_nations
 from equal_names import Classes
 from tables import ORIGIN_OF
 from variations import Base, made_queries
@@ -29,6 +31,8 @@ from variations import Base, made_queries
 HERE = os.path.dirname(os.path.abspath(__file__))
 # For each list in Latin letters: the threshold of 0.1 % is the score of the tenth highest of a part, and not of one or two.
 INNOCENT_CORPUS, INNOCENT_FAKER = 11000, 9000
+# The list of the United Nations is filled up to about the length of OFAC's.
+ORIGINAL_LIST = 9000
 
 
 def part_of(text):
@@ -66,12 +70,12 @@ class Output:
         """Writes the counts."""
         self.handle.close()
         with open(os.path.join(self.folder, "summary.txt"), "w", encoding="utf-8") as handle:
-            handle.write(f"{'set':8}{'kind':18}{'script':8}{'tune':>8}{'report':>8}\n")
+            handle.write(f"{'set':10}{'kind':18}{'script':8}{'tune':>8}{'report':>8}\n")
             for group, kind, script in sorted({key[:3] for key in self.counts}):
                 tune, report = (self.counts[group, kind, script, part] for part in ("tune", "report"))
-                handle.write(f"{group:8}{kind:18}{script:8}{tune:8}{report:8}\n")
+                handle.write(f"{group:10}{kind:18}{script:8}{tune:8}{report:8}\n")
             for group in sorted(self.numbers):
-                handle.write(f"{group:8}{'all':18}{'':8}{self.numbers[group]:16}\n")
+                handle.write(f"{group:10}{'all':18}{'':8}{self.numbers[group]:16}\n")
 
 
 def first_country(record):
@@ -118,7 +122,7 @@ def write_latin_innocents(out, group, listed_name, known, groups, faker, rng, se
 
 
 def write_script(out, groups, classes, faker, rng, seed, hard):
-    """People in their own scripts, and innocents in the same."""
+    """People in their own scripts, and innocents in the same; gives back the list and these."""
     records, queries, strangers = people_in_scripts.build(groups, classes, rng, part_of, hard)
     out.write_list("latin", records)
     asked = set()
@@ -136,6 +140,23 @@ def write_script(out, groups, classes, faker, rng, seed, hard):
         out.query("script", "latin", kind, script, origin.partition("-")[0], name, innocents.birth_date(rng), country, None, part)
     with open(os.path.join(out.folder, "heldout_classes.txt"), "w", encoding="utf-8") as handle:
         handle.writelines(f"{ident}\n" for ident in classes.held_out())
+    return records, people
+
+
+def write_original(out, persons, others, people, classes, rng):
+    """Original names against Latin ones, among others of the same countries. They are few, so none is spent on tuning."""
+    records = [record for record, _, _ in persons] + rng.sample(others, max(0, ORIGINAL_LIST - len(persons)))
+    out.write_list("un", records)
+    for record, name, script in persons:
+        if script:
+            country = first_country(record)
+            out.query("original", "un", "original", script, ORIGIN_OF.get(country, "other"), name, ofac.full_date(record), country,
+                      record["id"], "report")
+    listed = innocents.Listed(records)
+    for script, origin, name, words, country, _, kind in people:
+        if script in united_nations.SCRIPTS:
+            kind = "namesake" if listed.holds_written(words, classes) else kind
+            out.query("original", "un", kind, script, origin.partition("-")[0], name, innocents.birth_date(rng), country, None, "report")
 
 
 def parse_arguments():
@@ -146,6 +167,8 @@ def parse_arguments():
     parser.add_argument("--ofac", default=os.path.join(shared, "ofac"), help="directory with sdn.csv, alt.csv and add.csv")
     parser.add_argument("--names", default=os.path.join(shared, "names"), help="directory with person_names.txt.gz (package rigour)")
     parser.add_argument("--corpus", help="name2nats.pkl of the package name2nat 0.5.1")
+    parser.add_argument("--un", default=os.path.join(shared, "un", "consolidated.xml"),
+                        help="the Consolidated List of the United Nations Security Council")
     parser.add_argument("--per-kind", type=int, default=1500, help="queries of each kind of the set made, at most (default 1500)")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--hard", action=argparse.BooleanOptionalAction, default=True,
@@ -195,7 +218,9 @@ def main():
         write_latin_innocents(out, "made", "made", records + extra, strangers, faker, rng, args.seed + 1)
     if have_corpus and have_names:
         classes = Classes(names_path, counts)
-        write_script(out, groups, classes, faker, random.Random(f"{args.seed} script"), args.seed, args.hard)
+        others, unlisted = write_script(out, groups, classes, faker, random.Random(f"{args.seed} script"), args.seed, args.hard)
+        if present(args.un, "list of the United Nations", "set original is"):
+            write_original(out, list(united_nations.read(args.un)), others, unlisted, classes, random.Random(f"{args.seed} original"))
     out.close()
 
 

@@ -22,6 +22,7 @@ import sys
 SHARES = {"0.1%": 0.001, "0.5%": 0.005, "1%": 0.01}
 MODES = ("name", "full")
 COLUMNS = ("top1", "top10", *SHARES)
+SETS = ("real", "made", "script", "original")
 GROUPINGS = ("kind", "script", "origin")
 
 
@@ -188,7 +189,7 @@ def parse_arguments():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--data", required=True, help="directory that prepare.py wrote, with answers/")
     parser.add_argument("--part", default="report", choices=["tune", "report"], help="default: report")
-    parser.add_argument("--set", action="append", choices=["real", "made", "script"], help="only this set; may be repeated")
+    parser.add_argument("--set", action="append", choices=SETS, help="only this set; may be repeated")
     parser.add_argument("--matcher", action="append", help="only this matcher; may be repeated")
     parser.add_argument("--common", action="store_true", help="only queries that all matchers of the set answered")
     parser.add_argument("--brief", action="store_true", help="only the totals of each set")
@@ -201,7 +202,7 @@ def main():
     args = parse_arguments()
     queries = {query["id"]: query for query in read_rows(os.path.join(args.data, "queries.jsonl"))}
     reports = {}
-    for group in args.set or ["real", "made", "script"]:
+    for group in args.set or SETS:
         answers = read_answers(args.data, group, args.part, args.matcher)
         if answers:
             reports[group] = report_of(queries, in_common(answers) if args.common else answers)

@@ -15,7 +15,7 @@ def parse_arguments(doc):
     """The command line of a peer."""
     parser = argparse.ArgumentParser(description=doc, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--data", required=True, help="directory that prepare.py wrote")
-    parser.add_argument("--set", required=True, choices=["real", "made", "script"])
+    parser.add_argument("--set", required=True, choices=["real", "made", "script", "original"])
     parser.add_argument("--part", required=True, choices=["tune", "report"])
     parser.add_argument("--sample", type=int, metavar="N",
                         help="about N queries with an answer and 2N innocents, every k-th of each kind (default: all)")

@@ -109,7 +109,8 @@ struct Report {
     /// None where the index was there.
     build_seconds: Option<f64>,
     index_bytes: u64,
-    /// By how much the process has grown with the index and its lookups, where the system tells.
+    /// Of the whole process after its lookups, tables and names included, where the system tells. Its growth would say too little: the
+    /// index takes the room that reading the names has left free.
     memory_bytes: Option<u64>,
     segments: usize,
     kinds: Vec<Measured>,
@@ -250,7 +251,6 @@ fn run(args: &Args) -> Result<Report, Failure> {
     let temporary = tempfile::tempdir()?;
     let place = args.directory.clone().unwrap_or_else(|| temporary.path().to_path_buf());
     let records: HashMap<RecordId, &str> = listed.iter().enumerate().map(|(at, name)| (id_of(at), &**name)).collect();
-    let without_index = resident();
     let index = Index::open(Place::Directory(place.clone()), tables.clone())?;
     let begun = Instant::now();
     // An index says which names it was built of by what it covers.
@@ -298,7 +298,7 @@ fn run(args: &Args) -> Result<Report, Failure> {
     let asked_at_once: Vec<Question> = questions.iter().take(3).flat_map(|(_, questions)| questions.clone()).collect();
     let measured = questions.into_iter().map(|(kind, questions)| matcher.measure(kind, questions));
     let kinds = measured.collect::<Result<_, Failure>>()?;
-    let memory_bytes = resident().zip(without_index).map(|(with, without)| with.saturating_sub(without));
+    let memory_bytes = resident();
     let at_once = matcher.measure_at_once(args.clients.max(1), &asked_at_once)?;
     let segments = index.view().segments();
     Ok(Report {

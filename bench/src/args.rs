@@ -107,6 +107,9 @@ pub struct Args {
     /// Of `slots`: rows that are copied in a second.
     #[arg(long, value_name = "ROWS", default_value_t = 2_000, value_parser = clap::value_parser!(u32).range(1..))]
     pub move_rate: u32,
+    /// Of `slots`: screens in a second, beside a tenth as many writes. Keep it well below what the machine answers with that list.
+    #[arg(long, value_name = "N", default_value_t = 40, value_parser = clap::value_parser!(u32).range(10..=400))]
+    pub move_screens: u32,
     /// Persons of the phases lane and day, who cross on one day; a tenth as many are looked for.
     #[arg(long, default_value_t = 1_000_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub persons: u32,

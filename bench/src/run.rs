@@ -253,7 +253,7 @@ impl Run<'_> {
         let cluster = self.cluster("moved", RECORDS_GROUPS).await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
         settle(&cluster).await?;
-        let how = (RECORDS_GROUPS, self.args.move_rate);
+        let how = (RECORDS_GROUPS, self.args.move_rate, self.args.move_screens);
         self.report.slots = slots::measure(&cluster, &self.supply, how, self.times()).await?;
         self.output.text(&slots::to_text(&self.report.slots))
     }

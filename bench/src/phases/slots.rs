@@ -15,12 +15,18 @@ use crate::load::{Latency, latencies};
 use crate::output::{figure, note, table};
 use crate::work::{Answer, Kind, Supply};
 
-/// Who work, each with his pause between the beginnings of two calls: 40 questions and 4 writes a second.
-const CLIENTS: [(Kind, u64); 5] =
-    [(Kind::Local, 97), (Kind::Local, 99), (Kind::Local, 101), (Kind::Linearizable, 103), (Kind::Write, 250)];
+/// Who work, each with the milliseconds between the beginnings of two calls at one screen a second. They differ, so that calls meet now and then.
+const CLIENTS: [(Kind, u64); 5] = [
+    (Kind::Local, 3_880),
+    (Kind::Local, 3_960),
+    (Kind::Local, 4_040),
+    (Kind::Linearizable, 4_120),
+    (Kind::Write, 10_000),
+];
 /// Questions of each, which he asks again and again, so that answers can be compared.
 const QUESTIONS: usize = 100;
 /// The least warm-up. Indexes and stores still merge what was loaded, and a p99 that held their work would flatter the move.
+/// At the least load, of ten screens a second, it is time enough to ask every question.
 const SETTLING: Duration = Duration::from_secs(60);
 
 /// One span of time.
@@ -41,11 +47,11 @@ pub struct Span {
 /// By client and question, whether it found who was listed.
 type Found = BTreeMap<(usize, usize), bool>;
 
-/// Before, during and after a move of all slots at a rate.
+/// Before, during and after a move of all slots at a rate, under so many screens a second.
 pub async fn measure(
     cluster: &Cluster,
     supply: &Supply,
-    (groups, rate): (u16, u32),
+    (groups, rate, screens): (u16, u32, u32),
     (warm_up, time): (Duration, Duration),
 ) -> Result<Vec<Span>, BenchError> {
     let (added, rate, mut found) = (format!("records-{groups}"), rate.to_string(), Found::new());
@@ -60,17 +66,18 @@ pub async fn measure(
             .await
             .map(drop)
     };
-    span("warm-up", (cluster, supply), &mut found, rest(warm_up.max(SETTLING))).await?;
+    let load = (cluster, supply, screens);
+    span("warm-up", load, &mut found, rest(warm_up.max(SETTLING))).await?;
     Ok(vec![
-        span("before", (cluster, supply), &mut found, rest(time)).await?,
-        span("while slots move", (cluster, supply), &mut found, moved).await?,
-        span("after", (cluster, supply), &mut found, rest(time)).await?,
+        span("before", load, &mut found, rest(time)).await?,
+        span("while slots move", load, &mut found, moved).await?,
+        span("after", load, &mut found, rest(time)).await?,
     ])
 }
 
 async fn span(
     name: &'static str,
-    (cluster, supply): (&Cluster, &Supply),
+    (cluster, supply, screens): (&Cluster, &Supply, u32),
     found: &mut Found,
     lasts: impl Future<Output = Result<(), BenchError>>,
 ) -> Result<Span, BenchError> {
@@ -80,7 +87,7 @@ async fn span(
         let (client, mut done) = (client(cluster, number)?, Vec::new());
         // Its log-on is not measured.
         drop(supply.operation(Kind::Local, number, 0).run(&client).await);
-        let mut pace = tokio::time::interval(Duration::from_millis(*pause_ms));
+        let mut pace = tokio::time::interval(Duration::from_millis(*pause_ms) / screens);
         while let Some(due) = over.run_until_cancelled(pace.tick()).await {
             let question = done.len() % QUESTIONS;
             let told = supply.operation(*kind, number, question).run(&client).await;

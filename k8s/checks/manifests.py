@@ -116,7 +116,7 @@ def units():
     with scratch() as work:
         for unit in K8S.glob("systemd/*"):
             # It wants to find the program.
-            (work / unit.name).write_text(unit.read_text().replace("/usr/local/bin/portcullis-node", shutil.which("true")))
+            (work / unit.name).write_text(re.sub(r"/usr/local/bin/\S+", shutil.which("true"), unit.read_text()))
         # Of a key that it does not know it only warns.
         said = subprocess.run(["systemd-analyze", "verify", *work.iterdir()], capture_output=True, text=True)
         none(line for line in said.stderr.splitlines() if said.returncode or "portcullis" in line)
@@ -127,7 +127,8 @@ def units():
 
 @functools.cache
 def usage(program, *words):
-    done = subprocess.run([BIN / program, *words, "--help"], capture_output=True, text=True)
+    folder = K8S if (K8S / program).exists() else BIN
+    done = subprocess.run([folder / program, *words, "--help"], capture_output=True, text=True)
     return "" if done.returncode else done.stdout
 
 

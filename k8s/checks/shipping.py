@@ -84,6 +84,8 @@ def files_are_damaged_and_mended(site):
         site.fails("is no manifest")
     with changed(last, lambda whole: whole.replace(b'"previous":"', b'"previous":"0')):
         site.fails("does not follow")
+    with changed(last, lambda whole: whole.replace(b'"format":', b'"format":9', 1)):
+        site.fails("use a newer program")
     with changed(max(site.backups.glob("backup-00000001/*.manifest")), lambda _: b"rotten"):
         site.fails("backup-00000001 is not sent further")
     expect(str(last.relative_to(site.backups)) in files(site.store), "an old backup has held up the newest")

@@ -175,9 +175,10 @@ impl Island {
         let directory = self.0.ground.groups.get(GroupId::Directory);
         // That the directory cannot be read is told by its group.
         let given = directory.and_then(|directory| directory.read(|state| state.authorisation(port))).ok().flatten();
-        // What a copy has missed is known from that level on.
-        let can_be_judged =
-            |group: &Group| group.read(|state| state.level()).is_ok_and(|level| level >= Level::ISLANDS);
+        // What a copy has missed is known from that level on. A group that was added has it before any record, though this copy may not.
+        let can_be_judged = |group: &Group| {
+            group.read(|state| state.level()).is_ok_and(|level| level >= Level::ISLANDS) || self.was_added(group)
+        };
         let given = given.filter(|_| self.copied().all(can_be_judged));
         self.mode_until(given.map(|given| given.until).unwrap_or_default())
     }
@@ -214,9 +215,21 @@ impl Island {
         self.0.ground.groups.in_use().filter(|group| !matches!(group.id(), GroupId::Audit(_)))
     }
 
-    /// How old the oldest of them may be; None: nobody knows.
+    /// Whether it is a records group that the cluster did not begin with.
+    fn was_added(&self, group: &Group) -> bool {
+        let routing = self.0.ground.groups.routing();
+        group.id().is_records() && routing.is_ok_and(|routing| !routing.holdings().first.groups().contains(&group.id()))
+    }
+
+    /// How old the oldest copy that is read may be; None: nobody knows.
+    ///
+    /// A node may hear that slots went to a new group and be cut off before it has a copy of that. Growth elsewhere closes no port:
+    /// its answers are without that group then, and say so.
     pub fn copy_age(&self) -> Option<Duration> {
-        self.copied().try_fold(Duration::ZERO, |oldest, group| Some(oldest.max(self.age_of(group)?)))
+        self.copied().try_fold(Duration::ZERO, |oldest, group| match self.age_of(group) {
+            Some(age) => Some(oldest.max(age)),
+            None => self.was_added(group).then_some(oldest),
+        })
     }
 
     /// How old the copy of a group may be: by what its leader said, or, where none has since the start, by the newest mark of

@@ -277,6 +277,11 @@ impl Api {
             self.0.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.takes_an_island());
         let mode = island.map_or(Mode::Connected, |island| island.mode(&admitted.caller.port));
         admitted.on_island = mode == Mode::Island;
+        // It would hold the call for the caller's whole attempt, and a few such nodes in a row for his whole deadline.
+        if !WITHOUT_EVENT.contains(&call.name) && self.is_joining() && !admitted.on_island {
+            let reason = "this node is no member of an audit group yet; ask another";
+            return Err(AuditError::Unavailable(reason.into()).into());
+        }
         if let Some(claimed) = &admitted.claimed {
             return Err(ApiError::OtherIdentity { claimed: claimed.to_string() });
         }
@@ -286,6 +291,11 @@ impl Api {
             }
             (authorised, _) => authorised,
         }
+    }
+
+    /// A node is taken into one group after another, and into an audit group last.
+    fn is_joining(&self) -> bool {
+        !self.0.groups.audit().any(|group| group.knows_members())
     }
 
     /// What makes the event of a request durable.

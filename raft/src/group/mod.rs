@@ -158,6 +158,11 @@ impl Group {
         self.0.raft.metrics().borrow_watched().state.is_leader()
     }
 
+    /// Whether the group has reached this replica at all: until then it knows nobody to ask.
+    pub fn knows_members(&self) -> bool {
+        self.0.raft.metrics().borrow_watched().membership_config.membership().nodes().next().is_some()
+    }
+
     /// Why the replica stopped, if it did: storage that failed, above all.
     pub fn failure(&self) -> Option<String> {
         let stopped = self.0.raft.metrics().borrow_watched().running_state.as_ref().err().map(ToString::to_string);

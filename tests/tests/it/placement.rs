@@ -4,7 +4,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{Playground, question_named, wait_for, wanted};
+use portcullis_tests::{Playground, client_of, question_named, wait_for, wanted};
 use serde_json::{Value, json};
 
 fn of_groups(placement: &Value, field: &str) -> Vec<Value> {
@@ -56,6 +56,21 @@ async fn voters_spread_over_new_regions_and_a_dead_one_is_replaced_without_a_fai
     let (done, failed) = load.await.unwrap();
     assert!(done > 0 && failed.is_empty(), "of {done}: {failed:?}");
     assert_eq!(cli.json(&["placement", "plan"])["steps"], json!([]));
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_that_is_in_no_audit_group_yet_sends_callers_on_and_tells_how_it_stands() {
+    let playground = Playground::start();
+    let joining = playground.add_node(4, &[]);
+    let ask = async |endpoints| {
+        let client = client_of(endpoints, playground.context().files(), Duration::from_secs(10));
+        client.screen(question_named("Tancred Ishiguro-Bell", "linearizable")).await
+    };
+    // So many that the deadline is over before the member's turn if each holds the call for an attempt.
+    ask([vec![joining.clone(); 30], vec![playground.node(1).grpc]].concat()).await.unwrap();
+    let refused = ask(vec![joining]).await.unwrap_err();
+    assert!(refused.code == "audit-unavailable" && refused.text.contains("no member"), "{refused:?}");
+    assert_eq!(playground.group_at(4, "audit-0")["role"], "learner");
 }
 
 #[test]

@@ -48,6 +48,7 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::VersionNotCompared => &["Linearizable"],
         Bug::PartialLooksWhole => &["NoMissedLookout"],
         Bug::AnswerBeforeCommit => &["Durable", "Linearizable", "NoMissedLookout", "NoUnauditedAnswer", "ExactlyOnce"],
+        Bug::DirectoryPlacedFirst => &["Live"],
         Bug::DeadConnectionKept => &["Live", "Available"],
         Bug::PolicyVersionMissing => &["NoMissedLookout", "SameAnswer"],
         Bug::OrderByReplica | Bug::ScoreByMachine => &["SameAnswer", "NoMissedLookout"],
@@ -122,6 +123,9 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
         }
         KnownBug::BatchAcknowledgedBeforeQuorum => {
             Some(include_str!("../worlds/each-node-in-turn-is-alone-with-its-clients.json"))
+        }
+        KnownBug::DirectoryPlacedFirst => {
+            Some(include_str!("../scenarios/a-new-node-led-the-directory-and-reached-no-other-group.json"))
         }
         _ => None,
     }

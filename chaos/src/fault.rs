@@ -181,6 +181,9 @@ pub enum Kind {
     /// An operator applies a placement with so many voters.
     Place {
         voters: u32,
+        /// Members that leave by it, each with the new node that comes for it.
+        #[serde(default)]
+        replaced: Vec<(u64, u64)>,
     },
     /// An operator adds the next records group.
     AddGroup,
@@ -204,6 +207,8 @@ pub enum Kind {
 
 /// Of a hundred worlds whose nodes all have this program, in so many slots move.
 const SCALED_PERCENT: u64 = 40;
+/// In so many of those that get no other placement, nodes are replaced by one.
+const REPLACED_PERCENT: u64 = 30;
 /// In so many audit groups are added.
 const AUDIT_GROUPS_PERCENT: u64 = 40;
 
@@ -248,7 +253,8 @@ impl Kind {
             Self::LoseSpool { .. } => "spool lost",
             Self::Program { .. } => "another program",
             Self::RaiseLevel => "level to be raised",
-            Self::Place { .. } => "placement applied",
+            Self::Place { replaced, .. } if replaced.is_empty() => "placement applied",
+            Self::Place { .. } => "nodes replaced by a placement",
             Self::AddGroup => "group added",
             Self::MoveSlots { .. } => "slots to be moved",
             Self::StopMove => "move stopped",
@@ -282,11 +288,11 @@ impl Kind {
             }
             Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
             Self::HalfOpenClients { to } | Self::Transfer { to, .. } => *to >= number,
+            Self::Place { replaced, .. } => replaced.iter().any(|(_, new)| *new >= number),
             Self::CrashAll { .. }
             | Self::Night { .. }
             | Self::RotateKeys
             | Self::RaiseLevel
-            | Self::Place { .. }
             | Self::AddGroup
             | Self::AddAuditGroup { .. }
             | Self::LoseAuditGroup { .. }
@@ -297,7 +303,20 @@ impl Kind {
 
     /// Whether a node leaves the cluster by it.
     pub fn ends(&self, number: u64) -> bool {
-        matches!(self, Self::Rot { node, .. } | Self::RemoveNode { node } if *node == number)
+        match self {
+            Self::Rot { node, .. } | Self::RemoveNode { node } => *node == number,
+            Self::Place { replaced, .. } => replaced.iter().any(|(old, _)| *old == number),
+            _ => false,
+        }
+    }
+
+    /// The nodes that come into the cluster by it.
+    pub fn brings(&self) -> Vec<u64> {
+        match self {
+            Self::AddNode { node, .. } => vec![*node],
+            Self::Place { replaced, .. } => replaced.iter().map(|(_, new)| *new).collect(),
+            _ => Vec::new(),
+        }
     }
 
     /// Whether it befalls a node itself, or the way of clients to it.
@@ -374,12 +393,22 @@ pub fn around_the_port(world: &World, rng: &mut Rng) -> Vec<Fault> {
     faults
 }
 
-/// Fewer nodes are to vote than all, in some worlds whose members stay what they are.
+/// In some worlds whose members would stay what they are, fewer nodes are to vote than all; in others a minority is replaced.
 pub fn placement(world: &World, rng: &mut Rng) -> Option<Fault> {
     let voters = if world.nodes > 5 && rng.percent(50) { 5 } else { 3 };
     let at_ms = rng.between(world.settle_ms, world.settle_ms + world.faulty_ms / 2);
-    let may = world.nodes > 3 && !changes_members(world);
-    (may && rng.percent(50)).then_some(Fault { at_ms, kind: Kind::Place { voters } })
+    let mut replaced = Vec::new();
+    if world.nodes <= 3 || rng.percent(50) {
+        let mut old: Vec<u64> =
+            (1..=world.nodes).filter(|node| world.port.is_none_or(|port| port.node != *node)).collect();
+        rng.shuffle(&mut old);
+        old.truncate(rng.between(1, (world.nodes - 1) / 2).min(2) as usize);
+        replaced = old.into_iter().zip(world.nodes + 1..).collect();
+        if world.upgraded || !rng.percent(REPLACED_PERCENT) {
+            return None;
+        }
+    }
+    (!changes_members(world)).then_some(Fault { at_ms, kind: Kind::Place { voters, replaced } })
 }
 
 /// A group is added and given slots while all else goes on; perhaps that is stopped half way, and perhaps slots go to one of the first groups then.
@@ -602,7 +631,7 @@ pub fn upgrade(world: &World, rng: &mut Rng) -> Vec<Fault> {
     }
     let program = |node, level: Level| Kind::Program { node, level: level.0 };
     let mut kinds: Vec<Kind> = (1..world.nodes).map(|node| program(node, Level::NEWEST)).collect();
-    kinds.extend((!changes_members(world)).then_some(Kind::Place { voters: 3 }));
+    kinds.extend((!changes_members(world)).then_some(Kind::Place { voters: 3, replaced: Vec::new() }));
     kinds.push(Kind::RaiseLevel);
     if rng.percent(50) {
         kinds.splice(1..1, [program(1, Level::FIRST), program(1, Level::NEWEST)]);

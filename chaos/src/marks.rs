@@ -21,6 +21,7 @@ pub const MUST_REACH: &[&str] = &[
     "answered by an island",
     "released by the spools",
     "fault: placement applied",
+    "fault: nodes replaced by a placement",
     "fault: spool lost",
     "a link to a record of another group",
     "a lookout was overdue when it was asked for",

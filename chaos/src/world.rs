@@ -204,8 +204,8 @@ impl World {
         world.faults.extend(fault::rotations(&world, &mut Rng::new(seed, 4)));
         world.faults.extend(fault::at_steps(&world, &mut Rng::new(seed, 7)));
         world.faults = fault::around_the_port(&world, &mut Rng::new(seed, 14));
-        world.faults.extend(fault::placement(&world, &mut Rng::new(seed, 15)));
         world.upgraded = world.port.is_none() && Rng::new(seed, 16).percent(UPGRADED_PERCENT);
+        world.faults.extend(fault::placement(&world, &mut Rng::new(seed, 15)));
         world.faults.extend(fault::upgrade(&world, &mut Rng::new(seed, 17)));
         world.faults.extend(fault::scale_out(&world, &mut Rng::new(seed, 18)));
         world.faults.extend(fault::audit_groups(&world, &mut Rng::new(seed, 21)));

@@ -213,15 +213,20 @@ impl Globals {
 
     /// A client for a function: of the identity whose duty it is, where the context holds several.
     pub fn client_for(&self, function: Function) -> Result<Client, CliError> {
+        self.acting_for(function)?.client(self.context_path()?)
+    }
+
+    /// The context of that identity.
+    pub fn acting_for(&self, function: Function) -> Result<Context, CliError> {
         if self.identity.is_some() {
-            return self.client();
+            return self.acting();
         }
         let context = self.context()?;
-        let Some(identity) = chosen(&context.identities, &context.user, function) else { return self.client() };
+        let Some(identity) = chosen(&context.identities, &context.user, function) else { return Ok(context) };
         if identity.user != context.user {
             note(format!("acting as {} ({function})", identity.user));
         }
-        context.taken_as(identity).client(self.context_path()?)
+        Ok(context.taken_as(identity))
     }
 
     /// For what takes two persons: the context of who acts first, and that of another whose duty it is as well, if the

@@ -195,6 +195,8 @@ bugs! {
     "no-other-log-stands-in" => NoOtherLogStandsIn,
     /// An answer names the audit group of its node, and not the one that took its event.
     "receipt-names-the-home-log" => ReceiptNamesTheHomeLog,
+    /// A placement is taken through the directory before the other groups.
+    "directory-placed-first" => DirectoryPlacedFirst,
 }
 
 impl std::fmt::Display for KnownBug {

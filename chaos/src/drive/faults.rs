@@ -350,7 +350,10 @@ impl Driver {
                 return self.lives(node) && self.harm(sim, Kind::Bounce { node }, now);
             }
             Kind::RaiseLevel => self.orders.give(Order::RaiseLevel),
-            Kind::Place { voters } => self.orders.give(Order::Place { voters }),
+            Kind::Place { voters, replaced } => {
+                replaced.iter().for_each(|(_, new)| self.start_new(sim, *new, now));
+                self.orders.give(Order::Place { voters, replaced });
+            }
             Kind::AddGroup => self.orders.give(Order::AddGroup),
             Kind::MoveSlots { to, slots } => self.orders.give(Order::Move { to, slots }),
             Kind::StopMove => self.orders.give(Order::StopMove),
@@ -367,7 +370,8 @@ impl Driver {
             Kind::RotateKeys => self.orders.give(Order::RotateKeys),
             Kind::AddNode { node, learner } => {
                 self.disturb(&[], now);
-                self.join(sim, node, learner, now);
+                self.start_new(sim, node, now);
+                self.orders.give(Order::Add { node, learner });
             }
             Kind::RemoveNode { node } => {
                 self.disturb(&[], now);

@@ -211,11 +211,7 @@ impl Driver {
         let history = History::new(trace.clone());
         let sight = Sight::new(trace.clone());
         let office = Office::new(world.clone(), history.clone(), trace.clone());
-        let added = world.faults.iter().filter_map(|fault| match fault.kind {
-            Kind::AddNode { node, .. } => Some(node + 1),
-            _ => None,
-        });
-        let next_node = added.max().unwrap_or(0).max(world.nodes + 1);
+        let next_node = world.faults.iter().flat_map(|fault| fault.kind.brings()).fold(world.nodes, u64::max) + 1;
         let early_ms = world.faults.iter().find_map(|fault| match fault.kind {
             Kind::Night { short_ms, .. } => Some(DAY_MS.saturating_sub(short_ms) as i64),
             _ => None,
@@ -432,8 +428,7 @@ impl Driver {
     /// Processes that have ended, are to be started again, or were replaced.
     fn look_after_nodes(&mut self, sim: &mut Sim<'_>, now: u64) {
         for (order, done) in self.orders.take_done() {
-            if let (Order::Remove { node }, true) = (&order, done) {
-                let node = *node;
+            for node in order.removes().into_iter().filter(|_| done) {
                 self.end_process(sim, node, Left::All, false);
                 if let Some(node) = self.nodes.get_mut(&node) {
                     node.meant = Meant::Removed;
@@ -487,11 +482,12 @@ impl Driver {
         self.orders.give(Order::Remove { node: id });
         let fresh = self.next_node;
         self.next_node += 1;
-        self.join(sim, fresh, false, now);
+        self.start_new(sim, fresh, now);
+        self.orders.give(Order::Add { node: fresh, learner: false });
     }
 
-    /// A new node is started, and operators take it in.
-    fn join(&mut self, sim: &mut Sim<'_>, id: u64, learner: bool, now: u64) {
+    /// A new node is started, for operators to take it in.
+    fn start_new(&mut self, sim: &mut Sim<'_>, id: u64, now: u64) {
         self.add_host(sim, id, true);
         self.set_latencies(sim);
         for ((from, to), _) in self.cuts.clone() {
@@ -499,7 +495,6 @@ impl Driver {
         }
         self.wall_out(sim, id, now);
         self.start(sim, id);
-        self.orders.give(Order::Add { node: id, learner });
     }
 
     /// Ends a process between two instructions. `silent`: nobody is told by its machine.

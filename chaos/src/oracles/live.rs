@@ -54,7 +54,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let refused = errors.filter(|error| case.run.world.upgraded && error.text.contains("needs feature level")).count();
     let placements = case.run.world.faults.iter().filter(|fault| matches!(fault.kind, Kind::Place { .. }));
     if let Some(fault) = placements.skip(refused).last().filter(|_| case.run.closed)
-        && let Kind::Place { voters } = fault.kind
+        && let Kind::Place { voters, .. } = fault.kind
         && let Some(stand) = case.run.stands.iter().find(|stand| stand.status.voters.len() != voters as usize)
     {
         found

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use client::{Client, ClientError, v1};
+use futures_util::future::join_all;
 use model::ids::GroupId;
 use model::level::Level;
 use model::limits::DECISION_VALID_MS;
@@ -23,7 +24,7 @@ pub enum Order {
     RotateKeys,
     Add { node: u64, learner: bool },
     Remove { node: u64 },
-    Place { voters: u32 },
+    Place { voters: u32, replaced: Vec<(u64, u64)> },
     RaiseLevel,
     AddGroup,
     AddAuditGroup { number: u16, region: u64 },
@@ -35,6 +36,15 @@ impl Order {
     /// Whether it changes who votes or leads.
     pub fn changes(&self) -> bool {
         matches!(self, Self::Transfer { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Place { .. })
+    }
+
+    /// The nodes that are switched off when it is carried out.
+    pub fn removes(&self) -> Vec<u64> {
+        match self {
+            Self::Remove { node } => vec![*node],
+            Self::Place { replaced, .. } => replaced.iter().map(|(old, _)| *old).collect(),
+            _ => Vec::new(),
+        }
     }
 }
 
@@ -142,10 +152,10 @@ async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
         Order::Move { .. } => ATTEMPTS / 4,
         _ => 1,
     };
-    for _ in 0..attempts {
+    for tried in 0..attempts {
         let number = office.history.begin(people::MAINTENANCE, 60_000, Call::Operate { what: format!("{order:?}") });
         let patience = if attempts > 1 { 15 } else { 3 };
-        let told = tokio::time::timeout(Duration::from_secs(patience), attempt(office, client, order)).await;
+        let told = tokio::time::timeout(Duration::from_secs(patience), attempt(office, client, order, tried)).await;
         let done = matches!(told, Ok(Ok(())));
         let is_too_new = matches!(&told, Ok(Err(error)) if error.to_string().contains("needs feature level"));
         if is_too_new || (done && *order == Order::RaiseLevel) {
@@ -162,7 +172,7 @@ async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
     false
 }
 
-async fn attempt(office: &Office, client: &Client, order: &Order) -> Result<(), ClientError> {
+async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) -> Result<(), ClientError> {
     match order {
         Order::Transfer { group, to } => {
             let group = GroupId::from_number(*group).map(|group| group.to_string()).unwrap_or_default();
@@ -201,11 +211,17 @@ async fn attempt(office: &Office, client: &Client, order: &Order) -> Result<(), 
         Order::RaiseLevel => {
             client.raise_level(v1::RaiseLevelRequest { level: Level::NEWEST.0.into() }).await.map(drop)
         }
-        Order::Place { voters } => {
-            let applied =
-                client.apply_placement(v1::PlacementRequest { voters: *voters, ..Default::default() }).await?;
+        Order::Place { voters, replaced } => {
+            let (add, remove) = replaced.iter().map(|(old, new)| (host::address(*new), *old)).unzip();
+            let wish = v1::PlacementRequest { voters: *voters, add, remove, ..Default::default() };
+            let (nodes, leaving) = (client.per_endpoint(Duration::from_secs(2)), order.removes());
+            // Given again, it goes to one that stays: without a gate, a node that has left holds a change for longer than this operator waits.
+            let staying = (1..).zip(&nodes).filter(|(node, _)| !leaving.contains(node)).map(|(_, client)| client);
+            let through = if tried > 0 && !leaving.is_empty() { staying.cycle().nth(tried as usize) } else { None };
+            let applied = through.unwrap_or(client).apply_placement(wish).await?;
             let is_reached = |now: v1::PlacementResponse| now.id == applied.id && now.state == "reached";
-            while !client.placement_status().await.is_ok_and(is_reached) {
+            // As the command line does: a node that is being removed hears no more of how it goes on.
+            while !join_all(nodes.iter().map(Client::placement_status)).await.into_iter().flatten().any(is_reached) {
                 tokio::time::sleep(Duration::from_millis(500)).await;
             }
             Ok(())

@@ -1,11 +1,12 @@
 //! `placement`: which nodes vote in which group.
 
+use std::path::Path;
 use std::time::{Duration, Instant};
 
 use client::{Client, v1};
 use model::access::function::Function;
 
-use crate::context::Globals;
+use crate::context::{Context, Globals};
 use crate::error::CliError;
 use crate::output::note;
 use crate::progress::Progress;
@@ -112,13 +113,15 @@ impl From<Wish> for v1::PlacementRequest {
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let function =
         if matches!(command, Command::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };
-    let client = globals.client_for(function)?;
+    let (context, path) = (globals.acting_for(function)?, globals.context_path()?);
+    let client = context.client(path)?;
     let placement = match command {
         Command::Status => client.placement_status().await?.into(),
         Command::Plan(wish) => client.plan_placement(wish.into()).await?.into(),
-        Command::Apply { wish, wait } => apply(&client, wish, wait).await?,
+        Command::Apply { wish, wait } => apply(&client, (context, path), wish, wait).await?,
         Command::Replace { node, with, wait } => {
-            apply(&client, Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait).await?
+            apply(&client, (context, path), Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait)
+                .await?
         }
         Command::AddAuditGroup { group, region, dry_run, wait } => {
             let added =
@@ -129,7 +132,15 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     globals.output.show(&placement, Placement::to_text)
 }
 
-async fn apply(client: &Client, wish: Wish, Wait { wait }: Wait) -> Result<Placement, CliError> {
+async fn apply(
+    client: &Client,
+    (mut context, path): (Context, &Path),
+    wish: Wish,
+    Wait { wait }: Wait,
+) -> Result<Placement, CliError> {
+    // Every node is watched, the new ones too: one that is being removed hears no more of how it goes on.
+    context.endpoints.retain(|known| !wish.add.contains(known));
+    context.endpoints.extend(wish.add.iter().cloned());
     let applied = Placement::from(client.apply_placement(wish.into()).await?);
     if wait == 0 {
         return Ok(applied);
@@ -137,9 +148,8 @@ async fn apply(client: &Client, wish: Wish, Wait { wait }: Wait) -> Result<Place
     applied.steps.iter().for_each(|step| note(step.to_line()));
     let (all, begun) = (applied.steps.len() as u64, Instant::now());
     let (mut progress, mut left) = (Progress::new("placement", all), String::new());
+    let nodes = context.client(path)?.per_endpoint(Duration::from_secs(5));
     while begun.elapsed().as_secs() < wait {
-        // Every node is asked, since one that is being removed hears no more of how it goes on.
-        let nodes = client.per_endpoint(Duration::from_secs(5));
         let told = futures_util::future::join_all(nodes.iter().map(Client::placement_status)).await;
         let told = told.into_iter().flatten().map(Placement::from).filter(|now| now.id == applied.id);
         if let Some(now) = told.min_by_key(|now| (now.state != "reached", now.steps.len())) {

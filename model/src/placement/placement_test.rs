@@ -42,11 +42,11 @@ proptest! {
         sites in sites(),
         first in 1u64..6,
         voters in prop::sample::select(vec![1, 3, 5]),
-        removed in prop::option::of(1u64..6),
+        removed in prop::collection::btree_set((1u64..6).prop_map(NodeId), 0..4),
         faults in prop::collection::vec(prop::option::weighted(0.3, (1u64..12, any::<bool>())), 0..80),
     ) {
         let mut cluster = cluster(&sites, first);
-        let removed = removed.map(NodeId).into_iter().collect();
+        let removed = removed.into_iter().take(sites.len() - voters as usize).collect();
         let placement = choose(&cluster, &Wish { voters, audit_region: None }, &removed).expect("enough nodes");
         for fault in faults {
             if let Some((node, alive)) = fault {
@@ -66,6 +66,10 @@ proptest! {
             };
             prop_assert!(!had.difference(&has).any(is_wanted), "{step} costs {group} a zone");
             cluster.groups.insert(group, after);
+            for voter in &cluster.groups[&GroupId::Directory].voters {
+                let is_everywhere = cluster.groups.values().all(|members| members.has(*voter));
+                prop_assert!(is_everywhere, "after {step} in {group}, node {voter} may lead and reach not all groups");
+            }
         }
         (1..12).for_each(|node| set_alive(&mut cluster, NodeId(node), true));
         let (steps, end) = foresee(&cluster, &placement);
@@ -106,6 +110,30 @@ fn a_dead_voter_is_replaced_by_one_that_has_caught_up_before_it_is_let_go() {
     set_alive(&mut cluster, NodeId(4), false);
     assert_eq!(next(&cluster, &placement), Next::Wait(GroupId::Directory, "node 4 does not answer".into()));
     assert_eq!(cluster.lost_without(&[NodeId(1)].into()), Some(GroupId::Directory));
+}
+
+#[test]
+fn all_voters_are_replaced_by_nodes_that_join_everywhere_first_and_the_old_ones_leave_last() {
+    let mut cluster = cluster(&[(0, 0, false); 6], 3);
+    let placement = choose(&cluster, &Wish::default(), &[1, 2, 3].map(NodeId).into()).expect("enough nodes");
+    let (steps, end) = foresee(&cluster, &placement);
+    assert_eq!(end, Next::Reached);
+    assert!(steps[..9].iter().all(|(_, step)| matches!(step, Step::AddLearner(..))), "{steps:?}");
+    assert!(steps[steps.len() - 9..].iter().all(|(_, step)| matches!(step, Step::Remove(_))), "{steps:?}");
+
+    cluster.groups.entry(GroupId::Audit(0)).or_default().leader = None;
+    let (steps, end) = foresee(&cluster, &placement);
+    assert_eq!(end, Next::Wait(GroupId::Directory, "node 4 votes here once it has joined audit-0".into()));
+    assert!(steps.contains(&(GroupId::Records(0), Step::Demote(NodeId(1)))), "the others go on: {steps:?}");
+    assert!(!steps.iter().any(|(_, step)| matches!(step, Step::Remove(_))), "{steps:?}");
+}
+
+#[test]
+fn a_group_that_is_younger_than_the_placement_holds_up_no_voter() {
+    let mut cluster = cluster(&[(0, 0, false); 4], 3);
+    let placement = choose(&cluster, &Wish::default(), &[NodeId(1)].into()).expect("enough nodes");
+    cluster.groups.insert(GroupId::Audit(1), Members::default());
+    assert_eq!(foresee(&cluster, &placement).1, Next::Reached);
 }
 
 #[test]

@@ -2,12 +2,16 @@
 //!
 //! A group gains all its new voters before it loses an old one, and loses one only while all that stay are alive. So no step
 //! costs it its quorum, nor a zone that the placement has.
+//!
+//! The directory's leader takes the steps, and reaches no group that he is not in. So a node votes in the directory only after it has
+//! joined every group, and leaves none while it does.
 
 use std::collections::BTreeSet;
 use std::fmt;
 
 use super::{Cluster, Members, Placement};
 use crate::ids::{GroupId, NodeId};
+use crate::known_bugs::{KnownBug, planted};
 
 /// A step of one group.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -21,6 +25,18 @@ pub enum Step {
     Demote(NodeId),
     /// A learner leaves.
     Remove(NodeId),
+}
+
+impl Step {
+    /// Nodes join all groups before any votes anew, and leave last: one that is in some groups only answers nobody, and as a leader
+    /// delivers nothing to the others.
+    fn stage(&self) -> u8 {
+        match self {
+            Self::AddLearner(..) => 0,
+            Self::Promote(_) | Self::Transfer(_) | Self::Demote(_) => 1,
+            Self::Remove(_) => 2,
+        }
+    }
 }
 
 impl fmt::Display for Step {
@@ -44,15 +60,20 @@ pub enum Next {
     Reached,
 }
 
-/// The next step. Groups go one after the other, but one that waits holds up no other.
+/// The next step. Within a stage groups go one after the other, but one that waits holds up no other.
 pub fn next(cluster: &Cluster, placement: &Placement) -> Next {
     let of_group = |(group, members): (&GroupId, &Members)| match placement.voters.get(&group.number()) {
         Some(voters) => of_group(cluster, (*group, members), placement, voters),
         None => Next::Reached,
     };
-    let all: Vec<Next> = cluster.groups.iter().map(of_group).collect();
-    let step = all.iter().find(|next| matches!(next, Next::Take(..)));
-    step.or_else(|| all.iter().find(|next| **next != Next::Reached)).cloned().unwrap_or(Next::Reached)
+    let all = cluster.groups.iter().map(of_group);
+    let urgency = |next: &Next| match next {
+        Next::Take(..) if planted(KnownBug::DirectoryPlacedFirst) => (0, 0),
+        Next::Take(_, step) => (0, step.stage()),
+        Next::Wait(..) => (1, 0),
+        Next::Reached => (2, 0),
+    };
+    all.min_by_key(urgency).unwrap_or(Next::Reached)
 }
 
 fn of_group(
@@ -71,8 +92,14 @@ fn of_group(
     if let Some((node, address)) = missing().find(|(node, _)| alive(node)) {
         return take(Step::AddLearner(*node, address.clone()));
     }
-    if let Some(node) = voters.difference(&members.voters).find(alive) {
-        return take(Step::Promote(*node));
+    let comes_last = group == GroupId::Directory && !planted(KnownBug::DirectoryPlacedFirst);
+    let lacked = |node: NodeId| lacked_by(cluster, placement, node).filter(|_| comes_last);
+    let new = voters.difference(&members.voters).filter(alive);
+    if let Some(node) = new.min_by_key(|node| lacked(**node)) {
+        return match lacked(*node) {
+            Some(other) => Next::Wait(group, format!("node {node} votes here once it has joined {other}")),
+            None => take(Step::Promote(*node)),
+        };
     }
     if members.voters != *voters {
         if let Some(node) = voters.iter().find(|node| !alive(node)) {
@@ -89,10 +116,18 @@ fn of_group(
             (None, _) => {}
         }
     }
-    if let Some(node) = placement.removed.iter().find(|node| members.has(**node)) {
-        return take(Step::Remove(*node));
+    let may_lead = |node: &NodeId| cluster.groups.get(&GroupId::Directory).is_some_and(|it| it.voters.contains(node));
+    match placement.removed.iter().filter(|node| members.has(**node)).min_by_key(|node| may_lead(node)) {
+        Some(node) if may_lead(node) => Next::Wait(group, format!("node {node} still votes in the directory")),
+        Some(node) => take(Step::Remove(*node)),
+        None => missing().next().map_or(Next::Reached, |(node, _)| dead(node)),
     }
-    missing().next().map_or(Next::Reached, |(node, _)| dead(node))
+}
+
+/// A group of the placement that a node has not joined.
+fn lacked_by(cluster: &Cluster, placement: &Placement, node: NodeId) -> Option<GroupId> {
+    let placed = cluster.groups.iter().filter(|(group, _)| placement.voters.contains_key(&group.number()));
+    placed.filter(|(_, members)| !members.has(node)).map(|(group, _)| *group).next()
 }
 
 impl Members {

@@ -47,11 +47,15 @@ pub fn hindrance(groups: &Groups, group: GroupId) -> Result<Option<&'static str>
 
 /// Gives a group one thing that it lacks, if it does.
 pub async fn prepare(directory: &Group, group: &Group) -> Result<(), GroupError> {
-    let is_placing = || directory.read(|state| Ok(state.placement()?.is_some_and(|applied| !applied.reached)));
     match lack(directory, group)? {
         Some(Lack::Command(command)) => group.propose(&of_the_cluster(*command), DEADLINE).await.map(drop),
-        // A placement takes its steps in an order of its own.
-        Some(Lack::Member(step)) if !is_placing()? => group.change(&step, DEADLINE).await,
+        Some(Lack::Member(step)) if !is_left_to_placement(directory, &step)? => group.change(&step, DEADLINE).await,
         _ => Ok(()),
     }
+}
+
+/// A placement takes its steps in an order of its own. But whoever takes them may be the very learner that the group lacks.
+fn is_left_to_placement(directory: &Group, step: &Step) -> Result<bool, GroupError> {
+    let open = directory.read(|state| state.placement())?.filter(|applied| !applied.reached);
+    Ok(open.is_some_and(|open| !matches!(step, Step::AddLearner(node, _) if open.placement.members.contains_key(node))))
 }

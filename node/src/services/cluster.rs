@@ -218,26 +218,29 @@ impl Api {
         Ok(Released::without_record_data(self.members()))
     }
 
-    /// Takes the steps in every group, one after another. What was done before a failure stays: the outcome of the whole is
-    /// then not known, and the command is to be given again, since a step that is done is done.
+    /// Takes each step in every group before the next, so that no node comes to lead one group while it lacks another. What was done
+    /// before a failure stays: the outcome of the whole is then not known, and the command is to be given again, since a step that is
+    /// done is done.
     async fn change_every_group(&self, admitted: &Admitted, steps: &[Step]) -> Result<(), ApiError> {
-        let mut done: Vec<String> = Vec::new();
-        for group in self.0.groups.iter() {
-            for step in steps {
+        let mut begun = BTreeSet::new();
+        for step in steps {
+            for group in self.0.groups.iter() {
                 let changed = match admitted.left() {
                     Ok(left) => group.change(step, left).await.map_err(ApiError::from),
                     Err(late) => Err(late),
                 };
                 match changed {
-                    Ok(()) => {}
-                    Err(error) if done.is_empty() => return Err(error),
+                    Ok(()) => {
+                        begun.insert(group.id());
+                    }
+                    Err(error) if begun.is_empty() => return Err(error),
                     Err(error) => {
-                        let reason = format!("{error}; done so far in {}; give the command again", done.join(", "));
+                        let begun = begun.iter().map(GroupId::to_string).collect::<Vec<_>>().join(", ");
+                        let reason = format!("{error}; changed so far: {begun}; give the command again");
                         return Err(GroupError::Unknown { group: group.id(), reason }.into());
                     }
                 }
             }
-            done.push(group.id().to_string());
         }
         Ok(())
     }

@@ -279,7 +279,7 @@ impl Api {
         admitted.on_island = mode == Mode::Island;
         // It would hold the call for the caller's whole attempt, and a few such nodes in a row for his whole deadline.
         if !WITHOUT_EVENT.contains(&call.name) && self.is_joining() && !admitted.on_island {
-            let reason = "this node is no member of an audit group yet; ask another";
+            let reason = "this node is no member of all groups yet; ask another";
             return Err(AuditError::Unavailable(reason.into()).into());
         }
         if let Some(claimed) = &admitted.claimed {
@@ -293,9 +293,10 @@ impl Api {
         }
     }
 
-    /// A node is taken into one group after another, and into an audit group last.
+    /// A node is taken into one group after another, and into the first audit group after those of records. One that was added may take
+    /// it in at any time.
     fn is_joining(&self) -> bool {
-        !self.0.groups.audit().any(|group| group.knows_members())
+        !self.0.groups.get(model::audit::groups::FIRST).is_ok_and(|group| group.knows_members())
     }
 
     /// What makes the event of a request durable.

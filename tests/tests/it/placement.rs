@@ -59,6 +59,22 @@ async fn voters_spread_over_new_regions_and_a_dead_one_is_replaced_without_a_fai
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn all_nodes_are_replaced_at_once_by_an_operator_who_knows_only_the_old_ones() {
+    static OVER: AtomicBool = AtomicBool::new(false);
+    let playground = Playground::start();
+    let new = [4, 5, 6].map(|id| playground.add_node(id, &[]));
+    let load = tokio::spawn(load(playground.client(), &OVER));
+    let mut apply = vec!["placement", "apply", "--wait", "120", "--remove", "1", "--remove", "2", "--remove", "3"];
+    apply.extend(new.iter().flat_map(|address| ["--add", address]));
+    let reached = playground.cli_of(1).json(&apply);
+    assert_eq!(of_groups(&reached, "voters"), vec![json!([4, 5, 6]); 4]);
+    assert_eq!(of_groups(&reached, "learners"), vec![json!([]); 4]);
+    OVER.store(true, Ordering::Relaxed);
+    let (done, failed) = load.await.unwrap();
+    assert!(done > 0 && failed.is_empty(), "of {done}: {failed:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_node_that_is_in_no_audit_group_yet_sends_callers_on_and_tells_how_it_stands() {
     let playground = Playground::start();
     let joining = playground.add_node(4, &[]);

@@ -124,6 +124,7 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
         KnownBug::BatchAcknowledgedBeforeQuorum => {
             Some(include_str!("../worlds/each-node-in-turn-is-alone-with-its-clients.json"))
         }
+        KnownBug::NoOtherLogStandsIn => Some(include_str!("../worlds/the-only-regions-audit-group-is-lost.json")),
         KnownBug::DirectoryPlacedFirst => {
             Some(include_str!("../scenarios/a-new-node-led-the-directory-and-reached-no-other-group.json"))
         }

@@ -591,3 +591,34 @@ async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_no
     assert!(!take(from, Step::Purged(())) && take(from, purge()) && take(from, Step::Purged(())));
     assert_eq!((stored(&owner, slot), stored(&owner, SlotId(8))), (Vec::new(), other));
 }
+
+/// Each row of a slot that has a checksum, on a machine of its own where a bit of that row has turned over.
+fn with_each_row_damaged() -> impl Iterator<Item = (Machine, SlotId, Vec<u8>)> {
+    let (sound, slot) = with_rows_of_every_sort();
+    let mut rows = sound.read(|state| state.slot_rows(slot, &[], (100, 1 << 20))).expect("reads").rows;
+    rows.retain(|row| keys::is_framed(&row.key));
+    assert!(rows.iter().any(|row| !row.key.starts_with(keys::RECORDS)), "some are not decoded on their way");
+    rows.into_iter().map(move |mut row| {
+        let (machine, _) = with_rows_of_every_sort();
+        *row.value.last_mut().expect("has a head") ^= 1;
+        machine.store().write(vec![Op::Put(row.key.clone(), row.value)]).expect("writes");
+        (machine, slot, row.key)
+    })
+}
+
+#[tokio::test]
+async fn who_reads_a_damaged_row_for_a_move_finds_the_damage_himself() {
+    for (owner, slot, key) in with_each_row_damaged() {
+        let read = owner.read(|state| state.slot_rows(slot, &[], (100, 1 << 20)));
+        assert!(matches!(read, Err(StorageError::Damaged { .. })), "{key:02x?} was read");
+        assert!(owner.damage().is_some(), "at which the node stops");
+    }
+}
+
+#[tokio::test]
+async fn a_damaged_row_does_not_go_into_the_digest_of_a_copy() {
+    use model::scale::SlotView;
+    for (taker, slot, key) in with_each_row_damaged() {
+        assert!(Overlay::new(&**taker.store()).row(slot, &key).is_err(), "{key:02x?} was read");
+    }
+}

@@ -6,7 +6,6 @@
 use std::collections::BTreeMap;
 
 use model::audit::groups::AuditGroups;
-use model::codec;
 use model::command::remember::put;
 use model::feed::Change;
 use model::ids::{GroupId, NodeId, SlotId};
@@ -17,7 +16,7 @@ use model::slots::SlotSet;
 use model::view::{Read, ViewError, Write};
 
 use super::overlay::Overlay;
-use super::state::{Page, State, damaged, decode};
+use super::state::{Page, State, damaged, decode, intact_row};
 use crate::storage::{Reader, Result, StorageError, Visit, after_prefix, keys};
 
 /// What belongs to a row and is not stored under its slot; nothing but of a record's newest version.
@@ -32,10 +31,11 @@ struct Elsewhere {
 }
 
 impl Elsewhere {
+    /// An error if the row is damaged. Most rows move without being decoded, so this is where the node that has the damage learns of it.
     fn of(key: &[u8], value: &[u8]) -> Result<Self> {
         let mut of = Self::default();
         if !key.starts_with(keys::RECORDS) {
-            return Ok(of);
+            return intact_row(key, value).map(|()| of);
         }
         let record: StoredRecord = decode(key, value)?;
         let header = &record.header;
@@ -174,7 +174,6 @@ impl SlotView for Overlay<'_> {
 
     fn is_row_of(&self, slot: SlotId, Row { key, value, beside }: &Row) -> bool {
         keys::stored_under(key) == Some(slot)
-            && (!keys::is_framed(key) || codec::check(value).is_ok())
             && Elsewhere::of(key, value).is_ok_and(|of| beside.iter().all(|(key, _)| of.beside.contains(key)))
     }
 

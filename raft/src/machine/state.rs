@@ -542,12 +542,15 @@ pub(super) fn decode<T: Stored>(key: &[u8], bytes: &[u8]) -> Result<T> {
 pub fn intact(state: State<'_>) -> Result<()> {
     let mut result = Ok(());
     state.0.scan(&[0x10], &[0xff], &mut |key, value| {
-        if keys::is_framed(key) {
-            result = codec::check(value).map_err(|error| damaged(key, error.to_string()));
-        }
+        result = intact_row(key, value);
         result.is_ok()
     })?;
     result
+}
+
+/// An error if a row has a checksum, and that is wrong.
+pub(super) fn intact_row(key: &[u8], value: &[u8]) -> Result<()> {
+    if keys::is_framed(key) { codec::check(value).map_err(|error| damaged(key, error.to_string())) } else { Ok(()) }
 }
 
 pub(super) fn damaged(key: &[u8], reason: String) -> StorageError {

@@ -3,7 +3,11 @@
 
 use std::collections::BTreeSet;
 
+#[path = "../raft/build.rs"]
+mod rocksdb_path;
+
 fn main() -> Result<(), Box<dyn std::error::Error>> {
+    rocksdb_path::main();
     let set = protox::compile(
         [
             "portcullis/v1/portcullis.proto",

@@ -3,7 +3,7 @@
 //! Without the cargo feature `known-bugs`, which only `chaos` turns on, [`planted`] is the constant `false` and nothing of them
 //! is left in a program.
 
-/// Whether this program can be given a bug. `portcullis-node --version` says it, and a test refuses such a program.
+/// Whether this program can be given a bug. `portcullis-node --version` says it, and `scripts/package` refuses such a program.
 pub const COMPILED_IN: bool = cfg!(feature = "known-bugs");
 
 macro_rules! bugs {
@@ -197,6 +197,10 @@ bugs! {
     "receipt-names-the-home-log" => ReceiptNamesTheHomeLog,
     /// A placement is taken through the directory before the other groups.
     "directory-placed-first" => DirectoryPlacedFirst,
+    /// Hits are cut to the limit by score, before actions and overrides count.
+    "hits-cut-by-score" => HitsCutByScore,
+    /// A client forgets which nodes were silent and tries them in list order.
+    "silent-nodes-retried" => SilentNodesRetried,
 }
 
 impl std::fmt::Display for KnownBug {

@@ -169,7 +169,7 @@ crate::coded! {
     /// Why a record came up for a question, or did not.
     pub enum Outcome {
         1 "found" => Found,
-        /// It scores enough, and as many others as were asked for score more.
+        /// It scores enough, and as many others as were asked for are more severe or score more.
         2 "outranked" => Outranked,
         3 "below-threshold" => BelowThreshold,
         /// Its words say too little, whatever else agrees: it is not scored.
@@ -243,8 +243,8 @@ impl Hit {
     }
 }
 
-/// The order of an answer: best first, ties by id, so that two replicas answer alike (SameAnswer). What nothing speaks for is
-/// no hit, however low the threshold.
+/// Keeps the best hits by score alone, ties by id, and drops those that score zero. This ignores severity: answers use
+/// [`crate::primary::shorten`].
 pub fn rank(hits: &mut Vec<Hit>, limit: usize) {
     hits.retain(|hit| hit.score > Score::default());
     hits.sort_by(|a, b| b.score.cmp(&a.score).then(a.id.cmp(&b.id)));

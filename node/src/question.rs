@@ -20,6 +20,8 @@ pub struct Question {
     pub cut: Cut,
     /// Whether the audit is to know what it meets and leaves out.
     pub tells_denied: bool,
+    /// Whether lookouts that are off primary are ignored.
+    pub primary_only: bool,
     policies: Policies,
     purpose: Purpose,
     /// The threshold that the question names itself.
@@ -47,12 +49,29 @@ impl Question {
             Search { pass, prepared: PreparedQuery::new(&query, tables), query }
         };
         let searches = policies.passes(&purpose, asked).into_iter().map(search).collect();
-        Self { limit: query.limit, query, at, searches, cut, tells_denied: false, policies, purpose, asked }
+        let primary_only = cut.at_the_lane();
+        Self {
+            limit: query.limit,
+            query,
+            at,
+            searches,
+            cut,
+            tells_denied: false,
+            primary_only,
+            policies,
+            purpose,
+            asked,
+        }
     }
 
     /// The same question, of which the audit is to know what it meets and leaves out, if it leaves out anything.
     pub fn telling_denied(self) -> Self {
         Self { tells_denied: self.cut.leaves_out(), ..self }
+    }
+
+    /// The same query for a lane, also on a node without authentication.
+    pub fn on_primary(self) -> Self {
+        Self { primary_only: true, ..self }
     }
 
     /// The version of its policies.

@@ -29,6 +29,7 @@ mod restored;
 mod same_answer;
 mod same_state;
 mod sealed;
+mod severity;
 mod signed;
 mod signed_on;
 mod suspended;

@@ -1,6 +1,7 @@
 //! NoMissedLookout: an answer holds exactly what a search without any index finds, in the records that its caller may see as they
 //! were at the positions that the answer stands on; and a linearizable answer stands on everything that was acknowledged before it was asked.
 //! An inspection is as many answers as there are travellers, and one about the vehicle. A lane shows what is on primary.
+//! A shortened answer says so and keeps the most severe matches, and a lane's advice covers every match.
 
 use std::collections::BTreeMap;
 
@@ -10,7 +11,7 @@ use model::access::grants::visible;
 use model::access::labels::Labels;
 use model::date::BirthDate;
 use model::ids::{GroupId, Purpose, RecordId, SourceList};
-use model::lookout::Lookout;
+use model::lookout::{DocumentState, Lookout};
 use model::policy::{Policies, Weighing};
 use model::record::RecordState;
 use model::screen::{Query, Score, THRESHOLD_DEFAULT};
@@ -18,7 +19,9 @@ use prost::Message;
 use search::{PreparedQuery, PreparedRecord, Scorer, Tables};
 
 use super::deadlines::is_on_primary;
+use super::overridden::Overrides;
 use super::powers::{function_of, sights};
+use super::severity::{self, Match};
 use super::{Case, Findings};
 use crate::history::{Answer, Call};
 use crate::host::tables;
@@ -29,10 +32,8 @@ use crate::workload::PURPOSE;
 /// A record that may be in an answer: as a hit, or since it bears what was asked for.
 struct Expected<'a> {
     labels: &'a Labels,
-    hit: Option<(u64, u32)>,
+    hit: Option<Match>,
     meant: bool,
-    /// Whether the answer shows it if it is among the best.
-    shown: bool,
 }
 
 /// A version of a record, ready to be compared.
@@ -49,7 +50,9 @@ struct Version<'a> {
 }
 
 /// What versions score for a question by what of it is weighed, each at its place. Many ask the same.
-type Scores = BTreeMap<(Vec<u8>, Weighing), Vec<Option<Score>>>;
+type Scores = BTreeMap<(Vec<u8>, Weighing), Vec<Option<Scored>>>;
+/// A score, and what is reported of the document that matched.
+type Scored = (Score, Option<DocumentState>);
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
@@ -72,6 +75,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         versions.push(Version { at, seen, number: *number, list, labels, on_primary, content });
     }
     let mut scores = Scores::new();
+    let overrides = Overrides::gather(case, &mut found);
     // By group, in the order of what the clients were told: the entry that was acknowledged.
     let mut acknowledged: Vec<(u64, GroupId, u64)> = Vec::new();
     for operation in case.operations {
@@ -139,7 +143,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let mut there: BTreeMap<Weighing, Vec<(RecordId, &Version<'_>, Score)>> = BTreeMap::new();
         for (id, versions) in &records {
             let then = versions.iter().rev().find(|version| case.seen.has(&positions, version.seen));
-            let is_sought = |version: &&Version<'_>| version.content.is_some() && (version.on_primary || !at_the_lane);
+            let is_sought = |version: &&Version<'_>| {
+                version.content.is_some() && (version.on_primary || !(at_the_lane || inspected))
+            };
             if let Some(version) = then.filter(is_sought) {
                 let (weighing, threshold) = policies.hold(version.list.as_ref(), &purpose);
                 there.entry(weighing).or_default().push((*id, version, threshold));
@@ -155,61 +161,44 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 let Some((lookout, _)) = version.content else { continue };
                 let meant = threshold <= THRESHOLD_DEFAULT && is_meant(message, lookout);
                 let threshold = message.threshold.map_or(threshold, Score::from_fraction);
-                let scored = known[version.at].unwrap_or_default();
-                let hit =
-                    (scored >= threshold && scored != Score::default()).then_some((version.number, scored.parts()));
+                let (score, reported) = known[version.at].unwrap_or_default();
+                let hit = (score >= threshold && score != Score::default()).then(|| {
+                    let causes = match overrides.applying(case, event, (id, lookout), &query) {
+                        Some(_) => Vec::new(),
+                        None => reported.map(DocumentState::code).into_iter().chain([lookout.action.code()]).collect(),
+                    };
+                    Match { id, version: version.number, score: score.parts(), causes }
+                });
                 if meant || hit.is_some() {
-                    // A node without a gate finds what is off primary too, and leaves it out of an inspection at its end.
-                    let shown = version.on_primary || !inspected;
-                    all.insert(id, Expected { labels: &version.labels, hit, meant, shown });
+                    all.insert(id, Expected { labels: &version.labels, hit, meant });
                 }
             }
         }
-        let in_order = answer
-            .hits
-            .is_sorted_by_key(|hit| (std::cmp::Reverse(Score::from_fraction(hit.score).parts()), hit.id.clone()));
-        if !in_order {
-            found.push((operation.begun_ms, format!("the hits of answer {number} are not in order")));
+        if let Some(Answer::Inspected(inspection)) = operation.answer()
+            && let Some(missed) = all.values().flat_map(|it| &it.hit).find(|it| !severity::is_heeded(it, inspection))
+        {
+            let what = format!("inspection {number} ignores {}, which says {:?}", missed.id, missed.causes);
+            found.push((operation.begun_ms, what));
         }
-        let got: BTreeMap<RecordId, (u64, u32)> = answer
-            .hits
-            .iter()
-            .filter_map(|hit| Some((hit.id.parse().ok()?, (hit.version, Score::from_fraction(hit.score).parts()))))
-            .collect();
-        if got.len() != answer.hits.len() {
-            found.push((operation.begun_ms, format!("answer {number} names a record twice")));
-        }
-        let limit = query.limit;
+        let told =
+            |hit: &v1::Hit| (hit.id.parse().unwrap_or_default(), hit.version, Score::from_fraction(hit.score).parts());
+        let got: Vec<(RecordId, u64, u32)> = answer.hits.iter().map(told).collect();
         let compare = |seen: &dyn Fn(&Labels) -> bool| -> Vec<String> {
             let mut wrong = Vec::new();
             let seen = || all.iter().filter(|(_, it)| seen(it.labels));
-            let is_shown = |id: RecordId| all.get(&id).is_some_and(|it| it.shown);
-            let mut expected: BTreeMap<RecordId, (u64, u32)> =
-                seen().filter_map(|(id, it)| Some((*id, it.hit?))).collect();
-            // An answer that is full holds the best of them.
-            let full = expected.len() > limit;
-            if full {
-                let mut best: Vec<_> = expected.iter().collect();
-                best.sort_by_key(|(id, (_, score))| (std::cmp::Reverse(*score), **id));
-                best.truncate(limit);
-                best.retain(|(id, _)| is_shown(**id));
-                if got.len() != best.len() || best.iter().any(|(id, hit)| got.get(id) != Some(hit)) {
-                    wrong.push(format!("answer {number} is full with others than the best {best:?}: {got:?}"));
-                }
-            } else {
-                expected.retain(|id, _| is_shown(*id));
+            let matches: Vec<&Match> = seen().flat_map(|(_, it)| &it.hit).collect();
+            let full = matches.len() > query.limit;
+            if answer.more_hits != full {
+                wrong.push(format!("answer {number} says more_hits={} of {} matches", answer.more_hits, matches.len()));
             }
-            if !full && got != expected {
-                let missing: Vec<_> = expected.iter().filter(|(id, _)| !got.contains_key(id)).take(2).collect();
-                let surplus: Vec<_> = got.iter().filter(|(id, _)| !expected.contains_key(id)).take(2).collect();
-                let other: Vec<_> =
-                    expected.iter().filter(|(id, hit)| got.get(id).is_some_and(|got| got != *hit)).take(2).collect();
+            let expected = severity::expected(matches, query.limit);
+            if got != expected {
+                let node = event.leaf.header.node;
                 wrong.push(format!(
-                    "answer {number} of node {} at {positions:?}: missing {missing:?}, too much {surplus:?}, other {other:?}",
-                    event.leaf.header.node
+                    "answer {number} of node {node} at {positions:?} has {got:?}, expected {expected:?}"
                 ));
             }
-            if let Some((id, _)) = seen().find(|(id, it)| it.meant && it.shown && !full && !got.contains_key(id)) {
+            if let Some((id, _)) = seen().find(|(id, it)| it.meant && !full && got.iter().all(|got| got.0 != **id)) {
                 wrong.push(format!("answer {number}: {id} bears what was asked for, and is not in it: {message:?}"));
             }
             wrong
@@ -234,7 +223,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 fn score<'a>(
     query: &Query,
     versions: impl Iterator<Item = &'a Version<'a>>,
-    known: &mut [Option<Score>],
+    known: &mut [Option<Scored>],
     tables: &Tables,
 ) {
     let fresh: Vec<&Version<'_>> = versions.filter(|version| known[version.at].is_none()).collect();
@@ -244,7 +233,8 @@ fn score<'a>(
     let prepared = PreparedQuery::new(query, tables);
     let mut scorer = Scorer::new(query, &prepared, tables);
     for version in fresh {
-        known[version.at] = version.content.as_ref().map(|(lookout, record)| scorer.score(lookout, record).score);
+        let scored = version.content.as_ref().map(|(lookout, record)| scorer.score(lookout, record));
+        known[version.at] = scored.map(|scored| (scored.score, scored.document_state));
     }
 }
 

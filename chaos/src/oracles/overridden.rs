@@ -7,10 +7,13 @@ use std::collections::BTreeMap;
 use client::v1;
 use model::codec;
 use model::ids::{OverrideId, RecordId};
+use model::lookout::Lookout;
 use model::overrides::Override;
+use model::screen::Query;
 use model::seal::Scope;
 use model::time::UnixMillis;
 
+use super::evidence::Event;
 use super::no_missed_lookout::query;
 use super::{Case, Findings};
 use crate::history::Answer;
@@ -22,21 +25,48 @@ struct Told<'a> {
     content: Override,
 }
 
+/// By lookout and override, its states in order.
+pub(super) struct Overrides<'a>(BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'a>>>>);
+
+impl<'a> Overrides<'a> {
+    /// Decrypts every override, and reports those that fail.
+    pub(super) fn gather(case: &Case<'a>, found: &mut Findings) -> Self {
+        let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'_>>>> = BTreeMap::new();
+        for ((id, _), seen) in &case.seen.overrides {
+            let header = &seen.stored.header;
+            let plain =
+                case.keyring.open(Scope::Override(header.dataset, header.lookout, *id), &seen.stored.sealed).ok();
+            match plain.and_then(|plain| codec::decode::<Override>(&plain).ok()) {
+                Some(content) => {
+                    let of = told.entry(header.lookout).or_default().entry(*id).or_default();
+                    of.push(Told { seen, content });
+                }
+                None => found.push((0, format!("override {id} does not open"))),
+            }
+        }
+        Self(told)
+    }
+
+    /// The override that applies to a hit in the answer of an event.
+    pub(super) fn applying(
+        &self,
+        case: &Case<'_>,
+        event: &Event,
+        (id, lookout): (RecordId, &Lookout),
+        query: &Query,
+    ) -> Option<OverrideId> {
+        let of_lookout = self.0.get(&id)?;
+        let (positions, at) = (event.positions(), UnixMillis(event.leaf.header.at_ms));
+        of_lookout.iter().find_map(|(id, states)| {
+            let state = states.iter().rfind(|state| case.seen.has_override(&positions, state.seen))?;
+            (state.seen.stored.header.in_force(at) && state.content.applies(lookout, query, at)).then_some(*id)
+        })
+    }
+}
+
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
-    // By lookout and override, its states in order.
-    let mut told: BTreeMap<RecordId, BTreeMap<OverrideId, Vec<Told<'_>>>> = BTreeMap::new();
-    for ((id, _), seen) in &case.seen.overrides {
-        let header = &seen.stored.header;
-        let plain = case.keyring.open(Scope::Override(header.dataset, header.lookout, *id), &seen.stored.sealed).ok();
-        match plain.and_then(|plain| codec::decode::<Override>(&plain).ok()) {
-            Some(content) => {
-                let of = told.entry(header.lookout).or_default().entry(*id).or_default();
-                of.push(Told { seen, content });
-            }
-            None => found.push((0, format!("override {id} does not open"))),
-        }
-    }
+    let overrides = Overrides::gather(case, &mut found);
     // What was acknowledged, in the order in which it was told.
     let mut acknowledged: Vec<(u64, &SeenOverride)> = Vec::new();
     for (number, operation) in case.operations.iter().enumerate() {
@@ -64,19 +94,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 wrong(format!("it does not know of override {}, which was acknowledged", seen.stored.header.id));
             }
         }
-        let at = UnixMillis(event.leaf.header.at_ms);
         for hit in &answer.hits {
             let Ok(lookout) = hit.id.parse::<RecordId>() else { continue };
             let Some(content) = case.lookouts.get(&(lookout, hit.version)) else { continue };
-            let then = |states: &'_ Vec<Told<'_>>| {
-                states.iter().rposition(|state| case.seen.has_override(&positions, state.seen))
-            };
-            let expected = told.get(&lookout).into_iter().flatten().find(|(_, states)| {
-                then(states).and_then(|at| states.get(at)).is_some_and(|state| {
-                    state.seen.stored.header.in_force(at) && state.content.applies(content, &query, at)
-                })
-            });
-            let expected = expected.map(|(id, _)| id.to_string());
+            let expected = overrides.applying(case, event, (lookout, content), &query).map(|id| id.to_string());
             let marked = hit.overridden.as_ref().map(|mark| mark.id.clone());
             if marked != expected {
                 wrong(format!("{lookout} is marked by {marked:?}, and {expected:?} applies at {positions:?}"));

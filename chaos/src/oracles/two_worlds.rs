@@ -116,7 +116,11 @@ impl<'a> Worlds<'a> {
         let (at, purpose) = (UnixMillis(event.leaf.header.at_ms), people::purpose_of(&operation.user));
         let purpose = Purpose::new(purpose).ok()?;
         let given = self.given(&event.positions(), grants, is_at_the_lane(operation));
-        let asked = Asked { request: message, at, purpose, policies, partial: answer.partial };
+        // At a lane hidden lookouts take places too; NoMissedLookout judges which hits a shortened list keeps.
+        let displaced = is_at_the_lane(operation) && answer.more_hits;
+        let limit = if displaced { model::limits::HITS_MAX as u32 } else { message.limit };
+        let request = &v1::ScreenRequest { limit, ..message.clone() };
+        let asked = Asked { request, at, purpose, policies, partial: answer.partial };
         let mut expected = match self.other.screen(&given, asked) {
             Ok(expected) => expected,
             Err(error) => return Some(format!("it was answered, and is refused where nothing is hidden: {error}")),
@@ -125,8 +129,10 @@ impl<'a> Worlds<'a> {
         if is_at_the_lane(operation) {
             let is_seen = |id: &str| id.parse::<RecordId>().is_ok_and(|id| given.records.contains_key(&id));
             told.hits.retain(|hit| is_seen(&hit.id));
-            // What is hidden took their places.
-            expected.hits.truncate(told.hits.len());
+        }
+        if displaced {
+            expected.hits.retain(|hit| told.hits.iter().any(|told| told.id == hit.id));
+            expected.more_hits = true;
         }
         if told.encode_to_vec() == expected.encode_to_vec() {
             return None;

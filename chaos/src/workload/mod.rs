@@ -24,6 +24,7 @@ use std::time::Duration;
 use client::{Client, ClientError, Config, Network, SessionStore, convert, v1};
 use generator::{Subject, Traveller};
 use model::ids::RecordId;
+use model::lookout::Action;
 use model::time::{Clock, Entropy};
 
 use crate::history::{Answer, Call, History};
@@ -122,6 +123,10 @@ impl Office {
             .map(|subject| convert::lookout_to(&subject.lookout))
             .unwrap_or_default();
         message.remarks = format!("edition {edition}");
+        // Lookouts on one subject differ in severity, so that it matters which of them a short answer shows.
+        if edition % 3 == 1 {
+            message.action = Action::ALL[edition as usize % Action::ALL.len()].to_string();
+        }
         message
     }
 

@@ -220,7 +220,10 @@ async fn ask(
         Ok(answer) if answer.partial => {
             Ok(Err("not fully checked: part of the records did not answer in time".to_string()))
         }
-        Ok(v1::CompareResponse { first, second, .. }) => {
+        Ok(v1::CompareResponse { first, second, more_hits, .. }) => {
+            if more_hits {
+                eprintln!("warning: row {row}: more than {LIMIT} lookouts match; only the most severe are compared");
+            }
             let hits = |hits: Vec<v1::Hit>| hits.into_iter().map(Hit::from).collect();
             Ok(Ok(Difference::between(row, about, hits(first), hits(second))))
         }

@@ -13,6 +13,9 @@ use super::{AuditRef, Warning, optional, percent, weight};
 #[derive(Debug, Clone, PartialEq, Serialize)]
 pub struct Answer {
     pub hits: Vec<Hit>,
+    /// More lookouts matched than are listed; present only then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_hits: bool,
     pub as_of: Option<AsOf>,
     pub audit: Option<AuditRef>,
     pub partial: bool,
@@ -133,9 +136,11 @@ impl From<v1::DocumentCheck> for DocumentCheck {
 
 impl From<v1::ScreenResponse> for Answer {
     fn from(message: v1::ScreenResponse) -> Self {
-        let v1::ScreenResponse { hits, as_of, audit, partial, document_checks, warnings, policy_version } = message;
+        let v1::ScreenResponse { hits, more_hits, as_of, audit, partial, document_checks, warnings, policy_version } =
+            message;
         Self {
             hits: hits.into_iter().map(Hit::from).collect(),
+            more_hits,
             as_of: as_of.map(AsOf::from),
             audit: audit.map(AuditRef::from),
             partial,
@@ -206,6 +211,11 @@ impl Answer {
             let _ = write!(text, " Of these overridden: {overridden}.");
         }
         text.push('\n');
+        if self.more_hits {
+            text.push_str(
+                "LIST SHORTENED: more lookouts match. The most severe are shown; raise --limit or narrow the query.\n",
+            );
+        }
         text.push_str(&AsOf::warning(&self.as_of));
         for (at, check) in self.document_checks.iter().enumerate() {
             let label = if at == 0 { "Document" } else { "" };

@@ -250,6 +250,9 @@ pub struct LateAnswer {
     pub officer: String,
     pub lane: Option<String>,
     pub hits: Vec<LateHit>,
+    /// More lookouts matched than are listed; present only then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_hits: bool,
     pub documents: Vec<LateDocument>,
     pub revoked: bool,
 }
@@ -285,15 +288,17 @@ impl From<v1::LateHitsResponse> for LateHits {
             since,
         };
         let document = |v1::LateDocument { asked, state }| LateDocument { asked: optional(asked), state };
-        let answer = |v1::LateAnswer { encounter, at, officer, lane, hits, documents, revoked }| LateAnswer {
-            encounter,
-            at,
-            officer,
-            lane: optional(lane),
-            hits: hits.into_iter().map(hit).collect(),
-            documents: documents.into_iter().map(document).collect(),
-            revoked,
-        };
+        let answer =
+            |v1::LateAnswer { encounter, at, officer, lane, hits, more_hits, documents, revoked }| LateAnswer {
+                encounter,
+                at,
+                officer,
+                lane: optional(lane),
+                hits: hits.into_iter().map(hit).collect(),
+                more_hits,
+                documents: documents.into_iter().map(document).collect(),
+                revoked,
+            };
         let answers = answers.into_iter().map(answer).collect();
         Self { answers, next_page_token: optional(next_page_token), audit: audit.map(AuditRef::from) }
     }
@@ -312,6 +317,9 @@ impl LateHits {
                     "  {action}: {asked} is like {name} ({}), lookout {id} since {since}",
                     percent(*score)
                 );
+            }
+            if answer.more_hits {
+                text.push_str("  LIST SHORTENED: more lookouts were missed. The most severe are shown.\n");
             }
             for LateDocument { asked, state } in &answer.documents {
                 let _ = writeln!(

@@ -1,6 +1,8 @@
 //! Notices of lookouts.
 
 use client::v1;
+use model::life::NoticeKind;
+use model::limits::LOOK_BACK_NOTICES_MAX;
 use serde::Serialize;
 
 use super::{AuditRef, optional};
@@ -64,6 +66,9 @@ impl Notices {
         let mut lines: Vec<String> = self.notices.iter().map(Notice::to_line).collect();
         if lines.is_empty() {
             lines.push("No notices.".to_string());
+        }
+        if self.notices.iter().any(|notice| notice.kind == NoticeKind::MetBefore.code()) {
+            lines.push(format!("met-before lists at most {LOOK_BACK_NOTICES_MAX} encounters per lookout; `lookout look-back ID` lists the rest."));
         }
         if self.more {
             lines.push("There are older ones: read some, or raise --limit.".to_string());

@@ -24,6 +24,9 @@ pub struct Inspection {
     pub travellers: Vec<Traveller>,
     /// Who looks for the vehicle.
     pub vehicle: Vec<Hit>,
+    /// More lookouts matched than are listed; present only then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_vehicle_hits: bool,
     pub vehicle_crossings: Vec<Crossing>,
     pub unchecked: Vec<String>,
     pub partial: bool,
@@ -41,6 +44,9 @@ pub struct Traveller {
     pub reason: String,
     pub referral: Option<String>,
     pub hits: Vec<Hit>,
+    /// More lookouts matched than are listed; present only then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_hits: bool,
     /// How the one that he showed stands.
     pub document: Option<Standing>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -52,8 +58,9 @@ pub struct Traveller {
 
 impl Traveller {
     fn new(message: v1::TravellerAnswer, asked: Option<&v1::Traveller>) -> Self {
-        let v1::TravellerAnswer { refer, reason, referral, hits, document, document_checks, warnings, crossings } =
-            message;
+        let v1::TravellerAnswer {
+            refer, reason, referral, hits, document, document_checks, warnings, crossings, ..
+        } = message;
         let document_checks: Vec<DocumentCheck> = document_checks.into_iter().map(DocumentCheck::from).collect();
         let read = |field: &str| document_checks.iter().find(|check| check.field == field).map(|check| &check.value);
         let typed = asked.map(|asked| [&asked.name, &asked.document]).into_iter().flatten();
@@ -65,6 +72,7 @@ impl Traveller {
             reason,
             referral: optional(referral),
             hits: hits.into_iter().map(Hit::from).collect(),
+            more_hits: message.more_hits,
             document: document.map(Standing::from),
             document_checks,
             warnings: warnings.into_iter().map(Warning::from).collect(),
@@ -75,7 +83,7 @@ impl Traveller {
     fn write(&self, place: usize, text: &mut String) {
         let Self { who, reason, hits, document, document_checks, warnings, crossings, .. } = self;
         text.push_str(&wrapped(0, &format!("{place}. {who}: {reason}")));
-        write_hits(hits, text);
+        write_hits(hits, self.more_hits, text);
         if let Some(Standing { state, holder_differs, .. }) = document.as_ref().filter(|it| it.state != "unknown") {
             let differs = if *holder_differs { ", issued to somebody else" } else { "" };
             text.push_str(&wrapped(3, &format!("Document {state}{differs}")));
@@ -103,6 +111,7 @@ impl Inspection {
             safety,
             travellers: travellers.map(|(place, answer)| Traveller::new(answer, asked.get(place))).collect(),
             vehicle: vehicle.into_iter().map(Hit::from).collect(),
+            more_vehicle_hits: message.more_vehicle_hits,
             vehicle_crossings: message.vehicle_crossings.into_iter().map(Crossing::from).collect(),
             unchecked: message.unchecked,
             partial: message.partial,
@@ -140,7 +149,7 @@ impl Inspection {
         }
         if !(self.vehicle.is_empty() && self.vehicle_crossings.is_empty()) {
             text.push_str("\nVehicle\n");
-            write_hits(&self.vehicle, &mut text);
+            write_hits(&self.vehicle, self.more_vehicle_hits, &mut text);
             write_crossings(&self.vehicle_crossings, &mut text);
         }
         let _ = writeln!(text, "\nEncounter {}", self.encounter);
@@ -148,7 +157,7 @@ impl Inspection {
     }
 }
 
-fn write_hits(hits: &[Hit], text: &mut String) {
+fn write_hits(hits: &[Hit], more: bool, text: &mut String) {
     for Hit { action, score, name, reason, sentence, overridden, document_state, overdue, .. } in hits {
         let action = match overridden {
             None => action.replace('-', " ").to_uppercase(),
@@ -159,6 +168,9 @@ fn write_hits(hits: &[Hit], text: &mut String) {
         text.push_str(&wrapped(3, &format!("{action}  {} %  {name}{state}{late}", percent(*score))));
         text.push_str(&wrapped(5, if reason.is_empty() { WITHHELD } else { reason }));
         text.push_str(&wrapped(5, sentence));
+    }
+    if more {
+        text.push_str(&wrapped(3, "LIST SHORTENED: more lookouts match. The advice covers all of them."));
     }
 }
 

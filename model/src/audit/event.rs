@@ -227,6 +227,9 @@ pub struct EventPayload {
     /// There where an answer lacked a group. Of those from before groups could be added, `as_of` alone tells it.
     #[n(14)]
     pub partial: Option<bool>,
+    /// The queries, counted from 0, that had more hits than `results` names. Absent if there are none.
+    #[n(15)]
+    pub shortened: Option<Vec<u16>>,
 }
 
 /// A time from inclusive, to exclusive.
@@ -383,6 +386,11 @@ impl EventHeader {
 }
 
 impl EventPayload {
+    /// Whether a query, counted from 0, had more hits than `results` names.
+    pub fn is_shortened(&self, query: usize) -> bool {
+        self.shortened.iter().flatten().any(|shortened| usize::from(*shortened) == query)
+    }
+
     /// Every record that the answer showed anything of, with its version; 0 is none in particular.
     pub fn records(&self) -> impl Iterator<Item = (RecordId, u64)> {
         let beside = self.beside.iter().flat_map(|beside| &beside.records).map(|id| (*id, 0));

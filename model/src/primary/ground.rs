@@ -115,29 +115,30 @@ impl FromStr for Ground {
 
 /// What the hits of a question say. Of one that is overridden no more than that.
 pub fn of_hits(whom: u16, hits: &[Hit]) -> Vec<Ground> {
-    let causes = |hit: &Hit| {
-        if hit.overridden.is_some() {
-            return [Some(Cause::Overridden), None];
-        }
-        let action = match hit.action {
-            Action::Refer => Cause::Lookout,
-            Action::ReferToCustoms => Cause::ForCustoms,
-            Action::ReferToImmigration => Cause::ForImmigration,
-            Action::ReferToAgriculture => Cause::ForAgriculture,
-            Action::ArmedAndDangerous => Cause::ArmedAndDangerous,
-            Action::VerifyVisa => Cause::VerifyVisa,
-            Action::InformationOnly => Cause::Information,
-        };
-        let reported = hit.document_state.map(|state| match state {
-            DocumentState::Lost => Cause::DocumentLost,
-            DocumentState::Stolen => Cause::DocumentStolen,
-            DocumentState::Revoked => Cause::DocumentRevoked,
-            DocumentState::Invalid => Cause::DocumentInvalid,
-        });
-        [Some(action), reported]
+    hits.iter().flat_map(|hit| causes(hit).map(move |cause| Ground { cause, whom, record: Some(hit.id) })).collect()
+}
+
+/// The one or two causes of a hit.
+pub(super) fn causes(hit: &Hit) -> impl Iterator<Item = Cause> {
+    if hit.overridden.is_some() {
+        return std::iter::once(Cause::Overridden).chain(None);
+    }
+    let action = match hit.action {
+        Action::Refer => Cause::Lookout,
+        Action::ReferToCustoms => Cause::ForCustoms,
+        Action::ReferToImmigration => Cause::ForImmigration,
+        Action::ReferToAgriculture => Cause::ForAgriculture,
+        Action::ArmedAndDangerous => Cause::ArmedAndDangerous,
+        Action::VerifyVisa => Cause::VerifyVisa,
+        Action::InformationOnly => Cause::Information,
     };
-    let ground = |hit: &Hit, cause| Ground { cause, whom, record: Some(hit.id) };
-    hits.iter().flat_map(|hit| causes(hit).into_iter().flatten().map(move |cause| ground(hit, cause))).collect()
+    let reported = hit.document_state.map(|state| match state {
+        DocumentState::Lost => Cause::DocumentLost,
+        DocumentState::Stolen => Cause::DocumentStolen,
+        DocumentState::Revoked => Cause::DocumentRevoked,
+        DocumentState::Invalid => Cause::DocumentInvalid,
+    });
+    std::iter::once(action).chain(reported)
 }
 
 /// What the standing of a document says, by its code. One that is not known here speaks against the document.

@@ -3,8 +3,10 @@
 
 mod decide;
 mod ground;
+mod shortlist;
 mod terms;
 
 pub use decide::{Advice, Outcome, decide};
 pub use ground::{Cause, Ground, Referral, Rule, VEHICLE, of_document, of_hits};
+pub use shortlist::{LANE_HITS, Priority, narrow, priority, shorten};
 pub use terms::without_enhanced_documents;

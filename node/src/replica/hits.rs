@@ -10,10 +10,11 @@ use model::access::admit::{Hidden, Seen};
 use model::ids::{GroupId, RecordId, Token};
 use model::known_bugs::{KnownBug, planted};
 use model::life::Presence;
-use model::lookout::Lookout;
+use model::lookout::{Action, Lookout};
 use model::overrides::StoredOverride;
+use model::primary::narrow;
 use model::record::{RecordKind, RecordState, StoredRecord};
-use model::screen::{Hit, Score, rank};
+use model::screen::{Hit, Score};
 use raft::machine::State;
 use raft::storage;
 use search::{
@@ -30,7 +31,7 @@ use crate::records::{DATASET, Records};
 const OPENED_MAX: usize = 8_192;
 /// Records that a question looks at between two looks at the clock.
 const LOOK_AT_CLOCK: usize = 32;
-/// Hits that are held before the worst of them are dropped.
+/// Hits beyond the limit that are held before the worst of them are dropped.
 const HITS_HELD_MAX: usize = 1_024;
 
 /// What an answer reads of a group's state, all of it of one moment.
@@ -115,6 +116,8 @@ impl Judge {
     }
 
     /// The hits of a question. `found` is what the index found for each of its searches, `queued` what changed since, sorted.
+    ///
+    /// Returns every hit that [`model::primary::shorten`] may need once groups are merged, which can be more than the limit.
     pub fn hits(
         &self,
         kept: &impl Kept,
@@ -123,53 +126,59 @@ impl Judge {
         found: Vec<Vec<Candidate>>,
         queued: &[RecordId],
     ) -> storage::Result<Result<Vec<Hit>, ApiError>> {
-        let (mut hits, mut scores, mut found) = (Vec::new(), Best::new(question.limit), found.into_iter());
-        let mut grounds = BTreeMap::new();
+        let (mut hits, mut best, mut found) = (Vec::new(), BTreeMap::new(), found.into_iter());
+        let (mut grounds, mut hidden) = (BTreeMap::new(), 0);
         for (place, search) in question.searches.iter().enumerate() {
             let prepared = &search.prepared;
             let all = self.candidates(kept, prepared, found.next().unwrap_or_default(), queued)?;
             let scorer = Scorer::new(&search.query, prepared, &self.tables);
             let mut judging = Judging { question, search, place, scorer, queued };
             for (number, candidate) in all.into_iter().enumerate() {
-                if !scores.may_take(candidate) {
-                    break;
-                }
                 if number % LOOK_AT_CLOCK == 0 && Instant::now() >= until {
                     return Ok(Err(self.too_slow()));
                 }
                 let Some(record) = kept.in_force(candidate.id)? else { continue };
                 let Presence { on_primary, .. } = record.presence(question.at);
-                if !on_primary && question.cut.at_the_lane() {
+                if !on_primary && question.primary_only {
                     continue;
                 }
-                let judged = match question.cut.show(record, on_primary) {
-                    Seen::Full(record) => self.judge(&mut judging, record.get()),
-                    Seen::Primary(record) => {
-                        let judged = record.minimal(|record| self.judge(&mut judging, record));
-                        judged.map(|judged| judged.map(Judged::on_primary))
+                let mut judge = |record: &StoredRecord| {
+                    if hits.len() > question.limit && self.is_outranked(record, candidate, &best)? {
+                        return Ok(None);
                     }
+                    self.judge(&mut judging, record)
+                };
+                let judged = match question.cut.show(record, on_primary) {
+                    Seen::Full(record) => judge(record.get()),
+                    Seen::Primary(record) => record.minimal(judge).map(|judged| judged.map(Judged::on_primary)),
                     Seen::Nothing => {
-                        if planted(KnownBug::HiddenTakesAPlace) {
-                            scores.take(candidate.id, candidate.most);
-                        }
+                        hidden += usize::from(planted(KnownBug::HiddenTakesAPlace));
                         Ok(None)
                     }
                 };
-                let Judged { hit, grounds: own } = match judged {
+                let Judged { mut hit, grounds: own } = match judged {
                     Ok(Some(judged)) => judged,
                     Ok(None) => continue,
                     Err(error) => return Ok(Err(error)),
                 };
-                scores.take(hit.id, hit.score);
+                if let Err(error) = self.mark(kept, question, until, std::slice::from_mut(&mut hit))? {
+                    return Ok(Err(error));
+                }
+                if hit.overridden.is_none() {
+                    best.entry(hit.action).or_insert_with(|| Best::new(question.limit)).take(hit.id, hit.score);
+                }
                 grounds.insert(hit.id, own);
                 hits.push(hit);
-                if hits.len() >= HITS_HELD_MAX {
-                    rank(&mut hits, question.limit);
+                if hits.len() >= question.limit.saturating_add(HITS_HELD_MAX) {
+                    narrow(&mut hits, question.limit);
                     grounds.retain(|id, _| hits.iter().any(|hit| hit.id == *id));
                 }
             }
         }
-        rank(&mut hits, question.limit);
+        narrow(&mut hits, question.limit);
+        if hidden > 0 {
+            hits.truncate(question.limit.saturating_sub(hidden));
+        }
         if !self.put_in_words(question, until, &mut hits, &grounds) {
             return Ok(Err(self.too_slow()));
         }
@@ -180,10 +189,20 @@ impl Judge {
             let told = format!(" {bearers} records bear this number.");
             hits.iter_mut().filter(|_| bearers > 1).for_each(|hit| hit.sentence.push_str(&told));
         }
-        if let Err(error) = self.mark(kept, question, until, &mut hits)? {
-            return Ok(Err(error));
-        }
         Ok(Ok(hits))
+    }
+
+    /// Whether a candidate need not be scored, because better hits with its action already fill the answer.
+    fn is_outranked(
+        &self,
+        record: &StoredRecord,
+        candidate: Candidate,
+        best: &BTreeMap<Action, Best>,
+    ) -> Result<bool, ApiError> {
+        // Decrypting costs much less than preparing and scoring the names.
+        let lookout = self.records.open(record)?;
+        let reports_a_document = lookout.documents.iter().any(|document| document.state.is_some());
+        Ok(!reports_a_document && best.get(&lookout.action).is_some_and(|best| !best.may_take(candidate)))
     }
 
     /// The records to look at, those first that may score highest, each once.

@@ -250,7 +250,9 @@ impl Ask {
         let until = Instant::now() + Duration::from_secs(600);
         // As `Replica::answer` has it: a question without a name asks neither index nor feed.
         let queued = if self.name.is_some() { queued } else { &[] };
-        judge.hits(world, &question, until, found.collect(), queued).expect("reads").expect("answers")
+        let mut hits = judge.hits(world, &question, until, found.collect(), queued).expect("reads").expect("answers");
+        model::primary::shorten(&mut hits, self.limit);
+        hits
     }
 
     /// What the audit is told, as `Replica::denied` has it.

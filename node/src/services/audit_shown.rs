@@ -13,7 +13,7 @@ use model::audit::leaf::Leaf;
 use model::ids::{GroupId, Purpose, RecordId};
 use model::policy::Policies;
 use model::record::{RecordKind, StoredRecord};
-use model::screen::{Hit, rank};
+use model::screen::Hit;
 use model::time::UnixMillis;
 use prost::Message;
 use proto::convert::policies_to;
@@ -177,14 +177,15 @@ impl Api {
         let Some(policies) = self.policies_then(admitted, version).await? else {
             return Ok(Built::nothing(format!("version {version} of the matching policies is not there")));
         };
-        let (limit, purpose) = (query.limit, Purpose::new(&header.purpose)?);
+        let purpose = Purpose::new(&header.purpose)?;
         let by = (policies.clone(), purpose.clone());
         let question = Question::new((query, at), threshold, by, admitted.cut.clone(), &self.0.tables);
-        let Again { mut hits, labels } = self.hits_again(admitted, Arc::new(question), &payload.results).await?;
-        rank(&mut hits, limit);
+        let Again { hits, labels } = self.hits_again(admitted, Arc::new(question), &payload.results).await?;
+        let more_hits = payload.is_shortened(0) && labels.len() == payload.results.len();
         let partial = self.was_partial(payload)?;
-        let answer =
-            |hits: Vec<message::Hit>| answer_of(hits, partial, (document_checks.clone(), warnings.clone()), version);
+        let answer = |hits: Vec<message::Hit>| {
+            answer_of((hits, more_hits), partial, (document_checks.clone(), warnings.clone()), version)
+        };
         let at_the_lane = header.kind() == Some(EventKind::Query)
             && Need::Question.function(&purpose) == Some(Function::PrimaryQuery);
         let ways = ways(&hits, &payload.results, &labels, at_the_lane);
@@ -239,6 +240,8 @@ impl Api {
             all.hits.extend(built.hits);
             all.labels.extend(built.labels);
         }
+        // The event has the order in which they were shown, whichever release ordered them.
+        all.hits.sort_by_key(|hit| results.iter().position(|result| result.id == hit.id.0));
         Ok(all)
     }
 }

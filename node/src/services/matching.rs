@@ -95,19 +95,26 @@ impl Api {
         let questions = Arc::new(vec![question("first", first)?, question("second", second)?]);
         let answered = self.ask(admitted, &questions, freshness).await?;
         let as_of = self.as_of(admitted, &answered.positions, answered.age);
-        let Answered { mut hits, positions, partial, denied, .. } = answered;
+        let Answered { mut hits, shortened, positions, partial, denied, .. } = answered;
         let second = hits.pop().unwrap_or_default();
         let first = hits.pop().unwrap_or_default();
         // A record that both answer stands there with both scores.
         let results = [results(&first), results(&second)].concat();
-        let payload =
-            EventPayload { results, as_of: positions, denied, partial: partial.then_some(true), ..admitted.payload() };
+        let payload = EventPayload {
+            results,
+            as_of: positions,
+            denied,
+            shortened,
+            partial: partial.then_some(true),
+            ..admitted.payload()
+        };
         let body = message::CompareResponse {
             first: first.into_iter().map(hit_message).collect(),
             second: second.into_iter().map(hit_message).collect(),
             as_of: None,
             audit: None,
             partial,
+            more_hits: payload.shortened.is_some(),
         };
         self.release(admitted, Unreleased::new(body, Some(as_of), admitted.event(COMPARE.kind), payload)).await
     }

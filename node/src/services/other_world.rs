@@ -97,9 +97,10 @@ impl OtherWorld {
             None => Vec::new(),
         };
         let hits = self.judge.hits(given, &question, Instant::now() + PATIENCE, Vec::new(), &looked_at);
-        let hits = hits.map_err(|error| Unanswered(error.to_string()))??;
+        let mut hits = hits.map_err(|error| Unanswered(error.to_string()))??;
+        let more_hits = model::primary::shorten(&mut hits, question.limit);
         let hits = hits.into_iter().map(hit_message).collect();
-        Ok(answer_of(hits, partial, (document_checks, warnings), version))
+        Ok(answer_of((hits, more_hits), partial, (document_checks, warnings), version))
     }
 
     /// A version of a record as whoever sees it reads it.

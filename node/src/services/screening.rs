@@ -17,7 +17,8 @@ use model::known_bugs::{KnownBug, planted};
 use model::limits::{DEADLINE_DEFAULT_MS, MRZ_CHARS_MAX};
 use model::mrz::{self, CheckResult, DocumentCheck, Mrz};
 use model::overrides::{Mark, MarkTold};
-use model::screen::{Evidence, Hit, Query, Score, WordMet, rank};
+use model::primary::{LANE_HITS, shorten};
+use model::screen::{Evidence, Hit, Query, Score, WordMet};
 use model::time::UnixMillis;
 use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;
@@ -48,7 +49,7 @@ pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
 /// A local answer waits no longer for a group: the officer reads that it is not whole.
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
 /// Hits when the caller names no limit.
-const LIMIT_DEFAULT: usize = 10;
+const LIMIT_DEFAULT: usize = LANE_HITS;
 
 const SCREEN: Call = Call { name: "screen", kind: EventKind::Query, need: Need::Question };
 const BATCH: Call = Call { name: "batch", kind: EventKind::BatchRow, need: Need::Function(Function::BatchVetting) };
@@ -138,6 +139,8 @@ pub(super) fn asks(request: &message::ScreenRequest, at: UnixMillis, tables: &Ta
 pub(super) struct Answered {
     /// Of each question, in the order of an answer.
     pub hits: Vec<Vec<Hit>>,
+    /// The queries, counted from 0, that had more hits than their limit; None if there are none.
+    pub shortened: Option<Vec<u16>>,
     pub positions: Vec<Position>,
     /// Whether a group did not answer.
     pub partial: bool,
@@ -161,7 +164,7 @@ impl Api {
         let policy_version = question.policy_version();
         let answered = self.ask(admitted, &Arc::new(vec![question.telling_denied()]), freshness).await?;
         let as_of = self.as_of(admitted, &answered.positions, answered.age);
-        let Answered { mut hits, positions, partial, denied, .. } = answered;
+        let Answered { mut hits, shortened, positions, partial, denied, .. } = answered;
         let mut hits = hits.pop().unwrap_or_default();
         if planted(KnownBug::ScoreByMachine) && admitted.caller.node.0 % 2 == 1 {
             hits.iter_mut().for_each(|hit| hit.score = Score::from_parts(hit.score.parts() + 1));
@@ -180,6 +183,7 @@ impl Api {
             as_of: positions,
             policies,
             denied,
+            shortened,
             partial: partial.then_some(true),
             ..admitted.payload()
         };
@@ -187,7 +191,7 @@ impl Api {
         let partial = partial && !planted(KnownBug::PartialLooksWhole);
         let stated = if planted(KnownBug::PolicyVersionMissing) { 0 } else { policy_version };
         let hits = hits.into_iter().map(hit_message).collect();
-        let body = answer_of(hits, partial, (document_checks, warnings), stated);
+        let body = answer_of((hits, payload.is_shortened(0)), partial, (document_checks, warnings), stated);
         let unreleased = Unreleased::new(body, Some(as_of), admitted.event(kind), payload);
         let released = self.release(admitted, unreleased).await?;
         self.0.metrics.overridden(overridden);
@@ -247,9 +251,12 @@ impl Api {
                 Err(error) => return Err(error),
             }
         }
-        hits.iter_mut().zip(asked.iter()).for_each(|(hits, question)| rank(hits, question.limit));
+        let each = (0..).zip(hits.iter_mut().zip(asked.iter()));
+        let shortened: Vec<u16> =
+            each.filter_map(|(at, (hits, query))| shorten(hits, query.limit).then_some(at)).collect();
+        let shortened = (!shortened.is_empty()).then_some(shortened);
         let denied = asked.iter().any(|question| question.tells_denied).then(|| Denied::of(left_out));
-        Ok(Answered { hits, positions, partial, age, denied })
+        Ok(Answered { hits, shortened, positions, partial, age, denied })
     }
 
     /// Where an answer stands that is so old.
@@ -305,13 +312,14 @@ impl Api {
 
 /// The answer to a question, as its digest covers it: what makes it is here alone, so that it can be made once more.
 pub(super) fn answer_of(
-    hits: Vec<message::Hit>,
+    (hits, more_hits): (Vec<message::Hit>, bool),
     partial: bool,
     (document_checks, warnings): (Vec<DocumentCheck>, Vec<Warning>),
     policy_version: u64,
 ) -> message::ScreenResponse {
     message::ScreenResponse {
         hits,
+        more_hits,
         as_of: None,
         audit: None,
         partial,

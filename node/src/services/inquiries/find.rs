@@ -41,7 +41,7 @@ const CLUES_SHARED: usize = 2;
 /// Hidden records that are scored for the audit: more would show in the time of the answer (T03).
 const HIDDEN_SCORED_MAX: usize = 64;
 const PARTIAL: &str = "part of the records did not answer in time: ask again";
-const MORE_LOOKOUTS: &str = "lookouts after the best hundred: say more of whom you ask about";
+const MORE_LOOKOUTS: &str = "lookouts after the 100 most severe: narrow the query";
 const NO_HISTORY: &str = "crossings and queries: they take the function query-history";
 const NAME_ALONE: &str = "crossings: they are found by a date of birth, a document or a plate, not by a name alone";
 
@@ -74,13 +74,13 @@ impl Api {
         let question = Question::new((query, admitted.at), threshold, by, admitted.cut.clone(), &self.0.tables);
         let (asked, begun) = (Arc::new(vec![question.telling_denied()]), Instant::now());
         // Whichever kinds are asked for: it says as well whether a replica is too old to answer.
-        let Answered { mut hits, partial, denied, .. } = self.ask(admitted, &asked, freshness).await?;
+        let Answered { mut hits, shortened, partial, denied, .. } = self.ask(admitted, &asked, freshness).await?;
         let mut findings = Findings { denied, ..Findings::default() };
         findings.unchecked.extend(partial.then_some(PARTIAL));
         findings.unchecked.extend((kinds.contains(&Kind::Query) && !logs.behind.is_empty()).then_some(NEWEST_QUERIES));
         if kinds.contains(&Kind::Lookout) {
             findings.rows.extend(hits.pop().into_iter().flatten().map(Row::from));
-            findings.unchecked.extend((findings.rows.len() == HITS_MAX).then_some(MORE_LOOKOUTS));
+            findings.unchecked.extend(shortened.map(|_| MORE_LOOKOUTS));
         }
         let others = move |api: &Self, admitted: &Admitted| {
             for question in asked.iter() {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use model::access::function::Function;
-use model::audit::event::{EventKind, Term};
+use model::audit::event::{EventKind, Term, UNCHECKED};
 use model::command::Outcome;
 use model::command::notices::{Met, owner};
 use model::error::Invalid;
@@ -33,6 +33,7 @@ pub(super) const LOOK_BACK: Call =
     Call { name: "look_back", kind: EventKind::LookBack, need: Need::Function(Function::QueryHistory) };
 
 const REGISTRATIONS: &str = "its registrations and tags: no crossing or query is found by them";
+const MORE_ENCOUNTERS: &str = "further encounters, for which no notice was sent";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// Wait after a write: for company, and for the events of lanes that were answered while it was on its way.
 const LINGER: Duration = Duration::from_millis(500);
@@ -156,12 +157,13 @@ impl Api {
             return Ok(());
         }
         let version = header.version;
-        let (mut missed, _) =
+        let (mut missed, is_cut) =
             self.aside(&reader, move |api, reader| api.missed(reader, &record, LOOK_BACK_DAYS)).await?;
         if missed.is_empty() {
             return Ok(());
         }
         missed.sort_by_cached_key(|(_, row)| Reverse(row.place()));
+        let is_shortened = is_cut || missed.len() > LOOK_BACK_NOTICES_MAX;
         missed.truncate(LOOK_BACK_NOTICES_MAX);
         let met = missed.iter().filter_map(|(question, row)| {
             let (at, port) = row.stood.clone()?;
@@ -171,6 +173,7 @@ impl Api {
         // When and where somebody crossed is charged, accounted for and audited as if he had asked, before he is told.
         reader.request = self.0.gate.request_id();
         reader.terms = vec![Term { field: "lookout".into(), value: id.to_string() }];
+        reader.terms.extend(is_shortened.then(|| Term { field: UNCHECKED.into(), value: MORE_ENCOUNTERS.into() }));
         let findings = Findings { rows: missed.into_iter().map(|(_, row)| row).collect(), ..Findings::default() };
         drop(
             self.release_page((LOOK_BACK, &reader), findings, Page { size: LOOK_BACK_NOTICES_MAX, after: None })

@@ -18,6 +18,7 @@ use model::island::{Answered, InForce, Late, holds_against, judge};
 use model::known_bugs::{KnownBug, planted};
 use model::life::NoticeKind;
 use model::limits::{HITS_MAX, NOTICES_BATCH_MAX};
+use model::primary::{Priority, priority};
 use model::screen::Query;
 use model::time::UnixMillis;
 use raft::outbox::of_the_cluster;
@@ -56,7 +57,24 @@ struct Case {
     /// Where its questions stand among those of the batch; None: its event does not hold them.
     questions: Option<std::ops::Range<usize>>,
     /// By lookout, the question that would have met it, and its newest version that would have.
-    late: BTreeMap<RecordId, (u16, ResultRef)>,
+    late: BTreeMap<RecordId, Missed>,
+}
+
+/// A late hit of one query.
+#[derive(Clone)]
+struct Missed {
+    query: u16,
+    result: ResultRef,
+    priority: Priority,
+}
+
+/// The late hits that an event lists, most severe first and at most [`HITS_MAX`] per query; and the queries that had more.
+fn listed(late: &BTreeMap<RecordId, Missed>) -> (Vec<&Missed>, Option<Vec<u16>>) {
+    let (mut listed, mut counts) = (late.values().collect::<Vec<_>>(), BTreeMap::<u16, usize>::new());
+    listed.sort_by_key(|missed| missed.priority);
+    listed.retain(|missed| *counts.entry(missed.query).and_modify(|count| *count += 1).or_insert(1) <= HITS_MAX);
+    counts.retain(|_, count| *count > HITS_MAX);
+    (listed, (!counts.is_empty()).then(|| counts.into_keys().collect()))
 }
 
 impl Case {
@@ -156,7 +174,13 @@ impl Api {
         let by = (policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
         let cut = at_any_lane(header)?;
         let question = |Asks { query, threshold, .. }| {
-            Question::new((Query { limit: HITS_MAX, ..query }, at), threshold, by.clone(), cut.clone(), &self.0.tables)
+            Question::new(
+                (Query { limit: usize::MAX, ..query }, at),
+                threshold,
+                by.clone(),
+                cut.clone(),
+                &self.0.tables,
+            )
         };
         Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
     }
@@ -177,10 +201,12 @@ impl Api {
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
-            for (question, result) in self.missed_in((routing, id), case, of_case, judged_at)? {
-                let known = case.late.entry(RecordId(result.id)).or_insert((question, result.clone()));
-                if known.1.version < result.version {
-                    *known = (question, result);
+            for missed in self.missed_in((routing, id), case, of_case, judged_at)? {
+                let known = case.late.entry(RecordId(missed.result.id)).or_insert(missed.clone());
+                // An override may clear one traveller of a party and not another.
+                let is_more_severe = known.result.version == missed.result.version && missed.priority < known.priority;
+                if known.result.version < missed.result.version || is_more_severe {
+                    *known = missed;
                 }
             }
         }
@@ -194,7 +220,7 @@ impl Api {
         case: &Case,
         met: &[Vec<Lasted>],
         judged_at: u64,
-    ) -> Result<Vec<(u16, ResultRef)>, ApiError> {
+    ) -> Result<Vec<Missed>, ApiError> {
         let (copied, mut late) = (case.copied(group), Vec::new());
         for (question, met) in (0..).zip(met) {
             let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
@@ -225,7 +251,8 @@ impl Api {
             let answered = Answered { copied: copied.unwrap_or(0), shown, epoch: 0 };
             let missed = judge(&answered, &met.iter().map(in_force).collect::<Vec<_>>(), judged_at, 0).missed;
             for Lasted { hit, .. } in met.iter().filter(|it| missed.contains(&(it.hit.id, it.hit.version))) {
-                late.extend(results(std::slice::from_ref(hit)).into_iter().map(|result| (question, result)));
+                let missed = |result| Missed { query: question, result, priority: priority(hit) };
+                late.extend(results(std::slice::from_ref(hit)).into_iter().map(missed));
             }
         }
         Ok(late)
@@ -250,7 +277,7 @@ impl Api {
     async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
         let (routing, mut notices) = (self.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
         for case in cases {
-            let mut all: Vec<_> = case.late.values().map(|(_, result)| (result, NoticeKind::LateHit)).collect();
+            let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
             for result in &case.payload.results {
                 all.extend(self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
             }
@@ -285,8 +312,10 @@ impl Api {
             let at_port = Caller { port: PortId::new(&header.port)?, ..node.clone() };
             let mut own = EventHeader::new(EventKind::LateHit, self.0.gate.request_id(), &at_port, self.0.gate.now());
             own.code = revoked.then(|| REVOKED.to_string());
-            let (questions, results) = late.values().cloned().unzip();
+            let (listed, shortened) = listed(late);
+            let (questions, results) = listed.into_iter().map(|missed| (missed.query, missed.result.clone())).unzip();
             let payload = EventPayload {
+                shortened,
                 results,
                 late: Some(Late { answer: *index, questions, documents }),
                 ..Default::default()

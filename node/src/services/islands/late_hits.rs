@@ -70,6 +70,7 @@ impl Api {
                     .map(|it| it.value)
                     .unwrap_or_default(),
                 hits,
+                more_hits: payload.shortened.is_some(),
                 documents: late.documents.into_iter().map(document).collect(),
                 revoked: header.code.as_deref() == Some(REVOKED),
             });

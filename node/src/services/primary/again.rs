@@ -6,7 +6,7 @@ use std::sync::Arc;
 use model::audit::beside::Inspected;
 use model::audit::event::{EventPayload, ResultRef};
 use model::ids::{Purpose, RequestId};
-use model::screen::{Hit, rank};
+use model::screen::Hit;
 use model::time::UnixMillis;
 use model::travel_document::StandingState;
 use prost::Message;
@@ -62,8 +62,7 @@ impl Api {
             let (asked, by) = ((query.clone(), UnixMillis(header.at_ms)), (policies.clone(), Purpose::new(PRIMARY)?));
             let question = Arc::new(Question::new(asked, None, by, reader.cut.clone(), &self.0.tables));
             let own: Vec<ResultRef> = results.by_ref().take(kept.hits).collect();
-            let mut hits = self.hits_again(reader, question, &own).await?.hits;
-            rank(&mut hits, query.limit);
+            let hits = self.hits_again(reader, question, &own).await?.hits;
             let in_part = |hit: &Hit| own.iter().any(|result| result.minimal && result.id == hit.id.0);
             let hits = hits.into_iter().map(|hit| if in_part(&hit) { on_primary(hit) } else { hit }).collect();
             let Some(of_one) = self.looked_up_again(reader, kept, hits)? else { return Ok(Built::nothing(NOT_THERE)) };
@@ -72,7 +71,8 @@ impl Api {
         let told = looked_up.iter().flat_map(LookedUp::told).map(|id| result_of(id, 0));
         let results = payload.results.iter().cloned().chain(told).collect();
         let partial = self.was_partial(payload)?;
-        let (answer, _) = answer_of(RequestId(header.id), (travellers, looked_up), partial, version);
+        let (answer, _) =
+            answer_of(RequestId(header.id), (travellers, looked_up), (partial, payload.shortened.as_deref()), version);
         let compared = match given.is(&answer) {
             true => Compared::Same,
             false => {

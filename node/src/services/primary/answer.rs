@@ -65,12 +65,16 @@ impl Findings {
 pub(super) fn answer_of(
     encounter: RequestId,
     (travellers, looked_up): (Vec<Traveller>, Vec<LookedUp>),
-    partial: bool,
+    (partial, shortened): (bool, Option<&[u16]>),
     policy_version: u64,
 ) -> (message::InspectResponse, Findings) {
     let (mut findings, mut looked_up) = (Findings::default(), looked_up.into_iter());
-    let each = (1..).zip(travellers).zip(&mut looked_up);
-    let travellers = each.map(|(traveller, of_him)| of_traveller(traveller, of_him, &mut findings, partial)).collect();
+    let is_shortened = |query: u16| shortened.is_some_and(|shortened| shortened.contains(&query));
+    let more_vehicle_hits = is_shortened(travellers.len() as u16);
+    let travellers = (0..).zip(travellers).zip(&mut looked_up).map(|((query, traveller), found)| {
+        of_traveller((query + 1, traveller), (found, is_shortened(query)), &mut findings, partial)
+    });
+    let travellers = travellers.collect();
     let vehicle = looked_up.next().unwrap_or_default();
     findings.grounds.extend(of_hits(VEHICLE, &vehicle.hits));
     let unchecked = findings.said(partial);
@@ -83,6 +87,7 @@ pub(super) fn answer_of(
         safety: safety.into_iter().map(str::to_string).collect(),
         travellers,
         vehicle: vehicle.hits.into_iter().map(hit_message).collect(),
+        more_vehicle_hits,
         vehicle_crossings: vehicle.crossings.into_iter().map(crossing_message).collect(),
         unchecked,
         as_of: None,
@@ -96,7 +101,7 @@ pub(super) fn answer_of(
 
 fn of_traveller(
     (place, traveller): (u16, Traveller),
-    LookedUp { hits, standing, crossings }: LookedUp,
+    (LookedUp { hits, standing, crossings }, more_hits): (LookedUp, bool),
     findings: &mut Findings,
     is_partial: bool,
 ) -> message::TravellerAnswer {
@@ -119,6 +124,7 @@ fn of_traveller(
         reason,
         referral: referral.map(|referral| referral.to_string()).unwrap_or_default(),
         hits: hits.into_iter().map(hit_message).collect(),
+        more_hits,
         document: standing,
         document_checks: asks.document_checks.into_iter().map(check_message).collect(),
         warnings: warnings_to(asks.warnings),

@@ -51,10 +51,8 @@ impl Api {
         let asked = travellers.iter().map(|traveller| &traveller.asks).chain(&vehicle);
         let questions = self.questions(admitted, asked)?;
         let policy_version = questions.first().map(Question::policy_version).unwrap_or_default();
-        let Answered { mut hits, positions, partial, age, denied } =
+        let Answered { hits, shortened, positions, partial, age, denied } =
             self.ask(admitted, &Arc::new(questions), Freshness::Local).await?;
-        // A node without a gate finds what is off primary as well.
-        hits.iter_mut().for_each(|hits| hits.retain(|hit| !hit.off_primary));
         let as_of = self.as_of(admitted, &positions, age);
         let hits = self.charged_together(admitted, hits)?;
         let wished = hits.iter().flat_map(|hits| notices::wished(admitted, hits, true)).collect();
@@ -65,7 +63,8 @@ impl Api {
         let looked_up = looked_up.collect::<Result<Vec<_>, _>>()?;
         let beside = Beside::of(looked_up.iter().flat_map(LookedUp::told).collect(), Vec::new());
         let inspected = Some(looked_up.iter().map(LookedUp::kept).collect());
-        let (body, findings) = answer_of(admitted.request, (travellers, looked_up), partial, policy_version);
+        let (body, findings) =
+            answer_of(admitted.request, (travellers, looked_up), (partial, shortened.as_deref()), policy_version);
         let mut payload = EventPayload {
             results,
             as_of: positions,
@@ -73,6 +72,7 @@ impl Api {
             denied,
             beside,
             inspected,
+            shortened,
             partial: partial.then_some(true),
             ..admitted.payload()
         };
@@ -95,7 +95,7 @@ impl Api {
             let by = (policies.clone(), purpose.clone());
             let question =
                 Question::new((asks.query.clone(), admitted.at), None, by, admitted.cut.clone(), &self.0.tables);
-            question.telling_denied()
+            question.on_primary().telling_denied()
         };
         Ok(asked.map(question).collect())
     }

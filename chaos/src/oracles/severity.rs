@@ -1,0 +1,51 @@
+//! Which of all matches an answer must show, and what a lane must advise. Written apart from the product's rule, so that
+//! NoMissedLookout does not judge that rule by itself.
+
+use std::cmp::Reverse;
+
+use client::v1;
+use model::ids::RecordId;
+
+/// Actions and document reports that refer a traveller, most severe first.
+const REFERRING: [&str; 10] = [
+    "armed-and-dangerous",
+    "stolen",
+    "revoked",
+    "lost",
+    "invalid",
+    "refer-to-customs",
+    "refer-to-immigration",
+    "refer-to-agriculture",
+    "refer",
+    "verify-visa",
+];
+
+/// A lookout that matches a query.
+pub(super) struct Match {
+    pub id: RecordId,
+    pub version: u64,
+    pub score: u32,
+    /// Its action and what it reports of the document; empty if an override applies.
+    pub causes: Vec<&'static str>,
+}
+
+/// Id, version and score of the hits to show, in order.
+pub(super) fn expected(mut matches: Vec<&Match>, limit: usize) -> Vec<(RecordId, u64, u32)> {
+    let causes = || REFERRING.into_iter().chain(["information-only"]);
+    matches.sort_by_key(|it| (Reverse(it.score), it.id));
+    let best: Vec<&Match> =
+        causes().filter_map(|cause| matches.iter().copied().find(|it| it.causes.contains(&cause))).collect();
+    matches.sort_by_key(|it| causes().position(|cause| it.causes.contains(&cause)).unwrap_or(usize::MAX));
+    let mut chosen = matches.clone();
+    chosen.sort_by_key(|it| best.iter().position(|best| best.id == it.id).unwrap_or(usize::MAX));
+    chosen.truncate(limit);
+    matches.retain(|it| chosen.iter().any(|chosen| chosen.id == it.id));
+    matches.iter().map(|it| (it.id, it.version, it.score)).collect()
+}
+
+/// Whether an inspection's advice and safety warning cover a match, shown or not.
+pub(super) fn is_heeded(found: &Match, answer: &v1::InspectResponse) -> bool {
+    let refers = found.causes.iter().any(|cause| REFERRING.contains(cause));
+    let warned = !found.causes.contains(&REFERRING[0]) || answer.safety.iter().any(|code| code == REFERRING[0]);
+    warned && (!refers || answer.advice == "refer")
+}

@@ -136,17 +136,22 @@ fn told(header: &EventHeader, clerk: &UserId) -> Option<Told> {
     }
 }
 
-/// Log-ons after as many failures as lock the path. The directory's events stand in the order of its entries.
+/// Log-ons after as many failures as lock the path. Events are judged in the order of the directory's entries: the
+/// outbox keeps order only within one queue, so the audit log may have them in another.
 fn unlocked(case: &Case<'_>) -> Findings {
     let Ok(clerk) = UserId::new(people::CLERK) else { return Vec::new() };
-    let events = case
-        .evidence
-        .events()
-        .filter(|event| event.group == model::audit::groups::FIRST)
-        .filter_map(|event| Some((event.leaf.index, (event, told(&event.leaf.header, &clerk)?))));
-    let events: BTreeMap<u64, _> = events.collect();
-    let (mut failures, mut found) = (0, Vec::new());
-    for (index, (event, told)) in events {
+    let (mut events, mut failures, mut found) = (BTreeMap::new(), 0, Vec::new());
+    for event in case.evidence.events().filter(|event| event.group == model::audit::groups::FIRST) {
+        let (Some(told), index) = (told(&event.leaf.header, &clerk), event.leaf.index) else { continue };
+        match case.seen.directory_entry_of(event.leaf.header.id) {
+            Some(entry) => drop(events.insert((entry, index), (event, told))),
+            None => found.push((event.applied_ms, format!("sign-on event {index} has no entry in the directory"))),
+        }
+    }
+    if !events.keys().is_sorted_by_key(|(_, index)| *index) {
+        case.run.trace.mark("sign-on events are audited out of order");
+    }
+    for ((_, index), (event, told)) in events {
         match told {
             Told::Failed => failures += 1,
             Told::Opened => failures = 0,

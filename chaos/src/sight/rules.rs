@@ -125,8 +125,11 @@ impl Seen {
     }
 
     pub(super) fn decision(&mut self, group: GroupId, entry: &StoredEntry) {
-        let StoredPayload::Command(bytes) = &entry.payload else { return };
+        let bytes: &[u8] = if let StoredPayload::Command(bytes) = &entry.payload { bytes } else { &[] };
         let key = (group, entry.id.index, (entry.id.term, entry.id.node));
+        if group == GroupId::Directory {
+            self.directory_log.entry(key.1).or_default().entry(key.2).or_insert_with(|| bytes.to_vec());
+        }
         if !group.is_records() || self.decisions.contains_key(&key) {
             return;
         }

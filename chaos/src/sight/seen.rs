@@ -112,6 +112,8 @@ pub struct Seen {
     pub snapshots_installed: u64,
     /// By position and lead, the digest of the entry.
     pub(super) entries: BTreeMap<(GroupId, u64, Leader), u64>,
+    /// By position and lead, the commands in the directory's log.
+    pub(super) directory_log: BTreeMap<u64, BTreeMap<Leader, Vec<u8>>>,
     /// By position, the lead whose entry was applied.
     pub(super) applied: BTreeMap<(GroupId, u64), Leader>,
     pub(super) digests: BTreeMap<(GroupId, u64), (u64, u64)>,
@@ -145,6 +147,16 @@ impl Seen {
     pub fn decided(&self, group: GroupId, index: u64) -> Option<&Decided> {
         let lead = self.applied.get(&(group, index))?;
         self.decisions.get(&(group, index, *lead))
+    }
+
+    /// The position of the first applied directory entry that carries an event.
+    pub fn directory_entry_of(&self, event: [u8; 16]) -> Option<u64> {
+        self.directory_log.iter().find_map(|(index, written)| {
+            // Only the end of each applied batch is known. An entry of a later lead than that was overwritten.
+            let (_, lead) = self.applied.range((GroupId::Directory, *index)..=(GroupId::Directory, u64::MAX)).next()?;
+            let (_, command) = written.range(..=lead).next_back()?;
+            command.windows(event.len()).any(|bytes| bytes == event).then_some(*index)
+        })
     }
 
     /// The highest entry of a group that any replica had applied before a time, and since when: it was committed, told

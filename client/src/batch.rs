@@ -53,7 +53,7 @@ impl Client {
                 waiting.pop_front();
                 until = Instant::now() + patience * GIVEN_UP_AFTER;
             };
-            self.shared.endpoints.after_failure_of(at);
+            self.shared.endpoints.after_failure_of(at, &[]);
             let pause = backoff.pause(self.shared.entropy.sixteen()[0]);
             if !failure.retry || Instant::now() + pause >= until {
                 return Err(failure.error);

@@ -15,6 +15,7 @@ use tonic::{Request, Response, Status};
 use crate::Client;
 use crate::endpoints::Kind;
 use crate::error::{BUSY, ClientError, DEADLINE, Failure, SLOW_DOWN};
+use crate::round::Round;
 use crate::session::{SESSION_NEEDED, STEP_UP_NEEDED};
 
 /// Bytes of an answer that are taken: a node's messages are bounded, and a margin covers their frame.
@@ -166,6 +167,14 @@ impl Client {
         request
     }
 
+    /// Remembers an endpoint that failed slowly and without a word. One that refuses connections at once costs no time.
+    pub(crate) fn note_silence(&self, at: usize, failure: &Failure, begun: Instant) {
+        let slow = self.shared.config.connect.min(self.shared.config.attempt) / 2;
+        if failure.said || begun.elapsed() >= slow {
+            self.shared.endpoints.set_silent(at, !failure.said);
+        }
+    }
+
     /// Sends a message until it is answered, or must not be repeated.
     pub(crate) async fn unary<M, R, F, Sent>(&self, plan: Plan, message: M, send: F) -> Result<R, ClientError>
     where
@@ -220,7 +229,7 @@ impl Client {
         let mut backoff = Backoff::new(self.shared.config.backoff);
         let mut course = Course { effect: plan.effect, maybe_done: false };
         let mut at = endpoints.current();
-        let mut failed_in_round = 0;
+        let mut round = Round::default();
         // What a node said last: of several failures the one that explains.
         let mut said: Option<ClientError> = None;
         // The first answer that was not whole, and how many endpoints were asked since.
@@ -261,7 +270,7 @@ impl Client {
                 request.metadata_mut().insert(metadata::MODE, MetadataValue::from_static(metadata::CONNECTED));
             }
             let session = request.metadata().get(metadata::SESSION).cloned();
-            let margin = timeout / 10;
+            let (margin, begun) = (timeout / 10, Instant::now());
             let failure = match tokio::time::timeout(timeout + margin, send(channel, request)).await {
                 Ok(Ok(response)) => {
                     let answer = response.into_inner();
@@ -287,6 +296,7 @@ impl Client {
                 Ok(Err(status)) => Failure::of(&status, address),
                 Err(_) => Failure::timed_out(address, timeout),
             };
+            self.note_silence(at, &failure, begun);
             let random = self.shared.entropy.sixteen()[0];
             let again = |told_before| failure.wait_ms.map(|ms| come_again(ms, told_before, random));
             match again(0).filter(|_| failure.error.code == BUSY) {
@@ -327,9 +337,9 @@ impl Client {
                 return Err(course.finish(failure.error, failure.settles));
             }
             // Whoever gives a change again is not to meet the same dead node; who asks too much asks no other node instead.
+            let mut round_is_over = false;
             if failure.error.code != SLOW_DOWN {
-                at = endpoints.after_failure_of(at);
-                failed_in_round += 1;
+                (at, round_is_over) = round.after_failure(endpoints, at);
             }
             if course.maybe_done && plan.effect == Effect::Change {
                 return Err(course.finish(failure.error, failure.settles));
@@ -340,8 +350,7 @@ impl Client {
                 said = Some(failure.error.clone());
             }
             let mut pause = Duration::ZERO;
-            if failed_in_round >= endpoints.len() {
-                failed_in_round = 0;
+            if round_is_over {
                 pause = backoff.pause(self.shared.entropy.sixteen()[0]);
             }
             if let Some(again) = again {

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use model::known_bugs::{KnownBug, planted};
 use proto::transport::{Network, channel};
 use tokio::sync::Notify;
 use tokio::time::Instant;
@@ -21,12 +22,17 @@ const ASKED_BY_ONE: Duration = Duration::from_millis(250);
 /// Where more calls than so many may ask a node that was busy, and not all do, nobody is held up any longer.
 const HELD_MAX: usize = 32;
 
+/// How long an endpoint that was silent is tried last, unless it answers meanwhile.
+const SILENT_FOR: Duration = Duration::from_secs(60);
+
 pub(crate) struct Endpoints {
     channels: Vec<(String, Channel)>,
     /// The endpoint that worked last. Every call begins there, and all move on together when it fails.
     current: AtomicUsize,
     /// Endpoints that were too busy for calls of a kind: a refusal costs them work, too.
     busy: Mutex<BTreeMap<(usize, Kind), Hold>>,
+    /// When endpoints last kept a call waiting and gave no answer.
+    silent: Mutex<BTreeMap<usize, Instant>>,
     /// Refusals so far: each begins a hold of its own, and calls of an earlier one say nothing about it.
     refusals: AtomicU64,
     /// Since when an island's answers are taken as they come: no connected node was found then.
@@ -100,6 +106,7 @@ impl Endpoints {
             channels,
             current,
             busy: Mutex::default(),
+            silent: Mutex::default(),
             refusals: AtomicU64::new(0),
             stays: Mutex::default(),
             ended: Default::default(),
@@ -112,6 +119,7 @@ impl Endpoints {
             channels: vec![channel.clone()],
             current: AtomicUsize::new(0),
             busy: Mutex::default(),
+            silent: Mutex::default(),
             refusals: AtomicU64::new(0),
             stays: Mutex::default(),
             ended: Default::default(),
@@ -132,15 +140,36 @@ impl Endpoints {
         (address, channel.clone())
     }
 
-    /// The endpoint after one that failed. When many calls fail at once, the first moves all and none moves twice.
-    pub(crate) fn after_failure_of(&self, failed: usize) -> usize {
-        let next = (failed + 1) % self.channels.len();
+    /// Notes whether an endpoint kept a call waiting and gave no answer.
+    pub(crate) fn set_silent(&self, at: usize, is_silent: bool) {
+        let mut silent = self.silent.lock().unwrap_or_else(PoisonError::into_inner);
+        if is_silent && !planted(KnownBug::SilentNodesRetried) {
+            silent.insert(at, Instant::now());
+        } else {
+            silent.remove(&at);
+        }
+    }
+
+    /// The other endpoints in list order after this one, except that silent ones come last, the most recent at the end.
+    fn others(&self, at: usize) -> Vec<usize> {
+        let silent = self.silent.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut others: Vec<usize> = (1..self.len()).map(|step| (at + step) % self.len()).collect();
+        let now = Instant::now();
+        others.sort_by_key(|at| silent.get(at).filter(|since| now < **since + SILENT_FOR));
+        others
+    }
+
+    /// The endpoint after one that failed, skipping those already tried. When many calls fail at once, the first moves all and
+    /// none moves twice.
+    pub(crate) fn after_failure_of(&self, failed: usize, tried: &[usize]) -> usize {
+        let next = self.others(failed).into_iter().find(|at| !tried.contains(at)).unwrap_or(failed);
         let _ = self.current.compare_exchange(failed, next, Ordering::Relaxed, Ordering::Relaxed);
         next
     }
 
     /// An endpoint worked: later calls begin there.
     pub(crate) fn worked(&self, at: usize) {
+        self.set_silent(at, false);
         self.current.store(at, Ordering::Relaxed);
     }
 
@@ -176,7 +205,7 @@ impl Endpoints {
     fn turn_from(&self, from: usize, kind: Kind, now: Instant) -> Result<Turn<'_>, Instant> {
         let mut busy = self.busy();
         let mut first: Option<Instant> = None;
-        for at in (0..self.channels.len()).map(|step| (from + step) % self.channels.len()) {
+        for at in std::iter::once(from).chain(self.others(from)) {
             let turn = |held| Turn { endpoints: self, at, kind, held };
             let Some(hold) = busy.get_mut(&(at, kind)) else { return Ok(turn(None)) };
             let next = hold.next();
@@ -317,7 +346,7 @@ mod tests {
         drop(hangs);
     }
 
-    #[tokio::test]
+    #[tokio::test(start_paused = true)]
     async fn a_call_that_waits_for_its_turn_hears_of_one_that_ended() {
         let (endpoints, now) = (endpoints(), Instant::now());
         turn(&endpoints, now).found_none(now);

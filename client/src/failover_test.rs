@@ -17,7 +17,7 @@ fn with_code(mut status: Status, code: &'static str) -> Status {
     status
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_question_goes_past_nodes_that_are_down_or_hang_and_the_next_one_begins_where_it_worked() {
     let fake = Fake::new([&[Down], &[Hang], &[Work]]);
     let client = client(&fake, LONG);
@@ -27,7 +27,7 @@ async fn a_question_goes_past_nodes_that_are_down_or_hang_and_the_next_one_begin
     assert_eq!(fake.calls("n3:1"), ["officer", "officer"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_partial_answer_is_given_only_when_neighbours_have_no_whole_one_in_time() {
     let asked = |fake: &Fake| ["n1:1", "n2:1", "n3:1", "n4:1"].map(|node| fake.calls(node).len());
     for (scripts, partial, expected) in [
@@ -44,7 +44,7 @@ async fn a_partial_answer_is_given_only_when_neighbours_have_no_whole_one_in_tim
     assert_eq!(alone.calls("n1:1").len(), 1);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_verdict_ends_the_call_at_once() {
     let verdict = with_code(Status::failed_precondition("is version 3"), "stale-version");
     let fake = Fake::new([&[Fail(verdict)], &[Work]]);
@@ -53,7 +53,7 @@ async fn a_verdict_ends_the_call_at_once() {
     assert!(fake.calls("n2:1").is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_write_keeps_its_request_id_over_all_attempts() {
     let fake = Fake::new([&[Hang], &[Fail(Status::unavailable("stopping"))], &[Work]]);
     client(&fake, LONG).create_lookout(v1::CreateLookoutRequest::default()).await.expect("done");
@@ -62,7 +62,7 @@ async fn a_write_keeps_its_request_id_over_all_attempts() {
     assert!(calls[0].len() == 32 && calls.iter().all(|id| *id == calls[0]));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_write_that_may_have_reached_a_node_ends_as_unknown_and_one_that_did_not_does_not() {
     let hanging = Fake::new([&[Hang], &[Down]]);
     let message = v1::CreateLookoutRequest { request_id: "07".repeat(16), ..Default::default() };
@@ -75,7 +75,7 @@ async fn a_write_that_may_have_reached_a_node_ends_as_unknown_and_one_that_did_n
     assert!(!error.outcome_unknown && error.kind == ErrorKind::Unavailable, "{error}");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_write_that_may_have_been_done_is_settled_by_a_later_attempt_that_knows_of_it_alone() {
     let refused = |code| Fail(with_code(Status::failed_precondition("no"), code));
     for (later, unknown) in [
@@ -90,7 +90,7 @@ async fn a_write_that_may_have_been_done_is_settled_by_a_later_attempt_that_know
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_change_of_the_cluster_that_may_have_been_done_is_not_repeated_and_given_again_goes_to_another_node() {
     let mut unknown = with_code(Status::unknown("the outcome is not known"), "outcome-unknown");
     unknown.metadata_mut().insert(proto::metadata::OUTCOME, "unknown".parse().expect("ascii"));
@@ -107,7 +107,7 @@ async fn a_change_of_the_cluster_that_may_have_been_done_is_not_repeated_and_giv
     }
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_change_of_the_cluster_that_was_surely_not_begun_is_tried_at_the_next_node() {
     for first in [Down, Fail(with_code(Status::unavailable("no leader"), "unavailable"))] {
         let fake = Fake::new([&[first], &[Work]]);
@@ -119,7 +119,7 @@ async fn a_change_of_the_cluster_that_was_surely_not_begun_is_tried_at_the_next_
     assert_eq!((error.kind, error.outcome_unknown), (ErrorKind::Invalid, false));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_client_of_one_endpoint_asks_no_other() {
     let fake = Fake::new([&[Work], &[Down], &[Work]]);
     let mut alone = client(&fake, LONG).per_endpoint(SHORT);
@@ -130,14 +130,14 @@ async fn a_client_of_one_endpoint_asks_no_other() {
     assert_eq!(alone[1].config().endpoints, ["n3:1"]);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_question_never_has_an_unknown_outcome() {
     let fake = Fake::new([&[Hang]]);
     let error = client(&fake, SHORT).screen(v1::ScreenRequest::default()).await.expect_err("nobody answers");
     assert!(!error.outcome_unknown && error.request_id.is_none());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_node_that_asks_for_patience_gets_it() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "150".parse().expect("ascii"));
@@ -147,7 +147,7 @@ async fn a_node_that_asks_for_patience_gets_it() {
     assert!(started.elapsed() >= Duration::from_millis(150));
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_node_that_is_busy_is_asked_by_none_of_a_clients_calls_before_it_may_be() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "60000".parse().expect("ascii"));
@@ -165,7 +165,7 @@ async fn a_node_that_is_busy_is_asked_by_none_of_a_clients_calls_before_it_may_b
     assert_eq!(fake.calls("n1:1").len() + fake.calls("n2:1").len(), 3);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn whatever_else_a_node_says_it_is_no_longer_busy() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "20".parse().expect("ascii"));
@@ -196,7 +196,7 @@ async fn all_answered(client: &crate::Client, questions: usize) -> Duration {
     started.elapsed()
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn all_calls_that_wait_for_a_busy_node_are_answered_soon_after_one_found_room_there() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "50".parse().expect("ascii"));
@@ -208,7 +208,7 @@ async fn all_calls_that_wait_for_a_busy_node_are_answered_soon_after_one_found_r
     assert_eq!(fake.calls("n1:1").len(), 3 + 64);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_call_that_hangs_at_a_node_that_was_busy_holds_up_the_others_for_a_moment_alone() {
     let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
     busy.metadata_mut().insert(proto::metadata::RETRY_MS, "20".parse().expect("ascii"));
@@ -217,7 +217,7 @@ async fn a_call_that_hangs_at_a_node_that_was_busy_holds_up_the_others_for_a_mom
     assert!(took < Duration::from_secs(2), "took {took:?}");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn who_is_told_to_slow_down_waits_and_asks_no_other_node_instead() {
     let mut slower = with_code(Status::resource_exhausted("slow down"), "slow-down");
     slower.metadata_mut().insert(proto::metadata::RETRY_MS, "150".parse().expect("ascii"));
@@ -235,7 +235,7 @@ async fn who_is_told_to_slow_down_waits_and_asks_no_other_node_instead() {
     assert!(started.elapsed() < LONG && fake.calls("n2:1").is_empty());
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_last_attempt_that_had_no_time_left_does_not_hide_why_the_others_failed() {
     let closed = with_code(Status::unavailable("its island is closed"), "island-closed");
     let late = with_code(Status::deadline_exceeded("late"), "deadline");
@@ -248,7 +248,7 @@ fn entries(row: u64) -> Vec<v1::ImportEntry> {
     vec![v1::ImportEntry { row, source_ref: row.to_string(), lookout: None }]
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_broken_import_goes_on_at_the_next_node_with_what_was_not_acknowledged() {
     let fake = Fake::new([&[BreakAfter(3)], &[Work]]);
     let mut session = client(&fake, LONG).begin_import("list", &"0a".repeat(16)).await.expect("begins");
@@ -269,7 +269,7 @@ async fn a_broken_import_goes_on_at_the_next_node_with_what_was_not_acknowledged
     assert!(resent.ends_with(&second[1..]) && (6..8).contains(&(second.len() - 1)), "{second:?}");
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn an_import_that_is_refused_ends() {
     let fake = Fake::new([&[Work], &[Work]]);
     let mut session = client(&fake, LONG).begin_import("list", "id").await.expect("begins");
@@ -277,7 +277,7 @@ async fn an_import_that_is_refused_ends() {
     assert_eq!(error.kind, ErrorKind::Invalid);
 }
 
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_call_that_asks_for_a_fresh_factor_is_repeated_once_it_was_shown() {
     let mut needed = Status::unauthenticated("prove yourself");
     needed.metadata_mut().insert(proto::metadata::CODE, "step-up-needed".parse().expect("ascii"));
@@ -301,7 +301,7 @@ async fn a_call_that_asks_for_a_fresh_factor_is_repeated_once_it_was_shown() {
 }
 
 /// A session that took long to begin gave the call that needed it twice its time.
-#[tokio::test]
+#[tokio::test(start_paused = true)]
 async fn a_call_that_begins_a_session_first_takes_no_longer_than_its_deadline() {
     let mut later = with_code(Status::unavailable("no leader"), "unavailable");
     let half = (SHORT / 2).as_millis().to_string();
@@ -311,4 +311,15 @@ async fn a_call_that_begins_a_session_first_takes_no_longer_than_its_deadline() 
     client_that(&fake, SHORT, Some("banner")).screen(v1::ScreenRequest::default()).await.expect_err("nobody answers");
     assert!(started.elapsed() < SHORT * 5 / 4, "took {:?}", started.elapsed());
     assert_eq!(fake.calls("n1:1")[..3], ["log-on", "log-on", "officer"], "told to wait, logged on, asked");
+}
+
+#[tokio::test(start_paused = true)]
+async fn nodes_that_were_silent_are_tried_last_but_still_tried() {
+    let away = Fail(with_code(Status::unavailable("no leader"), "unavailable"));
+    let fake = Fake::new([&[Hang, Work][..], &[Hang], &[away.clone(), Work, away.clone()], &[Work, away]]);
+    let client = client(&fake, LONG);
+    for expected in [[1, 1, 1, 1], [1, 1, 2, 2], [2, 1, 3, 3]] {
+        client.screen(v1::ScreenRequest::default()).await.expect("answered");
+        assert_eq!(["n1:1", "n2:1", "n3:1", "n4:1"].map(|node| fake.calls(node).len()), expected);
+    }
 }

@@ -313,7 +313,7 @@ impl<E: Entry> ImportSession<E> {
     fn broke(&mut self) {
         if let Some(stream) = self.stream.take() {
             self.repeated = true;
-            self.client.shared.endpoints.after_failure_of(stream.at);
+            self.client.shared.endpoints.after_failure_of(stream.at, &[]);
         }
     }
 

@@ -30,6 +30,7 @@ mod people;
 mod primary;
 mod receipt;
 mod reference;
+mod round;
 mod screening;
 mod session;
 mod session_file;

@@ -7,6 +7,7 @@ use tokio::time::Instant;
 
 use crate::call::Backoff;
 use crate::error::Failure;
+use crate::round::Round;
 use crate::session::SESSION_NEEDED;
 use crate::{Client, ClientError};
 
@@ -20,11 +21,12 @@ impl Client {
         let endpoints = &self.shared.endpoints;
         let mut backoff = Backoff::new(self.shared.config.backoff);
         let mut at = endpoints.current();
-        let mut failed_in_round = 0;
+        let mut round = Round::default();
         let mut renewed = false;
         self.signed_on(until).await?;
         loop {
             let session = self.shared.keeper.current();
+            let begun = Instant::now();
             let failure = match open(at).await {
                 Ok(stream) => {
                     endpoints.worked(at);
@@ -32,6 +34,7 @@ impl Client {
                 }
                 Err(failure) => failure,
             };
+            self.note_silence(at, &failure, begun);
             if failure.error.code == SESSION_NEEDED && !renewed {
                 renewed = true;
                 self.renew(session, failure.error, until).await?;
@@ -40,11 +43,10 @@ impl Client {
             if !failure.retry {
                 return Err(failure.error);
             }
-            at = endpoints.after_failure_of(at);
-            failed_in_round += 1;
+            let round_is_over;
+            (at, round_is_over) = round.after_failure(endpoints, at);
             let mut pause = Duration::ZERO;
-            if failed_in_round >= endpoints.len() {
-                failed_in_round = 0;
+            if round_is_over {
                 pause = backoff.pause(self.shared.entropy.sixteen()[0]);
             }
             if let Some(ms) = failure.wait_ms {

@@ -1,49 +1,50 @@
-//! Generates the public server with one difference to the usual: every answer's type is `Released<..>`, which only the
-//! audit pipeline makes. An answer that was not audited does not compile (NoUnauditedAnswer).
+//! Generates a trait for each public service, and the table that routes calls to them. Every answer's type is `Released<..>`,
+//! which only the audit pipeline makes: an answer that was not audited does not compile (NoUnauditedAnswer).
 
-use std::collections::BTreeSet;
+use std::fmt::Write;
+use std::path::Path;
+
+use heck::ToSnakeCase;
 
 #[path = "../raft/build.rs"]
 mod rocksdb_path;
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     rocksdb_path::main();
-    let set = protox::compile(
-        [
-            "portcullis/v1/portcullis.proto",
-            "portcullis/v1/people.proto",
-            "portcullis/v1/sign_on.proto",
-            "portcullis/v1/disclosure.proto",
-            "portcullis/v1/subjects.proto",
-            "portcullis/v1/links.proto",
-            "portcullis/v1/notices.proto",
-            "portcullis/v1/documents.proto",
-            "portcullis/v1/reference.proto",
-            "portcullis/v1/primary.proto",
-            "portcullis/v1/inquiries.proto",
-            "portcullis/v1/loads.proto",
-            "portcullis/v1/images.proto",
-            "portcullis/v1/islands.proto",
-            "portcullis/v1/placement.proto",
-            "portcullis/v1/upgrades.proto",
-            "portcullis/v1/slots.proto",
-            "portcullis/v1/backups.proto",
-            "portcullis/v1/watch.proto",
-        ],
-        ["../proto"],
-    )?;
-    let methods = set.file.iter().flat_map(|file| &file.service).flat_map(|service| &service.method);
-    let answers: BTreeSet<String> = methods.map(|method| method.output_type().to_string()).collect();
-    let mut builder = tonic_prost_build::configure()
-        .build_client(false)
-        .build_transport(false)
-        .codec_path("crate::wire::ReleasedCodec")
-        .extern_path(".portcullis.v1", "::proto::v1");
-    for answer in &answers {
-        let name = answer.rsplit('.').next().unwrap_or_default();
-        builder = builder.extern_path(answer, format!("crate::audit::Released<::proto::v1::{name}>"));
-    }
-    builder.compile_fds(set)?;
     println!("cargo:rerun-if-changed=../proto/portcullis");
-    Ok(())
+    let files = std::fs::read_dir("../proto/portcullis/v1")?.map(|file| Ok(file?.path()));
+    let mut files = files.collect::<std::io::Result<Vec<_>>>()?;
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "proto"));
+    files.sort();
+    let (mut code, mut routes) = (String::new(), String::new());
+    for service in protox::compile(files, ["../proto"])?.file.iter().flat_map(|file| &file.service) {
+        let (name, module) = (service.name(), service.name().to_snake_case() + "_server");
+        writeln!(code, "pub mod {module} {{ use super::*;")?;
+        writeln!(code, "#[tonic::async_trait] pub trait {name} {{")?;
+        for call in &service.method {
+            let (rpc, method) = (call.name(), call.name().to_snake_case());
+            let [takes, gives] =
+                [call.input_type(), call.output_type()].map(|name| name.replace(".portcullis.v1.", "proto::v1::"));
+            let (gives, handler) = (format!("Released<{gives}>"), format!("{module}::{name}::r#{method}"));
+            let (takes, gives, route) = match (call.client_streaming(), call.server_streaming()) {
+                (false, false) => {
+                    (takes, gives, format!("unary(api, request, |api, it| wire::typed(it, |it| {handler}(api, it)))"))
+                }
+                (true, true) => {
+                    writeln!(code, "type {rpc}Stream: Stream<Item = Result<{gives}, Status>> + Send + 'static;")?;
+                    let route = format!("streaming(api, request, |api, it| {handler}(api, it))");
+                    (format!("Streaming<{takes}>"), format!("Self::{rpc}Stream"), route)
+                }
+                _ => return Err(format!("{name}.{rpc}: a call must stream in both directions or in neither").into()),
+            };
+            writeln!(
+                code,
+                "async fn r#{method}(&self, request: Request<{takes}>) -> Result<Response<{gives}>, Status>;"
+            )?;
+            writeln!(routes, "\"/portcullis.v1.{name}/{rpc}\" => |api, request| wire::{route},")?;
+        }
+        writeln!(code, "}} }}")?;
+    }
+    writeln!(code, "pub fn route(path: &str) -> wire::Route<Api> {{ match path {{ {routes} _ => wire::unknown }} }}")?;
+    Ok(std::fs::write(Path::new(&std::env::var("OUT_DIR")?).join("services.rs"), code)?)
 }

@@ -2,6 +2,9 @@
 //! was not released by the audit pipeline does not compile.
 
 use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use heck::{ToShoutySnakeCase, ToSnakeCase};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     let public = protox::compile(
@@ -55,6 +58,19 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         )
     });
     std::fs::write(out.join("answers.rs"), answers.collect::<String>())?;
+    let mut rpc = String::new();
+    for service in public.file.iter().flat_map(|file| &file.service) {
+        writeln!(rpc, "pub mod {} {{", service.name().to_snake_case())?;
+        for call in service.method.iter().filter(|call| !call.client_streaming() && !call.server_streaming()) {
+            let [takes, gives] =
+                [call.input_type(), call.output_type()].map(|name| name.replace(".portcullis.v1.", "crate::v1::"));
+            let (name, path) =
+                (call.name().to_shouty_snake_case(), format!("/portcullis.v1.{}/{}", service.name(), call.name()));
+            writeln!(rpc, "pub const {name}: super::Rpc<{takes}, {gives}> = super::Rpc::new({path:?});")?;
+        }
+        writeln!(rpc, "}}")?;
+    }
+    std::fs::write(out.join("rpc.rs"), rpc)?;
     // Messages that hold secrets print nothing of them (src/secret.rs).
     let secret = ["Factors", "SetPasswordRequest", "SetPasswordResponse"].map(|name| format!(".portcullis.v1.{name}"));
     let secret = secret.into_iter().chain([".portcullis.v1.SetPasswordRequest.by".to_string()]);

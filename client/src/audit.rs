@@ -1,60 +1,52 @@
 //! Calls that read and prove the audit log.
 
-use proto::v1;
-use proto::v1::audit_client::AuditClient;
-use tonic::transport::Channel;
+use proto::{rpc, v1};
 
-use crate::call::ANSWER_BYTES_MAX;
 use crate::{Client, ClientError};
-
-fn stub(channel: Channel) -> AuditClient<Channel> {
-    AuditClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
-}
 
 impl Client {
     /// Events, opened.
     pub async fn read_audit(&self, message: v1::ReadAuditRequest) -> Result<v1::ReadAuditResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).read(request).await }).await
+        self.unary(self.read(), message, rpc::audit::READ).await
     }
 
     /// Events by who, what, where and when.
     pub async fn search_audit(&self, message: v1::SearchAuditRequest) -> Result<v1::SearchAuditResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).search(request).await }).await
+        self.unary(self.read(), message, rpc::audit::SEARCH).await
     }
 
     /// Signs of misuse, by rules.
     pub async fn findings(&self, message: v1::FindingsRequest) -> Result<v1::FindingsResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).findings(request).await }).await
+        self.unary(self.read(), message, rpc::audit::FINDINGS).await
     }
 
     /// Leaves as they are stored, to be verified here.
     pub async fn export_audit(&self, message: v1::ExportAuditRequest) -> Result<v1::ExportAuditResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).export(request).await }).await
+        self.unary(self.read(), message, rpc::audit::EXPORT).await
     }
 
     /// The newest checkpoints that are signed and cosigned.
     pub async fn published(&self, message: v1::PublishedRequest) -> Result<v1::PublishedResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).published(request).await }).await
+        self.unary(self.read(), message, rpc::audit::PUBLISHED).await
     }
 
     /// A leaf with the proof that it stands in the log.
     pub async fn prove_event(&self, message: v1::ProveRequest) -> Result<v1::ProveResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).prove(request).await }).await
+        self.unary(self.read(), message, rpc::audit::PROVE).await
     }
 
     /// Leaves of a year, each with the proof that it stands in the tree that the year had at a size.
     pub async fn prove_events(&self, message: v1::ProveAllRequest) -> Result<v1::ProveAllResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).prove_all(request).await }).await
+        self.unary(self.read(), message, rpc::audit::PROVE_ALL).await
     }
 
     /// What an answer showed, built once more from its event.
     pub async fn shown(&self, message: v1::ShownRequest) -> Result<v1::ShownResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).shown(request).await }).await
+        self.unary(self.read(), message, rpc::audit::SHOWN).await
     }
 
     /// Size and root of a log, with the proof that it extends an earlier size.
     pub async fn checkpoint(&self, message: v1::CheckpointRequest) -> Result<v1::CheckpointResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).checkpoint(request).await })
-            .await
+        self.unary(self.read(), message, rpc::audit::CHECKPOINT).await
     }
 }

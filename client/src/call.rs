@@ -1,16 +1,20 @@
 //! One call: attempts over the endpoints until one is answered or the deadline has passed.
 
-use std::future::Future;
 use std::time::Duration;
 
 use model::ids::RequestId;
 use model::limits::MESSAGE_BYTES_MAX;
 use model::signed::Signature;
+use prost::{DecodeError, Message};
+use proto::rpc::{Bytes, RawCodec, Rpc};
+use proto::transport::BoxFuture;
 use proto::{Answer, metadata, v1};
 use tokio::time::Instant;
+use tonic::client::Grpc;
+use tonic::codegen::http::uri::PathAndQuery;
 use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::Client;
 use crate::endpoints::Kind;
@@ -47,6 +51,22 @@ impl Worth {
             _ => Self::Whole,
         }
     }
+}
+
+/// Decodes an answer and keeps it under a number.
+type Decode<'a> = &'a mut (dyn FnMut(&[u8]) -> Result<(usize, Worth), DecodeError> + Send);
+
+/// One attempt at one endpoint.
+async fn send(
+    channel: Channel,
+    path: &'static str,
+    request: Request<Bytes>,
+    decode: Decode<'_>,
+) -> Result<(usize, Worth), Status> {
+    let mut grpc = Grpc::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
+    grpc.ready().await.map_err(|error| Status::unknown(format!("the connection is not ready: {error}")))?;
+    let answer = grpc.unary(request, PathAndQuery::from_static(path), RawCodec).await?;
+    decode(answer.get_ref()).map_err(|error| Status::internal(error.to_string()))
 }
 
 /// How a call is carried out.
@@ -176,50 +196,68 @@ impl Client {
     }
 
     /// Sends a message until it is answered, or must not be repeated.
-    pub(crate) async fn unary<M, R, F, Sent>(&self, plan: Plan, message: M, send: F) -> Result<R, ClientError>
-    where
-        M: Clone,
-        R: Answer,
-        F: Fn(Channel, Request<M>) -> Sent,
-        Sent: Future<Output = Result<Response<R>, Status>>,
-    {
-        self.unary_whole(plan, message, send, |_| Worth::Whole).await
+    pub(crate) async fn unary<M: Message, R: Answer + Message + Default>(
+        &self,
+        plan: Plan,
+        message: M,
+        rpc: Rpc<M, R>,
+    ) -> Result<R, ClientError> {
+        self.decoded(plan, rpc.path, message.encode_to_vec().into(), |_| Worth::Whole).await
     }
 
     /// As [`Self::unary`]; an answer that is not whole is given only when, within the time of one more attempt, no other
     /// endpoint has a whole one: a node that just started, or that is slow, lacks what its neighbours have. An island's is given
     /// when no connected node is found at once.
-    pub(crate) async fn unary_whole<M, R, F, Sent>(
+    pub(crate) async fn unary_whole<M: Message, R: Answer + Message + Default>(
         &self,
         plan: Plan,
         message: M,
-        send: F,
-        worth: impl Fn(&R) -> Worth,
-    ) -> Result<R, ClientError>
-    where
-        M: Clone,
-        R: Answer,
-        F: Fn(Channel, Request<M>) -> Sent,
-        Sent: Future<Output = Result<Response<R>, Status>>,
-    {
-        let answer = self.answered(plan, message, send, worth).await?;
+        rpc: Rpc<M, R>,
+        worth: fn(&R) -> Worth,
+    ) -> Result<R, ClientError> {
+        self.decoded(plan, rpc.path, message.encode_to_vec().into(), worth).await
+    }
+
+    /// Decodes the answer to an encoded request and keeps its receipt.
+    async fn decoded<R: Answer + Message + Default>(
+        &self,
+        plan: Plan,
+        path: &'static str,
+        message: Bytes,
+        worth: fn(&R) -> Worth,
+    ) -> Result<R, ClientError> {
+        let mut answers = Vec::new();
+        let mut decode = |bytes: &[u8]| {
+            let answer = R::decode(bytes)?;
+            let decoded = (answers.len(), worth(&answer));
+            answers.push(answer);
+            Ok(decoded)
+        };
+        let chosen = self.answered_boxed(plan, path, message, &mut decode).await?;
+        let answer = answers.swap_remove(chosen);
         self.keep_receipt(&answer);
         Ok(answer)
     }
 
-    /// The answer itself; its receipt is left to [`Self::unary_whole`].
-    async fn answered<M, R, F, Sent>(
+    /// Boxed, so that the retry loop is compiled here and not in every caller.
+    fn answered_boxed<'a>(
+        &'a self,
+        plan: Plan,
+        path: &'static str,
+        message: Bytes,
+        decode: Decode<'a>,
+    ) -> BoxFuture<'a, Result<usize, ClientError>> {
+        Box::pin(self.answered(plan, path, message, decode))
+    }
+
+    /// Tries endpoints, and returns the number that `decode` gave to the best answer.
+    async fn answered(
         &self,
         plan: Plan,
-        message: M,
-        send: F,
-        worth: impl Fn(&R) -> Worth,
-    ) -> Result<R, ClientError>
-    where
-        M: Clone,
-        F: Fn(Channel, Request<M>) -> Sent,
-        Sent: Future<Output = Result<Response<R>, Status>>,
-    {
+        path: &'static str,
+        message: Bytes,
+        decode: Decode<'_>,
+    ) -> Result<usize, ClientError> {
         let end = Instant::now() + plan.deadline;
         let mut until = end;
         if plan.session {
@@ -233,7 +271,7 @@ impl Client {
         // What a node said last: of several failures the one that explains.
         let mut said: Option<ClientError> = None;
         // The first answer that was not whole, and how many endpoints were asked since.
-        let mut part: Option<R> = None;
+        let mut part: Option<usize> = None;
         let mut elsewhere = 0;
         // The endpoint of that answer, if it is an island's.
         let mut island: Option<usize> = None;
@@ -271,11 +309,9 @@ impl Client {
             }
             let session = request.metadata().get(metadata::SESSION).cloned();
             let (margin, begun) = (timeout / 10, Instant::now());
-            let failure = match tokio::time::timeout(timeout + margin, send(channel, request)).await {
-                Ok(Ok(response)) => {
-                    let answer = response.into_inner();
+            let failure = match tokio::time::timeout(timeout + margin, send(channel, path, request, decode)).await {
+                Ok(Ok((answer, worth))) => {
                     turn.found_room();
-                    let worth = worth(&answer);
                     if worth == Worth::Whole || (worth == Worth::Island && endpoints.stays_with_island()) {
                         endpoints.worked(at);
                         return Ok(answer);

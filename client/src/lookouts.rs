@@ -1,16 +1,9 @@
 //! Calls about lookouts.
 
 use model::ids::RequestId;
-use proto::v1;
-use proto::v1::lookouts_client::LookoutsClient;
-use tonic::transport::Channel;
+use proto::{rpc, v1};
 
-use crate::call::ANSWER_BYTES_MAX;
 use crate::{Client, ClientError};
-
-fn stub(channel: Channel) -> LookoutsClient<Channel> {
-    LookoutsClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
-}
 
 /// The request id of a message: the caller's, or a new one that is put in.
 pub(crate) fn settle(client: &Client, request_id: &mut String) -> Result<RequestId, ClientError> {
@@ -29,7 +22,7 @@ impl Client {
         mut message: v1::CreateLookoutRequest,
     ) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).create(request).await }).await
+        self.unary(self.write(id), message, rpc::lookouts::CREATE).await
     }
 
     /// Replaces a lookout's content if it still has the expected version.
@@ -38,7 +31,7 @@ impl Client {
         mut message: v1::UpdateLookoutRequest,
     ) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).update(request).await }).await
+        self.unary(self.write(id), message, rpc::lookouts::UPDATE).await
     }
 
     /// Takes a lookout out of force, or asks for it where that takes two persons; its versions stay readable.
@@ -47,7 +40,7 @@ impl Client {
         mut message: v1::RemoveLookoutRequest,
     ) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).remove(request).await }).await
+        self.unary(self.write(id), message, rpc::lookouts::REMOVE).await
     }
 
     /// Takes a lookout a step of its life further.
@@ -56,19 +49,18 @@ impl Client {
         mut message: v1::AdvanceLookoutRequest,
     ) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).advance(request).await })
-            .await
+        self.unary(self.write(id), message, rpc::lookouts::ADVANCE).await
     }
 
     /// Keeps a lookout for a matter, or lets it go.
     pub async fn hold_lookout(&self, mut message: v1::HoldLookoutRequest) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).hold(request).await }).await
+        self.unary(self.write(id), message, rpc::lookouts::HOLD).await
     }
 
     /// Reads a lookout, the newest version or a given one.
     pub async fn get_lookout(&self, message: v1::GetLookoutRequest) -> Result<v1::LookoutRecord, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).get(request).await }).await
+        self.unary(self.read(), message, rpc::lookouts::GET).await
     }
 
     /// One page of the lookouts of a source.
@@ -76,11 +68,11 @@ impl Client {
         &self,
         message: v1::ListLookoutsRequest,
     ) -> Result<v1::ListLookoutsResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).list(request).await }).await
+        self.unary(self.read(), message, rpc::lookouts::LIST).await
     }
 
     /// One page of a lookout's versions, newest first.
     pub async fn history(&self, message: v1::HistoryRequest) -> Result<v1::HistoryResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).history(request).await }).await
+        self.unary(self.read(), message, rpc::lookouts::HISTORY).await
     }
 }

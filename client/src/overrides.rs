@@ -1,16 +1,9 @@
 //! Calls about overrides of lookouts.
 
-use proto::v1;
-use proto::v1::overrides_client::OverridesClient;
-use tonic::transport::Channel;
+use proto::{rpc, v1};
 
-use crate::call::ANSWER_BYTES_MAX;
 use crate::lookouts::settle;
 use crate::{Client, ClientError};
-
-fn stub(channel: Channel) -> OverridesClient<Channel> {
-    OverridesClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
-}
 
 impl Client {
     /// Records that a person is not the one whom a lookout is about; an empty request id is filled in.
@@ -19,13 +12,13 @@ impl Client {
         mut message: v1::RecordOverrideRequest,
     ) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).record(request).await }).await
+        self.unary(self.write(id), message, rpc::overrides::RECORD).await
     }
 
     /// Ends an override before it expires; it stays readable.
     pub async fn end_override(&self, mut message: v1::EndOverrideRequest) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).end(request).await }).await
+        self.unary(self.write(id), message, rpc::overrides::END).await
     }
 
     /// All overrides of a lookout, also those out of force.
@@ -33,6 +26,6 @@ impl Client {
         &self,
         message: v1::ListOverridesRequest,
     ) -> Result<v1::ListOverridesResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).list(request).await }).await
+        self.unary(self.read(), message, rpc::overrides::LIST).await
     }
 }

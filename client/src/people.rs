@@ -1,37 +1,27 @@
 //! Calls about people and powers.
 
 use proto::v1;
-use tonic::transport::Channel;
 
-use crate::call::ANSWER_BYTES_MAX;
 use crate::lookouts::settle;
 use crate::{Client, ClientError};
 
 /// Calls of one service: reads, and writes whose empty request id is filled in.
 macro_rules! calls {
-    ($module:ident::$stub:ident:
+    ($service:ident:
         reads { $($(#[$read_meta:meta])* $read:ident = $read_call:ident($asks:ident) -> $answer:ident;)* }
         writes { $($(#[$write_meta:meta])* $write:ident = $write_call:ident($wants:ident);)* }
     ) => {
         impl Client {
             $($(#[$read_meta])*
             pub async fn $read(&self, message: v1::$asks) -> Result<v1::$answer, ClientError> {
-                let stub = |channel: Channel| {
-                    v1::$module::$stub::<Channel>::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
-                };
-                self.unary(self.read(), message, |channel, request| async move { stub(channel).$read_call(request).await })
-                    .await
+                self.unary(self.read(), message, proto::rpc::$service::$read_call).await
             })*
 
             $($(#[$write_meta])*
             pub async fn $write(&self, mut message: v1::$wants) -> Result<v1::ChangeResponse, ClientError> {
                 let id = settle(self, &mut message.request_id)?;
                 let plan = self.signed(id, &message);
-                let stub = |channel: Channel| {
-                    v1::$module::$stub::<Channel>::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
-                };
-                self.unary(plan, message, |channel, request| async move { stub(channel).$write_call(request).await })
-                    .await
+                self.unary(plan, message, proto::rpc::$service::$write_call).await
             })*
         }
     };
@@ -39,116 +29,116 @@ macro_rules! calls {
 
 pub(crate) use calls;
 
-calls! { users_client::UsersClient:
+calls! { users:
     reads {
         /// An account with the personal data of its holder.
-        get_user = get(GetUserRequest) -> UserRecord;
+        get_user = GET(GetUserRequest) -> UserRecord;
         /// A page of the accounts that the caller sees.
-        list_users = list(ListUsersRequest) -> ListUsersResponse;
+        list_users = LIST(ListUsersRequest) -> ListUsersResponse;
     }
     writes {
         /// Asks for an account.
-        request_user = request(RequestUserRequest);
+        request_user = REQUEST(RequestUserRequest);
         /// Changes an account.
-        change_user = change(ChangeUserRequest);
+        change_user = CHANGE(ChangeUserRequest);
         /// Records anew who stands behind an account, and who is near him.
-        set_personal = set_personal(SetPersonalRequest);
+        set_personal = SET_PERSONAL(SetPersonalRequest);
     }
 }
 
-calls! { agencies_client::AgenciesClient:
+calls! { agencies:
     reads {
         /// An agency.
-        get_agency = get(GetAgencyRequest) -> AgencyRecord;
+        get_agency = GET(GetAgencyRequest) -> AgencyRecord;
         /// A page of the agencies.
-        list_agencies = list(ListAgenciesRequest) -> ListAgenciesResponse;
+        list_agencies = LIST(ListAgenciesRequest) -> ListAgenciesResponse;
     }
     writes {
         /// Makes an agency, or changes it as a whole.
-        put_agency = put(PutAgencyRequest);
+        put_agency = PUT(PutAgencyRequest);
     }
 }
 
-calls! { roles_client::RolesClient:
+calls! { roles:
     reads {
         /// The newest version of a role, or an earlier one.
-        get_role = get(GetRoleRequest) -> RoleRecord;
+        get_role = GET(GetRoleRequest) -> RoleRecord;
         /// A page of the roles.
-        list_roles = list(ListRolesRequest) -> ListRolesResponse;
+        list_roles = LIST(ListRolesRequest) -> ListRolesResponse;
     }
     writes {
         /// Makes a role, or changes it as a whole.
-        put_role = put(PutRoleRequest);
+        put_role = PUT(PutRoleRequest);
     }
 }
 
-calls! { agreements_client::AgreementsClient:
+calls! { agreements:
     reads {
         /// An agreement.
-        get_agreement = get(GetAgreementRequest) -> AgreementRecord;
+        get_agreement = GET(GetAgreementRequest) -> AgreementRecord;
         /// All agreements of an agency.
-        list_agreements = list(ListAgreementsRequest) -> ListAgreementsResponse;
+        list_agreements = LIST(ListAgreementsRequest) -> ListAgreementsResponse;
     }
     writes {
         /// A new agreement, or other terms of one.
-        draft_agreement = draft(DraftAgreementRequest);
+        draft_agreement = DRAFT(DraftAgreementRequest);
         /// The next step of an agreement.
-        advance_agreement = advance(AdvanceAgreementRequest);
+        advance_agreement = ADVANCE(AdvanceAgreementRequest);
     }
 }
 
-calls! { memoranda_client::MemorandaClient:
+calls! { memoranda:
     reads {
         /// A memorandum.
-        get_memorandum = get(GetMemorandumRequest) -> MemorandumRecord;
+        get_memorandum = GET(GetMemorandumRequest) -> MemorandumRecord;
         /// A page of the memoranda that the caller sees.
-        list_memoranda = list(ListMemorandaRequest) -> ListMemorandaResponse;
+        list_memoranda = LIST(ListMemorandaRequest) -> ListMemorandaResponse;
     }
     writes {
         /// A new memorandum.
-        draft_memorandum = draft(DraftMemorandumRequest);
+        draft_memorandum = DRAFT(DraftMemorandumRequest);
         /// The next step of a memorandum.
-        advance_memorandum = advance(AdvanceMemorandumRequest);
+        advance_memorandum = ADVANCE(AdvanceMemorandumRequest);
     }
 }
 
-calls! { access_policies_client::AccessPoliciesClient:
+calls! { access_policies:
     reads {
         /// The access policies in force, or of a version, and those that are proposed.
-        access_policies = get(GetAccessPoliciesRequest) -> AccessPoliciesResponse;
+        access_policies = GET(GetAccessPoliciesRequest) -> AccessPoliciesResponse;
         /// The budgets of distinct records.
-        budgets = get_budgets(GetBudgetsRequest) -> BudgetsRecord;
+        budgets = GET_BUDGETS(GetBudgetsRequest) -> BudgetsRecord;
     }
     writes {
         /// Proposes access policies.
-        propose_access_policies = propose(ProposeAccessPoliciesRequest);
+        propose_access_policies = PROPOSE(ProposeAccessPoliciesRequest);
         /// Puts proposed access policies in force.
-        approve_access_policies = approve(ApproveAccessPoliciesRequest);
+        approve_access_policies = APPROVE(ApproveAccessPoliciesRequest);
         /// Puts the budgets of distinct records, as a whole.
-        put_budgets = put_budgets(PutBudgetsRequest);
+        put_budgets = PUT_BUDGETS(PutBudgetsRequest);
     }
 }
 
-calls! { disclosures_client::DisclosuresClient:
+calls! { disclosures:
     reads {
         /// A page of the accounting of disclosures.
-        list_disclosures = list(ListDisclosuresRequest) -> ListDisclosuresResponse;
+        list_disclosures = LIST(ListDisclosuresRequest) -> ListDisclosuresResponse;
         /// A case of disclosure.
-        disclosure_case = get_case(GetDisclosureCaseRequest) -> DisclosureCaseRecord;
+        disclosure_case = GET_CASE(GetDisclosureCaseRequest) -> DisclosureCaseRecord;
         /// A page of the cases.
-        disclosure_cases = list_cases(ListDisclosureCasesRequest) -> ListDisclosureCasesResponse;
+        disclosure_cases = LIST_CASES(ListDisclosureCasesRequest) -> ListDisclosureCasesResponse;
         /// For whom the accounting is kept.
-        disclosure_scope = get_scope(GetDisclosureScopeRequest) -> DisclosureScopeRecord;
+        disclosure_scope = GET_SCOPE(GetDisclosureScopeRequest) -> DisclosureScopeRecord;
     }
     writes {
         /// Enters a disclosure that took place by word or letter.
-        record_disclosure = record(RecordDisclosureRequest);
+        record_disclosure = RECORD(RecordDisclosureRequest);
         /// Asks for a case.
-        request_disclosure = request(RequestDisclosureRequest);
+        request_disclosure = REQUEST(RequestDisclosureRequest);
         /// Approves or refuses a case.
-        decide_disclosure = decide(DecideDisclosureRequest);
+        decide_disclosure = DECIDE(DecideDisclosureRequest);
         /// Sets for whom the accounting is kept.
-        set_disclosure_scope = set_scope(SetDisclosureScopeRequest);
+        set_disclosure_scope = SET_SCOPE(SetDisclosureScopeRequest);
     }
 }
 
@@ -156,11 +146,6 @@ impl Client {
     /// Discloses the record of an approved case: once. The same request is answered again.
     pub async fn disclose(&self, mut message: v1::UseDisclosureRequest) -> Result<v1::DisclosedRecord, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        let stub = |channel: Channel| {
-            v1::disclosures_client::DisclosuresClient::<Channel>::new(channel)
-                .max_decoding_message_size(ANSWER_BYTES_MAX)
-        };
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).disclose(request).await })
-            .await
+        self.unary(self.write(id), message, proto::rpc::disclosures::DISCLOSE).await
     }
 }

@@ -1,40 +1,35 @@
 //! Calls of the lane, and of the history that it leaves.
 
-use proto::v1;
-use proto::v1::primary_client::PrimaryClient;
-use tonic::transport::Channel;
+use proto::{rpc, v1};
 
-use crate::call::{ANSWER_BYTES_MAX, Worth};
+use crate::call::Worth;
 use crate::lookouts::settle;
 use crate::{Client, ClientError};
-
-fn stub(channel: Channel) -> PrimaryClient<Channel> {
-    PrimaryClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
-}
 
 impl Client {
     /// Asks about everybody and everything that stands at a lane. An answer lacks records only if two more nodes lacked
     /// some as well.
     pub async fn inspect(&self, message: v1::InspectRequest) -> Result<v1::InspectResponse, ClientError> {
-        let send = |channel, request| async move { stub(channel).inspect(request).await };
-        self.unary_whole(self.question(), message, send, |answer| Worth::of(answer.partial, &answer.as_of)).await
+        self.unary_whole(self.question(), message, rpc::primary::INSPECT, |answer| {
+            Worth::of(answer.partial, &answer.as_of)
+        })
+        .await
     }
 
     /// Records what the officer decided of them; an empty request id is filled in.
     pub async fn dispose(&self, mut message: v1::DisposeRequest) -> Result<v1::DisposeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).dispose(request).await })
-            .await
+        self.unary(self.write(id), message, rpc::primary::DISPOSE).await
     }
 
     /// One page of crossings, newest first.
     pub async fn crossings(&self, message: v1::CrossingsRequest) -> Result<v1::CrossingsResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).crossings(request).await }).await
+        self.unary(self.read(), message, rpc::primary::CROSSINGS).await
     }
 
     /// One page of the history of primary queries, newest first.
     pub async fn queries(&self, message: v1::QueriesRequest) -> Result<v1::QueriesResponse, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).queries(request).await }).await
+        self.unary(self.read(), message, rpc::primary::QUERIES).await
     }
 }
 

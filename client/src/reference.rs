@@ -1,32 +1,25 @@
 //! Calls about reference tables.
 
-use proto::v1;
-use proto::v1::reference_client::ReferenceClient;
-use tonic::transport::Channel;
+use proto::{rpc, v1};
 
-use crate::call::ANSWER_BYTES_MAX;
 use crate::lookouts::settle;
 use crate::{Client, ClientError};
-
-fn stub(channel: Channel) -> ReferenceClient<Channel> {
-    ReferenceClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX)
-}
 
 impl Client {
     /// All reference tables, without their entries.
     pub async fn tables(&self) -> Result<v1::ListTablesResponse, ClientError> {
         let message = v1::ListTablesRequest {};
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).list(request).await }).await
+        self.unary(self.read(), message, rpc::reference::LIST).await
     }
 
     /// A reference table, or those of its codes that begin alike.
     pub async fn table(&self, message: v1::GetTableRequest) -> Result<v1::ReferenceTable, ClientError> {
-        self.unary(self.read(), message, |channel, request| async move { stub(channel).get(request).await }).await
+        self.unary(self.read(), message, rpc::reference::GET).await
     }
 
     /// Puts the next version of a reference table, as a whole; an empty request id is filled in.
     pub async fn put_table(&self, mut message: v1::PutTableRequest) -> Result<v1::ChangeResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, |channel, request| async move { stub(channel).put(request).await }).await
+        self.unary(self.write(id), message, rpc::reference::PUT).await
     }
 }

@@ -14,13 +14,11 @@ use model::people::founding::signer;
 use model::record::Stamp;
 use model::signed::Act;
 use proto::convert::founding::founding_from;
-use proto::v1;
-use proto::v1::founding_client::FoundingClient;
-use proto::v1::sessions_client::SessionsClient;
+use proto::{rpc, v1};
 use tokio::time::Instant;
 use tonic::metadata::{Ascii, MetadataValue};
 
-use crate::call::{ANSWER_BYTES_MAX, Plan, Worth};
+use crate::call::{Plan, Worth};
 use crate::endpoints::Kind;
 use crate::{Client, ClientError, ErrorKind};
 
@@ -144,8 +142,7 @@ impl Client {
     /// The banner that is to be acknowledged.
     pub async fn banner(&self) -> Result<v1::BannerResponse, ClientError> {
         let message = v1::BannerRequest {};
-        let send = |channel, request| async move { SessionsClient::new(channel).banner(request).await };
-        self.unary(Plan { session: false, kind: Kind::Control, ..self.read() }, message, send).await
+        self.unary(Plan { session: false, kind: Kind::Control, ..self.read() }, message, rpc::sessions::BANNER).await
     }
 
     /// Proves anew who asks, by the certificate, where whoever acknowledged the banner let us log on by ourselves; else it is his
@@ -172,8 +169,7 @@ impl Client {
     pub async fn lock_session(&self) -> Result<v1::ChangeResponse, ClientError> {
         let id = self.new_request_id();
         let message = v1::LockSessionRequest { request_id: id.to_string() };
-        let send = |channel, request| async move { SessionsClient::new(channel).lock(request).await };
-        self.unary(Plan { session: false, ..self.write(id) }, message, send).await
+        self.unary(Plan { session: false, ..self.write(id) }, message, rpc::sessions::LOCK).await
     }
 
     /// Shows the factor again that the session was begun with; none: the certificate.
@@ -188,8 +184,7 @@ impl Client {
     ) -> Result<v1::ChangeResponse, ClientError> {
         let id = self.new_request_id();
         let message = v1::ProveSessionRequest { request_id: id.to_string(), factors };
-        let send = |channel, request| async move { SessionsClient::new(channel).prove(request).await };
-        self.unary(Plan { session: false, deadline, ..self.write(id) }, message, send).await
+        self.unary(Plan { session: false, deadline, ..self.write(id) }, message, rpc::sessions::PROVE).await
     }
 
     /// Sets the caller's own password.
@@ -199,8 +194,7 @@ impl Client {
     ) -> Result<v1::SetPasswordResponse, ClientError> {
         let id = self.new_request_id();
         message.request_id = id.to_string();
-        let send = |channel, request| async move { SessionsClient::new(channel).set_password(request).await };
-        self.unary(Plan { session: false, ..self.write(id) }, message, send).await
+        self.unary(Plan { session: false, ..self.write(id) }, message, rpc::sessions::SET_PASSWORD).await
     }
 
     /// Begins a session with the banner that was acknowledged, by factors or else by the certificate, and keeps its handle.
@@ -221,9 +215,10 @@ impl Client {
         let id = self.new_request_id();
         let banner_sha256 = banner_sha256.to_string();
         let message = v1::LogOnRequest { request_id: id.to_string(), banner_sha256, factors };
-        let send = |channel, request| async move { SessionsClient::new(channel).log_on(request).await };
         let worth = |begun: &v1::LogOnResponse| if begun.island { Worth::Island } else { Worth::Whole };
-        let begun = self.unary_whole(Plan { session: false, deadline, ..self.write(id) }, message, send, worth).await?;
+        let begun = self
+            .unary_whole(Plan { session: false, deadline, ..self.write(id) }, message, rpc::sessions::LOG_ON, worth)
+            .await?;
         self.shared.keeper.set(header(Some(begun.session.clone())));
         self.shared.keeper.store.save(Some(&begun.session)).map_err(|error| unusable(&error))?;
         Ok(begun)
@@ -233,8 +228,7 @@ impl Client {
     pub async fn log_off(&self, all: bool) -> Result<v1::ChangeResponse, ClientError> {
         let id = self.new_request_id();
         let message = v1::LogOffRequest { request_id: id.to_string(), all };
-        let send = |channel, request| async move { SessionsClient::new(channel).log_off(request).await };
-        let ended = self.unary(self.write(id), message, send).await?;
+        let ended = self.unary(self.write(id), message, rpc::sessions::LOG_OFF).await?;
         self.shared.keeper.set(None);
         self.shared.keeper.store.save(None).map_err(|error| unusable(&error))?;
         Ok(ended)
@@ -243,25 +237,20 @@ impl Client {
     /// Who asks, what he may do, what he lacks.
     pub async fn who_am_i(&self) -> Result<v1::WhoAmIResponse, ClientError> {
         let message = v1::WhoAmIRequest {};
-        let send = |channel, request| async move {
-            SessionsClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX).who_am_i(request).await
-        };
-        self.unary(self.read(), message, send).await
+        self.unary(self.read(), message, rpc::sessions::WHO_AM_I).await
     }
 
     /// Ends all sessions of somebody else.
     pub async fn end_sessions(&self, user: &str) -> Result<v1::ChangeResponse, ClientError> {
         let id = self.new_request_id();
         let message = v1::EndSessionsRequest { request_id: id.to_string(), user: user.to_string() };
-        let send = |channel, request| async move { SessionsClient::new(channel).end(request).await };
-        self.unary(self.write(id), message, send).await
+        self.unary(self.write(id), message, rpc::sessions::END).await
     }
 
     /// The sessions of a user; empty: one's own.
     pub async fn sessions(&self, user: &str) -> Result<v1::ListSessionsResponse, ClientError> {
         let message = v1::ListSessionsRequest { user: user.to_string() };
-        let send = |channel, request| async move { SessionsClient::new(channel).list(request).await };
-        self.unary(self.read(), message, send).await
+        self.unary(self.read(), message, rpc::sessions::LIST).await
     }
 
     /// Makes the first accounts of a cluster; the secret signs for them and stays here.
@@ -272,7 +261,6 @@ impl Client {
         let stamp = Stamp { by: UserId::new(&self.shared.config.user)?, at: id.time() };
         let founding = founding_from(&message, &stamp)?;
         let signature = Some(self.sign(&key, None, id, &Act::found(&founding))?);
-        let send = |channel, request| async move { FoundingClient::new(channel).found(request).await };
-        self.unary(Plan { session: false, signature, ..self.write(id) }, message, send).await
+        self.unary(Plan { session: false, signature, ..self.write(id) }, message, rpc::founding::FOUND).await
     }
 }

@@ -1,34 +1,32 @@
 //! Calls about subject records.
 
 use proto::v1;
-use tonic::transport::Channel;
 
-use crate::call::ANSWER_BYTES_MAX;
 use crate::lookouts::settle;
 use crate::people::calls;
 use crate::{Client, ClientError};
 
-calls! { subjects_client::SubjectsClient:
+calls! { subjects:
     reads {
         /// Reads a subject record, the newest version or a given one.
-        get_subject = get(GetSubjectRequest) -> SubjectRecord;
+        get_subject = GET(GetSubjectRequest) -> SubjectRecord;
         /// One page of the subject records, all or those that hold a number.
-        list_subjects = list(ListSubjectsRequest) -> ListSubjectsResponse;
+        list_subjects = LIST(ListSubjectsRequest) -> ListSubjectsResponse;
         /// One page of a record's versions, newest first.
-        subject_history = history(HistoryRequest) -> SubjectHistoryResponse;
+        subject_history = HISTORY(HistoryRequest) -> SubjectHistoryResponse;
         /// One page of the notes on records of the caller's agency.
-        list_discrepancies = notes(ListDiscrepanciesRequest) -> ListDiscrepanciesResponse;
+        list_discrepancies = NOTES(ListDiscrepanciesRequest) -> ListDiscrepanciesResponse;
     }
     writes {
         /// Creates a subject record; an empty request id is filled in.
-        create_subject = create(CreateSubjectRequest);
+        create_subject = CREATE(CreateSubjectRequest);
         /// Replaces a record's content if it still has the expected version.
-        update_subject = update(UpdateSubjectRequest);
+        update_subject = UPDATE(UpdateSubjectRequest);
         /// Takes a record out of force, or asks for it where that takes two persons.
-        remove_subject = remove(RemoveSubjectRequest);
+        remove_subject = REMOVE(RemoveSubjectRequest);
         /// Tells the owner of a record what differs from it.
-        note_discrepancy = note(NoteDiscrepancyRequest);
+        note_discrepancy = NOTE(NoteDiscrepancyRequest);
         /// Says of a note on an own record that it was looked at.
-        settle_discrepancy = settle(SettleDiscrepancyRequest);
+        settle_discrepancy = SETTLE(SettleDiscrepancyRequest);
     }
 }

@@ -50,7 +50,7 @@ use model::envelope::Caller;
 use model::error::Invalid;
 use model::ids::{AgencyId, ClusterId, Epoch, GroupId, NodeId, PortId, Purpose, RequestId, UserId};
 use model::level::Level;
-use model::limits::{CONNECTION_REQUESTS_MAX, MESSAGE_BYTES_MAX};
+use model::limits::CONNECTION_REQUESTS_MAX;
 use model::root_register::RootFault;
 use model::time::Clock;
 use proto::peer::peer_server::PeerServer;
@@ -58,19 +58,6 @@ use proto::transport::Accepted;
 use raft::groups::{Groups, StartError};
 use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService, Router};
 use raft::storage::StorageError;
-use services::v1::{
-    access_policies_server::AccessPoliciesServer, agencies_server::AgenciesServer, agreements_server::AgreementsServer,
-    audit_server::AuditServer, backups_server::BackupsServer, cluster_server::ClusterServer,
-    disclosures_server::DisclosuresServer, documents_server::DocumentsServer, founding_server::FoundingServer,
-    images_server::ImagesServer, imports_server::ImportsServer, inquiries_server::InquiriesServer,
-    islands_server::IslandsServer, links_server::LinksServer, loads_server::LoadsServer,
-    lookouts_server::LookoutsServer, matching_server::MatchingServer, memoranda_server::MemorandaServer,
-    notices_server::NoticesServer, overrides_server::OverridesServer, placement_server::PlacementServer,
-    primary_server::PrimaryServer, reference_server::ReferenceServer, roles_server::RolesServer,
-    screening_server::ScreeningServer, sessions_server::SessionsServer, slots_server::SlotsServer,
-    subjects_server::SubjectsServer, upgrades_server::UpgradesServer, users_server::UsersServer,
-    watch_server::WatchServer,
-};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 use tonic::codegen::http::{Response, header};
@@ -575,9 +562,7 @@ async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationT
         ready = api.is_in_touch() && ((ready && look > 0) || api.is_equipped());
         let alone =
             || !stopping.is_cancelled() && api.0.island.as_ref().is_some_and(|island| island.closed().is_none());
-        for (service, serves) in
-            [("", ready), (<ScreeningServer<Api> as tonic::server::NamedService>::NAME, ready || alone())]
-        {
+        for (service, serves) in [("", ready), ("portcullis.v1.Screening", ready || alone())] {
             reporter
                 .set_service_status(service, if serves { ServingStatus::Serving } else { ServingStatus::NotServing })
                 .await;
@@ -626,16 +611,10 @@ async fn serve(
             }
         }
     };
-    macro_rules! bounded {
-        ($server:ident) => {
-            $server::new(api.clone())
-                .max_decoding_message_size(MESSAGE_BYTES_MAX)
-                .max_encoding_message_size(MESSAGE_BYTES_MAX)
-        };
-    }
     let peers = PeerServer::new(PeerService::new(groups))
         .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
+    let routes = api.routes().add_service(peers).add_service(health).add_service(reflection);
     // Without it the HTTP library reads the machine's own clock for this header.
     let dated = tower::util::MapResponseLayer::new(move |mut response: Response<_>| {
         response.headers_mut().insert(header::DATE, http::date_header(clock.now()));
@@ -656,40 +635,7 @@ async fn serve(
         .initial_stream_window_size(1 << 20)
         .initial_connection_window_size(4 << 20)
         .http2_keepalive_interval(Some(Duration::from_secs(10)))
-        .add_service(peers)
-        .add_service(bounded!(LookoutsServer))
-        .add_service(bounded!(ImportsServer))
-        .add_service(bounded!(ImagesServer))
-        .add_service(bounded!(LinksServer))
-        .add_service(bounded!(ScreeningServer))
-        .add_service(bounded!(MatchingServer))
-        .add_service(bounded!(OverridesServer))
-        .add_service(bounded!(PrimaryServer))
-        .add_service(bounded!(InquiriesServer))
-        .add_service(bounded!(LoadsServer))
-        .add_service(bounded!(ReferenceServer))
-        .add_service(bounded!(SubjectsServer))
-        .add_service(bounded!(UsersServer))
-        .add_service(bounded!(AgenciesServer))
-        .add_service(bounded!(RolesServer))
-        .add_service(bounded!(AgreementsServer))
-        .add_service(bounded!(MemorandaServer))
-        .add_service(bounded!(NoticesServer))
-        .add_service(bounded!(AccessPoliciesServer))
-        .add_service(bounded!(AuditServer))
-        .add_service(bounded!(DisclosuresServer))
-        .add_service(bounded!(DocumentsServer))
-        .add_service(bounded!(ClusterServer))
-        .add_service(bounded!(IslandsServer))
-        .add_service(bounded!(PlacementServer))
-        .add_service(bounded!(UpgradesServer))
-        .add_service(bounded!(SlotsServer))
-        .add_service(bounded!(BackupsServer))
-        .add_service(bounded!(WatchServer))
-        .add_service(bounded!(SessionsServer))
-        .add_service(bounded!(FoundingServer))
-        .add_service(health)
-        .add_service(reflection)
+        .add_routes(routes)
         .serve_with_incoming_shutdown(incoming, stopping.clone().cancelled_owned())
         .await;
     if !stopping.is_cancelled() {

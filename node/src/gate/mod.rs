@@ -39,7 +39,7 @@ use proto::transport::{Certificate, Remote};
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
 
-pub use admission::{Admission, AdmissionMetrics, Capacity, OpenStream, Summaries};
+pub use admission::{Admission, AdmissionMetrics, Capacity, OpenStream, Place, Summaries};
 pub use authority::{AccessMetrics, Authorised, Authority, Proof};
 pub use denials::{DenialMetrics, Denials, Teller, counts_as};
 pub use need::{Need, PRIMARY};

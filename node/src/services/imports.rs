@@ -23,7 +23,6 @@ use proto::v1 as message;
 use proto::v1::{feed_request, import_request};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
-use tracing::Instrument;
 
 use super::asked::Asked;
 use super::v1::imports_server::Imports;
@@ -535,15 +534,12 @@ async fn one_step(
     step: Option<Step>,
 ) -> Result<Released<message::ImportProgress>, Status> {
     let _place = api.0.admission.turn(&admitted).await;
-    let mut counted = api.count(call);
     let mut admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
     admitted.at = api.0.gate.now();
     admitted.request = api.0.gate.request_id();
     admitted.terms = step.terms();
     admitted.source = running.as_ref().map(|running| running.source.clone());
     let run = async |admitted: &Admitted, step| api.step(call, admitted, &running, step).await;
-    let span = counted.span(&admitted);
-    let result = api.run(call, admitted, step, run).instrument(span).await;
-    counted.ended(&result);
+    let result = api.run(call, admitted, step, run).await;
     result.map_err(Status::from)
 }

@@ -34,6 +34,7 @@ mod reading;
 mod reference;
 mod routing;
 mod screening;
+mod serving;
 mod sessions;
 mod shown;
 mod slots;
@@ -42,15 +43,21 @@ mod upgrades;
 mod watch;
 
 /// The generated server: its answers are `Released`.
-#[allow(clippy::all, clippy::unwrap_used, missing_docs)]
 pub mod v1 {
-    tonic::include_proto!("portcullis.v1");
+    use futures_util::Stream;
+    use tonic::{Request, Response, Status, Streaming};
+
+    use super::Api;
+    use crate::audit::Released;
+    use crate::wire;
+
+    include!(concat!(env!("OUT_DIR"), "/services.rs"));
 }
 
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::{Stream, StreamExt};
+use futures_util::{FutureExt, Stream, StreamExt};
 use model::access::function::Function;
 use model::admission::Priority;
 use model::ailment::Ailment;
@@ -75,7 +82,8 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
-use tonic::{Request, Response, Status};
+use tonic::service::Routes;
+use tonic::{Request, Status};
 use tracing::field::Empty;
 use tracing::{Instrument, Span, debug_span};
 
@@ -93,7 +101,6 @@ use crate::passwords::Passwords;
 use crate::records::Records;
 use crate::scale::Replicas;
 use crate::searches::Searches;
-use asked::Asked;
 pub use inquiries::{INQUIRIES_MAX, LooksBack};
 
 /// Decisions made for one command at most.
@@ -181,24 +188,14 @@ impl Api {
         Self(Arc::new(parts))
     }
 
-    /// Serves one request: lets it in, runs it within its deadline, audits a refusal before it leaves, counts and times.
-    async fn serve<Q: Asked, T>(
-        &self,
-        call: Call,
-        request: Request<Q>,
-        run: impl AsyncFnOnce(&Admitted, Q) -> Result<Released<T>, ApiError>,
-    ) -> Result<Response<Released<T>>, Status> {
-        let mut counted = self.count(call);
-        let result = match self.admit(&request) {
-            Err(error) => Err(error),
-            Ok(mut admitted) => {
-                admitted.terms = request.get_ref().terms();
-                let span = counted.span(&admitted);
-                self.run_in_place(call, admitted, request.into_inner(), run).instrument(span).await
-            }
-        };
-        counted.ended(&result);
-        result.map(Response::new).map_err(Status::from)
+    /// The routes of all public services.
+    pub fn routes(&self) -> Routes {
+        let api = self.clone();
+        let service = tower::service_fn(move |request: axum::extract::Request| {
+            v1::route(request.uri().path())(api.clone(), request.map(tonic::body::Body::new)).map(Ok)
+        });
+        // One route for all: the server copies its routes for every connection.
+        axum::Router::new().fallback_service(service).into()
     }
 
     /// Who asks, where from and until when. Who names nobody has no event of his own: such requests are counted and
@@ -207,37 +204,6 @@ impl Api {
         let remote = request.extensions().get::<Remote>();
         let admitted = self.0.gate.admit(request.metadata(), remote);
         admitted.inspect_err(|error| self.0.admission.unidentified(remote, error))
-    }
-
-    /// Runs a request as soon as there is a place for it. Without one it is refused before anything is decided or recorded.
-    async fn run_in_place<Q, T>(
-        &self,
-        call: Call,
-        admitted: Admitted,
-        request: Q,
-        run: impl AsyncFnOnce(&Admitted, Q) -> Result<Released<T>, ApiError>,
-    ) -> Result<Released<T>, ApiError> {
-        let place = match self.0.admission.enter(call.need, &admitted).instrument(debug_span!("admission")).await {
-            Ok(place) => place,
-            Err(error) => return Err(self.refused(call, &admitted, error).await),
-        };
-        let begun = Instant::now();
-        let leaves_at_ticks = self.0.gate.authority().is_some()
-            && call.need.function(&admitted.caller.purpose) == Some(Function::SubjectQuery);
-        // Whoever says how long he waits must not learn by it when the work was done: it has its time in any case.
-        let admitted = match leaves_at_ticks {
-            true => admitted.prolonged(admitted.left().unwrap_or_default().max(TICKED_MIN)),
-            false => admitted,
-        };
-        let result = self.run(call, admitted, request, run).await;
-        match &result {
-            Ok(_) => place.answered(if leaves_at_ticks { DENIED_TICK } else { Duration::ZERO }),
-            Err(_) => drop(place),
-        }
-        if leaves_at_ticks {
-            tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
-        }
-        result
     }
 
     /// Counts a call: as gone if its future is dropped before it has ended.
@@ -256,10 +222,7 @@ impl Api {
                 Err(error) => Err(self.refused(call, &admitted, error).await),
             }
         };
-        let_in.await.map_err(|error: ApiError| {
-            self.count(call).ended(&Err::<(), _>(error.clone()));
-            error.into()
-        })
+        let_in.await.map_err(|error| self.count(call).failed(error).into())
     }
 
     /// Files of questions and lists are what holds memory and can wait; another node may have some.
@@ -302,34 +265,6 @@ impl Api {
     /// What makes the event of a request durable.
     fn keeping(&self, admitted: &Admitted) -> Keeping<'_> {
         self.0.island.as_ref().filter(|_| admitted.on_island).map_or(Keeping::Quorum, Keeping::Spools)
-    }
-
-    /// Authorises and runs a request; its refusal is an event before it is an answer.
-    async fn run<Q, T>(
-        &self,
-        call: Call,
-        admitted: Admitted,
-        request: Q,
-        run: impl AsyncFnOnce(&Admitted, Q) -> Result<Released<T>, ApiError>,
-    ) -> Result<Released<T>, ApiError> {
-        // A little longer than what is inside waits, so that a write says by itself that its outcome is unknown.
-        let left = admitted.left().unwrap_or_default() + Duration::from_millis(15);
-        let mut attempt = Attempt { api: self, call, admitted, ended: false };
-        let admitted = &mut attempt.admitted;
-        let work = async {
-            // A refusal says in which session it was, as far as that became known.
-            self.authorise(call, admitted).await?;
-            let admitted: &Admitted = admitted;
-            self.0.admission.within_agency_rate(call.need, admitted)?;
-            self.0.spending.before(admitted)?;
-            run(admitted, request).await
-        };
-        let result = tokio::time::timeout(left, work).await.unwrap_or(Err(ApiError::Deadline));
-        attempt.ended = true;
-        match result {
-            Ok(released) => Ok(released),
-            Err(error) => Err(self.refused(call, &attempt.admitted, error).await),
-        }
     }
 
     /// Records that a request was refused or failed, and counts it against the account where it counts (R23, R24).
@@ -565,27 +500,6 @@ fn known_of(call: Call, admitted: &Admitted) -> EventPayload {
     payload
 }
 
-/// A request that is being served. Where its call is dropped before it has ended, whoever asked went away: he was told
-/// nothing, and has asked all the same.
-struct Attempt<'a> {
-    api: &'a Api,
-    call: Call,
-    admitted: Admitted,
-    ended: bool,
-}
-
-impl Drop for Attempt<'_> {
-    fn drop(&mut self) {
-        if !self.ended && !self.admitted.is_told() {
-            self.api.record_aside(
-                self.call,
-                &self.admitted,
-                unanswered(self.call, &self.admitted, Verdict::Failed, &ApiError::Gone),
-            );
-        }
-    }
-}
-
 /// A call that is being counted.
 struct Counted<'a> {
     api: &'a Api,
@@ -602,14 +516,16 @@ impl Counted<'_> {
         self.span.clone()
     }
 
-    fn ended<T>(mut self, result: &Result<T, ApiError>) {
-        self.outcome = result.as_ref().err().map_or("ok", ApiError::code);
-        if let Err(error) = result
-            && !error.is_refusal()
-            && error.again().is_none()
-        {
+    fn succeeded(mut self) {
+        self.outcome = "ok";
+    }
+
+    fn failed(mut self, error: ApiError) -> ApiError {
+        self.outcome = error.code();
+        if !error.is_refusal() && error.again().is_none() {
             self.span.in_scope(|| tracing::info!(call = self.call.name, code = error.code(), %error, "a call failed"));
         }
+        error
     }
 }
 

@@ -431,12 +431,9 @@ impl Screening for Api {
                     admitted.request = api.0.gate.request_id();
                     admitted.at = api.0.gate.now();
                     admitted.terms = question.terms();
-                    let mut counted = api.count(BATCH);
-                    let span = counted.span(&admitted);
                     let asked =
                         async |admitted: &Admitted, question| Api::screen(&api, BATCH.kind, admitted, question).await;
-                    let result = api.run(BATCH, admitted, question.clone(), asked).instrument(span).await;
-                    counted.ended(&result);
+                    let result = api.run(BATCH, admitted, question.clone(), asked).await;
                     drop(place);
                     // Too much to do slows a batch and does not break it off.
                     match result.as_ref().err().and_then(ApiError::again) {

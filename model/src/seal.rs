@@ -39,6 +39,7 @@ pub struct Sealed {
     pub algorithm: u8,
     pub key: u32,
     pub nonce: [u8; 12],
+    #[serde(with = "serde_bytes")]
     pub ciphertext: Vec<u8>,
 }
 

@@ -163,7 +163,39 @@ model::numbered! {
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredEntry {
     pub id: StoredLogId,
+    #[serde(with = "whole_commands")]
     pub payload: StoredPayload,
+}
+
+/// The stored form of [`StoredPayload`], with a command copied whole instead of byte by byte.
+mod whole_commands {
+    use serde::{Deserialize, Deserializer, Serialize, Serializer};
+    use serde_bytes::{ByteBuf, Bytes};
+
+    use super::{Members, StoredPayload};
+
+    model::numbered! {
+        pub enum Payload {
+            1 => Blank(()),
+            2 => Command(ByteBuf),
+            3 => Members(Members),
+        }
+    }
+
+    pub fn serialize<S: Serializer>(payload: &StoredPayload, to: S) -> Result<S::Ok, S::Error> {
+        match payload {
+            StoredPayload::Command(bytes) => (payload.number(), Bytes::new(bytes)).serialize(to),
+            other => other.serialize(to),
+        }
+    }
+
+    pub fn deserialize<'de, D: Deserializer<'de>>(from: D) -> Result<StoredPayload, D::Error> {
+        Ok(match Payload::deserialize(from)? {
+            Payload::Blank(()) => StoredPayload::Blank(()),
+            Payload::Command(bytes) => StoredPayload::Command(bytes.into_vec()),
+            Payload::Members(members) => StoredPayload::Members(members),
+        })
+    }
 }
 
 impl Stored for StoredEntry {

@@ -11,7 +11,7 @@ use model::access::grants::visible;
 use model::access::labels::Labels;
 use model::date::BirthDate;
 use model::ids::{GroupId, Purpose, RecordId, SourceList};
-use model::lookout::{DocumentState, Lookout};
+use model::lookout::{Action, DocumentState, Lookout};
 use model::policy::{Policies, Weighing};
 use model::record::RecordState;
 use model::screen::{Query, Score, THRESHOLD_DEFAULT};
@@ -38,7 +38,7 @@ struct Expected<'a> {
 
 /// A version of a record, ready to be compared.
 struct Version<'a> {
-    /// Its place among all versions of all records.
+    /// Its place among the scores; versions that differ only in remarks and action share one.
     at: usize,
     seen: &'a SeenVersion,
     number: u64,
@@ -58,11 +58,15 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
     let tables = tables();
     let mut records: BTreeMap<RecordId, Vec<Version<'_>>> = BTreeMap::new();
+    let mut places = BTreeMap::new();
     for (at, ((id, number), seen)) in case.seen.versions.iter().enumerate() {
         let lookout = case.lookouts.get(&(*id, *number));
         if lookout.is_none() {
             found.push((0, format!("version {number} of {id} does not open")));
         }
+        let scored = lookout.map(|it| Lookout { remarks: Default::default(), action: Action::Refer, ..it.clone() });
+        let at =
+            scored.and_then(|it| model::codec::encode(&it).ok()).map_or(at, |key| *places.entry(key).or_insert(at));
         let in_force = seen.record.header.state == RecordState::Active;
         let content = lookout.filter(|_| in_force).map(|lookout| {
             let prepared = PreparedRecord::new(lookout, &tables);
@@ -226,13 +230,13 @@ fn score<'a>(
     known: &mut [Option<Scored>],
     tables: &Tables,
 ) {
-    let fresh: Vec<&Version<'_>> = versions.filter(|version| known[version.at].is_none()).collect();
+    let fresh: BTreeMap<_, _> = versions.filter(|it| known[it.at].is_none()).map(|it| (it.at, it)).collect();
     if fresh.is_empty() {
         return;
     }
     let prepared = PreparedQuery::new(query, tables);
     let mut scorer = Scorer::new(query, &prepared, tables);
-    for version in fresh {
+    for version in fresh.into_values() {
         let scored = version.content.as_ref().map(|(lookout, record)| scorer.score(lookout, record));
         known[version.at] = scored.map(|scored| (scored.score, scored.document_state));
     }

@@ -100,6 +100,7 @@ pub struct Numbers {
 /// A leaf as it is stored: its exact bytes and the payload they commit to.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StoredLeaf {
+    #[serde(with = "serde_bytes")]
     pub bytes: Vec<u8>,
     /// None once the payload was destroyed at its expiry.
     pub payload: Option<Sealed>,

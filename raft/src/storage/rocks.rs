@@ -91,6 +91,8 @@ impl RocksEngine {
         let ranges = format!("memtable_max_range_deletions={UNFLUSHED_RANGES_MAX}");
         let options = Options::default().get_options_from_string(ranges);
         let mut options = options.map_err(|error| broken("setting options", &self.root, error))?;
+        // The default depends on how RocksDB was built, and the bundled build cannot read compressed tables.
+        options.set_compression_type(rocksdb::DBCompressionType::None);
         options.create_if_missing(true);
         options.set_block_based_table_factory(&table);
         options.set_write_buffer_manager(&self.buffers);
@@ -578,6 +580,20 @@ mod tests {
         let path = home.path().to_path_buf();
         let open = move || Arc::new(RocksEngine::new(&path, Limits::default()).expect("opens")) as Arc<dyn Engine>;
         conformance::run(open(), &open).await;
+    }
+
+    #[test]
+    fn tables_are_not_compressed_whichever_codecs_the_library_has() {
+        let home = tempfile::tempdir().expect("directory");
+        let engine = RocksEngine::new(home.path(), Limits::default()).expect("opens");
+        let db = DB::open(&engine.options(16 << 20).expect("options"), home.path().join("store")).expect("opens");
+        let stored = || db.live_files().expect("lists").iter().map(|file| file.size).sum::<usize>();
+        for _ in 0..2 {
+            db.put(b"key", vec![0; 100_000]).and_then(|()| db.flush()).expect("writes");
+        }
+        assert!(stored() > 200_000, "{} bytes after two flushes", stored());
+        db.compact_range::<&[u8], &[u8]>(None, None);
+        assert!((100_000..200_000).contains(&stored()), "{} bytes after compaction", stored());
     }
 
     #[test]

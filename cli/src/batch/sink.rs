@@ -27,6 +27,9 @@ pub struct Line {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub note: Option<String>,
     pub hits: Vec<Hit>,
+    /// More lookouts matched than are listed; present only then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_hits: bool,
     /// Not every group answered; only there when it is so.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,

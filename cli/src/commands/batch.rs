@@ -141,9 +141,9 @@ async fn answer(client: &Client, row: Row) -> Result<Line, CliError> {
             Ok(answer) => {
                 let unchecked = answer.is_not_fully_checked();
                 let error = "not fully checked: part of the records did not answer in time".to_string();
-                let Answer { hits, partial, document_checks, warnings, .. } = answer;
+                let Answer { hits, more_hits, partial, document_checks, warnings, .. } = answer;
                 let error = unchecked.then_some(error);
-                Ok(Line { row: number, error, note, hits, partial, document_checks, warnings })
+                Ok(Line { row: number, error, note, hits, more_hits, partial, document_checks, warnings })
             }
             Err(error) if error.kind == ErrorKind::Invalid => Ok(failed(error.to_string())),
             Err(error) => Err(error.into()),

@@ -1,6 +1,7 @@
 //! Everything outside a node, handed in: network, clock, randomness, storage, tables, and where slow work runs. Production's own is
 //! [`Env::production`]; the simulation hands in another. Nothing else in the node reads a clock or draws randomness.
 
+use std::any::Any;
 #[cfg(feature = "rocksdb")]
 use std::path::Path;
 use std::path::PathBuf;
@@ -84,7 +85,11 @@ impl Work {
                 }
                 Some(done)
             }
-            Self::Threads => tokio::task::spawn_blocking(work).await.ok(),
+            Self::Threads => {
+                // One type of task for all callers: each further type compiles tokio's task machinery again.
+                let work: Box<dyn FnOnce() -> Box<dyn Any + Send> + Send> = Box::new(|| Box::new(work()));
+                tokio::task::spawn_blocking(work).await.ok()?.downcast().ok().map(|done| *done)
+            }
         }
     }
 }

@@ -43,6 +43,7 @@ mod wire;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use model::certificate::CertificateName;
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
@@ -215,8 +216,8 @@ impl Node {
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
         let tables = env.tables.clone();
-        tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()));
-        tasks.spawn(keys.clone().keep(stopping.clone()));
+        tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()).boxed());
+        tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
         let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
         let authority = match config.gated {
             false => None,
@@ -226,13 +227,13 @@ impl Node {
                 Some(Arc::new(authority.map_err(|error| NodeError::Access(error.to_string()))?))
             }
         };
-        tasks.spawn(seen.keep(directory.clone(), stopping.clone()));
+        tasks.spawn(seen.keep(directory.clone(), stopping.clone()).boxed());
         let (entropy, steps) = (env.entropy.clone(), env.steps.clone());
         let home = (groups.clone(), config.region.clone());
         let pipeline = Pipeline::start(home, keys.clone(), (entropy, steps), metrics.audit.clone());
         let times = config.capacity.budget_factor;
         let (spending, shown) = Spending::new(directory.clone(), times, metrics.spending.clone());
-        keepers.spawn(spending.clone().keep(shown, served.clone()));
+        keepers.spawn(spending.clone().keep(shown, served.clone()).boxed());
         let teller = Teller {
             directory: directory.clone(),
             pipeline: pipeline.clone(),
@@ -252,11 +253,11 @@ impl Node {
                 backups,
                 metrics: metrics.of_backups().map_err(unregistered)?,
             };
-            tasks.spawn(keeper.keep(stopping.clone()));
+            tasks.spawn(keeper.keep(stopping.clone()).boxed());
         }
-        tasks.spawn(metrics.vitals.clone().keep(groups.clone(), config.disk_reserve, stopping.clone()));
+        tasks.spawn(metrics.vitals.clone().keep(groups.clone(), config.disk_reserve, stopping.clone()).boxed());
         if let Some(gauges) = env.gauges.clone() {
-            tasks.spawn(metrics.vitals.clone().keep_reading((gauges, env.work), stopping.clone()));
+            tasks.spawn(metrics.vitals.clone().keep_reading((gauges, env.work), stopping.clone()).boxed());
         }
         let started = Started {
             pipeline: pipeline.clone(),
@@ -265,7 +266,7 @@ impl Node {
             id: RequestId::new(env.clock.now(), env.entropy.sixteen()),
             settings: format!("{config:?}"),
         };
-        tasks.spawn(started.keep(stopping.clone()));
+        tasks.spawn(started.keep(stopping.clone()).boxed());
         let (clock, entropy, caller) = (env.clock.clone(), env.entropy.clone(), teller.caller.clone());
         let reconciler = Reconciler { groups: groups.clone(), pipeline: pipeline.clone(), clock, entropy, caller };
         let (node_caller, mut island) = (teller.caller.clone(), None);
@@ -281,13 +282,13 @@ impl Node {
                 metrics: metrics.island.clone(),
             };
             let (own, waiting) = Island::open(ground, &env.spools).await;
-            keepers.spawn(own.clone().keep_spooling(waiting, served.clone()));
-            tasks.spawn(own.clone().keep_handing_over(stopping.clone()));
-            tasks.spawn(own.clone().keep_watch(stopping.clone()));
-            tasks.spawn(own.clone().keep_drilling(stopping.clone()));
+            keepers.spawn(own.clone().keep_spooling(waiting, served.clone()).boxed());
+            tasks.spawn(own.clone().keep_handing_over(stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_watch(stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());
             island = Some(own);
         }
-        tasks.spawn(reconciler.keep(stopping.clone()));
+        tasks.spawn(reconciler.keep(stopping.clone()).boxed());
         let admission = Admission::new(config.capacity, metrics.admission.clone());
         let summaries = Summaries {
             pipeline: pipeline.clone(),
@@ -295,7 +296,7 @@ impl Node {
             entropy: env.entropy.clone(),
             node: teller.caller.clone(),
         };
-        keepers.spawn(admission.clone().summarise(summaries, served.clone()));
+        keepers.spawn(admission.clone().summarise(summaries, served.clone()).boxed());
         let sweeper = Sweeper {
             pipeline: pipeline.clone(),
             clock: env.clock.clone(),
@@ -325,11 +326,11 @@ impl Node {
             stopping: stopping.clone(),
         };
         groups.iter().try_for_each(|group| starter.start(group))?;
-        tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)));
-        tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()));
-        keepers.spawn(denials.clone().keep(told, teller, served.clone()));
+        tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)).boxed());
+        tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()).boxed());
+        keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
         let (notices, asked) = Notices::new(metrics.notices_lost.clone());
-        keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()));
+        keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()).boxed());
         let (looks_back, written) = services::LooksBack::new(metrics.looks_back.clone());
         let api = Api::new(Parts {
             admission,
@@ -358,9 +359,9 @@ impl Node {
             stopping: stopping.clone(),
             keepers: keepers.clone(),
         });
-        tasks.spawn(api.clone().keep_looking_back(written));
-        tasks.spawn(api.clone().keep_judging(node_caller));
-        tasks.spawn(api.clone().keep_ending_sessions());
+        tasks.spawn(api.clone().keep_looking_back(written).boxed());
+        tasks.spawn(api.clone().keep_judging(node_caller).boxed());
+        tasks.spawn(api.clone().keep_ending_sessions().boxed());
         if let Start::First { members, .. } = &config.start {
             groups.initialise(&identity.groups, members).await.map_err(NodeError::Groups)?;
         }
@@ -376,13 +377,14 @@ impl Node {
             port: config.port.clone(),
         };
         let held = HoldRootKeys { node: config.node, keys: config.keyring.root_marks() };
-        tasks.spawn(bootstrap::run(groups.clone(), info, (me, held), config.ceremony.clone(), stopping.clone()));
-        tasks.spawn(level::keep(groups.clone(), (identity.clone(), env.storage.clone()), stopping.clone()));
+        tasks
+            .spawn(bootstrap::run(groups.clone(), info, (me, held), config.ceremony.clone(), stopping.clone()).boxed());
+        tasks.spawn(level::keep(groups.clone(), (identity.clone(), env.storage.clone()), stopping.clone()).boxed());
         let unserved = Arc::new(OnceLock::new());
         let clock = env.clock.clone();
-        tasks.spawn(serve(listener, groups.clone(), api.clone(), clock, stopping.clone(), unserved.clone()));
+        tasks.spawn(serve(listener, groups.clone(), api.clone(), clock, stopping.clone(), unserved.clone()).boxed());
         if let Some(http) = http {
-            tasks.spawn(http::serve(http, api.clone(), stopping.clone().cancelled_owned()));
+            tasks.spawn(http::serve(http, api.clone(), stopping.clone().cancelled_owned()).boxed());
         }
         let version = env!("CARGO_PKG_VERSION");
         tracing::info!(event = "start", version, node = %config.node, cluster = %identity.cluster, %address, "node started");

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
+use futures_util::future::BoxFuture;
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
 use model::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
@@ -175,16 +176,19 @@ impl Groups {
         Ok((machine, log))
     }
 
-    async fn run(&self, machine: Machine, log: LogStore) -> Result<&Group, StartError> {
-        let Inner { router, groups, config, beat, .. } = &*self.0;
-        let failed = |reason: String| StartError::Group { group: machine.group(), reason };
-        let place = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
-        let own = Arc::new(OnceLock::new());
-        let network = GroupNetworks { router: router.clone(), machine: machine.clone(), group: own.clone() };
-        let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
-        let group = Group::new(raft.await.map_err(|error| failed(error.to_string()))?, machine, router.clone());
-        own.get_or_init(|| group.downgrade());
-        Ok(place.get_or_init(|| group))
+    // Boxed, so that openraft is compiled in this crate and not in each one that awaits it.
+    fn run(&self, machine: Machine, log: LogStore) -> BoxFuture<'_, Result<&Group, StartError>> {
+        Box::pin(async move {
+            let Inner { router, groups, config, beat, .. } = &*self.0;
+            let failed = |reason: String| StartError::Group { group: machine.group(), reason };
+            let place = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
+            let own = Arc::new(OnceLock::new());
+            let network = GroupNetworks { router: router.clone(), machine: machine.clone(), group: own.clone() };
+            let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
+            let group = Group::new(raft.await.map_err(|error| failed(error.to_string()))?, machine, router.clone());
+            own.get_or_init(|| group.downgrade());
+            Ok(place.get_or_init(|| group))
+        })
     }
 
     fn look_after(&self, group: &Group) {

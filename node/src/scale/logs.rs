@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
 use model::audit::groups::FIRST;
 use model::command::Command;
@@ -52,9 +53,11 @@ impl LogKeeper {
         let (router, (witnesses, network)) = (self.groups.router(), self.witnesses.clone());
         let key = self.ring.log_key(&router.epoch().origin(router.cluster(), group.id()));
         let key = key.map_err(|error| NodeError::Access(error.to_string()))?;
-        tasks.spawn(Publisher::new(group.clone(), key, witnesses, network, &self.metrics).keep(stopping.clone()));
+        tasks.spawn(
+            Publisher::new(group.clone(), key, witnesses, network, &self.metrics).keep(stopping.clone()).boxed(),
+        );
         if group.id() != FIRST {
-            tasks.spawn(stopping.clone().run_until_cancelled_owned(self.clone().keep(group.clone())));
+            tasks.spawn(stopping.clone().run_until_cancelled_owned(self.clone().keep(group.clone())).boxed());
         }
         Ok(())
     }

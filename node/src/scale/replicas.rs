@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use model::ids::GroupId;
 use raft::error::GroupError;
 use raft::group::Group;
@@ -86,9 +87,9 @@ impl Starter {
             .map_err(|error| NodeError::Index { group: group.id(), reason: error.to_string() })?;
         let replica =
             Replica::new(group.clone(), Arc::new(index), tables.clone(), records.clone(), metrics.clone(), *indexing);
-        tasks.spawn(replica.clone().keep_indexed(stopping.clone()));
-        tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()));
-        tasks.spawn(sweeper.clone().keep(groups.clone(), group.clone(), stopping.clone()));
+        tasks.spawn(replica.clone().keep_indexed(stopping.clone()).boxed());
+        tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
+        tasks.spawn(sweeper.clone().keep(groups.clone(), group.clone(), stopping.clone()).boxed());
         replicas.0.write().unwrap_or_else(PoisonError::into_inner).insert(group.id(), replica);
         Ok(())
     }

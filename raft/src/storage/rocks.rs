@@ -589,10 +589,12 @@ mod tests {
         let db = DB::open(&engine.options(16 << 20).expect("options"), home.path().join("store")).expect("opens");
         let stored = || db.live_files().expect("lists").iter().map(|file| file.size).sum::<usize>();
         for _ in 0..2 {
+            // With a second key the tables overlap, so compaction rewrites them.
+            db.put(b"other", b"").expect("writes");
             db.put(b"key", vec![0; 100_000]).and_then(|()| db.flush()).expect("writes");
         }
         assert!(stored() > 200_000, "{} bytes after two flushes", stored());
-        db.compact_range::<&[u8], &[u8]>(None, None);
+        db.compact_range(Some(b"a"), Some(b"z"));
         assert!((100_000..200_000).contains(&stored()), "{} bytes after compaction", stored());
     }
 

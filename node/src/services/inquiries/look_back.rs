@@ -159,7 +159,7 @@ impl Api {
         let version = header.version;
         let (mut missed, is_cut) =
             self.aside(&reader, move |api, reader| api.missed(reader, &record, LOOK_BACK_DAYS)).await?;
-        if missed.is_empty() {
+        if missed.is_empty() && !is_cut {
             return Ok(());
         }
         missed.sort_by_cached_key(|(_, row)| Reverse(row.place()));

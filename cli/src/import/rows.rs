@@ -83,6 +83,15 @@ impl<R: BufRead> Rows<R> {
                     _ => self.finish(false),
                 });
             }
+            // The rest of an oversized cell is skipped a block at a time.
+            if too_long
+                && matches!(state, State::Plain | State::Quoted)
+                && !b"\",\n".iter().any(|it| chunk.contains(it))
+            {
+                let length = chunk.len();
+                self.input.consume(length);
+                continue;
+            }
             let mut used = 0;
             let mut ended = false;
             for &byte in chunk {

@@ -254,7 +254,8 @@ impl Layout {
 
     /// Takes in a node that will join.
     pub fn add(&mut self, id: u64, site: Site, entropy: &dyn Entropy) -> Result<NodeLayout, CliError> {
-        let ports = ports::choose(2, entropy).map_err(|error| CliError::io("free ports", error))?;
+        let reserved = |port| self.nodes.iter().any(|node| [&node.grpc, &node.http].contains(&&local(port)));
+        let ports = ports::choose_except(2, &reserved, entropy).map_err(|error| CliError::io("free ports", error))?;
         let node = NodeLayout { id, grpc: local(ports[0]), http: local(ports[1]), joined: true, site };
         self.nodes.push(node.clone());
         Ok(node)

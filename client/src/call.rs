@@ -57,7 +57,7 @@ impl Worth {
 type Decode<'a> = &'a mut (dyn FnMut(&[u8]) -> Result<(usize, Worth), DecodeError> + Send);
 
 /// One attempt at one endpoint.
-async fn send(
+pub(crate) async fn send(
     channel: Channel,
     path: &'static str,
     request: Request<Bytes>,
@@ -396,7 +396,11 @@ impl Client {
             if Instant::now() + pause >= until {
                 return Err(course.finish(said.unwrap_or(failure.error), false));
             }
-            tokio::time::sleep(pause).await;
+            if failure.error.code == BUSY {
+                at = round.after_pause(self, pause, at).await;
+            } else {
+                tokio::time::sleep(pause).await;
+            }
         }
     }
 }

@@ -24,6 +24,8 @@ const HELD_MAX: usize = 32;
 
 /// How long an endpoint that was silent is tried last, unless it answers meanwhile.
 const SILENT_FOR: Duration = Duration::from_secs(60);
+/// The shortest time between two probes of the endpoints.
+const PROBE_EVERY: Duration = Duration::from_secs(5);
 
 pub(crate) struct Endpoints {
     channels: Vec<(String, Channel)>,
@@ -33,6 +35,8 @@ pub(crate) struct Endpoints {
     busy: Mutex<BTreeMap<(usize, Kind), Hold>>,
     /// When endpoints last kept a call waiting and gave no answer.
     silent: Mutex<BTreeMap<usize, Instant>>,
+    /// When the endpoints were last probed.
+    probed: Mutex<Option<Instant>>,
     /// Refusals so far: each begins a hold of its own, and calls of an earlier one say nothing about it.
     refusals: AtomicU64,
     /// Since when an island's answers are taken as they come: no connected node was found then.
@@ -107,6 +111,7 @@ impl Endpoints {
             current,
             busy: Mutex::default(),
             silent: Mutex::default(),
+            probed: Mutex::default(),
             refusals: AtomicU64::new(0),
             stays: Mutex::default(),
             ended: Default::default(),
@@ -120,6 +125,7 @@ impl Endpoints {
             current: AtomicUsize::new(0),
             busy: Mutex::default(),
             silent: Mutex::default(),
+            probed: Mutex::default(),
             refusals: AtomicU64::new(0),
             stays: Mutex::default(),
             ended: Default::default(),
@@ -148,6 +154,24 @@ impl Endpoints {
         } else {
             silent.remove(&at);
         }
+    }
+
+    pub(crate) fn is_silent(&self, at: usize) -> bool {
+        self.silent
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(&at)
+            .is_some_and(|since| since.elapsed() < SILENT_FOR)
+    }
+
+    /// Whether the caller may probe the endpoints now. One call does it for all.
+    pub(crate) fn claim_probe(&self) -> bool {
+        let mut probed = self.probed.lock().unwrap_or_else(PoisonError::into_inner);
+        let is_due = probed.is_none_or(|last| last.elapsed() >= PROBE_EVERY);
+        if is_due {
+            *probed = Some(Instant::now());
+        }
+        is_due
     }
 
     /// The other endpoints in list order after this one, except that silent ones come last, the most recent at the end.

@@ -6,7 +6,7 @@ use proto::v1;
 use tonic::Status;
 
 use crate::ErrorKind;
-use crate::fake::Behaviour::{BreakAfter, Down, Fail, Hang, Part, Work};
+use crate::fake::Behaviour::{BreakAfter, Down, Fail, Hang, Part, Silent, Work};
 use crate::fake::{Fake, client, client_that, patient_client};
 
 const SHORT: Duration = Duration::from_millis(600);
@@ -322,4 +322,15 @@ async fn nodes_that_were_silent_are_tried_last_but_still_tried() {
         client.screen(v1::ScreenRequest::default()).await.expect("answered");
         assert_eq!(["n1:1", "n2:1", "n3:1", "n4:1"].map(|node| fake.calls(node).len()), expected);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn silent_nodes_are_found_during_the_pause_that_a_busy_node_asks_for() {
+    let mut busy = with_code(Status::resource_exhausted("busy"), "busy");
+    busy.metadata_mut().insert(proto::metadata::RETRY_MS, "2000".parse().expect("ascii"));
+    let direct = Fake::new([&[Fail(busy.clone())], &[Work]]);
+    let past_silent = Fake::new([&[Fail(busy)], &[Silent], &[Silent], &[Work]]);
+    let pause = all_answered(&client(&direct, LONG), 1).await;
+    let took = all_answered(&client(&past_silent, LONG), 1).await;
+    assert!(took < pause + Duration::from_millis(10), "{took:?} after a pause of {pause:?}");
 }

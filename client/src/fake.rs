@@ -23,6 +23,8 @@ use tonic_prost::ProstCodec;
 pub enum Behaviour {
     /// No connection.
     Down,
+    /// Neither accepts nor refuses a connection.
+    Silent,
     /// Takes the call and never answers.
     Hang,
     /// Answers with this status.
@@ -89,6 +91,15 @@ impl Fake {
 
 impl Network for Fake {
     fn connect<'a>(&'a self, address: &'a str) -> BoxFuture<'a, io::Result<Box<dyn Stream>>> {
+        if self
+            .nodes
+            .lock()
+            .expect("lock")
+            .get(address)
+            .is_some_and(|it| matches!(it.script.front(), Some(Behaviour::Silent)))
+        {
+            return Box::pin(std::future::pending());
+        }
         Box::pin(async move {
             {
                 let mut nodes = self.nodes.lock().expect("lock");
@@ -130,7 +141,7 @@ impl Served {
         match self.fake.next(&self.node, call) {
             Behaviour::Work | Behaviour::Part => Ok(Response::new(answer)),
             Behaviour::Fail(status) => Err(status),
-            Behaviour::Hang => std::future::pending().await,
+            Behaviour::Hang | Behaviour::Silent => std::future::pending().await,
             Behaviour::Down | Behaviour::BreakAfter(_) => Err(Status::internal(self.name)),
         }
     }

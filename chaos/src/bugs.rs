@@ -1,16 +1,69 @@
 //! The bank of known bugs: each is planted, and seeds are run until an oracle catches it. It proves that the net catches.
 
+use std::collections::BTreeMap;
 use std::io::Write;
+use std::path::Path;
 
 use model::known_bugs::KnownBug;
 
 use crate::ledger::Ledger;
+use crate::outcome::Outcome;
 use crate::pool::{self, Job};
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 /// Seeds that a bug may take to be caught.
 const SEEDS_MAX: u64 = 100;
+
+/// Lines of `bug seed oracle`: where each bug was last caught. `chaos bugs --record` rewrites them.
+const RECORDED: &str = include_str!("../bug-seeds.txt");
+
+/// The seed that last caught a bug.
+fn recorded_seed(bug: KnownBug) -> Option<u64> {
+    RECORDED.lines().find_map(|line| line.strip_prefix(bug.name())?.strip_prefix(' ')?.split(' ').next()?.parse().ok())
+}
+
+/// Replaces or adds a bug's line in a file of recorded seeds.
+fn record(file: &Path, bug: KnownBug, seed: u64, oracle: &str) -> std::io::Result<()> {
+    let (text, own) = (std::fs::read_to_string(file)?, format!("{bug} {seed} {oracle}"));
+    let others = text.lines().filter(|line| line.split(' ').next() != Some(bug.name()));
+    let mut lines: Vec<&str> = others.chain([own.as_str()]).collect();
+    lines.sort_unstable();
+    std::fs::write(file, lines.join("\n") + "\n")
+}
+
+/// The first oracle that fired among those that a bug is made for.
+fn catcher(bug: KnownBug, outcome: &Outcome) -> Option<String> {
+    outcome.broken.iter().map(|it| it.promise.clone()).find(|it| aims(bug).contains(&it.as_str()))
+}
+
+/// Runs each bug at its recorded seed, in parallel. Returns seed and oracle of those that are still caught there.
+fn caught_as_recorded(bugs: &[KnownBug]) -> Result<BTreeMap<KnownBug, (u64, String)>> {
+    let job = |bug: &KnownBug| Some(Job { seed: recorded_seed(*bug)?, bug: Some(bug.to_string()), world: None });
+    let mut caught = BTreeMap::new();
+    pool::run(bugs.iter().filter_map(job), |job, outcome| {
+        let bug = job.bug.and_then(|name| find(&name).ok());
+        caught.extend(bug.and_then(|bug| Some((bug, (job.seed, catcher(bug, &outcome)?)))));
+        true
+    })?;
+    Ok(caught)
+}
+
+/// The first seed that catches a bug, with the oracle. Alarms of other oracles go to `others`.
+fn search(bug: KnownBug, others: &mut Vec<String>) -> Result<Option<(u64, String)>> {
+    let mut caught = None;
+    let jobs = (1..=SEEDS_MAX).map(|seed| Job { seed, bug: Some(bug.to_string()), world: None });
+    pool::run(jobs, |job, outcome| {
+        let Some(oracle) = catcher(bug, &outcome) else {
+            others.extend(outcome.broken.first().map(|broken| format!("{} at seed {}", broken.promise, job.seed)));
+            return true;
+        };
+        // A smaller seed may finish later and replace it.
+        caught = Some((job.seed, oracle));
+        false
+    })?;
+    Ok(caught)
+}
 
 /// The oracles that a bug is made for: caught by another one, it may be something else that was caught.
 pub fn aims(bug: KnownBug) -> &'static [&'static str] {
@@ -124,6 +177,10 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
         KnownBug::BatchAcknowledgedBeforeQuorum => {
             Some(include_str!("../worlds/each-node-in-turn-is-alone-with-its-clients.json"))
         }
+        KnownBug::SilentNodesRetried => Some(include_str!("../scenarios/a-client-retried-silent-nodes.json")),
+        KnownBug::DeadConnectionKept => {
+            Some(include_str!("../scenarios/operators-asked-again-and-again-over-a-dead-connection.json"))
+        }
         KnownBug::NoOtherLogStandsIn => Some(include_str!("../worlds/the-only-regions-audit-group-is-lost.json")),
         KnownBug::DirectoryPlacedFirst => {
             Some(include_str!("../scenarios/a-new-node-led-the-directory-and-reached-no-other-group.json"))
@@ -138,9 +195,7 @@ fn caught_in(world: &str, bug: KnownBug) -> Result<Option<String>> {
     let (mut caught, mut passes) = (None, false);
     pool::run(jobs.into_iter(), |job, outcome| {
         match job.bug {
-            Some(_) => {
-                caught = outcome.broken.iter().map(|it| it.promise.clone()).find(|it| aims(bug).contains(&it.as_str()))
-            }
+            Some(_) => caught = catcher(bug, &outcome),
             None => passes = outcome.passed(),
         }
         true
@@ -150,6 +205,11 @@ fn caught_in(world: &str, bug: KnownBug) -> Result<Option<String>> {
 
 /// Runs the bugs of these names, or all of them, or as many as are to be rotated; true if each was caught.
 pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
+    bank_recording(names, rotate, None)
+}
+
+/// As [`bank`], and writes the seed that catches each bug to a file like `bug-seeds.txt`.
+pub fn bank_recording(names: &[String], rotate: Option<usize>, file: Option<&Path>) -> Result<bool> {
     let mut bugs = Vec::new();
     for name in names {
         bugs.push(find(name)?);
@@ -165,32 +225,29 @@ pub fn bank(names: &[String], rotate: Option<usize>) -> Result<bool> {
     let mut out = std::io::stdout().lock();
     let mut all = true;
     let mut ledger = Ledger::open()?;
+    let mut recorded = caught_as_recorded(&bugs)?;
     for bug in bugs {
         if let Some(promise) = kept_world(bug).map(|world| caught_in(world, bug)).transpose()?.flatten() {
             writeln!(out, "{bug}: caught by {promise} in the world that is kept for it")?;
             continue;
         }
-        let mut caught: Option<(u64, String)> = None;
-        let (mut trouble, mut others) = (Ok(()), Vec::new());
-        let jobs = (1..=SEEDS_MAX).map(|seed| Job { seed, bug: Some(bug.name().to_string()), world: None });
-        pool::run(jobs, |job, outcome| {
-            let aimed = outcome.broken.iter().find(|broken| aims(bug).contains(&broken.promise.as_str()));
-            let Some(broken) = aimed else {
-                others.extend(outcome.broken.first().map(|broken| format!("{} at seed {}", broken.promise, job.seed)));
-                return true;
-            };
-            // Without the bug the seed must pass, or it is something else that was caught.
-            match passes(&mut ledger, job.seed) {
-                // A smaller seed may come to its end later.
-                Ok(true) => caught = Some((job.seed, broken.promise.clone())),
-                Ok(false) => trouble = Err(format!("seed {} fails without any bug", job.seed)),
-                Err(error) => trouble = Err(error.to_string()),
-            }
-            false
-        })?;
-        trouble?;
+        let mut others = Vec::new();
+        let caught = match recorded.remove(&bug) {
+            None => search(bug, &mut others)?,
+            caught => caught,
+        };
         match caught {
-            Some((seed, promise)) => writeln!(out, "{bug}: caught by {promise} at seed {seed}")?,
+            Some((seed, oracle)) => {
+                // Without the bug the seed must pass, or something else was caught.
+                if !passes(&mut ledger, seed)? {
+                    return Err(format!("seed {seed} fails without any bug").into());
+                }
+                let stale = if recorded_seed(bug) == Some(seed) { "" } else { ", which is not its recorded seed" };
+                writeln!(out, "{bug}: caught by {oracle} at seed {seed}{stale}")?;
+                if let Some(file) = file {
+                    record(file, bug, seed, &oracle).map_err(|error| format!("{}: {error}", file.display()))?;
+                }
+            }
             None => {
                 all = false;
                 writeln!(out, "{bug}: NOT CAUGHT in {SEEDS_MAX} seeds; other alarms: {}", others.join(", "))?;

@@ -79,14 +79,19 @@ enum Command {
         #[arg(long)]
         bug: Option<String>,
     },
-    /// Plants each known bug and runs seeds until an oracle catches it
+    /// Plants each known bug and runs its recorded seed, then others until an oracle catches it
     Bugs {
         /// Only these, by name
         names: Vec<String>,
         /// So many of them only, other ones each day
         #[arg(long)]
         rotate: Option<usize>,
+        /// Write the seeds that caught them to this file, usually chaos/bug-seeds.txt
+        #[arg(long, value_name = "FILE")]
+        record: Option<std::path::PathBuf>,
     },
+    /// Prints the world of a seed as a scenario
+    World { seed: u64 },
     /// Runs each seed in two processes and compares the hashes of their traces (Replayable)
     Twice {
         #[arg(long, default_value_t = 20)]
@@ -156,7 +161,11 @@ fn run(command: Command) -> Result<bool> {
             say(&format!("{world}\nwritten to {output}; run it with: chaos scenario {output}"))?;
             Ok(true)
         }
-        Command::Bugs { names, rotate } => bugs::bank(&names, rotate),
+        Command::Bugs { names, rotate, record } => bugs::bank_recording(&names, rotate, record.as_deref()),
+        Command::World { seed } => {
+            say(&serde_json::to_string_pretty(&World::of(seed))?)?;
+            Ok(true)
+        }
         Command::Report { seeds, first_seed } => report(first_seed, seeds),
         Command::Twice { seeds, first_seed } => twice(first_seed, seeds),
         Command::One { seed, bug, world_on_stdin } => {

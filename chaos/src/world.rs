@@ -55,6 +55,9 @@ pub struct World {
     /// Whether its first two nodes keep backups.
     #[serde(default)]
     pub backed_up: bool,
+    /// Whether lookouts on one subject differ in their action, so that it matters which of them a short answer shows.
+    #[serde(default)]
+    pub mixed_actions: bool,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -143,6 +146,7 @@ impl World {
             port: None,
             upgraded: false,
             backed_up: Rng::new(seed, 19).percent(BACKED_UP_PERCENT),
+            mixed_actions: true,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),

@@ -1,25 +1,42 @@
 //! Every scenario in `scenarios/` is a life of a cluster that once went wrong, named after what did. None of them does now.
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::process::Command;
+use std::sync::Mutex;
 
-use chaos::outcome::Outcome;
-use chaos::trace::Trace;
-use chaos::world::World;
+/// The scenarios of the quick tier.
+const QUICK: [&str; 2] =
+    ["operators-asked-again-and-again-over-a-dead-connection.json", "sign-on-events-were-audited-out-of-order.json"];
+
+/// Runs the quick scenarios or all others, one process per core.
+fn run(quick: bool) {
+    let directory = std::fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios")).expect("scenarios");
+    let files = directory.map(|file| file.expect("a file").path());
+    let files: Vec<PathBuf> = files.filter(|file| QUICK.iter().any(|name| file.ends_with(name)) == quick).collect();
+    assert!(files.len() >= QUICK.len(), "scenarios are missing");
+    let files = Mutex::new(files);
+    let next = || files.lock().expect("no thread panics with the lock").pop();
+    std::thread::scope(|scope| {
+        for _ in 0..std::thread::available_parallelism().map_or(1, usize::from) {
+            scope.spawn(|| {
+                while let Some(file) = next() {
+                    let ran =
+                        Command::new(env!("CARGO_BIN_EXE_chaos")).arg("scenario").arg(&file).output().expect("runs");
+                    let said = String::from_utf8_lossy(&ran.stdout) + String::from_utf8_lossy(&ran.stderr);
+                    assert!(ran.status.success(), "{}:\n{said}", file.display());
+                }
+            });
+        }
+    });
+}
 
 #[test]
+fn the_quick_scenarios_pass() {
+    run(true);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full scenarios"]
 fn no_scenario_goes_wrong_again() {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("scenarios");
-    let mut files: Vec<_> =
-        std::fs::read_dir(&directory).expect("scenarios").map(|file| file.expect("a file").path()).collect();
-    files.retain(|file| file.extension().is_some_and(|extension| extension == "json"));
-    files.sort();
-    assert!(!files.is_empty(), "there are scenarios");
-    let mut broken = Vec::new();
-    for file in files {
-        let text = std::fs::read_to_string(&file).expect("reads");
-        let world: World = serde_json::from_str(&text).unwrap_or_else(|error| panic!("{}: {error}", file.display()));
-        let outcome = Outcome::of(world, Trace::default());
-        broken.extend(outcome.broken.into_iter().map(|one| format!("{}: {one:?}", file.display())));
-    }
-    assert!(broken.is_empty(), "{}", broken.join("\n"));
+    run(false);
 }

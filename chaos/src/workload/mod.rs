@@ -123,8 +123,7 @@ impl Office {
             .map(|subject| convert::lookout_to(&subject.lookout))
             .unwrap_or_default();
         message.remarks = format!("edition {edition}");
-        // Lookouts on one subject differ in severity, so that it matters which of them a short answer shows.
-        if edition % 3 == 1 {
+        if self.world.mixed_actions && edition % 3 == 1 {
             message.action = Action::ALL[edition as usize % Action::ALL.len()].to_string();
         }
         message

@@ -60,6 +60,12 @@ pub fn a_year_from_now() -> String {
     UnixMillis(SystemClock.now().0 + 365 * 24 * 60 * 60 * 1000).rfc3339_seconds()
 }
 
+/// A date relative to today, as YYYY-MM-DD.
+pub fn days_from_now(days: i64) -> String {
+    UnixMillis(SystemClock.now().0.saturating_add_signed(days * 24 * 60 * 60 * 1000)).rfc3339_seconds()[..10]
+        .to_string()
+}
+
 /// A question about a name.
 pub fn question_named(name: &str, freshness: &str) -> v1::ScreenRequest {
     v1::ScreenRequest { name: name.into(), ..question(freshness) }

@@ -1,10 +1,9 @@
 //! A playground: `portcullis playground` on a temporary directory, with real nodes that can be killed.
 //!
-//! One at a time: the machine may be small, and times are measured. However a test ends, no process stays.
+//! Several run at once, each on its own ports. However a test ends, no process stays.
 
 use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
-use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use client::Client;
@@ -12,6 +11,7 @@ use serde::Deserialize;
 use serde_json::Value;
 use tempfile::TempDir;
 
+use crate::ports::PortBlock;
 use crate::process::{Signal, binary, processes_on, runs, send};
 use crate::wait::polled;
 use crate::{Cli, Context, Disk, MovedClock, Rng, Survives, client_as, client_of, wait_for};
@@ -28,8 +28,6 @@ const KILL_MAX: Duration = Duration::from_secs(10);
 const POWER_OFF_MAX: Duration = Duration::from_secs(2);
 /// Deadline of the clients' calls.
 const DEADLINE: Duration = Duration::from_secs(10);
-
-static ONE_AT_A_TIME: Mutex<()> = Mutex::new(());
 
 /// What a playground is started with.
 #[derive(Debug, Clone)]
@@ -87,7 +85,7 @@ pub struct Playground {
     /// Of each node in order, or none. Before the directory that they are mounted in, so that they are dropped first.
     disks: Vec<Disk>,
     temp: TempDir,
-    _alone: MutexGuard<'static, ()>,
+    ports: PortBlock,
 }
 
 impl Playground {
@@ -96,17 +94,30 @@ impl Playground {
         Self::start_with(PlaygroundOptions::default())
     }
 
+    /// The same on a fixed date, for tests whose input expires. Use the command line: clients run on the real clock.
+    pub fn start_on_a_fixed_date() -> Self {
+        Self::start_with(PlaygroundOptions {
+            clock: Some(MovedClock::at("2026-06-15T10:00:00Z")),
+            ..Default::default()
+        })
+    }
+
     /// Starts a cluster.
     pub fn start_with(options: PlaygroundOptions) -> Self {
-        let alone = ONE_AT_A_TIME.lock().unwrap_or_else(|poisoned| poisoned.into_inner());
+        let mut playground = Self::prepare(options);
+        playground.start_again();
+        playground
+    }
+
+    /// A playground that has not started, so that a test can fill its directory.
+    pub fn prepare(options: PlaygroundOptions) -> Self {
         // Not below TMPDIR: the control socket's path must be short.
         let temp = tempfile::Builder::new().prefix("pct-").tempdir_in("/tmp").expect("a directory");
-        let mut playground = Self { options, child: None, disks: Vec::new(), temp, _alone: alone };
+        let mut playground = Self { options, child: None, disks: Vec::new(), temp, ports: PortBlock::claim() };
         for id in (1..=playground.options.nodes).filter(|_| playground.options.forgetful) {
             std::fs::create_dir_all(playground.node_dir(id)).expect("a directory");
             playground.disks.push(Disk::mount(&playground.node_dir(id)).expect("a file system of ours"));
         }
-        playground.start_again();
         playground
     }
 
@@ -114,10 +125,11 @@ impl Playground {
     pub fn start_again(&mut self) {
         assert!(self.child.is_none(), "the playground runs");
         let log = std::fs::File::create(self.path("playground.log")).expect("a log");
-        let mut command = Command::new(binary("portcullis"));
+        let mut command = self.command("portcullis");
         command.env_remove("PORTCULLIS_CONTEXT").arg("playground").arg("--nodes").arg(self.options.nodes.to_string());
         command.arg("--data-dir").arg(self.data_dir()).arg("--ready-file").arg(self.ready_file());
         command.arg("--records-groups").arg(self.options.records_groups.to_string());
+        command.env("PORTCULLIS_PLAYGROUND_PORTS", self.ports.range());
         if let Some(factor) = self.options.rate_factor {
             command.arg("--rate-factor").arg(factor.to_string());
         }
@@ -131,9 +143,6 @@ impl Playground {
             Some(program) => command.env("PORTCULLIS_NODE", program),
             None => command.env_remove("PORTCULLIS_NODE"),
         };
-        if let Some(clock) = &self.options.clock {
-            clock.run(&mut command);
-        }
         command.stdin(Stdio::null()).stdout(log.try_clone().expect("a log")).stderr(log);
         self.child = Some(command.spawn().expect("starts"));
         wait_for("the playground serves", START_MAX, || {
@@ -199,18 +208,34 @@ impl Playground {
 
     /// The command line with all endpoints.
     pub fn cli(&self) -> Cli {
-        Cli::with_context(&self.ready().context).by(self.options.clock.clone())
+        self.cli_with(&self.ready().context)
     }
 
     /// The command line of one of the playground's people.
     pub fn cli_as(&self, user: &str) -> Cli {
-        Cli::with_context(&self.path(&format!("data/context-{user}.json")))
+        self.cli_with(&self.path(&format!("data/context-{user}.json")))
+    }
+
+    /// The command line with a context, on the playground's clock.
+    pub fn cli_with(&self, context: &Path) -> Cli {
+        Cli::with_context(context).by(self.options.clock.clone())
+    }
+
+    /// A program of the workspace, on the playground's clock.
+    pub fn command(&self, name: &str) -> Command {
+        self.on_its_clock(Command::new(binary(name)))
+    }
+
+    /// Any command, on the playground's clock.
+    pub fn on_its_clock(&self, mut command: Command) -> Command {
+        self.options.clock.iter().for_each(|clock| clock.run(&mut command));
+        command
     }
 
     /// The command line with one node's endpoint alone.
     pub fn cli_of(&self, id: u64) -> Cli {
         let endpoints = Value::from(vec![self.node(id).grpc]);
-        Cli::with_context(&self.context().with(&format!("node-{id}"), "endpoints", endpoints).path)
+        self.cli_with(&self.context().with(&format!("node-{id}"), "endpoints", endpoints).path)
     }
 
     /// A client with all endpoints.

@@ -19,15 +19,10 @@ pub fn workspace_root() -> PathBuf {
 /// A binary of the workspace, from the directory of the profile that the tests were built in.
 pub fn binary(name: &str) -> PathBuf {
     let own = std::env::current_exe().expect("own program");
-    // target/release/deps/it-0123 -> target/release
-    let profile = own.parent().and_then(Path::parent).expect("a target directory");
-    let target = std::env::var_os("CARGO_TARGET_DIR").map(PathBuf::from);
-    let target = target.unwrap_or_else(|| workspace_root().join("target"));
-    let places = [profile.to_path_buf(), target.join("release")];
-    let found = places.iter().map(|place| place.join(name)).find(|path| path.is_file());
-    found.unwrap_or_else(|| {
-        panic!("{name} is missing in {}: build it first, with `cargo build --release`", places[0].display())
-    })
+    // target/debug/deps/it-0123 -> target/debug
+    let path = own.parent().and_then(Path::parent).expect("a target directory").join(name);
+    assert!(path.is_file(), "{} is missing: run `cargo build` with the flags of this test first", path.display());
+    path
 }
 
 /// A signal.
@@ -122,14 +117,14 @@ pub struct Program {
 impl Program {
     /// Starts a binary of the workspace.
     pub fn start(name: &str, arguments: &[String], log: &Path) -> Self {
+        Self::spawn(Command::new(binary(name)).args(arguments), log)
+    }
+
+    /// Starts a command.
+    pub fn spawn(command: &mut Command, log: &Path) -> Self {
         let out = std::fs::File::create(log).expect("a log");
-        let child = Command::new(binary(name))
-            .args(arguments)
-            .stdin(Stdio::null())
-            .stdout(out.try_clone().expect("a log"))
-            .stderr(out)
-            .spawn()
-            .expect("starts");
+        let child =
+            command.stdin(Stdio::null()).stdout(out.try_clone().expect("a log")).stderr(out).spawn().expect("starts");
         Self { child, log: log.to_path_buf() }
     }
 

@@ -2,8 +2,14 @@
 
 use std::time::{Duration, Instant};
 
-/// Between two looks.
-const POLL: Duration = Duration::from_millis(10);
+/// The pause between polls grows with the wait, within these bounds: many polls start a process.
+const POLL_MIN: Duration = Duration::from_millis(5);
+const POLL_MAX: Duration = Duration::from_millis(200);
+
+/// Prints a duration for `bench/limits` to judge. Tests share a busy machine and do not assert on speed.
+pub fn measured(name: &str, took: Duration) {
+    println!("\nmeasured {name} {:.3}", took.as_secs_f64());
+}
 
 /// Looks until there is something, and returns it; panics with what was waited for when the time is over.
 #[track_caller]
@@ -21,7 +27,7 @@ pub(crate) fn polled<T>(within: Duration, mut look: impl FnMut() -> Option<T>) -
         match look() {
             Some(found) => return Some(found),
             None if started.elapsed() >= within => return None,
-            None => std::thread::sleep(POLL),
+            None => std::thread::sleep((started.elapsed() / 5).clamp(POLL_MIN, POLL_MAX)),
         }
     }
 }

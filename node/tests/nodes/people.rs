@@ -25,7 +25,7 @@ fn fact(fact: Fact) -> Change {
 /// What an account must have before it is approved, recorded by who keeps it.
 async fn in_standing(channel: &Channel, whom: &str) {
     let opr = Person::new(channel, "opr");
-    let background = v1::Background { kind: "bi".into(), completed: "2026-01-02".into(), adjudicated: true };
+    let background = v1::Background { kind: "bi".into(), completed: today(), adjudicated: true };
     let nationality = v1::Nationality { national: true, foreign_service_national: false };
     for fact_ in [Fact::Background(background), Fact::Course(today()), Fact::Nationality(nationality)] {
         opr.changes(whom, fact(fact_)).await.unwrap();
@@ -169,7 +169,7 @@ async fn agree(channel: &Channel) {
         authority: "28 U.S.C. 533".into(),
         systems: Vec::new(),
         effective: "2026-01-01".into(),
-        expires: "2100-01-01".into(),
+        expires: crate::cluster::a_year_from_now(),
     };
     let draft = v1::DraftAgreementRequest {
         request_id: new_id().to_string(),
@@ -256,7 +256,7 @@ async fn memorandum(channel: &Channel) {
         to_users: vec!["agent".into()],
         verbs: vec!["record-view".into()],
         from: "2026-01-01".into(),
-        to: "2100-01-01".into(),
+        to: crate::cluster::a_year_from_now(),
     };
     let desk = Person::new(channel, "desk");
     let (request_id, memorandum) = (new_id().to_string(), "m-1".to_string());

@@ -78,7 +78,7 @@ fn what_was_shown_is_built_to_the_very_digest_after_its_records_were_changed() {
             name: NAME.into(),
             documents: vec!["X1234567".into()],
             reason: "another man".into(),
-            expires: "2027-12-31".into(),
+            expires: crate::cluster::a_year_from_now(),
             ..Default::default()
         };
         OverridesClient::new(channel.clone()).record(asked_by(SMITH, innocent)).await.unwrap();

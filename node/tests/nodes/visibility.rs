@@ -107,7 +107,7 @@ async fn every_path(
         name: "Somebody Else".into(),
         documents: vec!["X1234567".into()],
         reason: "another person".into(),
-        expires: "2027-12-31".into(),
+        expires: crate::cluster::a_year_from_now(),
         ..Default::default()
     };
     all.push(("override record", told(overrides.record(asked_by(who, record)).await)));

@@ -58,6 +58,7 @@ async fn asks(client: &Client, receipts: &mut BTreeSet<String>) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_stall_a_revocation() {
     let playground = with_rates();
     let officer = playground.context();
@@ -122,6 +123,7 @@ fn refused_at(playground: &Playground, node: u64) -> u64 {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn t07_limits_slow_a_batch_and_never_break_it_off() {
     let playground = with_rates();
     // Half as much again as may be asked at once, which takes its time at the rate of rows.

@@ -15,6 +15,7 @@ fn create(cli: &Cli) -> String {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f61_the_events_of_a_question_verify_offline_and_no_byte_of_them_changes_unseen() {
     let mut playground = Playground::start();
     let cli = playground.cli();

@@ -147,6 +147,7 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn lanes_and_writes_go_on_while_audit_groups_are_lost_and_who_reads_is_told_which() {
     static OVER: AtomicBool = AtomicBool::new(false);
     let playground = Playground::start();

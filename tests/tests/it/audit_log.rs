@@ -30,6 +30,7 @@ fn filled() -> Playground {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn questions_answers_refusals_and_changes_are_events_with_who_and_what() {
     let playground = filled();
     let cli = playground.cli();
@@ -64,6 +65,7 @@ fn questions_answers_refusals_and_changes_are_events_with_who_and_what() {
 
 /// What a refused request was about stands in its event, or nobody could tell what was tried.
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_refusal_names_what_was_asked_for() {
     let playground = filled();
     let cli = playground.cli();
@@ -163,6 +165,7 @@ async fn a_refused_step_of_an_import_is_an_event_that_names_its_list() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn the_log_verifies_only_grows_and_leaves_no_answer_without_its_event() {
     let playground = filled();
     let cli = playground.cli();
@@ -181,6 +184,7 @@ fn the_log_verifies_only_grows_and_leaves_no_answer_without_its_event() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn an_export_verifies_offline_and_no_byte_of_it_changes_unseen() {
     let mut playground = filled();
     let out = playground.path("export");
@@ -198,6 +202,7 @@ fn an_export_verifies_offline_and_no_byte_of_it_changes_unseen() {
 
 /// The command line keeps the receipt of each answer, and the log is held to it: by proofs, in an export, in a stopped node's directory.
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn each_answer_whose_receipt_was_kept_has_its_event_and_one_without_is_named() {
     let mut playground = filled();
     let cli = playground.cli();

@@ -1,7 +1,7 @@
 //! A cluster is made anew of its backups, or of what a minority has left, by two who sign for what may be lost; and is never taken for the old
 //! one.
 
-use std::process::{Command, Output};
+use std::process::Output;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,7 +9,7 @@ use channel::{Files, Secured, Settings};
 use model::ids::from_hex;
 use model::time::{Clock, UnixMillis};
 use portcullis_tests::{
-    Cli, Playground, PlaygroundOptions, Program, SystemClock, binary, copy_dir, files_below, free_port, get, wait_for,
+    Cli, Playground, PlaygroundOptions, Program, SystemClock, copy_dir, files_below, free_port, get, wait_for,
 };
 use proto::peer::{self, peer_client::PeerClient};
 use proto::transport::Tcp;
@@ -33,7 +33,7 @@ fn local() -> String {
 fn offline(playground: &Playground, words: &str) -> Output {
     let word = |word: &str| word.strip_prefix('@').map_or(word.to_string(), |path| playground.text_path(path));
     let words = words.split_whitespace().chain(["--key-file", "@data/cluster.key"]).map(word);
-    Command::new(binary("portcullis-node")).args(words).output().unwrap()
+    playground.command("portcullis-node").args(words).output().unwrap()
 }
 
 #[track_caller]
@@ -100,7 +100,16 @@ impl Restore<'_> {
     fn node(&self, id: u64, address: &str, more: &[&str]) -> (Program, String) {
         let (path, http, id) = (|name: &str| self.playground.text_path(name), local(), id.to_string());
         if !self.playground.path(&format!("data/pki/node-{id}.pem")).exists() {
-            Cli::new().json(&["pki", "issue", &path("data/pki"), "node", "--id", &id, "--host", "127.0.0.1"]);
+            self.playground.cli_as("administrator").json(&[
+                "pki",
+                "issue",
+                &path("data/pki"),
+                "node",
+                "--id",
+                &id,
+                "--host",
+                "127.0.0.1",
+            ]);
         }
         let flags = [
             ("--node-id", id.clone()),
@@ -118,7 +127,7 @@ impl Restore<'_> {
             .flat_map(|(flag, value)| [flag.to_string(), value])
             .chain(more.iter().map(|it| it.to_string()));
         let log = self.playground.path(&format!("{}-{id}.log", self.name));
-        (Program::start("portcullis-node", &words.collect::<Vec<_>>(), &log), http)
+        (Program::spawn(self.playground.command("portcullis-node").args(words), &log), http)
     }
 
     /// Has two sign, makes all nodes and starts them. Returns them, and a command line that believes the new log's key alone.
@@ -138,10 +147,17 @@ impl Restore<'_> {
         let context = portcullis_tests::Context::read(&self.playground.path("data/context.json"));
         let context =
             context.with(self.name, "endpoints", json!(self.addresses)).with(self.name, "audit_policy", json!(policy));
-        let cli = Cli::with_context(&context.path);
+        let cli = self.playground.cli_with(&context.path);
         assert_eq!(cli.json(&["cluster", "status"])["epoch"], made[0]["epoch"]);
         (nodes, cli)
     }
+}
+
+/// Restores a backup onto one new node.
+pub fn restored(playground: &Playground, from: &str) -> (Vec<Program>, Cli) {
+    let restore = Restore { playground, name: "restored", from, addresses: vec![local()] };
+    restore.plan("");
+    restore.carried_out()
 }
 
 /// What node 11 says to node 3 of the old cluster, whose certificate nobody has revoked.
@@ -172,6 +188,7 @@ fn goes_on(cli: &Cli) {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_old_one() {
     let playground = backed_up();
     let cli = playground.cli();
@@ -243,6 +260,7 @@ fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_ol
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_are_not() {
     let mut playground = backed_up();
     let cli = playground.cli();
@@ -324,6 +342,7 @@ fn a_minority_is_salvaged_and_each_group_is_taken_from_who_has_most_of_it() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_backup_is_sealed_adds_what_is_new_begins_anew_where_it_was_taken_away_and_no_damage_is_restored() {
     let playground = backed_up();
     let cli = playground.cli_of(1);
@@ -383,6 +402,7 @@ fn a_node_that_joins_waits_for_a_member_that_is_starting() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn backups_go_on_without_the_audit_group_of_a_lost_region_and_it_is_restored_of_another_nodes_copy() {
     let playground = backed_up();
     let cli = playground.cli_of(1);

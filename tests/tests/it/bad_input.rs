@@ -106,6 +106,7 @@ fn with_long_line(path: &Path, [before, after]: [&str; 2], bytes: u64) {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn t21_a_line_of_a_gigabyte_is_one_bad_row_and_takes_no_memory() {
     let fixture = Fixture::new();
     let csv = fixture.playground.path("long.csv");
@@ -241,6 +242,7 @@ async fn wrong_fields_are_refused_by_the_nodes_with_field_and_reason() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_context_file_that_says_something_unknown_is_refused_by_name() {
     let fixture = Fixture::new();
     let context = fixture.playground.context();

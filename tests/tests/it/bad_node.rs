@@ -161,6 +161,7 @@ fn a_stranger_cannot_be_added_to_the_cluster() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_directory_serves_its_own_node_cluster_and_key_only() {
     let mut playground = Playground::start();
     serves(&playground);
@@ -199,6 +200,7 @@ fn a_directory_serves_its_own_node_cluster_and_key_only() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_directory_in_use_and_a_port_in_use_are_said() {
     let mut playground = Playground::start();
     Start::of(&playground, 1, &playground.node_dir(1)).fails(&playground, 3, &["node-1"]);

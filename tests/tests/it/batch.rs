@@ -12,6 +12,7 @@ fn answers(path: &Path) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_batch_cut_in_the_middle_of_a_line_goes_on_and_ends_like_one_in_one_go() {
     let playground = Playground::start();
     let cli = playground.cli();

@@ -8,6 +8,7 @@ fn count(figures: &Value, field: &str) -> u64 {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn whoever_is_looked_for_is_stopped_on_a_small_day() {
     let playground = Playground::start();
     let (cli, border) = (playground.cli(), playground.text_path("border"));

@@ -31,6 +31,7 @@ fn issue(playground: &Playground, dir: &Path, to: &[&str]) {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn another_authority_and_plain_text_are_refused_and_nothing_else_is_disturbed() {
     let playground = Playground::start();
     let other = playground.path("other-pki");
@@ -69,6 +70,7 @@ async fn a_revoked_user_is_cut_off_within_seconds_and_the_others_are_not() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn who_asks_is_whom_the_certificate_names_and_the_attempt_to_be_another_is_evidence() {
     let playground = Playground::start();
     let supervisor = showing(&playground, "claims", &playground.path("data/pki/user-supervisor.pem"));

@@ -148,6 +148,7 @@ fn damage_in_the_log_or_its_identity_stops_the_node() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn damage_in_a_state_stops_the_node() {
     let mut patient = Patient::new();
     let (group, state) = (patient.dir.join("groups/records-0"), patient.state());
@@ -181,6 +182,7 @@ fn places(bytes: &[u8], what: &[u8]) -> Vec<usize> {
 
 /// A damaged block is met by who reads it: whoever asked gets no wrong answer, and the node stops.
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn damage_met_while_serving_stops_the_node_and_the_others_answer() {
     let mut patient = Patient::new();
     let file = largest(&patient.state(), ".sst");
@@ -212,6 +214,7 @@ fn id_bytes(id: &str) -> Vec<u8> {
 
 /// The audit log is proven for each replica by itself: the damaged one is named or has stopped, the others verify.
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() {
     let mut patient = Patient::new();
     let file = largest(&patient.dir.join("groups/audit-0/state-1"), ".sst");
@@ -242,6 +245,7 @@ fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() 
 
 /// The index is derived: what is wrong with it costs time, never an answer.
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_damaged_search_index_is_built_again() {
     let mut patient = Patient::new();
     let list = |patient: &Patient| {

@@ -70,7 +70,8 @@ pub(crate) fn partner_who(playground: &Playground, also: &str) -> Cli {
         ])
         .ok();
     let names = ["--function", "record-view", "--function", also, "--dataset", "tecs", "--level", "1"];
-    let window = ["--authority", "28 U.S.C. 533", "--effective", "2026-01-01", "--expires", "2100-01-01"];
+    let expires = portcullis_tests::a_year_from_now();
+    let window = ["--authority", "28 U.S.C. 533", "--effective", "2026-01-01", "--expires", &expires];
     let draft = [&["agreement", "draft", "PARTNER", "moa-1", "--kind", "moa"], &names[..], &window[..]].concat();
     person("registrar").run(&draft).ok();
     person("privacy-officer").run(&["agreement", "review", "PARTNER", "moa-1"]).ok();

@@ -67,6 +67,7 @@ fn finds_no(cli: &Cli, gone: &[&str]) {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_cluster_that_is_well_is_called_so_and_faults_of_machines_certificates_and_members_are_named() {
     let dir = tempfile::tempdir().unwrap();
     let playground = planted(dir.path(), &[], PlaygroundOptions { backups: true, ..PlaygroundOptions::default() });
@@ -95,6 +96,7 @@ fn a_cluster_that_is_well_is_called_so_and_faults_of_machines_certificates_and_m
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
     let dir = tempfile::tempdir().unwrap();
     // Whoever leads the audit log has a witness that nobody runs.
@@ -160,6 +162,7 @@ fn top_and_events_show_what_goes_on_and_the_doctor_reads_a_directory() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_disk_that_hangs_is_named_with_what_lags_for_it_and_so_are_short_memory_and_a_placement_that_cannot_go_on() {
     let (dir, voter, learner) = (tempfile::tempdir().unwrap(), IllMachine::default(), IllMachine::default());
     let options = PlaygroundOptions { records_groups: 1, ..PlaygroundOptions::default() };
@@ -219,6 +222,7 @@ fn an_upgrade_half_done_and_a_log_that_was_turned_back_are_named() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn spools_that_fill_and_an_outbox_that_the_audit_log_does_not_take_are_named() {
     let dir = tempfile::tempdir().unwrap();
     let options = PlaygroundOptions { records_groups: 1, ..PlaygroundOptions::default() };

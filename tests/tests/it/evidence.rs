@@ -137,6 +137,7 @@ async fn the_copied_directory_of_a_node_verifies_and_an_altered_table_of_it_is_f
 /// T14: all nodes come back on an old backup. Nothing that they then say of the log is signed: not while it is shorter than what the
 /// witnesses saw, and not when it has grown past that with another history.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn t14_a_cluster_turned_back_to_an_old_backup_signs_nothing_more() {
     let mut playground = Playground::start();
     ask(&playground, 3).await;

@@ -75,8 +75,7 @@ fn compared<'a>(shown: &[&'a str], said: &str, names: &Names) -> Result<Names, &
 }
 
 /// Runs a page from its first command to its last.
-fn follow(page: &str) {
-    let playground = Playground::start();
+fn follow(playground: &Playground, page: &str) {
     let dir = playground.path("reader");
     std::fs::create_dir(&dir).unwrap();
     let programs = binary("portcullis").parent().unwrap().display().to_string();
@@ -96,7 +95,7 @@ fn follow(page: &str) {
             playground.caught_up();
             let begun = Instant::now();
             let (told, said) = wait_for(&command, SOON * 2, || {
-                let mut bash = Command::new("bash");
+                let mut bash = playground.on_its_clock(Command::new("bash"));
                 bash.args(["-u", "-o", "pipefail", "-c", &format!("exec 2>&1\n{command}")]).current_dir(&dir);
                 bash.env("PATH", &path).env("PORTCULLIS_CONTEXT", playground.data_dir().join("context.json"));
                 let output = bash.envs(&names).stdin(Stdio::null()).output().unwrap();
@@ -114,22 +113,22 @@ fn follow(page: &str) {
 
 #[test]
 fn an_officers_day_goes_as_its_page_says() {
-    follow("officer.md");
+    follow(&Playground::start_on_a_fixed_date(), "officer.md");
 }
 
 #[test]
 fn an_analysts_day_goes_as_its_page_says() {
-    follow("analyst.md");
+    follow(&Playground::start(), "analyst.md");
 }
 
 #[test]
 fn a_supervisors_day_goes_as_its_page_says() {
-    follow("supervisor.md");
+    follow(&Playground::start(), "supervisor.md");
 }
 
 #[test]
 fn a_partners_first_hour_of_json_over_http_goes_as_its_page_says() {
-    follow("partner.md");
+    follow(&Playground::start(), "partner.md");
 }
 
 #[test]

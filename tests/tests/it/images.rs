@@ -30,6 +30,7 @@ fn listed(cli: &Cli, record: &str) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f19_5_an_image_comes_back_from_every_node_is_sealed_on_disk_and_outlives_a_new_key() {
     let playground = Playground::start();
     let (cli, file) = (playground.cli(), image(&playground, "face.png", IMAGE_BYTES_MAX));

@@ -10,6 +10,7 @@ fn counts(summary: &Value) -> [u64; 6] {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_generated_list_goes_in_once_and_its_travellers_are_found() {
     let playground = Playground::start();
     let cli = playground.cli();
@@ -122,6 +123,7 @@ fn an_older_list_removed_by_a_newer_comes_back_as_a_new_version() {
 /// Entries of the log without a change for search are indexed as soon as they are seen: who waits for an index that is
 /// behind, as an import does, must not wait for what never comes.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn an_import_that_changes_nothing_leaves_no_search_index_behind() {
     const BATCHES: u64 = 300;
     let playground = Playground::start();
@@ -192,6 +194,7 @@ async fn an_import_of_nothing_is_refused_and_removes_nothing() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn the_ofac_list_goes_in_whole_and_a_second_time_changes_nothing() {
     let ofac = portcullis_tests::workspace_root().join("../shared/data/ofac");
     if !ofac.join("sdn.csv").is_file() {
@@ -207,8 +210,9 @@ fn the_ofac_list_goes_in_whole_and_a_second_time_changes_nothing() {
     assert!(read >= 8_976 && created == read && rejected == 0, "{first}");
     let second = cli.json(&import);
     assert_eq!(counts(&second), [read, 0, 0, read, 0, 0], "{second}");
-    println!("OFAC: {} s, then {} s", first["seconds"], second["seconds"]);
-    assert!(first["seconds"].as_f64().unwrap() < 20.0 && second["seconds"].as_f64().unwrap() < 10.0);
+    for (name, import) in [("ofac-import", &first), ("ofac-reimport", &second)] {
+        portcullis_tests::measured(name, std::time::Duration::from_secs_f64(import["seconds"].as_f64().unwrap()));
+    }
     let answer = cli.json(&["screen", "--name", "AEROCARIBBEAN AIRLINES", "--freshness", "linearizable"]);
     assert_eq!(answer["hits"][0]["source_ref"], "36", "{answer}");
 }

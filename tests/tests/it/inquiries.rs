@@ -67,6 +67,7 @@ fn f6_f9_a_load_adds_what_is_right_once_and_crossings_keep_their_time() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f24_one_question_finds_all_kinds_in_the_order_of_evidence_and_nothing_that_is_hidden() {
     let playground = Playground::start();
     let [officer, supervisor] = ["officer", "supervisor"].map(|user| playground.cli_as(user));

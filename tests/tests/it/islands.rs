@@ -23,7 +23,7 @@ fn create(cli: &Cli, name: &str) -> String {
 }
 
 /// Three nodes that vote and the port's, which has a lookout on `KNOWN` and could be an island; and the port's command line.
-fn with_a_port() -> (Playground, Cli) {
+pub fn with_a_port() -> (Playground, Cli) {
     let playground = Playground::start();
     let cli = playground.cli();
     let address = playground.add_node(PORT, &["--port", "2404"]);
@@ -53,7 +53,7 @@ fn ask(cli: &Cli, name: &str) -> Value {
 }
 
 /// Its report, once all is handed over and judged.
-fn end_the_drill(inland: &Cli) -> Value {
+pub fn end_the_drill(inland: &Cli) -> Value {
     inland.json(&["drill", "stop"]);
     wait_for("all is handed over and judged", SOON, || {
         let ran = inland.run(&["drill", "report"]);
@@ -126,6 +126,7 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
 
 /// Both nodes are of one port, since the playground's people work at no other.
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn in_the_drill_of_a_region_each_of_its_nodes_answers_alone_and_has_its_late_hit() {
     let playground = Playground::start();
     let inland = playground.cli_of(1);
@@ -167,6 +168,7 @@ fn in_the_drill_of_a_region_each_of_its_nodes_answers_alone_and_has_its_late_hit
 
 /// A chain whose end was cut off on both devices has no gap that the cluster could see: only whoever was answered knows better.
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn t30_an_answer_that_was_cut_off_both_spools_is_named_by_its_receipt() {
     let (playground, port) = with_a_port();
     authorise(&port);
@@ -196,6 +198,7 @@ fn t30_an_answer_that_was_cut_off_both_spools_is_named_by_its_receipt() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_document_reported_and_an_override_ended_meanwhile_are_late_hits_and_the_audit_finds_answers_by_their_own_time() {
     let (playground, port) = with_a_port();
     let inland = playground.cli_of(1);
@@ -231,6 +234,7 @@ fn a_document_reported_and_an_override_ended_meanwhile_are_late_hits_and_the_aud
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_port_that_was_removed_while_it_was_cut_off_hands_over_all_the_same_and_then_closes() {
     let (playground, port) = with_a_port();
     authorise(&port);
@@ -247,6 +251,7 @@ fn a_port_that_was_removed_while_it_was_cut_off_hands_over_all_the_same_and_then
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_port_answers_through_the_death_of_all_other_nodes_and_its_own_restart_and_loses_no_event() {
     let (playground, port) = with_a_port();
     authorise(&port);
@@ -285,6 +290,7 @@ async fn a_port_answers_through_the_death_of_all_other_nodes_and_its_own_restart
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_port_whose_authorisation_was_withdrawn_answers_nothing_alone_and_says_why() {
     let (playground, port) = with_a_port();
     authorise(&port);

@@ -45,6 +45,7 @@ fn reads(cli: &Cli, records: &[String]) -> Vec<Value> {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn what_stands_under_a_replaced_key_is_sealed_anew_and_reads_as_before() {
     let mut playground = Playground::start();
     let cli = playground.cli();
@@ -102,6 +103,7 @@ fn start_anew(playground: &Playground, id: u64) {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn the_root_key_is_replaced_while_the_cluster_serves_and_the_old_one_is_needed_no_more() {
     let mut playground = Playground::start();
     let cli = playground.cli();

@@ -1,5 +1,5 @@
 //! Five real `kill -9` of a random node under load: nothing acknowledged is lost, every question is answered, and writes go
-//! on within the bound.
+//! on. `bench/limits` judges how soon.
 
 use std::sync::Arc;
 use std::sync::Mutex;
@@ -7,13 +7,11 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use client::{Client, v1};
-use portcullis_tests::{Playground, Rng, question_named, seed, wait_for, wanted, without_event};
+use portcullis_tests::{Playground, Rng, measured, question_named, seed, wait_for, wanted, without_event};
 
 const KILLS: usize = 5;
 const WRITERS: usize = 4;
 const ASKERS: usize = 4;
-/// The bound on a gap in acknowledged writes after a kill.
-const WRITES_AGAIN_MAX: Duration = Duration::from_secs(3);
 /// Load between a restart and the next kill, counted in writes.
 const WRITES_BETWEEN: usize = 60;
 
@@ -65,6 +63,7 @@ async fn ask(client: Client, freshness: &'static str, stop: Arc<AtomicBool>, sha
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "long: scripts/test --full"]
 async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() {
     let mut rng = Rng(seed());
     let playground = Playground::start();
@@ -102,7 +101,7 @@ async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() 
             after.map(|(_, _, _, acknowledged)| *acknowledged - killed).min()
         });
         println!("kill {turn}: node {victim}; first write begun after it acknowledged after {again:?}");
-        assert!(again <= WRITES_AGAIN_MAX, "writes were acknowledged again only after {again:?}");
+        measured("write-after-kill", again);
         more_writes(WRITES_BETWEEN);
         playground.restart(victim);
         playground.wait_ready(victim);
@@ -121,7 +120,7 @@ async fn five_kills_of_a_random_node_lose_no_acknowledged_write_and_no_answer() 
         receipts.len()
     );
     assert_eq!(errors, [""; 0], "with all endpoints, nothing fails");
-    assert!(gap <= WRITES_AGAIN_MAX, "no write was acknowledged for {gap:?}");
+    measured("write-gap", gap);
     every_write_is_on_every_node(&playground, &written).await;
     every_receipt_is_in_the_log(&playground.auditor(), &receipts).await;
     assert!(playground.cli().json(&["audit", "verify"])["ok"].as_bool().unwrap());

@@ -39,6 +39,7 @@ async fn ask(client: Client, (stop, pause): (Arc<AtomicBool>, Arc<RwLock<()>>), 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "long: scripts/test --full"]
 async fn t08_kills_at_random_moments_leave_no_answer_without_its_event() {
     let kills = KILLS[usize::from(std::env::var("PORTCULLIS_LONG").is_ok())];
     let (mut rng, playground) = (Rng(seed()), Playground::start());

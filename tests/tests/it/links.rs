@@ -33,6 +33,7 @@ fn ids(list: &Value) -> Vec<&str> {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn records_of_two_groups_are_linked_from_both_ends_until_the_link_ends() {
     let playground = Playground::start();
     let cli = playground.cli();
@@ -90,6 +91,7 @@ fn records_of_two_groups_are_linked_from_both_ends_until_the_link_ends() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn t05_a_link_to_a_hidden_record_is_as_if_neither_were_there() {
     let playground = Playground::start();
     let (officer, supervisor) = (playground.cli_as("officer"), playground.cli_as("supervisor"));

@@ -22,6 +22,7 @@ fn life(cli: &Cli, id: &str) -> Value {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn r22_a_lookout_is_on_primary_at_once_and_approved_by_a_supervisor_who_did_not_write_it() {
     const NAME: &str = "Ottilie Vandermolen";
     let playground = Playground::start();
@@ -69,6 +70,7 @@ fn r22_a_lookout_is_on_primary_at_once_and_approved_by_a_supervisor_who_did_not_
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_removal_takes_two_persons_and_none_while_a_matter_needs_the_record() {
     let playground = Playground::start();
     let (cli, officer, supervisor) = (playground.cli(), playground.cli_as("officer"), playground.cli_as("supervisor"));

@@ -108,6 +108,7 @@ fn a_list_is_paged_without_gap_or_double() {
 
 /// Pages are bounded by their bytes as well: a page of long records is short, and the list goes on.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn long_records_are_listed_whole_in_pages_that_fit_a_message() {
     const RECORDS: usize = 300;
     let playground = Playground::start();
@@ -157,6 +158,7 @@ async fn long_records_are_listed_whole_in_pages_that_fit_a_message() {
 
 /// NoMissedLookout: between a write's answer and the index there must be no gap that a question falls into.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_lookout_just_created_is_found_at_once_through_every_node() {
     let playground = Playground::start();
     let writer = playground.client();

@@ -75,6 +75,7 @@ async fn a_node_whose_directory_was_emptied_does_not_come_back_under_its_old_id(
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_node_restored_from_an_older_copy_of_its_directory_is_refused() {
     let playground = Playground::start();
     write(&playground, 0..20).await;

@@ -32,6 +32,7 @@ fn add_fourth(playground: &Playground) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_fourth_node_is_taken_in_and_one_of_the_first_is_let_go() {
     let playground = Playground::start();
     let cli = playground.cli();
@@ -84,6 +85,7 @@ async fn a_fourth_node_is_taken_in_and_one_of_the_first_is_let_go() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_cluster_that_grew_comes_back_whole_after_a_stop() {
     let mut playground = Playground::start();
     writes_and_finds(&playground, 1, &[1]).await;

@@ -168,6 +168,7 @@ fn what_would_hide_the_one_looked_for_or_never_end_is_refused_with_its_reason() 
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn an_override_outlives_a_restart_and_a_retry_and_is_void_once_the_lookout_may_mean_the_person() {
     let mut playground = Playground::start();
     let cli = playground.cli();
@@ -219,6 +220,7 @@ fn an_override_outlives_a_restart_and_a_retry_and_is_void_once_the_lookout_may_m
 
 /// Who may be told apart is decided beside the search, in the same view of the state: no answer mixes two moments.
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_mark_is_there_with_the_next_linearizable_answer_of_every_node() {
     let playground = Playground::start();
     let lookout = create(&playground.cli());

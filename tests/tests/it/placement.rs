@@ -29,6 +29,7 @@ pub async fn load(client: client::Client, over: &AtomicBool) -> (usize, Vec<Stri
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn voters_spread_over_new_regions_and_a_dead_one_is_replaced_without_a_failed_call() {
     static OVER: AtomicBool = AtomicBool::new(false);
     let playground = Playground::start();
@@ -59,6 +60,7 @@ async fn voters_spread_over_new_regions_and_a_dead_one_is_replaced_without_a_fai
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn all_nodes_are_replaced_at_once_by_an_operator_who_knows_only_the_old_ones() {
     static OVER: AtomicBool = AtomicBool::new(false);
     let playground = Playground::start();
@@ -75,6 +77,7 @@ async fn all_nodes_are_replaced_at_once_by_an_operator_who_knows_only_the_old_on
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_node_that_is_in_no_audit_group_yet_sends_callers_on_and_tells_how_it_stands() {
     let playground = Playground::start();
     let joining = playground.add_node(4, &[]);

@@ -259,6 +259,7 @@ fn cut_all(playground: &mut Playground, rng: &mut Rng) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "long: scripts/test --full"]
 async fn power_cuts_under_load_lose_nothing_acknowledged_and_the_audit_log_only_grows() {
     let dir = tempfile::tempdir().unwrap();
     let Some(mut playground) = forgetful_playground(Some(program_with_flags(dir.path(), FLAGS))).await else { return };
@@ -365,6 +366,7 @@ async fn create(client: &Client, documents: &str) -> Vec<Written> {
 
 /// That the checks can fail: with disks that do not do what they say nothing can be durable.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "long: scripts/test --full"]
 async fn disks_that_lie_about_syncs_are_found_out_by_the_same_checks() {
     let Some(mut playground) = forgetful_playground(None).await else { return };
     let client = playground.client();

@@ -42,7 +42,7 @@ pub(crate) fn looked_for(cli: &Cli, flags: &[&str]) -> String {
 
 #[test]
 fn f28_f57_who_is_looked_for_is_referred_another_goes_and_both_stand_in_the_history() {
-    let playground = Playground::start();
+    let playground = Playground::start_on_a_fixed_date();
     let cli = playground.cli();
     let id = looked_for(&cli, &["--name", "Anna Maria Eriksson", "--document", "passport:L898902C3:SWE"]);
     playground.caught_up();
@@ -121,7 +121,7 @@ fn f28_f57_who_is_looked_for_is_referred_another_goes_and_both_stand_in_the_hist
 
 #[test]
 fn a_disposition_that_is_sent_again_makes_no_second_crossing_and_half_of_one_makes_none() {
-    let playground = Playground::start();
+    let playground = Playground::start_on_a_fixed_date();
     let cli = playground.cli();
     let inspected = inspect(&cli, &["--mrz", ANNA, "--mrz", BERTIL]);
     let encounter = text(&inspected, "encounter");

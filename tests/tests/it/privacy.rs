@@ -100,6 +100,7 @@ async fn workload(playground: &Playground) {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn no_name_and_no_number_of_a_person_is_in_a_log_or_in_the_clear_on_disk() {
     let mut playground = Playground::start();
     workload(&playground).await;

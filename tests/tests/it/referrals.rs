@@ -35,7 +35,7 @@ fn receive(listener: &TcpListener, status: u16) -> (String, Value) {
 
 #[test]
 fn f46_a_new_lookout_tells_whom_it_missed_and_a_webhook_gets_that_until_it_takes_it() {
-    let playground = Playground::start();
+    let playground = Playground::start_on_a_fixed_date();
     let cli = playground.cli_as("officer");
     lane(&playground, &format!("{BERTIL}\n{ANNA}\n\na\na B2\n"));
     inspect(&cli, &["--name", "Ana Maria Erikson", "--dob", "1974-08-12"]);
@@ -68,8 +68,9 @@ fn f46_a_new_lookout_tells_whom_it_missed_and_a_webhook_gets_that_until_it_takes
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f8_f28_f48_a_lookout_alone_refers_and_after_three_referrals_for_nothing_its_removal_is_proposed() {
-    let playground = Playground::start();
+    let playground = Playground::start_on_a_fixed_date();
     let cli = playground.cli_as("officer");
     let create =
         ["lookout", "create", "--name", "Bertil Lindqvist", "--reason", "seeds", "--action", "refer-to-agriculture"];
@@ -160,16 +161,17 @@ fn f5_a_supervisor_of_the_operator_takes_a_partners_lookout_off_primary_and_neit
     supervisor.run(&["lookout", "satisfy", &id]).fails(7, &["OWNER"]);
     supervisor.run(&["lookout", "remove", &id]).fails(7, &["OWNER"]);
     playground.caught_up();
-    assert_eq!(inspect(&officer, &["--mrz", BERTIL])["advice"], "refer");
+    assert_eq!(inspect(&officer, &["--name", "Bertil Lindqvist", "--document", "K123456C7"])["advice"], "refer");
     supervisor.json(&["lookout", "off-primary", &id]);
     playground.caught_up();
-    assert_eq!(inspect(&officer, &["--mrz", BERTIL])["advice"], "go");
+    assert_eq!(inspect(&officer, &["--name", "Bertil Lindqvist", "--document", "K123456C7"])["advice"], "go");
     assert_eq!(officer.json(&["lookout", "get", &id])["owner"], "PARTNER");
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f80_what_a_lane_was_shown_is_built_again_to_its_digest_after_lookout_document_and_history_changed() {
-    let playground = Playground::start();
+    let playground = Playground::start_on_a_fixed_date();
     let [cli, auditor] = ["officer", "auditor"].map(|user| playground.cli_as(user));
     let id = looked_for(&cli, &["--name", "Anna Eriksson", "--dob", "1974-08-12", "--plate", "ABC1234"]);
     let passport = ["document", "add", "--number", "K123456C7", "--country", "SWE", "--name", "Bertil Lindqvist"];
@@ -206,8 +208,9 @@ fn f80_what_a_lane_was_shown_is_built_again_to_its_digest_after_lookout_document
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn r24_r30_the_event_of_a_look_back_names_all_that_it_showed_to_whoever_sees_its_lookout() {
-    let playground = Playground::start();
+    let playground = Playground::start_on_a_fixed_date();
     let [officer, supervisor, auditor] = ["officer", "supervisor", "auditor"].map(|user| playground.cli_as(user));
     lane(&playground, &format!("{ANNA}\n\na\n"));
     let asked = inspect(&officer, &["--mrz", ANNA]);

@@ -58,6 +58,7 @@ async fn a_cluster_that_was_stopped_in_order_finds_everything_again() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn a_cluster_killed_at_once_in_all_its_processes_has_every_acknowledged_write() {
     let mut playground = Playground::start();
     let mut written = Vec::new();
@@ -81,6 +82,7 @@ async fn a_cluster_killed_at_once_in_all_its_processes_has_every_acknowledged_wr
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn a_second_playground_on_the_same_directory_is_refused() {
     let playground = Playground::start();
     let data = playground.data_dir().to_string_lossy().into_owned();

@@ -30,6 +30,7 @@ async fn update(client: &Client, id: &str, expected_version: u64, lookout: v1::L
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn nodes_that_have_applied_the_same_give_the_same_answer_to_the_byte() {
     let playground = Playground::start();
     let lists = generate_lists(&playground.path("lists"), 1_000, 13);

@@ -108,6 +108,7 @@ fn files_with(dir: &Path, text: &str) -> Vec<String> {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn t11_a_code_shown_to_two_nodes_at_once_begins_one_session() {
     let at = Terminal::start();
     at.enrol();
@@ -142,6 +143,7 @@ fn t11_a_code_shown_to_two_nodes_at_once_begins_one_session() {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn t12_failures_on_any_nodes_lock_the_password_alone_and_tell_nothing_of_who_exists() {
     let at = Terminal::start();
     at.enrol();

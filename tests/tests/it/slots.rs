@@ -45,6 +45,7 @@ pub fn listed(cli: &Cli) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn all_slots_go_to_a_new_group_under_load_with_all_that_is_known_of_their_records() {
     static OVER: AtomicBool = AtomicBool::new(false);
     let playground = Playground::start();

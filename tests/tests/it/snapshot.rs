@@ -107,6 +107,7 @@ async fn a_node_away_past_the_purged_log_catches_up_from_a_checkpoint() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn snapshots_are_taken_by_themselves_and_bring_back_a_node_that_was_away() {
     let dir = tempfile::tempdir().unwrap();
     let node_program = Some(program_with_flags(dir.path(), "--snapshot-entries 40 --keep-entries 5"));

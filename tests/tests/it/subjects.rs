@@ -39,6 +39,7 @@ fn remove(playground: &Playground, id: &str) {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f4_f6_a_person_is_kept_found_by_each_number_changed_under_his_version_and_removed() {
     let playground = Playground::start();
     let cli = playground.cli();
@@ -82,6 +83,7 @@ fn f4_f6_a_person_is_kept_found_by_each_number_changed_under_his_version_and_rem
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f6_f7_f23_each_class_comes_from_json_is_changed_and_removed_and_what_an_officer_wrote_stays() {
     let playground = Playground::start();
     let cli = playground.cli();
@@ -202,6 +204,7 @@ async fn what_a_record_may_not_hold_is_refused_by_its_field_and_nothing_is_store
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f10_r20_r25_a_partner_who_reads_a_record_is_accounted_for_and_tells_its_owner_what_differs() {
     let playground = Playground::start();
     let agent = partner(&playground);

@@ -373,9 +373,27 @@ fn every_third_party_dependency_has_its_reason_and_stands_once() {
     nowhere(elsewhere, "versions outside the workspace's list");
 }
 
+/// Test builds have inert hooks for injected bugs. Neither a default build nor that of a package may.
 #[test]
 fn the_node_is_built_with_storage_and_without_known_bugs() {
+    let has_hooks = |packages: &[&str]| {
+        let mut cargo = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
+        cargo.args(["tree", "--locked", "--edges", "normal", "--format", "{p} {f}"]).args(packages);
+        let tree = String::from_utf8(cargo.current_dir(workspace_root()).output().unwrap().stdout).unwrap();
+        assert!(tree.contains("portcullis-model") && tree.contains("librocksdb-sys"), "{tree}");
+        tree.contains("known-bugs")
+    };
+    assert!(!has_hooks(&[]) && !has_hooks(&["-p", "portcullis-node", "-p", "portcullis-cli"]));
+    assert!(has_hooks(&["--workspace"]));
+
+    let others =
+        sources().into_iter().filter(|source| source.crate_dir() != "chaos" && !source.path.ends_with("tidy.rs"));
+    let users = others.filter(|source| source.path != "model/src/known_bugs.rs" && source.text.contains("known_bugs"));
+    nowhere(users.flat_map(|source| source.names("plant")).collect(), "only the simulation injects a bug");
+
+    // scripts/package relies on this list.
     let run = Command::new(binary("portcullis-node")).args(["--version", "--output", "json"]).output().unwrap();
-    let version: serde_json::Value = serde_json::from_slice(&run.stdout).unwrap();
-    assert_eq!(version["features"], serde_json::json!(["rocksdb"]), "{version}");
+    let version: Value = serde_json::from_slice(&run.stdout).unwrap();
+    let features: &[&str] = if model::known_bugs::COMPILED_IN { &["rocksdb", "known-bugs"] } else { &["rocksdb"] };
+    assert_eq!(version["features"], serde_json::json!(features), "{version}");
 }

@@ -12,7 +12,10 @@ fn officer(playground: &Playground, purpose: &str) -> Cli {
 
 /// A passport of a feed.
 fn row(n: u32, status: &str) -> String {
-    format!("r{n},P{n:07},SWE,Greta Nilsson,1980-01-02,2040-01-01,{status}\n")
+    format!(
+        "r{n},P{n:07},SWE,Greta Nilsson,1980-01-02,{}-01-01,{status}\n",
+        &portcullis_tests::days_from_now(3_650)[..4]
+    )
 }
 
 fn feed(playground: &Playground, rows: impl Iterator<Item = String>) -> String {
@@ -26,6 +29,7 @@ fn counts(summary: &Value) -> [u64; 5] {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn f54_what_an_issuer_reports_is_known_at_the_lane_and_what_it_no_longer_names_is_not() {
     let playground = Playground::start();
     let (cli, lane) = (playground.cli(), officer(&playground, "primary"));

@@ -9,6 +9,7 @@ use serde_json::Value;
 use crate::placement::load;
 
 #[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
 async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_back_once_the_level_is_raised() {
     static OVER: AtomicBool = AtomicBool::new(false);
     let dir = tempfile::tempdir().unwrap();

@@ -257,6 +257,11 @@ pub fn create(name: &str) -> v1::CreateLookoutRequest {
     v1::CreateLookoutRequest { request_id, lookout: Some(lookout), ..Default::default() }
 }
 
+/// An expiry time that is valid whenever a test runs.
+pub fn a_year_from_now() -> String {
+    SystemClock.now().after(365 * 24 * 60 * 60 * 1_000).rfc3339_seconds()
+}
+
 /// A new request id.
 pub fn new_id() -> RequestId {
     RequestId::new(SystemClock.now(), SystemEntropy.sixteen())

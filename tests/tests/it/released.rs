@@ -1,0 +1,112 @@
+//! The data directory and the backup that a release wrote still open whole (`formats/README.md`).
+
+use std::process::Command;
+
+use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions, workspace_root};
+use serde::Deserialize;
+use serde_json::Value;
+
+use crate::backup::restored;
+use crate::slots::create;
+
+const RELEASE: &str = "formats/released/a6ce4d1";
+
+/// What the release itself answered.
+#[derive(Deserialize)]
+struct Expected {
+    /// A time shortly after the data was written. The test runs at it, so no certificate, account or lookout expires.
+    clock: String,
+    /// The id of one record of each kind, or other text that only its answer has.
+    kinds: std::collections::BTreeMap<String, String>,
+    reads: Vec<Read>,
+    /// Every audit event up to the last write.
+    events: Vec<Value>,
+}
+
+#[derive(Deserialize)]
+struct Read {
+    command: Vec<String>,
+    answer: Value,
+}
+
+fn unpack() -> (Playground, Expected) {
+    let expected = std::fs::read(workspace_root().join(RELEASE).join("expected.json")).unwrap();
+    let expected: Expected = serde_json::from_slice(&expected).unwrap();
+    let clock = Some(MovedClock::at(&expected.clock));
+    let playground = Playground::prepare(PlaygroundOptions { nodes: 1, clock, ..Default::default() });
+    let archive = workspace_root().join(RELEASE).join("cluster.tar.gz");
+    assert!(Command::new("tar").arg("-xzf").arg(archive).current_dir(playground.path("")).status().unwrap().success());
+    (playground, expected)
+}
+
+/// Whether an answer has everything that the release answered. Later releases may add fields.
+fn has_all(now: &Value, then: &Value) -> bool {
+    match (now, then) {
+        (Value::Object(now), Value::Object(then)) => {
+            then.iter().all(|(field, then)| now.get(field).is_some_and(|now| has_all(now, then)))
+        }
+        (Value::Array(now), Value::Array(then)) => {
+            now.len() == then.len() && now.iter().zip(then).all(|(now, then)| has_all(now, then))
+        }
+        _ => now == then,
+    }
+}
+
+fn assert_whole(playground: &Playground, cli: &Cli, expected: &Expected) {
+    for Read { command, answer } in &expected.reads {
+        let now = cli.json(&command.iter().map(String::as_str).collect::<Vec<_>>());
+        assert!(has_all(&now, answer), "{command:?} answers\n{now}\nand the release answered\n{answer}");
+    }
+    let copy = playground.text_path("copy.png");
+    cli.json(&["image", "get", &expected.kinds["subject"], &expected.kinds["image"], "--out", &copy]);
+    assert_eq!(std::fs::read(&copy).unwrap(), std::fs::read(playground.path("face.png")).unwrap());
+    std::fs::remove_file(copy).unwrap();
+
+    let events = cli.run(&["audit", "search", "--limit", &expected.events.len().to_string()]).ok().lines();
+    assert_eq!(events.len(), expected.events.len());
+    for (now, then) in events.iter().zip(&expected.events) {
+        assert!(has_all(now, then), "the log has\n{now}\nand the release wrote\n{then}");
+    }
+    let id = create(cli, "Casimir Oyelaran", &[]);
+    assert_eq!(cli.json(&["screen", "--name", "Kasimir Oyelaran", "--freshness", "linearizable"])["hits"][0]["id"], id);
+    assert_eq!(cli.json(&["audit", "verify"])["ok"], true);
+}
+
+#[test]
+fn the_released_data_directory_and_backup_open_with_every_record_and_audit_event() {
+    let (mut playground, expected) = unpack();
+    assert_eq!(expected.kinds.len(), 8, "the release has eight kinds of record");
+    for (kind, id) in &expected.kinds {
+        assert!(expected.reads.iter().any(|read| read.answer.to_string().contains(id)), "no {kind} is compared");
+    }
+    playground.start_again();
+    assert_whole(&playground, &playground.cli(), &expected);
+    playground.stop();
+
+    let (_node, cli) = restored(&playground, "--from @backup");
+    assert_whole(&playground, &cli, &expected);
+}
+
+/// `PORTCULLIS_OTHER_NODE` names a node with another build of RocksDB. Without it this build takes both turns.
+#[test]
+fn another_build_of_the_node_opens_this_one_s_data_and_back() {
+    let own = portcullis_tests::binary("portcullis-node");
+    let other = std::env::var_os("PORTCULLIS_OTHER_NODE").map_or(own.clone(), Into::into);
+    let links = tempfile::tempdir().unwrap();
+    let program = links.path().join("node");
+    let mut playground =
+        Playground::prepare(PlaygroundOptions { nodes: 1, node_program: Some(program.clone()), ..Default::default() });
+    for (turn, node) in [&own, &other, &own].into_iter().enumerate() {
+        std::os::unix::fs::symlink(node, &program).unwrap();
+        playground.start_again();
+        let cli = playground.cli();
+        create(&cli, "Casimir Oyelaran", &[]);
+        let found = cli.json(&["screen", "--name", "Casimir Oyelaran", "--freshness", "linearizable"]);
+        assert_eq!(found["hits"].as_array().unwrap().len(), turn + 1);
+        assert_eq!(cli.json(&["audit", "verify"])["ok"], true);
+        // Writes tables; the write-ahead log is never compressed.
+        cli.json(&["cluster", "snapshot"]);
+        playground.stop();
+        std::fs::remove_file(&program).unwrap();
+    }
+}

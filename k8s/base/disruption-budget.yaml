@@ -2,7 +2,7 @@ apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata: {name: portcullis}
 spec:
-  # One also of five voters, so that a failure during a drain is borne.
-  maxUnavailable: 1
+  # All nodes but one. Each has its own StatefulSet, and maxUnavailable does not count one whose pod is missing.
+  minAvailable: 2
   selector:
     matchLabels: {app.kubernetes.io/name: portcullis, app.kubernetes.io/component: node}

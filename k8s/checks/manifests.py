@@ -83,7 +83,7 @@ def cluster_rules(objects):
     chosen = lambda selector: [labels for labels in pods if selects(selector, labels)]
     (namespace,), (budget,) = of_kind(objects, "Namespace"), of_kind(objects, "PodDisruptionBudget")
     yield "restricted pods", namespace["metadata"]["labels"].get("pod-security.kubernetes.io/enforce") == "restricted"
-    yield "one node away at most", budget["spec"].get("maxUnavailable") == 1 and chosen(budget["spec"]["selector"]) == nodes
+    yield "one node away at most", budget["spec"].get("minAvailable") == len(nodes) - 1 and chosen(budget["spec"]["selector"]) == nodes
     closed = {"podSelector": {}, "policyTypes": ["Ingress", "Egress"]}
     yield "a network that is closed", closed in [it["spec"] for it in of_kind(objects, "NetworkPolicy")]
     yield "services of all nodes", all(chosen({"matchLabels": it["spec"]["selector"]}) == nodes for it in of_kind(objects, "Service"))

@@ -18,3 +18,6 @@ patches:
     patch: |
       - {op: add, path: /spec/template/spec/nodeSelector, value: {topology.kubernetes.io/region: central}}
       - {op: replace, path: /spec/template/metadata/annotations/portcullis~1region, value: central}
+  - target: {kind: PodDisruptionBudget}
+    patch: |
+      - {op: replace, path: /spec/minAvailable, value: 4}

@@ -257,3 +257,18 @@ pub fn bank_recording(names: &[String], rotate: Option<usize>, file: Option<&Pat
     }
     Ok(all)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn every_bug_has_a_recorded_seed_or_a_saved_world() {
+        let missing = KnownBug::ALL.iter().filter(|bug| recorded_seed(**bug).is_none() && kept_world(**bug).is_none());
+        assert_eq!(
+            missing.map(|bug| bug.name()).collect::<Vec<_>>(),
+            [""; 0],
+            "run `chaos bugs --record chaos/bug-seeds.txt`"
+        );
+    }
+}

@@ -27,7 +27,7 @@ well:
   portcullis_island_ready: 0x90
   portcullis_island_spooled: 0x90
   portcullis_late_hits_total: 1x90
-  portcullis_island_incidents_total: 1x90
+  portcullis_island_incidents_total: 0x90
   portcullis_signatures_refused_total: 0x90
   portcullis_policy_errors_total: 0x90
   portcullis_second_looks_differ_total: 0x90
@@ -123,10 +123,10 @@ cases:
     fires: {10: [], 20: [IslandNotReady warning]}
   an island missed somebody and an event:
     series: {portcullis_late_hits_total: 0x4 1x30, portcullis_island_incidents_total: 0x9 1x30}
-    fires: {6: [LateHit critical], 11: [LateHit critical, IslandIncident critical], 30: [IslandIncident critical]}
+    fires: {6: [LateHit critical], 11: [LateHit critical, IslandIncident critical], 30: []}
   an island reports an incident before it is scraped again:
     series: {portcullis_island_incidents_total: 0x4 stale _x30 1x20}
-    fires: {3: [], 40: [IslandIncident critical]}
+    fires: {3: [], 40: [IslandIncident critical], 55: []}
   a member forges:
     series: {portcullis_signatures_refused_total: 0x4 1x60}
     fires: {4: [], 60: [UnsignedGrant critical]}

@@ -237,7 +237,7 @@ spec:
             summary: "{{ $labels.instance }} let somebody pass who was looked for."
             runbook: docs/runbooks.md#portcullislatehit
         - alert: PortcullisIslandIncident
-          expr: portcullis_island_incidents_total > 0
+          expr: increase(portcullis_island_incidents_total[15m]) > 0 or (portcullis_island_incidents_total > 0 unless portcullis_island_incidents_total offset 15m)
           labels: {severity: critical}
           annotations:
             summary: "What {{ $labels.instance }} handed over has a gap or a fork."

@@ -149,6 +149,9 @@ impl Files {
             revoked.extend(pem::<CertificateRevocationListDer<'static>>(path, bytes)?);
         }
 
+        if let Some(path) = self.revoked.first() {
+            revoked = crate::revocation::newest_first(&revoked, &authorities).map_err(|reason| bad(path, reason))?;
+        }
         let own = certificate_of(&chain[0]).ok_or_else(|| bad(&self.certificate, "is no certificate".into()))?;
         if own.not_after <= now {
             return Err(FileError::Expired { path: self.certificate.clone(), at: own.not_after });

@@ -8,10 +8,13 @@ mod accept;
 mod files;
 mod names;
 mod open;
+mod revocation;
 pub mod root_key;
 mod secured;
+mod web;
 pub mod webhook;
 
 pub use files::{FileError, Files};
 pub use names::certificate_of;
 pub use secured::{Secured, Settings};
+pub use web::Web;

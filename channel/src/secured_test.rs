@@ -362,3 +362,41 @@ fn t33_a_changed_list_or_certificate_never_panics_and_never_widens() {
     });
     tested.expect("never");
 }
+
+#[test]
+fn the_newest_revocation_list_counts_in_any_order() {
+    let mut authority = Authority::new("ours");
+    authority.issue("node", "node/1", 30);
+    let serial = authority.issue("other", "node/2", 30);
+    let (older, newer, now) = (authority.list(&[]), authority.list(&[serial]), today().now());
+    let other = authority.files("other").read(now).expect("files");
+    for lists in [format!("{older}{newer}"), format!("{newer}{older}")] {
+        std::fs::write(authority.path("revoked.pem"), lists).expect("writes");
+        let material = authority.files("node").read(now).expect("files");
+        assert!(material.judge(&other.own, now).is_err() && material.judge(&material.own, now).is_ok());
+    }
+}
+
+#[test]
+fn revocation_lists_that_would_lock_users_out_are_not_loaded() {
+    let mut authority = Authority::new("ours");
+    authority.issue("node", "node/1", 30);
+    for (name, expected) in [("theirs", "has no revocation list"), ("ours", "another CA of that name")] {
+        std::fs::write(authority.path("revoked.pem"), Authority::new(name).list(&[])).expect("writes");
+        let error = authority.files("node").read(today().now()).err().expect(name).to_string();
+        assert!(error.contains(expected), "{error}");
+    }
+}
+
+#[tokio::test]
+async fn https_needs_a_certificate_of_a_trusted_ca() {
+    let (mut authority, other) = (Authority::new("ours"), Authority::new("theirs"));
+    authority.issue("node", "node/1", 30);
+    let side = authority.side("node");
+    let (address, _remotes) = serve(&side).await;
+    for (trusted, connects) in
+        [(authority.path("ca.pem"), true), (other.path("ca.pem"), false), (other.path("none"), false)]
+    {
+        assert_eq!(crate::Web::trusting(&trusted).connect_https(&address).await.is_ok(), connects, "{trusted:?}");
+    }
+}

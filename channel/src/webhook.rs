@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use http_body_util::Full;
-use hyper::header::{CONTENT_TYPE, HOST};
+use hyper::header::{CONTENT_TYPE, HOST, RETRY_AFTER};
 use hyper::{Request, StatusCode, Uri};
 use hyper_util::rt::TokioIo;
 use rustls::crypto::aws_lc_rs;
@@ -40,6 +40,14 @@ fn away(error: impl std::fmt::Display) -> WebhookError {
     WebhookError::Away(error.to_string())
 }
 
+/// A server's answer.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Reply {
+    pub status: StatusCode,
+    /// The `Retry-After` header: seconds or a date.
+    pub retry_after: Option<String>,
+}
+
 /// Where to post.
 pub struct Webhook {
     uri: Uri,
@@ -63,6 +71,12 @@ impl Webhook {
 
     /// Posts JSON on a connection of its own; anything but a status of 2xx is an error.
     pub async fn post(&self, headers: &[(&str, String)], json: String) -> Result<(), WebhookError> {
+        let Reply { status, .. } = self.send(headers, json).await?;
+        if status.is_success() { Ok(()) } else { Err(WebhookError::Refused(status)) }
+    }
+
+    /// Posts JSON and returns whatever the server answers.
+    pub async fn send(&self, headers: &[(&str, String)], json: String) -> Result<Reply, WebhookError> {
         let request = Request::post(self.uri.path_and_query().map_or("/", |path| path.as_str()))
             .header(HOST, self.uri.authority().map_or("", |authority| authority.as_str()))
             .header(CONTENT_TYPE, "application/json");
@@ -75,12 +89,11 @@ impl Webhook {
             let name = ServerName::try_from(self.host.clone()).map_err(away)?;
             exchange(tls.connect(name, stream).await.map_err(away)?, request).await
         };
-        let status = tokio::time::timeout(POST_MAX, posted).await.map_err(away)??;
-        if status.is_success() { Ok(()) } else { Err(WebhookError::Refused(status)) }
+        tokio::time::timeout(POST_MAX, posted).await.map_err(away)?
     }
 }
 
-fn connector(authorities: &Path) -> Result<TlsConnector, FileError> {
+pub(crate) fn connector(authorities: &Path) -> Result<TlsConnector, FileError> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(pem::<CertificateDer>(authorities, &read(authorities)?)?);
     let versions = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
@@ -92,10 +105,15 @@ fn connector(authorities: &Path) -> Result<TlsConnector, FileError> {
 async fn exchange(
     stream: impl AsyncRead + AsyncWrite + Unpin,
     request: Request<Full<Bytes>>,
-) -> Result<StatusCode, WebhookError> {
+) -> Result<Reply, WebhookError> {
     let (mut sender, connection) = hyper::client::conn::http1::handshake(TokioIo::new(stream)).await.map_err(away)?;
     // Once the answer and the sender are dropped the connection ends; should it fail before, the answer says so.
-    let status = async move { sender.send_request(request).await.map(|answer| answer.status()) };
+    let status = async move {
+        sender.send_request(request).await.map(|answer| Reply {
+            status: answer.status(),
+            retry_after: answer.headers().get(RETRY_AFTER).and_then(|value| value.to_str().ok()).map(str::to_string),
+        })
+    };
     tokio::join!(status, connection).0.map_err(away)
 }
 

@@ -337,7 +337,7 @@ impl Stock {
             | Write::PutReceipt(..)
             | Write::PutUnjudged(..)
             | Write::DeleteUnjudged(..) => unreachable!("no islands"),
-            Write::PutLevel(_) => unreachable!("there is one version"),
+            Write::PutLevel(_) | Write::PutListSize(_) => unreachable!("there is one version"),
             Write::PutPlacement(..) => unreachable!("nothing is placed"),
             Write::PutScale(_)
             | Write::PutAuditGroups(_)

@@ -227,7 +227,8 @@ impl Operation {
         let (Call::Inspect { message }, Some(Answer::Inspected(answer))) = (&self.call, self.answer()) else {
             return Vec::new();
         };
-        let told = |hits: &[v1::Hit], more_hits| v1::ScreenResponse {
+        let told = |hits: &[v1::Hit], possible: &[v1::Hit], more_hits| v1::ScreenResponse {
+            possible: possible.to_vec(),
             more_hits,
             hits: hits.to_vec(),
             as_of: answer.as_of.clone(),
@@ -237,12 +238,13 @@ impl Operation {
             ..Default::default()
         };
         let travellers = message.travellers.iter().zip(&answer.travellers);
-        let travellers = travellers.map(|(traveller, it)| (question_about(traveller), told(&it.hits, it.more_hits)));
+        let travellers =
+            travellers.map(|(traveller, it)| (question_about(traveller), told(&it.hits, &it.possible, it.more_hits)));
         let vehicle = (!message.plate.is_empty()).then(|| {
             let plate = plate_with_state(&message.plate);
             (
                 v1::ScreenRequest { plate, limit: LANE_HITS, ..Default::default() },
-                told(&answer.vehicle, answer.more_vehicle_hits),
+                told(&answer.vehicle, &answer.vehicle_possible, answer.more_vehicle_hits),
             )
         });
         travellers.chain(vehicle).map(|(message, answer)| (Cow::Owned(message), Cow::Owned(answer))).collect()

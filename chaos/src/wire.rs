@@ -186,6 +186,10 @@ pub async fn serve(name: String, mut host: HostSide, connections: Connections, t
                             // One byte says how long the name is; codes are short.
                             let length = [bearer.len().min(usize::from(u8::MAX)) as u8];
                             drop(stream.write_all(&[&length[..], bearer.as_bytes()].concat()).await);
+                            // Like TLS, the handshake costs a round trip.
+                            if let Err(error) = stream.read_u8().await {
+                                return drop(done.send(Err(error)));
+                            }
                             let (ours, theirs) = tokio::io::duplex(SOCKET_BYTES);
                             if done.send(Ok(theirs)).is_ok() {
                                 let to = address.rsplit_once(':').map_or(address.as_str(), |(host, _)| host);
@@ -232,6 +236,7 @@ pub async fn serve(name: String, mut host: HostSide, connections: Connections, t
 async fn shown(stream: &mut TcpStream) -> io::Result<String> {
     let mut bearer = vec![0; usize::from(stream.read_u8().await?)];
     stream.read_exact(&mut bearer).await?;
+    stream.write_u8(0).await?;
     String::from_utf8(bearer).map_err(io::Error::other)
 }
 

@@ -101,11 +101,9 @@ impl Output {
 /// A text in which nothing moves a terminal's cursor or turns its writing round: events hold what was sent, also what was refused, and
 /// who sent it must not erase or forge lines before whoever reads them (T31).
 fn printable(text: &str) -> String {
-    let acts = |c: char| {
-        (c.is_control() && !matches!(c, '\n' | '\t')) || matches!(c, '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
-    };
     let mut shown = String::with_capacity(text.len());
-    text.chars().for_each(|c| if acts(c) { shown.extend(c.escape_unicode()) } else { shown.push(c) });
+    text.chars()
+        .for_each(|c| if model::printable::is_active(c) { shown.extend(c.escape_unicode()) } else { shown.push(c) });
     shown
 }
 
@@ -129,7 +127,7 @@ pub fn json<T: Serialize>(value: &T) -> Result<String, CliError> {
 
 /// A remark for whoever watches, on stderr. That nobody may be there to read it is no error.
 pub fn note(text: impl std::fmt::Display) {
-    let _ = writeln!(io::stderr().lock(), "{text}");
+    let _ = writeln!(io::stderr().lock(), "{}", printable(&text.to_string()));
 }
 
 #[cfg(test)]

@@ -53,6 +53,22 @@ pub fn code_of(text: &str) -> Option<&'static str> {
     COUNTRIES.codes.get(&fold(text)).copied()
 }
 
+/// Whether documents of two countries may share an issuer. A territory's documents often carry its state's code, and an
+/// unknown country contradicts none.
+pub fn may_be_one_issuer(one: &str, other: &str) -> bool {
+    let state = |text| match code_of(text)? {
+        "HKG" | "MAC" => Some("CHN"),
+        "ASM" | "GUM" | "MNP" | "PRI" | "VIR" => Some("USA"),
+        "AIA" | "BMU" | "CYM" | "FLK" | "GGY" | "GIB" | "IMN" | "JEY" | "MSR" | "SHN" | "TCA" | "VGB" => Some("GBR"),
+        "ABW" | "ANT" | "BES" | "CUW" | "SXM" => Some("NLD"),
+        "GLP" | "GUF" | "MTQ" | "MYT" | "NCL" | "PYF" | "REU" => Some("FRA"),
+        "FRO" | "GRL" => Some("DNK"),
+        "UNK" => Some("XKX"),
+        code => Some(code).filter(|code| !code.starts_with("XX")),
+    };
+    state(one).zip(state(other)).is_none_or(|(one, other)| one == other)
+}
+
 /// The English name of an alpha-3 code.
 pub fn name_of(code: &str) -> Option<&'static str> {
     COUNTRIES.names.get(code.trim().to_ascii_uppercase().as_str()).copied()

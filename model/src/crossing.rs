@@ -17,6 +17,7 @@ use crate::limits::{COMMENT_CHARS_MAX, NUMBER_CHARS_MAX};
 use crate::lookout::{number, text};
 use crate::number::{Likeness, Number, NumberKind, normalise_number, plate_with_state};
 use crate::travel_document::TravelDocumentKind;
+use crate::{country, written};
 
 crate::coded! {
     /// Which way somebody crosses.
@@ -136,8 +137,9 @@ fn plate(number: &str) -> Number {
 
 /// Whether two writings are of one vehicle: the same number of another state is another one.
 pub fn is_same_plate(asked: &str, held: &str) -> bool {
-    let likeness = plate(asked).likeness(&plate(held));
-    matches!(likeness, Some(Likeness::Same | Likeness::SameState | Likeness::StateLeftOut))
+    // A vehicle and its trailer are recorded together.
+    let mut each = held.split(';').filter_map(|held| plate(asked).likeness(&plate(held)));
+    each.any(|likeness| matches!(likeness, Likeness::Same | Likeness::SameState | Likeness::StateLeftOut))
 }
 
 impl Crossing {
@@ -145,7 +147,7 @@ impl Crossing {
     pub fn ways(&self) -> BTreeSet<Way> {
         let person = self.name.as_deref().zip(self.birth_date).and_then(|(name, date)| Way::person(name, date));
         let documents = self.document.iter().flat_map(|document| Way::document(&document.number));
-        let plates = self.plate.iter().flat_map(|plate| Way::plate(plate));
+        let plates = self.plate.iter().flat_map(|plates| plates.split(';')).flat_map(Way::plate);
         let always = [Way::Port(self.port.clone()), Way::Encounter(self.encounter)];
         let born = self.birth_date.map(|date| Way::Born(date.to_string()));
         documents.chain(plates).chain(person).chain(born).chain(always).collect()
@@ -192,6 +194,7 @@ impl Crossing {
 /// Which crossings are asked for: all that is given must hold.
 #[derive(Debug, Clone, Default, PartialEq, Eq)]
 pub struct Wanted {
+    /// A number, or `NUMBER:COUNTRY` to leave out documents of other issuers.
     pub document: Option<String>,
     pub plate: Option<String>,
     /// With the date of birth.
@@ -207,7 +210,7 @@ impl Wanted {
         if let Some(encounter) = encounter {
             vec![Way::Encounter(*encounter)]
         } else if let Some(document) = document {
-            Way::document(document)
+            Way::document(written::number_in(document))
         } else if let Some((name, birth_date)) = person {
             Way::person(name, *birth_date).into_iter().collect()
         } else if let Some(plate) = plate {
@@ -222,7 +225,13 @@ impl Wanted {
         let Self { document, plate, person, port, encounter } = self;
         let of_document = |asked: &str| {
             let held = crossing.document.as_ref();
-            held.is_some_and(|held| normalise_number(&held.number) == normalise_number(asked))
+            let (number, issuer) = written::document(asked).map_or((asked, None), |it| (it.number, it.country));
+            held.is_some_and(|held| {
+                normalise_number(&held.number) == normalise_number(number)
+                    && issuer
+                        .zip(held.country.as_deref())
+                        .is_none_or(|(one, other)| country::may_be_one_issuer(one, other))
+            })
         };
         let of_plate = |asked: &str| crossing.plate.as_deref().is_some_and(|held| is_same_plate(asked, held));
         let of_person = |(name, birth_date): &(String, BirthDate)| {

@@ -89,7 +89,7 @@ impl fmt::Display for PartialDate {
 
 impl FromStr for PartialDate {
     type Err = Invalid;
-    /// Reads `YYYY`, `YYYY-MM` and `YYYY-MM-DD`.
+    /// Reads `YYYY`, `YYYY-MM` and `YYYY-MM-DD`. `00`, `XX` or `??` stands for an unknown month or day.
     fn from_str(text: &str) -> Result<Self, Invalid> {
         let bad = || Invalid::new("date", "expected YYYY, YYYY-MM or YYYY-MM-DD".into());
         let parts: Vec<&str> = text.trim().split('-').collect();
@@ -100,13 +100,14 @@ impl FromStr for PartialDate {
         };
         let year = digits(parts.first().ok_or_else(bad)?, 4).ok_or_else(bad)?;
         let small = |part: Option<&&str>| match part {
-            None => Ok(None),
+            None | Some(&("00" | "XX" | "xx" | "??")) => Ok(None),
             Some(part) => digits(part, 2).map(|n| Some(n as u8)).ok_or_else(bad),
         };
         if parts.len() > 3 {
             return Err(bad());
         }
-        Self::new(year, small(parts.get(1))?, small(parts.get(2))?)
+        let (month, day) = (small(parts.get(1))?, small(parts.get(2))?);
+        Self::new(year, month, month.and(day))
     }
 }
 
@@ -180,7 +181,7 @@ mod tests {
             ("1971-02-29", "no day 29"),
             ("70", "expected"),
             ("1970-1-1", "expected"),
-            ("1970-00", "month 0"),
+            ("1970-01-32", "no day 32"),
         ] {
             let error = text.parse::<PartialDate>().expect_err(text).to_string();
             assert!(error.contains(part), "{text}: {error}");

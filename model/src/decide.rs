@@ -94,6 +94,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::AssignSlots(map) => cluster::assign_slots(view, map),
         Command::InitialiseCluster(info) => cluster::initialise(view, info),
         Command::PutNode(info) => cluster::put_node(info),
+        Command::Calibrate(command) => crate::calibration::decide(view, command),
         Command::PutPolicies(policies) => policy::put(view, policies),
         Command::MakeKey(command) => make_key::decide(view, context, command),
         Command::HoldRootKeys(command) => root_key::hold(view, command),

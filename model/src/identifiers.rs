@@ -97,7 +97,7 @@ impl<'a> Identifiers<'a> {
             return &name.full;
         }
         if let Some(plate) = self.plates.first() {
-            return &plate.number;
+            return plate.shown();
         }
         if let Some(registration) = self.registrations.first() {
             return &registration.number;
@@ -113,7 +113,8 @@ impl<'a> Identifiers<'a> {
     /// The keys by which the subject is found by a number: sorted, each once, at most `number::KEYS_MAX` a number.
     pub fn number_keys(self) -> Vec<NumberKey> {
         let documents = self.documents.iter().map(Document::comparable);
-        let plates = self.plates.iter().map(Plate::comparable);
+        let reversed = self.plates.iter().filter_map(Plate::reversed).map(|plate| plate.comparable());
+        let plates = self.plates.iter().map(Plate::comparable).chain(reversed);
         let registrations = self.registrations.iter().map(Registration::comparable);
         let mut keys: Vec<_> = documents.chain(plates).chain(registrations).flat_map(|number| number.keys()).collect();
         keys.sort();

@@ -13,6 +13,7 @@ use crate::codec::Stored;
 use crate::command::people::policy_bundle::PolicyStep;
 use crate::command::people::user::{Grant, UserChange};
 use crate::command::{Command, Outcome};
+use crate::life::NoticeKind;
 use crate::view::{Effects, Read, View, Write};
 
 /// A level; each has all of those before it.
@@ -33,8 +34,10 @@ impl Level {
     pub const SCALE: Self = Self(3);
     /// Audit groups that are added.
     pub const AUDIT_GROUPS: Self = Self(4);
+    /// Calibration of the default matching policy by list size, and the notice of an incomplete look-back.
+    pub const CALIBRATION: Self = Self(5);
     /// This program's.
-    pub const NEWEST: Self = Self::AUDIT_GROUPS;
+    pub const NEWEST: Self = Self::CALIBRATION;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {
@@ -62,6 +65,10 @@ impl Level {
             | Command::MoveSettled(_)
             | Command::MoveSlots(_) => Self::SCALE,
             Command::AddAuditGroup(_) => Self::AUDIT_GROUPS,
+            Command::Calibrate(_) => Self::CALIBRATION,
+            Command::TellOwners(tell) if tell.met.iter().any(|met| met.kind == NoticeKind::LookBackIncomplete) => {
+                Self::CALIBRATION
+            }
             other => functions_in(other).into_iter().map(Self::of_function).max().unwrap_or(Self::FIRST),
         }
     }

@@ -6,6 +6,9 @@
 //! Two-digit years are made whole by the day of the question: a birth is the last such day that is not to come (part 3 says
 //! so of no century; nobody is born later), an expiry the nearest, at most fifty years away.
 
+mod french;
+mod numbers;
+
 use ::mrz::{MrzData, MrzError};
 use unicode_normalization::UnicodeNormalization;
 
@@ -55,6 +58,18 @@ pub struct Mrz {
     pub expired: bool,
     /// Each field, in the order in which an officer reads a document.
     pub checks: Vec<DocumentCheck>,
+}
+
+/// A zone with the further numbers that screening must try.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Scan {
+    pub zone: Mrz,
+    /// Other likely readings of the document number.
+    pub likely_numbers: Vec<String>,
+    /// After a repair: the other numbers that one misread character would explain, in case the repair is wrong.
+    pub unlikely_numbers: Vec<String>,
+    /// The holder's national numbers, from the optional data.
+    pub national_numbers: Vec<String>,
 }
 
 /// A layout: where dates, check digits and states stand.
@@ -113,6 +128,11 @@ const MRV_B: Layout = two_lines(36, None, None);
 
 /// Reads a zone, written as lines or as one text, on the day of the question.
 pub fn read(text: &str, at: UnixMillis) -> Result<Mrz, Invalid> {
+    scan(text, at).map(|scan| scan.zone)
+}
+
+/// Reads a zone for screening.
+pub fn scan(text: &str, at: UnixMillis) -> Result<Scan, Invalid> {
     let invalid = |reason: String| Invalid::new("mrz", reason);
     let count = text.chars().count();
     if count > MRZ_CHARS_MAX {
@@ -120,6 +140,9 @@ pub fn read(text: &str, at: UnixMillis) -> Result<Mrz, Invalid> {
     }
     let today = at.day().ok_or_else(|| invalid("is asked for on a day of no calendar".into()))?;
     let (mut lines, short) = lines(text).map_err(invalid)?;
+    if let Some(card) = french::scan(&lines, today) {
+        return Ok(card);
+    }
     let visa = lines[0].starts_with('V');
     let layout = match (lines.len(), lines[0].chars().count()) {
         (3, _) => TD1,
@@ -128,17 +151,34 @@ pub fn read(text: &str, at: UnixMillis) -> Result<Mrz, Invalid> {
         _ if visa => MRV_B,
         _ => TD2,
     };
-    let repaired = repair(&layout, &mut lines);
-    let parsed = match (lines.as_slice(), layout.width, visa) {
-        ([one, two, three], ..) => ::mrz::parse_td1(one, two, three),
-        ([one, two], 44, true) => ::mrz::parse_mrv_a(one, two),
-        ([one, two], 44, false) => ::mrz::parse_td3(one, two),
-        ([one, two], _, true) => ::mrz::parse_mrv_b(one, two),
-        ([one, two], _, false) => ::mrz::parse_td2(one, two),
-        _ => Err(MrzError::NotFound),
+    let mut repaired = repair(&layout, &mut lines);
+    let mut data = parse(&layout, &lines).map_err(|error| invalid(reason(&error)))?;
+    let number = numbers::verify(&layout, &mut lines, &data);
+    if number.is_repaired {
+        data = parse(&layout, &lines).map_err(|error| invalid(reason(&error)))?;
+        repaired.push(layout.number);
+    }
+    let national_numbers = numbers::national(&data);
+    let zone = Reading { layout, lines, data, today, repaired, short }.judge();
+    Ok(Scan { zone, likely_numbers: number.likely, unlikely_numbers: number.unlikely, national_numbers })
+}
+
+fn parse(layout: &Layout, lines: &[String]) -> Result<MrzData, MrzError> {
+    // States issue cards under codes that ICAO does not list, such as RP and ME. No check digit covers the code.
+    let as_card = |line: &str| match line.strip_prefix(|c: char| c.is_ascii_uppercase()) {
+        Some(rest) => format!("I{rest}"),
+        None => line.to_string(),
     };
-    let data = parsed.map_err(|error| invalid(reason(&error)))?;
-    Ok(Reading { layout, lines, data, today, repaired, short }.judge())
+    let mut data = match (lines, layout.width, layout.composite) {
+        ([one, two, three], ..) => ::mrz::parse_td1(&as_card(one), two, three),
+        ([one, two], 44, None) => ::mrz::parse_mrv_a(one, two),
+        ([one, two], 44, Some(_)) => ::mrz::parse_td3(one, two),
+        ([one, two], _, None) => ::mrz::parse_mrv_b(one, two),
+        ([one, two], _, Some(_)) => ::mrz::parse_td2(&as_card(one), two),
+        _ => Err(MrzError::NotFound),
+    }?;
+    data.document_type = lines[0].chars().take(1).chain(data.document_type.chars().skip(1)).collect();
+    Ok(data)
 }
 
 /// The lines, each of its full width, and whether the line of names was filled up.
@@ -305,6 +345,7 @@ impl Reading {
         let data = &self.data;
         let kind = match (data.document_type.as_bytes(), self.layout.lines) {
             ([b'V', ..], _) => DocumentKind::Visa,
+            ([b'R', ..], _) => DocumentKind::ResidencePermit,
             ([b'P', ..], _) | ([_, b'P'], 3) => DocumentKind::Passport,
             ([_, b'R'], _) => DocumentKind::ResidencePermit,
             ([b'I', ..], _) => DocumentKind::NationalId,
@@ -403,7 +444,8 @@ impl Reading {
             Some(false) if long => (CheckResult::Wrong, Some("the check digit of the long number does not fit".into())),
             fits => self.verdict((line, at + NUMBER_CHARS), self.part((line, at), NUMBER_CHARS), fits),
         };
-        let note = note([found, self.repaired((line, at + NUMBER_CHARS))]);
+        let repaired = self.repaired.contains(&(line, at)).then(|| "repaired by its check digit".to_string());
+        let note = note([found, repaired, self.repaired((line, at + NUMBER_CHARS))]);
         DocumentCheck { field: "document_number", value: number.to_string(), result, note }
     }
 
@@ -429,13 +471,18 @@ impl Reading {
         let written = self.part(place, DATE_CHARS);
         let (result, found) = self.verdict((line, at + DATE_CHARS), written, fits);
         let date = if field == "expiry" { expiry(written, self.today) } else { birth(written, self.today) };
+        // Some issuers write an impossible month or day for an unknown one. The check digit shows that it was read right.
+        let is_birth = field != "expiry" && result == CheckResult::Ok;
+        let date = date.or_else(|| birth(&format!("{}<<<<", written.get(..2).filter(|_| is_birth)?), self.today));
         let check = |value: String, result, found| DocumentCheck {
             field,
             value,
             result,
             note: note([found, self.repaired(place)]),
         };
-        if written.bytes().all(|byte| byte == b'<') {
+        let has_no_year =
+            written.starts_with("<<") || written.starts_with("XX") || ["000000", "999999"].contains(&written);
+        if written == "<<<<<<" || (has_no_year && result == CheckResult::Ok) {
             return (None, check(String::new(), CheckResult::Missing, Some("not stated".to_string())));
         }
         match date {
@@ -466,6 +513,19 @@ impl Reading {
 }
 
 impl Mrz {
+    /// The fields that may have been misread, so that finding nothing proves nothing. An unknown state is not among them:
+    /// the search then covers every state.
+    pub fn unverified(&self) -> impl Iterator<Item = &'static str> {
+        let is_unverified = |check: &&DocumentCheck| match (check.field, check.result) {
+            // No check digit covers the name, but a digit in it is a reader error.
+            ("name", CheckResult::Ok) => check.value.contains(|c: char| c.is_ascii_digit()),
+            (_, CheckResult::Ok) | ("sex" | "issuing_state" | "nationality", _) => false,
+            ("birth_date" | "expiry", CheckResult::Missing) => !check.value.is_empty(),
+            _ => true,
+        };
+        self.checks.iter().filter(is_unverified).map(|check| check.field)
+    }
+
     /// What an officer should know before anything else.
     pub fn warnings(&self) -> Vec<Warning> {
         let said = |check: &DocumentCheck| match check.result {
@@ -487,10 +547,11 @@ impl Mrz {
 /// Year, month and day of six signs; fillers are what is not known.
 fn parts(written: &str) -> Option<(u8, Option<u8>, Option<u8>)> {
     let part = |at: usize| match written.get(at..at + 2)? {
-        "<<" => Some(None),
+        "<<" | "XX" => Some(None),
+        "00" if at > 0 => Some(None),
         digits => digits.parse::<u8>().ok().filter(|_| digits.bytes().all(|b| b.is_ascii_digit())).map(Some),
     };
-    Some((part(0)??, part(2)?, part(4)?))
+    Some((part(0)??, part(2)?, part(2)?.and(part(4)?)))
 }
 
 /// The last such day that is not after `today`.

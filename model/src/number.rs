@@ -9,6 +9,7 @@
 use unicode_normalization::UnicodeNormalization;
 
 use crate::plate_state::PlateState;
+use crate::written;
 
 crate::coded! {
     /// The kinds of numbers that are found by exact key.
@@ -180,15 +181,12 @@ pub fn normalise_number(number: &str) -> String {
 /// A plate as questions take it: a state or country that is set apart from it by a colon, `MX:ABC1234` or `ABC1234:TX`,
 /// goes before the number as its code. It is left out where the number is too short to be met by its state.
 pub fn plate_with_state(text: &str) -> String {
-    let Some((first, last)) = text.split_once(':') else { return text.to_string() };
-    let (state, number) = match PlateState::named(first) {
-        Some(state) => (state, last),
-        None => match PlateState::named(last) {
-            Some(state) => (state, first),
-            None => return text.to_string(),
-        },
-    };
-    if is_long(&normalise_number(number)) { format!("{} {}", state.code(), number.trim()) } else { number.to_string() }
+    let plate = written::plate(text);
+    match plate.jurisdiction.as_deref().and_then(PlateState::named) {
+        Some(state) if is_long(&normalise_number(&plate.number)) => format!("{} {}", state.code(), plate.number),
+        None if plate.number.is_empty() || plate.reversed().is_some() => text.to_string(),
+        _ => plate.number,
+    }
 }
 
 /// A state at the beginning or end of a plate, set apart from it by a blank or sign, and the rest.

@@ -108,6 +108,11 @@ impl Policies {
         policy.map_or((Weighing::ALL, THRESHOLD_DEFAULT), |policy| (policy.weighing, policy.threshold))
     }
 
+    /// Whether no stored policy covers a list and purpose, so that the default policy applies.
+    pub fn is_default(&self, list: Option<&SourceList>, purpose: &Purpose) -> bool {
+        !self.policies.iter().any(|policy| policy.is_for(list, purpose))
+    }
+
     /// The searches that a question needs, so that each record is judged by one of them. A threshold that the question names
     /// itself holds for all records.
     pub fn passes(&self, purpose: &Purpose, asked: Option<Score>) -> Vec<Pass> {

@@ -175,6 +175,8 @@ crate::coded! {
         /// Its words say too little, whatever else agrees: it is not scored.
         4 "no-candidate" => NoCandidate,
         5 "not-in-force" => NotInForce,
+        /// The default policy shows it as a possible match.
+        6 "possible" => Possible,
     }
 }
 
@@ -206,7 +208,15 @@ pub struct Hit {
     pub wishes: Wishes,
 }
 
+/// The field of the evidence that says why a match is only possible.
+pub const DOUBT: &str = "doubt";
+
 impl Hit {
+    /// Whether this is a possible match, which is shown but refers nobody.
+    pub fn is_possible(&self) -> bool {
+        self.evidence.iter().any(|part| part.field == DOUBT)
+    }
+
     /// What a lookout on primary shows of itself to an officer who may not see its record (NoMissedLookout): what to do, its
     /// name, and how name, date of birth and numbers that he asked for meet it. Not its list, its reason, its countries, or
     /// numbers that it holds beside those asked for.
@@ -216,7 +226,7 @@ impl Hit {
         }
         let Self { id, version, name, score, action, mut evidence, overridden, document_state, .. } = self;
         evidence.retain(|part| match part.field.as_str() {
-            "name" | "birth_date" => true,
+            "name" | "birth_date" | DOUBT => true,
             number if NumberKind::from_code(number).is_some() => part.agreement > Score::default(),
             _ => false,
         });

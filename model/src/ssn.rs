@@ -70,7 +70,10 @@ pub fn shown(number: &str) -> String {
 /// A number of any document as it is shown where nothing says of what kind it is: one that is written as only numbers of social
 /// security are, by its last four digits.
 pub fn guarded(number: &str) -> String {
-    Ssn::read_grouped(number).map_or_else(|| number.to_string(), |ssn| ssn.masked())
+    let (bare, kind) = crate::written::document(number).map_or((number, None), |it| (it.number, it.kind));
+    let is_labelled = kind == Some(crate::lookout::DocumentKind::SocialSecurity);
+    let ssn = if is_labelled { Ssn::read(bare) } else { Ssn::read_grouped(bare) };
+    ssn.map_or_else(|| number.to_string(), |ssn| ssn.masked())
 }
 
 /// A text with every number in it that is written as only numbers of social security are shown by its last four digits.

@@ -241,6 +241,7 @@ pub enum Write {
     DeleteUnjudged(u64),
     PutPlacement(Applied),
     PutLevel(Level),
+    PutListSize(crate::calibration::ListSize),
     PutScale(Scale),
     PutAuditGroups(crate::audit::groups::AuditGroups),
     PutHeld(SlotId, Held),

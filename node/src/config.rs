@@ -123,6 +123,15 @@ pub struct Arguments {
     #[arg(long, value_name = "LEVEL", default_value_t = Level::NEWEST.0)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=i64::from(Level::NEWEST.0)))]
     pub feature_level: u16,
+    /// Milliseconds between a leader's heartbeats; use the same on all nodes
+    #[arg(long, value_name = "MS", default_value_t = Timings::default().heartbeat_ms)]
+    #[arg(value_parser = clap::value_parser!(u64).range(20..=300))]
+    pub heartbeat_ms: u64,
+    /// Shortest election timeout; the longest is half as much again. At least two heartbeats, and four round trips between voters.
+    /// Connecting to a peer may take five times as long, and at least 3 seconds
+    #[arg(long, value_name = "MS", default_value_t = Timings::default().election_min_ms)]
+    #[arg(value_parser = clap::value_parser!(u64).range(100..=30_000))]
+    pub election_timeout_ms: u64,
     /// Log entries of a group after which a snapshot is taken
     #[arg(long, default_value_t = Timings::default().snapshot_entries)]
     pub snapshot_entries: u64,
@@ -166,6 +175,9 @@ pub struct Arguments {
     /// Witnesses of the audit log, each with its URL, as lines `witness NAME KEY URL` of a C2SP tlog-policy; `portcullis witness` is one
     #[arg(long, value_name = "FILE")]
     pub witnesses: Option<PathBuf>,
+    /// The CAs that issue the certificates of https:// witnesses, PEM
+    #[arg(long, value_name = "FILE", default_value = "/etc/ssl/certs/ca-certificates.crt")]
+    pub witness_ca: PathBuf,
     /// Seconds between two cosignatures of the audit log
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     pub witness_every: u64,
@@ -309,6 +321,9 @@ impl Arguments {
         for (name, code) in [("region", &self.region), ("zone", &self.zone), ("port-code", &self.port_code)] {
             model::ids::check_code(name, code).map_err(|error| flag(name, error.reason))?;
         }
+        if self.election_timeout_ms < 2 * self.heartbeat_ms {
+            return Err(flag("election-timeout-ms", "must be at least twice --heartbeat-ms".into()));
+        }
         let dirs: BTreeSet<&PathBuf> = self.spool_dir.iter().chain([&self.data_dir]).collect();
         if !self.spool_dir.is_empty() && (self.spool_dir.len(), dirs.len()) != (2, 3) {
             return Err(flag("spool-dir", "give two directories, neither of them the other or --data-dir".into()));
@@ -337,7 +352,9 @@ impl Arguments {
             timings: Timings {
                 snapshot_entries: self.snapshot_entries.max(1),
                 keep_entries: self.keep_entries,
-                ..Timings::default()
+                heartbeat_ms: self.heartbeat_ms,
+                election_min_ms: self.election_timeout_ms,
+                election_max_ms: self.election_timeout_ms * 3 / 2,
             },
             searches: self.searches.unwrap_or_else(processors),
             capacity: Capacity::of(
@@ -368,7 +385,7 @@ fn is_object_identifier(text: &str) -> bool {
     text.contains('.') && text.split('.').all(is_arc)
 }
 
-fn is_loopback(address: &str) -> bool {
+pub(crate) fn is_loopback(address: &str) -> bool {
     let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
     host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
 }

@@ -360,6 +360,7 @@ impl Node {
             keepers: keepers.clone(),
         });
         tasks.spawn(api.clone().keep_looking_back(written).boxed());
+        tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_judging(node_caller).boxed());
         tasks.spawn(api.clone().keep_ending_sessions().boxed());
         if let Start::First { members, .. } = &config.start {
@@ -634,6 +635,8 @@ async fn serve(
     };
     let served = server
         .max_concurrent_streams(CONNECTION_REQUESTS_MAX)
+        // A client may cancel all its calls while this node stalls. By default 21 of those close the connection.
+        .http2_max_pending_accept_reset_streams(Some(CONNECTION_REQUESTS_MAX as usize))
         .initial_stream_window_size(1 << 20)
         .initial_connection_window_size(4 << 20)
         .http2_keepalive_interval(Some(Duration::from_secs(10)))

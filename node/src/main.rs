@@ -149,6 +149,7 @@ async fn run(arguments: Arguments, mut config: Config, journal: Journal) -> Resu
         journal,
         vault: arguments.backup_dir.clone().map(|dir| Arc::new(backup::Directory(dir)) as _),
         gauges: Some(Arc::new(SystemGauges { data_dir: arguments.data_dir.clone(), secured })),
+        open_network: Arc::new(channel::Web::trusting(&arguments.witness_ca)),
         ..Env::production((&arguments.data_dir, &arguments.spool_dir), arguments.storage_memory, network)?
     };
     let node = Node::start(config, env).await?;

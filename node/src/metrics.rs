@@ -54,6 +54,10 @@ pub struct Metrics {
     info: IntGaugeVec,
 }
 
+/// The outcomes that the alert `PortcullisQuestionsFail` counts.
+const ALERTED_OUTCOMES: [&str; 7] =
+    ["unavailable", "audit-unavailable", "island-closed", "outcome-unknown", "deadline", "busy", "internal"];
+
 impl Metrics {
     /// A registry with every metric.
     /// `searches` is how many questions search at a time.
@@ -104,6 +108,11 @@ impl Metrics {
         metrics.registry.register(Box::new(metrics.seconds.clone()))?;
         metrics.registry.register(Box::new(metrics.overridden.clone()))?;
         metrics.registry.register(Box::new(metrics.ready.clone()))?;
+        // A rate cannot see the first increase of a series that starts above zero.
+        for outcome in ALERTED_OUTCOMES {
+            metrics.calls.with_label_values(&["inspect", outcome]);
+            metrics.calls.with_label_values(&["screen", outcome]);
+        }
         Ok(metrics)
     }
 

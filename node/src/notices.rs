@@ -54,7 +54,7 @@ pub fn lost(registry: &Registry) -> Result<IntCounter, prometheus::Error> {
 
 /// Those of an answer's hits whose owners wish to hear of it. Of an island's they hear when it is judged.
 pub fn wished(admitted: &Admitted, hits: &[Hit], at_the_lane: bool) -> Vec<Met> {
-    let wished = hits.iter().filter(|hit| hit.wishes.hold_of(at_the_lane) && !admitted.on_island);
+    let wished = hits.iter().filter(|hit| hit.wishes.hold_of(at_the_lane) && !hit.is_possible() && !admitted.on_island);
     let met = |hit: &Hit| Met {
         dataset: DATASET,
         id: hit.id,
@@ -114,7 +114,9 @@ fn owner(groups: &Groups, by: &UserId, met: &Met) -> Result<Option<GroupId>, Gro
     let routing = groups.routing()?;
     let share = routing.holder(met.id.slot())?;
     let (group, record) = (share.id(), share.read(|state| state.record(met.dataset, met.id))?);
-    let is_news = |record: &StoredRecord| record.header.created.by != *by || met.kind == NoticeKind::MetBefore;
+    let is_news = |record: &StoredRecord| {
+        record.header.created.by != *by || matches!(met.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete)
+    };
     Ok(record.filter(is_news).map(|_| group))
 }
 

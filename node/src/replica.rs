@@ -27,7 +27,7 @@ use raft::group::Group;
 use raft::machine::State;
 use raft::routing::Share;
 use raft::storage;
-use search::{Compartments, Explained, IndexError, Met, PreparedQuery, Tables, Views, explain};
+use search::{Compartments, Explained, IndexError, Met, Tables, Views};
 use tokio::time::Instant;
 
 use crate::env::Work;
@@ -119,6 +119,12 @@ impl Replica {
     /// How many log entries are applied and not indexed.
     pub fn behind(&self) -> u64 {
         self.0.group.machine().progress().borrow().applied.saturating_sub(self.covered())
+    }
+
+    /// How many lookouts its index has, without those of level 4.
+    pub fn lookouts(&self) -> u64 {
+        let [(_, open), _] = self.0.index.views().counts();
+        open
     }
 
     /// Sets the gauges of the index. It is not left to the indexer: one that hangs or fails would say for ever that it lacks nothing.
@@ -241,9 +247,9 @@ impl Replica {
                 Ok(opened) => opened,
                 Err(error) => return Ok(Err(error)),
             };
-            let source = record.header.source.as_ref();
-            let (query, weighing) = question.beside(source.map(|source| &source.list));
-            let prepared = PreparedQuery::new(&query, &self.0.judge.tables);
+            let list = record.header.source.as_ref().map(|source| &source.list);
+            let (threshold, explained) =
+                question.explain(list, (&opened.lookout, &opened.prepared), &self.0.judge.tables);
             Ok(Ok(RecordExplained {
                 group: share.id(),
                 version: record.header.version,
@@ -251,14 +257,8 @@ impl Replica {
                 in_force: record.header.state == RecordState::Active,
                 indexed,
                 applied,
-                threshold: query.threshold,
-                explained: explain(
-                    &query,
-                    &prepared,
-                    (&opened.lookout, &opened.prepared),
-                    weighing,
-                    &self.0.judge.tables,
-                ),
+                threshold,
+                explained,
             }))
         })?
     }

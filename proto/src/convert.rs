@@ -12,6 +12,7 @@ use model::lookout::{
     RegistrationKind, Sex, SubjectKind,
 };
 use model::overrides::{Override, expiry_from};
+use model::written;
 
 use model::policy::{Policies, Policy, Weighing};
 use model::screen::Score;
@@ -151,13 +152,26 @@ fn documents_from(documents: Vec<v1::Document>) -> Result<Vec<Document>, Invalid
         let kind = coded!(DocumentKind, format!("documents[{at}].kind"), document.kind)?;
         let state = optional(document.state);
         let state = state.map(|state| coded!(DocumentState, format!("documents[{at}].state"), state)).transpose()?;
-        Ok(Document { kind, number: document.number, country: optional(document.country), state })
+        let country = optional(document.country);
+        // Queries are parsed this way, and would miss a number stored with its kind or country in it.
+        Ok(match written::document(&document.number) {
+            Ok(parsed) if parsed.number != document.number.trim() => Document {
+                kind,
+                number: parsed.number.to_string(),
+                country: country.or(parsed.country.map(str::to_string)),
+                state: state.or(parsed.state),
+            },
+            _ => Document { kind, number: document.number, country, state },
+        })
     };
     documents.into_iter().enumerate().map(document).collect()
 }
 
 fn plates_from(plates: Vec<v1::Plate>) -> Vec<Plate> {
-    let plate = |plate: v1::Plate| Plate { number: plate.number, jurisdiction: optional(plate.jurisdiction) };
+    let plate = |plate: v1::Plate| match (written::plate(&plate.number), optional(plate.jurisdiction)) {
+        (parsed, None) if parsed.jurisdiction.is_some() => parsed,
+        (_, jurisdiction) => Plate { number: plate.number, jurisdiction },
+    };
     plates.into_iter().map(plate).collect()
 }
 
@@ -331,7 +345,7 @@ pub fn override_from(message: &v1::RecordOverrideRequest) -> Result<Override, In
         name: name.trim().to_string(),
         nationality,
         birth_date,
-        documents: documents.iter().map(|number| number.trim().to_string()).collect(),
+        documents: documents.iter().map(|number| model::written::number_in(number).trim().to_string()).collect(),
         reason: reason.trim().to_string(),
         expires: expiry_from(expires)?,
     };
@@ -347,6 +361,14 @@ pub fn warnings_to(warnings: Vec<Warning>) -> Vec<v1::Warning> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_number_is_stored_without_its_kind_country_or_jurisdiction() {
+        let documents = documents_from(lookout(&[("passport", "passport:P1234567:RUS")]).documents).unwrap();
+        assert_eq!((documents[0].number.as_str(), documents[0].country.as_deref()), ("P1234567", Some("RUS")));
+        let plates = plates_from(vec![v1::Plate { number: "TX:ABC1234".into(), ..Default::default() }]);
+        assert_eq!(plates, [Plate { number: "ABC1234".into(), jurisdiction: Some("TX".into()) }]);
+    }
 
     fn lookout(numbers: &[(&str, &str)]) -> v1::Lookout {
         let document = |(kind, number): &(&str, &str)| v1::Document {

@@ -1,6 +1,5 @@
-//! All groups of a node look at their timers together. openraft ticks five times a heartbeat, each group at a moment of
-//! its own, and being woken costs an idle node more than what it then does: on one beat it is woken as often for many groups
-//! as for one.
+//! All groups of a node check their timers together. Waking costs an idle node more than what it then does, so timers
+//! are rounded up to a common beat.
 
 use std::future::Future;
 use std::time::Duration;
@@ -24,7 +23,7 @@ pub(crate) struct Beat {
 }
 
 impl Beat {
-    /// From now on, as often as openraft ticks (see its `Config::heartbeat_interval`).
+    /// From now on, about five times per heartbeat.
     pub fn of(heartbeat_ms: u64) -> Self {
         Self { first: TokioInstant::now(), period: Duration::from_millis((heartbeat_ms * 13 / 64).max(1)) }
     }

@@ -20,7 +20,7 @@ use crate::group::Group;
 use crate::log_store::{LogStore, Logs};
 use crate::machine::Machine;
 use crate::metrics::{GroupMetrics, LogMetrics};
-use crate::network::{GroupNetworks, Router};
+use crate::network::{CONNECT_TIMEOUT, GroupNetworks, Router};
 use crate::routing::Routing;
 use crate::storage::{Engine, StorageError};
 use crate::types::{Member, Raft};
@@ -74,7 +74,7 @@ const SNAPSHOT_DEADLINE: Duration = Duration::from_secs(600);
 /// Entries that are purged at once at least.
 const PURGED_AT_ONCE: u64 = 256;
 /// How long peers may take to say what they know of a node that starts.
-const WITNESS_DEADLINE: Duration = Duration::from_millis(500);
+const WITNESS_DEADLINE: Duration = Duration::from_millis(750);
 
 /// The replicas of a node; clones share them.
 #[derive(Clone)]
@@ -122,6 +122,8 @@ impl Groups {
             ..openraft::Config::default()
         };
         let config = Arc::new(config.validate().map_err(|error| StartError::Timings(error.to_string()))?);
+        let router =
+            router.with_connect_timeout(CONNECT_TIMEOUT.max(Duration::from_millis(timings.election_min_ms) * 5));
         let logs = Logs::start(engine.log()?, log_metrics);
         let places = ids.iter().copied().chain((0..RECORDS_GROUPS_MAX).map(GroupId::Records));
         let places = places.chain((1..AUDIT_GROUPS_MAX).map(GroupId::Audit));

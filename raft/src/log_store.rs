@@ -273,7 +273,8 @@ impl RaftLogReader<Config> for LogStore {
     where
         RB: RangeBounds<u64> + Clone + Debug + OptionalSend,
     {
-        // Read piece by piece: after a long absence the whole range would not fit in memory.
+        // openraft collects this stream. A range is one advance of the commit index, and so is bounded by what was in
+        // flight; the long replay after a restart goes by `read_committed`, in small chunks.
         let (from, to) = Self::bounds(&range);
         let log = self.clone();
         let start = (log, from, Vec::new().into_iter());
@@ -344,7 +345,7 @@ impl RaftLogStorage<Config> for LogStore {
     }
 
     async fn save_committed(&mut self, committed: Option<LogId>) -> Result<(), io::Error> {
-        // Not synced: it only saves work after a restart, and whatever it says was committed.
+        // Not synced: it only bounds the work after a restart, and whatever it says was committed.
         let Some(committed) = committed else { return Ok(()) };
         let stored = codec::encode(&StoredLogId::from(committed)).map_err(io::Error::other)?;
         self.write(vec![Op::Put(keys::committed(self.group), stored)])

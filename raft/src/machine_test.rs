@@ -214,6 +214,11 @@ async fn messages_that_nobody_wants_now_are_in_the_way_of_no_others() {
     let others = [all[2].clone(), all[4].clone(), all[5].clone()];
     assert_eq!((read(9, 7), read(1, 7)), (others.to_vec(), others[..1].to_vec()));
     assert_eq!((read(9, 6), read(2, 6)), (all.to_vec(), all[..2].to_vec()));
+    // In a backlog each batch starts after the lane served last, so high slots get their turn.
+    let after = |at: usize, limit| {
+        machine.read(|state| state.outbox_after(Some(all[at].lane), limit, |_| true)).expect("reads")
+    };
+    assert_eq!((after(0, 2), after(4, 9)), (all[2..4].to_vec(), [&all[5..], &all[..5]].concat()));
 }
 
 #[tokio::test]

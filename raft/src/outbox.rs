@@ -36,6 +36,7 @@ pub async fn deliver(groups: Groups, group: Group, stopping: CancellationToken, 
     let mut under_way: BTreeSet<GroupId> = BTreeSet::new();
     // All that was left when it was looked at last is being delivered: the next look waits for an end of it, or a pause.
     let mut all_under_way = false;
+    let mut served = None;
     loop {
         tokio::select! {
             biased;
@@ -55,7 +56,7 @@ pub async fn deliver(groups: Groups, group: Group, stopping: CancellationToken, 
             all_under_way = false;
             continue;
         }
-        match waiting(&groups, &group, &under_way) {
+        match waiting(&groups, &group, &under_way, &mut served) {
             Ok(batches) => {
                 all_under_way = batches.is_empty() && !under_way.is_empty();
                 for (to, messages) in batches {
@@ -69,10 +70,12 @@ pub async fn deliver(groups: Groups, group: Group, stopping: CancellationToken, 
 }
 
 /// The oldest messages of the outbox by the groups that take them, without those that are being delivered to.
+/// In a backlog, `served` is the last lane that had its turn.
 fn waiting(
     groups: &Groups,
     group: &Group,
     under_way: &BTreeSet<GroupId>,
+    served: &mut Option<Lane>,
 ) -> Result<BTreeMap<GroupId, Vec<Posted>>, GroupError> {
     // That the directory cannot be read is told by its group.
     let routing = OnceCell::new();
@@ -82,7 +85,8 @@ fn waiting(
     };
     // One that does not answer may have any number of them.
     let wanted = |lane| owner(lane).is_some_and(|to| !under_way.contains(&to));
-    let messages = group.read(|state| state.outbox(OUTBOX_BATCH_MAX, wanted))?;
+    let messages = group.read(|state| state.outbox_after(*served, OUTBOX_BATCH_MAX, wanted))?;
+    let (is_backlog, mut last) = (messages.len() == OUTBOX_BATCH_MAX, None);
     let mut by_group: BTreeMap<GroupId, (usize, Vec<Posted>)> = BTreeMap::new();
     let mut full: BTreeSet<Lane> = BTreeSet::new();
     for posted in messages {
@@ -94,10 +98,18 @@ fn waiting(
             // After a message that did not fit the next one of its lane would leave a gap.
         } else if batch.is_empty() || *size + bytes < COMMAND_BYTES_MAX / 2 {
             *size += bytes;
+            if full.is_empty() {
+                last = Some(posted.lane);
+            }
             batch.push(posted);
         } else {
             full.insert(posted.lane);
         }
+    }
+    if is_backlog || !full.is_empty() {
+        *served = last;
+    } else if under_way.is_empty() {
+        *served = None;
     }
     Ok(by_group.into_iter().map(|(to, (_, messages))| (to, messages)).collect())
 }

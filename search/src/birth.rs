@@ -21,7 +21,7 @@ const fn verdict(agreement: u32, gain: i32, note: &'static str) -> Verdict {
 
 /// The most that a date can gain.
 pub const GAIN_MAX: i32 = 1_000;
-const CONFLICT: Verdict = verdict(0, -490, "dates of birth differ");
+pub(crate) const CONFLICT: Verdict = verdict(0, -490, "dates of birth differ");
 
 /// The verdict on the record's date that agrees best, with that date.
 pub fn best(asked: BirthDate, held: &[BirthDate]) -> Option<(BirthDate, Verdict)> {
@@ -113,7 +113,7 @@ fn one_digit(a: PartialDate, b: PartialDate) -> bool {
 }
 
 /// Month and day, unless they only stand for 'not known'.
-fn day(date: PartialDate) -> Option<(u8, u8)> {
+pub(crate) fn day(date: PartialDate) -> Option<(u8, u8)> {
     date.month().zip(date.day()).filter(|known| *known != (1, 1))
 }
 

@@ -142,11 +142,16 @@ impl PreparedQuery {
     /// The highest score that a record may have in which the words of a reading find this, by what its dates of birth add or
     /// take; `None` where it is not scored.
     pub(crate) fn admits(&self, reading: &Reading, found: &[Found], held: Held, date: Option<i32>) -> Option<Score> {
+        let is_same = |(word, found): (&Word, &Found)| {
+            word.kind != Kind::Single || !word.asked.token.carries || (found.bits > 0 && found.cost == 0)
+        };
+        let date = date.filter(|gain| *gain >= 0 || !(self.namesakes && reading.words.iter().zip(found).all(is_same)));
         self.admits_name(bound::most(reading, found, held, date.is_some_and(|gain| gain < 0)), date)
     }
 
     /// The same of a record with a name of which the question may be such a copy.
     pub(crate) fn admits_copy(&self, slip: Slip, date: Option<i32>) -> Option<Score> {
+        let date = date.filter(|gain| *gain >= 0 || !(self.namesakes && slip == Slip::None));
         self.admits_name(self.copy_most(slip), date).filter(|_| date.is_none_or(|gain| gain >= 0))
     }
 

@@ -48,7 +48,8 @@ pub type Variant = (u32, u16);
 impl Learned {
     /// The tables that the crate carries.
     pub fn standard() -> Self {
-        let channels = Script::LEARNED.into_iter().map(|script| (script, Channel::new(script, CHANNEL))).collect();
+        let channels =
+            Script::LEARNED.into_iter().map(|script| (script, Channel::new(script, section(script)))).collect();
         let (frequency, letters) = (costs(FREQUENCY).collect(), costs(LETTERS).collect());
         Self { frequency, letters, variants: variants(), channels }
     }
@@ -97,6 +98,13 @@ impl Learned {
     pub fn channel(&self, script: Script) -> Option<&Channel> {
         self.channels.get(&script)
     }
+}
+
+/// The rows of one script, which stand together. Scanning all rows for each script slows the start of a node.
+fn section(script: Script) -> &'static str {
+    let mark = format!("\n{} ", script.code());
+    let rest = &CHANNEL[CHANNEL.find(&mark).map_or(CHANNEL.len(), |at| at + 1)..];
+    &rest[..rest.split_inclusive('\n').take_while(|row| row.starts_with(script.code())).map(str::len).sum()]
 }
 
 /// The rows `key cost` of a file.

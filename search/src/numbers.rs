@@ -50,7 +50,8 @@ fn held(kind: NumberKind, lookout: &Lookout) -> Vec<Held<'_>> {
         NumberKind::Plate => lookout
             .plates
             .iter()
-            .map(|it| Held { text: Cow::Borrowed(&it.number), number: it.comparable(), state: None })
+            .flat_map(|it| std::iter::once(it.clone()).chain(it.reversed()))
+            .map(|it| Held { number: it.comparable(), text: Cow::Owned(it.number), state: None })
             .collect(),
         NumberKind::Registration => lookout
             .registrations

@@ -3,22 +3,28 @@
 //! Assumes one version of the tables for all that is compared.
 
 use model::date::BirthDate;
-use model::lookout::{Lookout, Name, NameKind};
+use model::lookout::{Lookout, Name, NameKind, SubjectKind};
 use model::number::{Number, NumberKey};
 use model::screen::Query;
 
 use crate::compounds;
 use crate::copy::{Letters, Originals, Print};
 use crate::normalise::{TOKENS_MAX, Token, letters, normalise, readings};
-use crate::score;
-use crate::tables::Tables;
+use crate::tables::{Class, Tables};
 use crate::words::{Kind, Reading};
+use crate::{rewrite, score};
 
 /// A question, ready to be compared with records.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PreparedQuery {
     /// The ways in which the name is read; none without a name.
     pub(crate) readings: Vec<Reading>,
+    /// The letters of the name, and of its further spellings as a person's.
+    pub(crate) written: Vec<String>,
+    /// How many of the readings, from the first, apply to people too.
+    pub(crate) personal: usize,
+    /// Whether a record with the very name is a candidate whatever its birth date.
+    pub(crate) namesakes: bool,
     /// Of a name in Latin letters.
     pub(crate) originals: Option<Originals>,
     /// See [`rarity`].
@@ -35,25 +41,59 @@ pub struct PreparedQuery {
 impl PreparedQuery {
     /// Prepares a question.
     pub fn new(query: &Query, tables: &Tables) -> Self {
-        let read = query.name.as_deref().map(|name| readings(name, tables)).unwrap_or_default();
-        let read = read.into_iter().filter(|tokens| !tokens.is_empty());
+        let name = query.name.as_deref().unwrap_or_default();
+        let (mut read, of_person) = (readings(name, tables), rewrite::of_person(name));
+        read.retain(|tokens| !tokens.is_empty());
+        add_readings(&mut read, &of_person, tables);
+        let personal = read.len();
+        let without_titles = |tokens: &Vec<Token>| -> String {
+            tokens.iter().filter(|token| token.class != Class::Title).map(|token| &*token.text).collect()
+        };
+        let spellings = query.name.iter().chain(&of_person).map(|name| written_words(name).concat());
+        let written = spellings.chain(read.iter().map(without_titles)).collect();
+        add_readings(&mut read, &rewrite::of_thing(name, tables), tables);
         let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
         let number_keys = numbers.iter().flat_map(Number::keys).collect();
-        let readings: Vec<Reading> = read.map(|tokens| Reading::new(tokens, tables)).collect();
-        let is_strange = readings
+        let readings: Vec<Reading> = read.into_iter().map(|tokens| Reading::new(tokens, tables)).collect();
+        let is_strange = readings[..personal]
             .iter()
             .flat_map(|reading| &reading.words)
             .any(|word| word.kind == Kind::Single && word.asked.strange);
-        let originals = query.name.as_deref().and_then(letters).map(|letters| Originals::of(letters, is_strange));
+        // An airline joins any number of given names, which only the letters can match.
+        let is_airline = name.contains('/') && name.split_whitespace().count() <= 2;
+        let spelt = of_person.first().filter(|_| is_airline).or(query.name.as_ref());
+        let originals = spelt.and_then(|name| letters(name)).map(|letters| Originals::of(letters, is_strange));
         let (enough, country_most) = (score::enough(query.threshold, originals.is_some()), score::country_most(query));
         let (rarity, birth_date) = (readings.first().map_or(0, |reading| rarity(&reading.tokens)), query.birth_date);
-        Self { enough, country_most, birth_date, readings, originals, rarity, numbers, number_keys }
+        Self {
+            enough,
+            country_most,
+            birth_date,
+            readings,
+            personal,
+            namesakes: false,
+            written,
+            originals,
+            rarity,
+            numbers,
+            number_keys,
+        }
+    }
+
+    /// The same query, which also finds records with the very name and another birth date; see [`crate::grade`].
+    pub fn with_namesakes(self) -> Self {
+        Self { namesakes: true, ..self }
     }
 
     /// The keys of the numbers asked for: whoever has one of them is scored. At most `number::KEYS_MAX` a number.
     pub fn number_keys(&self) -> &[NumberKey] {
         &self.number_keys
     }
+}
+
+/// The words of a name in lower case, otherwise as written.
+pub(crate) fn written_words(name: &str) -> Vec<String> {
+    name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
 /// A name of a record, ready to be compared.
@@ -90,7 +130,14 @@ impl PreparedRecord {
                 names.push(PreparedName { tokens, family, letters, kind: name.kind, name: at as u16, original });
             };
             let (tokens, family) = full_tokens(name, tables);
+            let mut read = vec![tokens.to_vec()];
             add(tokens, family, false);
+            let others = match lookout.subject {
+                SubjectKind::Person => rewrite::of_person(&name.full),
+                _ => rewrite::of_thing(&name.full, tables),
+            };
+            add_readings(&mut read, &others, tables);
+            read.into_iter().skip(1).for_each(|tokens| add(tokens.into(), 0, false));
             for original in name.original.iter().flat_map(|original| readings(original, tables)) {
                 add(original.into(), 0, true);
             }
@@ -117,6 +164,15 @@ impl PreparedRecord {
         words.sort_by(|a, b| a.text.cmp(&b.text));
         words.dedup_by(|a, b| a.text == b.text);
         words
+    }
+}
+
+/// Adds the spellings that read differently from all before.
+fn add_readings(read: &mut Vec<Vec<Token>>, spellings: &[String], tables: &Tables) {
+    for tokens in spellings.iter().map(|name| normalise(name, tables)) {
+        if !tokens.is_empty() && !read.contains(&tokens) {
+            read.push(tokens);
+        }
     }
 }
 

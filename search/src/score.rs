@@ -326,7 +326,8 @@ impl<'a> Scorer<'a> {
             |name: &PreparedName| Some(self.prepared.originals.as_ref()?.letters.in_common(name.letters.as_ref()?));
         let in_common = record.names.iter().filter(|name| counts(name)).filter_map(in_common).max();
         let is_person = lookout.subject == SubjectKind::Person;
-        for (at, (reading, known)) in self.prepared.readings.iter().zip(&mut self.known).enumerate() {
+        let readings = self.prepared.readings.iter().take(if is_person { self.prepared.personal } else { usize::MAX });
+        for (at, (reading, known)) in readings.zip(&mut self.known).enumerate() {
             for (prepared, name) in record.names.iter().enumerate().filter(|(_, name)| counts(name)) {
                 let (alignment, weak) = (align(reading, name, known, self.tables), name.kind == NameKind::WeakAlias);
                 let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, is_person, conflict));

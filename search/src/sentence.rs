@@ -1,7 +1,7 @@
 //! The evidence of a hit in one sentence, read in two seconds: numbers first, then the name, the date of birth and the
 //! nationality. Pure: it says what the evidence says and nothing else.
 
-use model::screen::{Evidence, Score, WordHow, WordMet};
+use model::screen::{DOUBT, Evidence, Score, WordHow, WordMet};
 
 /// Characters of a sentence at most.
 pub const SENTENCE_CHARS_MAX: usize = 120;
@@ -43,6 +43,7 @@ fn clauses(evidence: &[Evidence], detail: Detail) -> Vec<String> {
     let of = |field: &'static str| evidence.iter().filter(move |part| part.field == field);
     let (met, others): (Vec<_>, Vec<_>) =
         evidence.iter().filter(number).partition(|part| part.agreement > Score::default());
+    clauses.extend(of(DOUBT).map(|part| format!("only possible ({})", part.note)));
     clauses.extend(met.into_iter().map(number_clause));
     of("name").for_each(|part| name_clauses(part, detail, &mut clauses));
     clauses.extend(of("birth_date").map(|part| birth_clause(&part.note)));

@@ -19,6 +19,8 @@ const PARTICLES: &str = include_str!("../data/particles.txt");
 const LEGAL_FORMS: &str = include_str!("../data/legal_forms.txt");
 const LEGAL_PHRASES: &str = include_str!("../data/legal_phrases.txt");
 const BUSINESS: &str = include_str!("../data/business.txt");
+const ABBREVIATIONS: &str = include_str!("../data/abbreviations.txt");
+const GENERIC: &str = include_str!("../data/generic.txt");
 const FIRMS: &str = include_str!("../data/firms.txt");
 
 /// Hundredths of a bit that words say which name nobody; a word of firms of which it is not known otherwise.
@@ -78,13 +80,15 @@ pub struct Tables {
     business: FxHashMap<&'static str, &'static str>,
     firms: FxHashMap<&'static str, u16>,
     dropped: BTreeSet<&'static str>,
+    abbreviations: FxHashMap<&'static str, &'static str>,
+    generic: BTreeSet<&'static str>,
     pub(crate) schemes: Schemes,
     learned: Learned,
 }
 
 impl Tables {
     /// Raised with every change of the tables or of how names become keys: an index of another version is rebuilt.
-    pub const VERSION: u32 = 12;
+    pub const VERSION: u32 = 13;
 
     /// The tables that the crate carries.
     pub fn standard() -> Self {
@@ -101,6 +105,11 @@ impl Tables {
             business: FxHashMap::default(),
             firms: FxHashMap::default(),
             dropped: BTreeSet::new(),
+            abbreviations: rows(ABBREVIATIONS)
+                .flat_map(str::split_whitespace)
+                .filter_map(|pair| pair.split_once('='))
+                .collect(),
+            generic: rows(GENERIC).flat_map(str::split_whitespace).collect(),
             schemes: Schemes::standard(),
             learned: Learned::default(),
         };
@@ -253,6 +262,17 @@ impl Tables {
     /// What a word of firms that stands in several languages or forms is written as here.
     pub fn business(&self, text: &str) -> Option<&'static str> {
         self.business.get(text).copied()
+    }
+
+    /// The word that an abbreviation in a firm's name stands for.
+    pub(crate) fn expanded(&self, text: &str) -> Option<&'static str> {
+        self.abbreviations.get(text).copied()
+    }
+
+    /// Whether a word names a trade or a place, and so does not tell two firms apart.
+    pub(crate) fn is_generic(&self, text: &str) -> bool {
+        let is_listed = |text: &str| self.generic.contains(text) || self.firms.contains_key(text);
+        is_listed(text) || ["s", "es"].iter().any(|plural| text.strip_suffix(plural).is_some_and(is_listed))
     }
 
     /// Whether a token is a title that is never part of a name.

@@ -79,7 +79,7 @@ fn shown(case: &Case<'_>) -> Findings {
     for (number, operation) in case.operations.iter().enumerate() {
         for (_, answer) in operation.screenings() {
             let Some(event) = case.evidence.of_screen(&answer) else { continue };
-            for hit in &answer.hits {
+            for hit in answer.hits.iter().chain(&answer.possible) {
                 let id = hit.id.parse::<RecordId>().unwrap_or_default();
                 // What nobody made is another oracle's.
                 let Some(seen) = case.seen.versions.get(&(id, hit.version)) else { continue };

@@ -40,7 +40,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 fn records(operation: &Operation) -> Vec<&str> {
     match operation.answer() {
         Some(Answer::Record(record)) => vec![&record.id],
-        Some(Answer::Screened(answer)) => answer.hits.iter().map(|hit| hit.id.as_str()).collect(),
+        Some(Answer::Screened(answer)) => {
+            answer.hits.iter().chain(&answer.possible).map(|hit| hit.id.as_str()).collect()
+        }
         Some(Answer::Listed(answer)) => answer.lookouts.iter().map(|record| record.id.as_str()).collect(),
         Some(Answer::Versions(answer)) => answer.versions.iter().map(|record| record.id.as_str()).collect(),
         _ => Vec::new(),

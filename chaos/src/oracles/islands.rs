@@ -11,7 +11,7 @@ use search::{PreparedQuery, PreparedRecord, Scorer};
 
 use super::deadlines::is_on_primary;
 use super::evidence::Event;
-use super::no_missed_lookout::{query, weighed};
+use super::no_missed_lookout::{is_default_hit, query, weighed};
 use super::{Case, Findings};
 use crate::history::{Call, Operation};
 use crate::host::tables;
@@ -118,12 +118,18 @@ fn missed(case: &Case<'_>, operation: &Operation, event: &Event) -> BTreeMap<(Re
             continue;
         };
         let record = PreparedRecord::new(lookout, &tables);
-        let (weighing, threshold) = policies.hold(header.source.as_ref().map(|source| &source.list), &purpose);
+        let list = header.source.as_ref().map(|source| &source.list);
+        let (weighing, threshold) = policies.hold(list, &purpose);
         let meets = |message: &client::v1::ScreenRequest| {
             let Some(query) = query(message).map(|query| weighed(&query, weighing)) else { return false };
-            let score =
-                Scorer::new(&query, &PreparedQuery::new(&query, &tables), &tables).score(lookout, &record).score;
-            score >= message.threshold.map_or(threshold, Score::from_fraction) && score != Score::default()
+            let prepared = PreparedQuery::new(&query, &tables);
+            let scored = Scorer::new(&query, &prepared, &tables).score(lookout, &record);
+            match message.threshold {
+                None if policies.is_default(list, &purpose) => {
+                    is_default_hit(&prepared, (lookout, &record), &scored, &tables)
+                }
+                asked => scored.score >= asked.map_or(threshold, Score::from_fraction).max(threshold),
+            }
         };
         if asked.iter().any(|(message, _)| meets(message)) {
             // Of a group that the answer was without, and said so, what came and went is not looked for.

@@ -16,6 +16,7 @@ use model::policy::{Policies, Weighing};
 use model::record::RecordState;
 use model::screen::{Query, Score, THRESHOLD_DEFAULT};
 use prost::Message;
+use search::grade::{Grade, Grader, Issued};
 use search::{PreparedQuery, PreparedRecord, Scorer, Tables};
 
 use super::deadlines::is_on_primary;
@@ -34,6 +35,8 @@ struct Expected<'a> {
     labels: &'a Labels,
     hit: Option<Match>,
     meant: bool,
+    /// Whether a lane shows it to an officer who may not see its record.
+    for_every_lane: bool,
 }
 
 /// A version of a record, ready to be compared.
@@ -51,8 +54,8 @@ struct Version<'a> {
 
 /// What versions score for a question by what of it is weighed, each at its place. Many ask the same.
 type Scores = BTreeMap<(Vec<u8>, Weighing), Vec<Option<Scored>>>;
-/// A score, and what is reported of the document that matched.
-type Scored = (Score, Option<DocumentState>);
+/// A score, what is reported of the document that matched, and whether the default policy makes it a hit.
+type Scored = (Score, Option<DocumentState>, bool);
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
@@ -164,9 +167,12 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             for (id, version, threshold) in versions {
                 let Some((lookout, _)) = version.content else { continue };
                 let meant = threshold <= THRESHOLD_DEFAULT && is_meant(message, lookout);
-                let threshold = message.threshold.map_or(threshold, Score::from_fraction);
-                let (score, reported) = known[version.at].unwrap_or_default();
-                let hit = (score >= threshold && score != Score::default()).then(|| {
+                let (score, reported, by_default) = known[version.at].unwrap_or_default();
+                let is_hit = match message.threshold {
+                    None if policies.is_default(version.list.as_ref(), &purpose) => by_default,
+                    asked => score >= asked.map_or(threshold, Score::from_fraction) && score != Score::default(),
+                };
+                let hit = is_hit.then(|| {
                     let causes = match overrides.applying(case, event, (id, lookout), &query) {
                         Some(_) => Vec::new(),
                         None => reported.map(DocumentState::code).into_iter().chain([lookout.action.code()]).collect(),
@@ -174,7 +180,10 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                     Match { id, version: version.number, score: score.parts(), causes }
                 });
                 if meant || hit.is_some() {
-                    all.insert(id, Expected { labels: &version.labels, hit, meant });
+                    all.insert(
+                        id,
+                        Expected { labels: &version.labels, hit, meant, for_every_lane: score >= threshold },
+                    );
                 }
             }
         }
@@ -189,7 +198,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
         let got: Vec<(RecordId, u64, u32)> = answer.hits.iter().map(told).collect();
         let compare = |seen: &dyn Fn(&Labels) -> bool| -> Vec<String> {
             let mut wrong = Vec::new();
-            let seen = || all.iter().filter(|(_, it)| seen(it.labels));
+            let seen = || all.iter().filter(|(_, it)| (at_the_lane && it.for_every_lane) || seen(it.labels));
             let matches: Vec<&Match> = seen().flat_map(|(_, it)| &it.hit).collect();
             let full = matches.len() > query.limit;
             if answer.more_hits != full {
@@ -208,9 +217,11 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             wrong
         };
         // Whoever sees all; else as in a world without what is hidden from the caller, by something that he was let in on.
-        let all_of_it = !case.run.world.gated || at_the_lane;
+        let all_of_it = !case.run.world.gated || (at_the_lane && message.threshold.is_none());
         let wrong = if all_of_it {
             compare(&|_| true)
+        } else if event.is_decided_alone() {
+            compare(&|_| false)
         } else {
             let sights = sights(case, operation);
             let of_each = sights.iter().map(|grants| compare(&|labels| visible(grants, labels)));
@@ -237,9 +248,22 @@ fn score<'a>(
     let prepared = PreparedQuery::new(query, tables);
     let mut scorer = Scorer::new(query, &prepared, tables);
     for version in fresh.into_values() {
-        let scored = version.content.as_ref().map(|(lookout, record)| scorer.score(lookout, record));
-        known[version.at] = scored.map(|scored| (scored.score, scored.document_state));
+        known[version.at] = version.content.as_ref().map(|(lookout, record)| {
+            let scored = scorer.score(lookout, record);
+            (scored.score, scored.document_state, is_default_hit(&prepared, (lookout, record), &scored, tables))
+        });
     }
+}
+
+/// Whether the default policy makes a record a hit. Simulated lists are short, and queries name no issuer.
+pub(super) fn is_default_hit(
+    prepared: &PreparedQuery,
+    (lookout, record): (&Lookout, &PreparedRecord),
+    scored: &search::Scored,
+    tables: &Tables,
+) -> bool {
+    let grader = Grader { prepared, issued: &Issued::default(), list_size: Default::default(), tables };
+    grader.grade(lookout, record, scored) == Grade::Hit
 }
 
 /// By the generator's truth, which knows nothing of scores: whoever gives a listed number, or nothing but a listed name, is

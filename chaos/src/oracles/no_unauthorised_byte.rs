@@ -96,7 +96,7 @@ fn content(case: &Case<'_>, operation: &Operation) -> Vec<String> {
         }
         Answer::Screened(_) | Answer::Inspected(_) => {
             let screenings = operation.screenings();
-            let hits = screenings.iter().flat_map(|(_, answer)| &answer.hits);
+            let hits = screenings.iter().flat_map(|(_, answer)| answer.hits.iter().chain(&answer.possible));
             let hidden: Vec<&v1::Hit> = hits.filter(|hit| hidden(&hit.id, hit.version).is_some()).collect();
             let at_the_lane = function_of(operation) == Some(model::access::function::Function::PrimaryQuery);
             let more = hidden.iter().filter(|hit| !at_the_lane || !is_minimal(hit));
@@ -126,7 +126,10 @@ fn is_minimal(hit: &v1::Hit) -> bool {
     let shown = |field: &str| matches!(field, "name" | "birth_date") || NumberKind::from_code(field).is_some();
     let bare = hit.source.is_empty() && hit.source_ref.is_empty() && hit.reason.is_empty();
     let mark = hit.overridden.as_ref().is_none_or(|mark| mark.reason.is_empty() && mark.recorded_by.is_empty());
-    bare && mark && hit.explanation.iter().all(|part| shown(&part.field))
+    // Why a match is only possible is a fixed text, without a value of the record.
+    let is_doubt =
+        |part: &v1::Evidence| part.field == model::screen::DOUBT && part.found.is_empty() && part.words.is_empty();
+    bare && mark && hit.explanation.iter().all(|part| shown(&part.field) || is_doubt(part))
 }
 
 /// Codes that only somebody is told of who sees the record, or its version.

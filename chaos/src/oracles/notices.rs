@@ -56,10 +56,11 @@ fn tells_of(notice: &Notice, event: &Event, owner: &UserId) -> bool {
     let (header, at) = (&event.leaf.header, (notice.record.0, notice.version));
     match notice.kind {
         NoticeKind::Queried | NoticeKind::Encountered => {
-            let is_met = event.payload.results.iter().any(|result| (result.id, result.version) == at);
+            let is_met = event.payload.hits().any(|result| (result.id, result.version) == at);
             is_met && header.at_ms == notice.at.0 && header.user != owner.as_str()
         }
         NoticeKind::MetBefore => header.kind() == Some(EventKind::Inspect),
+        NoticeKind::LookBackIncomplete => header.kind() == Some(EventKind::LookBack),
         NoticeKind::LateHit => event.leaf.spooled.is_some() && header.at_ms == notice.at.0,
         // No term ends soon within a run.
         NoticeKind::Changed | NoticeKind::ExpiresSoon | NoticeKind::ApprovalMissing | NoticeKind::Expired => {
@@ -92,7 +93,7 @@ fn untold(case: &Case<'_>, mailboxes: &Mailboxes<'_>) -> Findings {
             Call::Screen { .. } => header.purpose == PURPOSE,
             _ => false,
         };
-        for result in &event.payload.results {
+        for result in event.payload.hits() {
             let (id, key) = (RecordId(result.id), (RecordId(result.id), result.version));
             let Some((seen, lookout)) = case.seen.versions.get(&key).zip(case.lookouts.get(&key)) else { continue };
             let owner = &seen.record.header.created.by;

@@ -94,7 +94,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 wrong(format!("it does not know of override {}, which was acknowledged", seen.stored.header.id));
             }
         }
-        for hit in &answer.hits {
+        for hit in answer.hits.iter().chain(&answer.possible) {
             let Ok(lookout) = hit.id.parse::<RecordId>() else { continue };
             let Some(content) = case.lookouts.get(&(lookout, hit.version)) else { continue };
             let expected = overrides.applying(case, event, (lookout, content), &query).map(|id| id.to_string());
@@ -106,7 +106,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
                 wrong(format!("{lookout} is marked for somebody who is no namesake: {message:?}"));
             }
         }
-        let in_answer: Vec<bool> = answer.hits.iter().map(|hit| hit.overridden.is_some()).collect();
+        let in_answer: Vec<bool> =
+            answer.hits.iter().chain(&answer.possible).map(|hit| hit.overridden.is_some()).collect();
         let in_event: Vec<bool> = event.payload.results.iter().map(|result| result.overridden).collect();
         if in_answer != in_event {
             wrong(format!("its event says {in_event:?} of what is overridden, it says {in_answer:?}"));

@@ -117,7 +117,7 @@ impl<'a> Worlds<'a> {
         let purpose = Purpose::new(purpose).ok()?;
         let given = self.given(&event.positions(), grants, is_at_the_lane(operation));
         // At a lane hidden lookouts take places too; NoMissedLookout judges which hits a shortened list keeps.
-        let displaced = is_at_the_lane(operation) && answer.more_hits;
+        let displaced = is_at_the_lane(operation) && (answer.more_hits || answer.more_possible);
         let limit = if displaced { model::limits::HITS_MAX as u32 } else { message.limit };
         let request = &v1::ScreenRequest { limit, ..message.clone() };
         let asked = Asked { request, at, purpose, policies, partial: answer.partial };
@@ -129,10 +129,12 @@ impl<'a> Worlds<'a> {
         if is_at_the_lane(operation) {
             let is_seen = |id: &str| id.parse::<RecordId>().is_ok_and(|id| given.records.contains_key(&id));
             told.hits.retain(|hit| is_seen(&hit.id));
+            told.possible.retain(|hit| is_seen(&hit.id));
         }
         if displaced {
             expected.hits.retain(|hit| told.hits.iter().any(|told| told.id == hit.id));
-            expected.more_hits = true;
+            expected.possible.retain(|hit| told.possible.iter().any(|told| told.id == hit.id));
+            (expected.more_hits, expected.more_possible) = (told.more_hits, told.more_possible);
         }
         if told.encode_to_vec() == expected.encode_to_vec() {
             return None;

@@ -3,4 +3,3 @@
 pub mod bounded;
 pub mod rows;
 pub mod sink;
-pub mod window;

@@ -128,7 +128,7 @@ impl<R: Read> Rows<R> {
         }
         let [name, dob, nationality, document, mrz] = cells;
         let (question, left_out) = Question { name, dob, nationality, document, mrz, ..Question::default() }.usable();
-        let message = question.to_message(self.manner).map_err(|error| error.to_string())?;
+        let message = question.to_lenient_message(self.manner).map_err(|error| error.to_string())?;
         let notes: Vec<String> = left_out.iter().map(|invalid| format!("asked without {invalid}")).collect();
         Ok(Asked { message, note: (!notes.is_empty()).then(|| notes.join("; ")) })
     }
@@ -185,8 +185,7 @@ mod tests {
         let at = bytes.windows(2).position(|pair| pair == [0xc3, 0xa9]).expect("there");
         bytes.splice(at..at + 2, [0xff]);
         let errors: Vec<_> = all(&bytes).into_iter().map(|(_, row)| row.err().unwrap_or_default()).collect();
-        let parts =
-            ["month 13", "1 cells", "not UTF-8", "100000 characters", "", "needs a name", "quote is not closed"];
+        let parts = ["", "1 cells", "not UTF-8", "100000 characters", "", "needs a name", "quote is not closed"];
         assert_eq!(errors.len(), parts.len());
         for (error, part) in errors.iter().zip(parts) {
             assert!(error.contains(part) && (error.is_empty() == part.is_empty()), "{error}: {part}");
@@ -203,12 +202,12 @@ mod tests {
             notes[0].starts_with("Al||||asked") && notes[0].contains(form) && notes[0].contains(country),
             "{notes:?}"
         );
-        assert!(notes[1].starts_with("Bo||RUS||asked without dob") && !notes[1].contains(country), "{notes:?}");
+        assert_eq!(notes[1], "Bo|1970|RUS||");
         assert!(
             notes[2].starts_with("Cy||||asked") && notes[2].contains(form) && notes[2].contains(country),
             "{notes:?}"
         );
-        assert!(all[3].1.as_ref().is_err_and(|error| error.contains("month 13")), "{notes:?}");
+        assert!(notes[3].starts_with("Di|1970-13"), "the node reports it: {notes:?}");
     }
 
     #[test]

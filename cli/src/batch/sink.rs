@@ -30,6 +30,17 @@ pub struct Line {
     /// More lookouts matched than are listed; present only then.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more_hits: bool,
+    /// Weaker matches, which refer nobody.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub possible: Vec<Hit>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_possible: bool,
+    /// Fields that were not understood.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unchecked: Vec<String>,
+    /// What the issuer's feed reports of the document.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub document_state: Option<String>,
     /// Not every group answered; only there when it is so.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,

@@ -12,15 +12,16 @@ use tokio_stream::wrappers::ReceiverStream;
 
 use crate::batch::rows::{Asked, Row, Rows};
 use crate::batch::sink::{Line, Sink};
-use crate::batch::window::Window;
 use crate::commands::question::Manner;
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::progress::Progress;
 use crate::view::answer::Answer;
 
-/// The code of a node that has too much to do.
-const BUSY: &str = "busy";
+/// Rows that a node screens at a time for one stream, rows sent over one, and streams of one batch.
+const STREAM_CONCURRENCY: usize = 8;
+const STREAM_ROWS: usize = 64;
+const STREAMS_MAX: usize = model::limits::USER_STREAMS_MAX / 2;
 /// A partial answer is asked again so often before it is written down as one.
 const PARTIAL_ATTEMPTS: u32 = 3;
 
@@ -34,10 +35,10 @@ pub struct Args {
     /// Answers: one JSON object a line, in the order of the rows.
     #[arg(long, value_name = "NDJSON")]
     pub out: PathBuf,
-    /// Questions on their way at a time, at most: beyond 8 only while they are answered quickly.
+    /// Rows screened at a time, at most; more than 32 has no effect.
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=256))]
     pub concurrency: u16,
-    /// Lowest score of a hit, 0 to 1; 0.7 if left out.
+    /// Return every match from this score on as a hit, 0 to 1. Without it the matching policy decides.
     #[arg(long, value_name = "T")]
     pub threshold: Option<f64>,
     /// Hits of one answer at most.
@@ -51,6 +52,8 @@ Each line of NDJSON: {\"row\",\"error\":null|text,\"hits\":[...]}; rows count fr
 left out of the question, and the line's \"note\" says so. A row with a machine readable zone (`mrz`, in one line or in
 quotes with its line breaks) has \"document_checks\", and \"warnings\" where there are some, as in `screen`. If the
 command ends early, the same command goes on after the complete lines of NDJSON. Each row is a question with its own audit event.
+A line also has \"possible\" and \"document_state\" as in `screen`. The command needs the function batch-vetting, and
+finds only records that you may see.
 
 Example:
   portcullis batch --in travellers.csv --out answers.ndjson --concurrency 16";
@@ -60,6 +63,8 @@ struct Summary {
     rows: u64,
     resumed: u64,
     with_hits: u64,
+    with_possible: u64,
+    reported_documents: u64,
     errors: u64,
     noted: u64,
     seconds: f64,
@@ -76,14 +81,14 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let file = std::fs::File::open(&input).map_err(|error| CliError::path(&input, error))?;
     let mut rows = Rows::new(file, manner)?;
     // Whoever stands at a lane comes first.
-    let client = globals.client_for(Function::PrimaryQuery)?.giving_way();
+    let client = globals.client_for(Function::BatchVetting)?.giving_way();
     let mut sink = Sink::open(&out)?;
     let mut summary = Summary { resumed: sink.done(), ..Summary::default() };
     let mut progress = Progress::new("batch", 0);
     if summary.resumed > 0 {
         progress.note(&format!("{} rows are answered already; going on after them", summary.resumed));
     }
-    let (sender, receiver) = mpsc::channel(usize::from(concurrency) * 2);
+    let (sender, receiver) = mpsc::channel(STREAM_ROWS);
     let skip = summary.resumed;
     let reading = tokio::task::spawn_blocking(move || {
         let mut read = 0;
@@ -96,9 +101,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         }
         Ok::<u64, CliError>(read)
     });
-    let window = Window::up_to(usize::from(concurrency));
-    let answers = ReceiverStream::new(receiver).map(|row| window.pass(answer(&client, row)));
-    let mut answers = std::pin::pin!(answers.buffered(usize::from(concurrency)));
+    let (chunk, streams) = match usize::from(concurrency) {
+        few @ ..STREAM_CONCURRENCY => (few, 1),
+        many => (STREAM_ROWS, (many / STREAM_CONCURRENCY).min(STREAMS_MAX)),
+    };
+    let answers = ReceiverStream::new(receiver).ready_chunks(chunk).map(|rows| answer(&client, rows));
+    let mut answers = std::pin::pin!(answers.buffered(streams).flat_map(futures_util::stream::iter));
     while let Some(line) = answers.next().await {
         let line = match line {
             Ok(line) => line,
@@ -109,6 +117,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
             }
         };
         summary.with_hits += u64::from(!line.hits.is_empty());
+        summary.with_possible += u64::from(!line.possible.is_empty());
+        summary.reported_documents += u64::from(line.document_state.is_some());
         summary.errors += u64::from(line.error.is_some());
         summary.noted += u64::from(line.note.is_some());
         sink.push(&line)?;
@@ -123,47 +133,79 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     }
     summary.seconds = (started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
     globals.output.show(&summary, |summary| {
-        let Summary { rows, resumed, with_hits, errors, noted, seconds } = summary;
-        let noted = if *noted > 0 { format!(", {noted} with a note") } else { String::new() };
+        let Summary { rows, resumed, with_hits, with_possible, reported_documents, errors, noted, seconds } = summary;
+        let others = [(reported_documents, "a reported document"), (with_possible, "possible matches"), (noted, "a note")];
+let noted: String = others.iter().filter(|(count, _)| **count > 0).map(|(count, what)| format!(", {count} with {what}")).collect();
         format!(
             "{rows} rows ({resumed} answered before); of this run {with_hits} with hits, {errors} errors{noted}, {seconds:.1} s"
         )
     })
 }
 
-/// The line of a row; an error is one that stops the batch, since the next row would meet it, too.
-async fn answer(client: &Client, row: Row) -> Result<Line, CliError> {
-    let Row { number, question } = row;
-    let failed = |error: String| Line { row: number, error: Some(error), ..Line::default() };
-    match question {
-        Err(error) => Ok(failed(error)),
-        Ok(Asked { message, note }) => match ask(client, message).await {
-            Ok(answer) => {
-                let unchecked = answer.is_not_fully_checked();
-                let error = "not fully checked: part of the records did not answer in time".to_string();
-                let Answer { hits, more_hits, partial, document_checks, warnings, .. } = answer;
-                let error = unchecked.then_some(error);
-                Ok(Line { row: number, error, note, hits, more_hits, partial, document_checks, warnings })
+/// The lines of some rows. An error stops the batch, since the next row would meet it too.
+async fn answer(client: &Client, rows: Vec<Row>) -> Vec<Result<Line, CliError>> {
+    let queries = rows.iter().flat_map(|row| &row.question).map(|asked| asked.message.clone()).collect();
+    let (mut answers, mut lines) = (vet(client, queries).await.into_iter(), Vec::new());
+    for Row { number, question } in rows {
+        let failed = |error: String| Line { row: number, error: Some(error), ..Line::default() };
+        let Asked { message, note } = match question {
+            Ok(asked) => asked,
+            Err(error) => {
+                lines.push(Ok(failed(error)));
+                continue;
             }
-            Err(error) if error.kind == ErrorKind::Invalid => Ok(failed(error.to_string())),
-            Err(error) => Err(error.into()),
-        },
+        };
+        let mut answer = answers.next();
+        for _ in 1..PARTIAL_ATTEMPTS {
+            if matches!(&answer, Some(Ok(answer)) if answer.partial) {
+                tokio::time::sleep(Duration::from_millis(200)).await;
+                answer = vet(client, vec![message.clone()]).await.pop();
+            }
+        }
+        lines.push(match answer {
+            Some(Ok(answer)) => Ok(line_of(number, note, answer.into())),
+            Some(Err(error)) if error.kind == ErrorKind::Invalid => Ok(failed(error.to_string())),
+            Some(Err(error)) => Err(error.into()),
+            None => Err(CliError::Failed(format!("row {number} got no answer"))),
+        });
     }
+    lines
 }
 
-async fn ask(client: &Client, question: v1::ScreenRequest) -> Result<Answer, client::ClientError> {
-    let mut attempts = 1;
-    loop {
-        let answer = match client.screen(question.clone()).await {
-            Ok(answer) => Answer::from(answer),
-            // A cluster that has too much to do slows a batch and does not break it off.
-            Err(error) if [client::SLOW_DOWN, BUSY].contains(&error.code.as_str()) => continue,
-            Err(error) => return Err(error),
-        };
-        if !answer.partial || attempts == PARTIAL_ATTEMPTS {
-            return Ok(answer);
-        }
-        attempts += 1;
-        tokio::time::sleep(Duration::from_millis(200)).await;
+/// The answers in order. If the stream fails, its error is the last.
+async fn vet(client: &Client, queries: Vec<v1::ScreenRequest>) -> Vec<Result<v1::ScreenResponse, client::ClientError>> {
+    let mut answers = Vec::new();
+    let ended = client.batch(queries, |answer| answers.push(answer)).await;
+    answers.extend(ended.err().map(Err));
+    answers
+}
+
+fn line_of(row: u64, note: Option<String>, answer: Answer) -> Line {
+    let error = answer.is_not_fully_checked().then(|| format!("not fully checked: {}", answer.gaps()));
+    let Answer {
+        hits,
+        more_hits,
+        possible,
+        more_possible,
+        unchecked,
+        document_state,
+        partial,
+        document_checks,
+        warnings,
+        ..
+    } = answer;
+    Line {
+        row,
+        error,
+        note,
+        hits,
+        more_hits,
+        possible,
+        more_possible,
+        unchecked,
+        document_state,
+        partial,
+        document_checks,
+        warnings,
     }
 }

@@ -2,7 +2,7 @@
 //! replaces all values of its field.
 
 use model::error::Invalid;
-use model::lookout::{DocumentKind, DocumentState, RegistrationKind};
+use model::written;
 
 use crate::commands::question::country;
 use crate::view::lookout::{Country, Document, Name, Plate, Registration};
@@ -27,7 +27,7 @@ pub struct Identifying {
     /// ncic-number, state-id, importer-number, duns, lei, other. States: lost, stolen, revoked, invalid.
     #[arg(long, value_name = "[KIND:]NUMBER[:COUNTRY][:STATE]")]
     pub document: Vec<String>,
-    /// Plate of a vehicle (repeatable).
+    /// Plate of a vehicle (repeatable); the jurisdiction may also come first.
     #[arg(long, value_name = "NUMBER[:JURISDICTION]")]
     pub plate: Vec<String>,
     /// Registration (repeatable). Kinds: vin, imo, mmsi, call-sign, tail-number, serial-number, hull-number, mode-s,
@@ -124,49 +124,25 @@ pub fn replace<T>(
 }
 
 fn document_of(text: &str) -> Result<Document, Invalid> {
-    let mut parts: Vec<&str> = text.split(':').map(str::trim).collect();
-    // What is reported of it may stand last, whatever else is there.
-    let reported = parts.last().and_then(|last| DocumentState::from_code(last)).filter(|_| parts.len() > 1);
-    if reported.is_some() {
-        parts.pop();
-    }
-    let known = |kind: &str| DocumentKind::from_code(kind).map(|kind| kind.code().to_string());
-    let (kind, number, place) = match parts.as_slice() {
-        [number] => ("passport".to_string(), *number, None),
-        [first, second] => match known(first) {
-            Some(kind) => (kind, *second, None),
-            // Without a kind, what follows the number can only be its country.
-            None if model::country::code_of(second).is_some() => ("passport".to_string(), *first, Some(*second)),
-            None => return Err(kinds("document", DocumentKind::ALL.iter().map(|kind| kind.code()))),
-        },
-        [kind, number, place] => {
-            let kind =
-                known(kind).ok_or_else(|| kinds("document", DocumentKind::ALL.iter().map(|kind| kind.code())))?;
-            (kind, *number, Some(*place))
-        }
-        _ => return Err(Invalid::new("document", "expected [KIND:]NUMBER[:COUNTRY][:STATE]".to_string())),
-    };
-    let country = place.map(|place| country("document", place)).transpose()?.unwrap_or_default();
-    let state = reported.map(|state| state.to_string()).unwrap_or_default();
-    Ok(Document { kind, number: number.to_string(), country, state })
+    let model::lookout::Document { kind, number, country: issuer, state } = written::document(text)?.into();
+    let country = issuer.map(|issuer| country("document", &issuer)).transpose()?.unwrap_or_default();
+    Ok(Document {
+        kind: kind.to_string(),
+        number,
+        country,
+        state: state.map(|state| state.to_string()).unwrap_or_default(),
+    })
 }
 
 fn plate_of(text: &str) -> Result<Plate, Invalid> {
-    let (number, jurisdiction) = text.split_once(':').unwrap_or((text, ""));
-    Ok(Plate { number: number.trim().to_string(), jurisdiction: jurisdiction.trim().to_string() })
+    let plate = written::plate(text);
+    Ok(Plate { number: plate.number, jurisdiction: plate.jurisdiction.unwrap_or_default() })
 }
 
 fn registration_of(text: &str) -> Result<Registration, Invalid> {
-    let (kind, number) =
-        text.split_once(':').ok_or_else(|| Invalid::new("registration", "expected KIND:NUMBER".to_string()))?;
-    let kind = RegistrationKind::from_code(kind.trim())
-        .ok_or_else(|| kinds("registration", RegistrationKind::ALL.iter().map(|kind| kind.code())))?;
-    Ok(Registration { kind: kind.code().to_string(), number: number.trim().to_string() })
-}
-
-fn kinds<'a>(field: &str, codes: impl Iterator<Item = &'a str>) -> Invalid {
-    let codes: Vec<&str> = codes.collect();
-    Invalid::new(field, format!("unknown kind; use one of {}", codes.join(", ")))
+    let (kind, number) = written::registration(text)?;
+    let kind = kind.ok_or_else(|| Invalid::new("registration", "expected KIND:NUMBER".to_string()))?;
+    Ok(Registration { kind: kind.to_string(), number: number.to_string() })
 }
 
 #[cfg(test)]

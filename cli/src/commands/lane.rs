@@ -81,7 +81,8 @@ fn take(stands: &mut v1::InspectRequest, line: &str) {
     {
         match stands.plate.is_empty() {
             true => stands.plate = plate.trim().to_string(),
-            false => note(format!("NOT CHECKED: {plate}. An encounter has one plate: ask about this one next.")),
+            // A trailer has its own plate. The node screens each, or says that it could not.
+            false => stands.plate = format!("{}; {}", stands.plate, plate.trim()),
         }
         return;
     }
@@ -93,10 +94,20 @@ fn take(stands: &mut v1::InspectRequest, line: &str) {
             stands.travellers.push(v1::Traveller { mrz: line.to_string(), ..Default::default() });
         }
         _ => {
+            let line = with_semicolons(line);
             let mut fields = line.splitn(4, ';').map(|field| field.trim().to_string());
             let [name, birth_date, nationality, document] = std::array::from_fn(|_| fields.next().unwrap_or_default());
             stands.travellers.push(v1::Traveller { name, birth_date, nationality, document, ..Default::default() });
         }
+    }
+}
+
+/// Accepts commas or tabs between the fields, from the birth date on. Earlier commas belong to the name.
+fn with_semicolons(line: &str) -> String {
+    let parts: Vec<&str> = line.split([',', '\t']).collect();
+    match parts.iter().position(|part| part.parse::<model::date::BirthDate>().is_ok()) {
+        Some(date @ 1..) if !line.contains(';') => format!("{};{}", parts[..date].join(","), parts[date..].join(";")),
+        _ => line.to_string(),
     }
 }
 

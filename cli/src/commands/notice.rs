@@ -38,7 +38,7 @@ pub struct List {
 }
 
 const LIST_HELP: &str = r#"JSON: {"notices":[{"id","owner","kind","at","port","by","record","version","name","read"}],"more","dropped","audit"};
-kind is queried, encountered, met-before (see `lookout look-back`), late-hit (see `island`), expires-soon, approval-missing or expired, or what
+kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`), expires-soon, approval-missing or expired, or what
 another did, such as updated, approved or
 removal-requested. "dropped" counts yours that went unread, since there were too many."#;
 

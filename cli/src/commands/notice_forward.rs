@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use base64::prelude::{BASE64_STANDARD, Engine};
-use channel::webhook::{Webhook, WebhookError};
+use channel::webhook::{Reply, Webhook, WebhookError};
 use client::{Client, ErrorKind, v1};
 use hmac::{Hmac, KeyInit, Mac};
 use model::limits::PAGE_MAX;
@@ -21,6 +21,11 @@ use crate::output::note;
 use crate::system::SystemClock;
 
 const SECRET_BYTES_MIN: usize = 24;
+/// The longest pause, in seconds, that a receiver can ask for.
+const PAUSE_MAX: u64 = 3_600;
+const GONE: u16 = 410;
+/// Client errors that concern the receiver and not one notice.
+const STOPS_THE_PAGE: [u16; 3] = [408, GONE, 429];
 
 /// Flags of `notice forward`.
 #[derive(Debug, clap::Args)]
@@ -49,42 +54,69 @@ const HELP: &str = r#"Example:
 Each unread notice of yours is posted as {"type":"lookout.KIND","timestamp","data":{"id","owner","record","version",
 "port","by"}}: never the name of who is looked for. The headers webhook-id, webhook-timestamp and webhook-signature are
 those of Standard Webhooks. After a status of 2xx the notice counts as read; until then it is posted again, under the
-same webhook-id, by which a receiver drops what it has. JSON: what was posted, one a line."#;
+same webhook-id, by which a receiver drops what it has. After 429 or a server error the rest waits, for as long as Retry-After
+says; 410 ends the command. JSON: what was posted, one a line."#;
 
 /// Forwards until it is stopped, or refused by the cluster.
 pub async fn run(globals: &Globals, client: &Client, args: Args) -> Result<(), CliError> {
     let webhook = Webhook::new(&args.to, &args.authorities).map_err(|error| CliError::Usage(error.to_string()))?;
     let secret = secret(&args.secret_file)?;
     loop {
-        match forward(globals, client, &webhook, &secret).await {
-            ended if args.once => return ended,
+        let mut refusal = None;
+        let forwarded = forward(globals, client, (&webhook, &secret), &mut refusal).await;
+        let asked = refusal
+            .as_ref()
+            .and_then(|reply| seconds_until(reply.retry_after.as_deref()?, SystemClock.now().0 / 1_000));
+        let pause = asked.unwrap_or(0).clamp(args.every, PAUSE_MAX);
+        match forwarded {
+            ended if args.once || refusal.is_some_and(|reply| reply.status == GONE) => return ended,
             Ok(()) => {}
             // To ask again for what was refused suspends an account.
             Err(CliError::Client(error)) if error.kind == ErrorKind::Refused => return Err(error.into()),
             Err(CliError::BrokenPipe) => return Err(CliError::BrokenPipe),
-            Err(error) => note(format!("{error}; again in {} s", args.every)),
+            Err(error) => note(format!("{error}; again in {pause} s")),
         }
-        tokio::time::sleep(Duration::from_secs(args.every)).await;
+        tokio::time::sleep(Duration::from_secs(pause)).await;
     }
 }
 
-async fn forward(globals: &Globals, client: &Client, webhook: &Webhook, secret: &Hmac<Sha256>) -> Result<(), CliError> {
+/// Reads `Retry-After`, which is seconds or a date.
+fn seconds_until(header: &str, now: u64) -> Option<u64> {
+    let date = || u64::try_from(jiff::fmt::rfc2822::parse(header).ok()?.timestamp().as_second()).ok();
+    header.trim().parse().ok().or_else(|| Some(date()?.saturating_sub(now)))
+}
+
+/// Posts the unread notices. `refusal` gets the receiver's last answer that was no success.
+async fn forward(
+    globals: &Globals,
+    client: &Client,
+    (webhook, secret): (&Webhook, &Hmac<Sha256>),
+    refusal: &mut Option<Reply>,
+) -> Result<(), CliError> {
     loop {
         let page =
             client.list_notices(v1::ListNoticesRequest { read: false, page_size: PAGE_MAX as u32, own: true }).await?;
         let mut taken = Ok(());
         let is_last = !page.more || page.notices.is_empty();
-        for v1::Notice { id, owner, kind, at, port, by, record, version, .. } in page.notices.into_iter().rev() {
+        for v1::Notice { id, owner, kind, at, port, by, record, version, key, .. } in page.notices.into_iter().rev() {
             let data =
                 json!({ "id": id, "owner": owner, "record": record, "version": version, "port": port, "by": by });
             let body = json!({ "type": format!("lookout.{kind}"), "timestamp": at, "data": data });
-            let headers = signed(secret, &format!("{record}/{id}"), SystemClock.now().0 / 1_000, &body.to_string());
-            if let Err(error) = webhook.post(&headers, body.to_string()).await {
+            // Older nodes send no key.
+            let key = if key.is_empty() { format!("{record}/{id}") } else { key };
+            let headers = signed(secret, &key, SystemClock.now().0 / 1_000, &body.to_string());
+            let posted =
+                webhook.send(&headers, body.to_string()).await.and_then(|reply| match reply.status.is_success() {
+                    true => Ok(()),
+                    false => Err(WebhookError::Refused(refusal.insert(reply).status)),
+                });
+            if let Err(error) = posted {
                 let lost =
                     if page.dropped > 0 { format!(" ({} went unread so far)", page.dropped) } else { String::new() };
                 taken = Err(CliError::Failed(format!("{id}: {error}{lost}")));
                 // One that it will never take must not hold up the others.
-                if matches!(error, WebhookError::Refused(status) if status.is_client_error()) {
+                if matches!(error, WebhookError::Refused(status) if status.is_client_error() && !STOPS_THE_PAGE.contains(&status.as_u16()))
+                {
                     continue;
                 }
                 break;
@@ -118,6 +150,12 @@ fn signed(secret: &Hmac<Sha256>, id: &str, seconds: u64, body: &str) -> [(&'stat
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn retry_after_is_seconds_or_a_date() {
+        let read = ["120", "Thu, 01 Jan 1970 00:02:00 GMT", "soon"].map(|header| seconds_until(header, 20));
+        assert_eq!(read, [Some(120), Some(100), None]);
+    }
 
     #[test]
     fn a_post_is_signed_as_the_example_of_standard_webhooks_is() {

@@ -2,11 +2,10 @@
 
 use client::v1;
 use model::access::function::Function;
+use model::country::code_of;
 use model::date::BirthDate;
-use model::error::Invalid;
 
 use crate::commands::lookout_change::Once;
-use crate::commands::question::country;
 use crate::commands::zone;
 use crate::context::Globals;
 use crate::error::CliError;
@@ -46,7 +45,7 @@ pub struct Stands {
     /// His nationality, by ISO 3166-1 code or English name.
     #[arg(long, value_name = "C")]
     pub nationality: Vec<String>,
-    /// The number of his document; without any --name, each is a traveller.
+    /// His document, as [KIND:]NUMBER[:COUNTRY]; without any --name, each is a traveller.
     #[arg(long, value_name = "NO")]
     pub document: Vec<String>,
     /// What his document is: passport, visa, residence-permit, enhanced-licence, tribal-card, trusted-traveller or
@@ -56,10 +55,10 @@ pub struct Stands {
     /// The country that issued it.
     #[arg(long, value_name = "C")]
     pub document_country: Vec<String>,
-    /// The plate of the vehicle, with its state or country before a colon, as MX:ABC1234, or alone.
+    /// The plate of the vehicle, as MX:ABC1234, ABC1234:MX or the number alone.
     #[arg(long, value_name = "P")]
     pub plate: Option<String>,
-    /// Flight number or vessel.
+    /// Flight number, vessel or aircraft; screened by name and as a registration.
     #[arg(long, value_name = "NO")]
     pub conveyance: Option<String>,
 }
@@ -86,8 +85,8 @@ The first line says what to do:
   GO                               nobody looks for them, and everything was checked
   NOT FULLY CHECKED: ASK AGAIN     nothing was found, and not all was looked at; this is never clear
 JSON: {"encounter","advice","refer","reason","referral","safety":[],"travellers":[{"who","refer","reason","referral",
-"hits":[],"document":{"state","id","kind","expires","holder_differs"}|null,"document_checks":[]?,"warnings":[]?,
-"crossings":[]}],"vehicle":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
+"hits":[],"possible":[],"document":{"state","id","kind","expires","holder_differs"}|null,"document_checks":[]?,"warnings":[]?,
+"crossings":[]}],"vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
 hits as of `screen` and crossings as of `crossing list`. "advice" is refer, ask-again or go. With the encounter
 `primary dispose` says what you decided.
 Who asked about whom stands in the history of queries (`query list`) before you see the answer."#;
@@ -139,7 +138,19 @@ impl Stands {
     /// Those who stand there, checked as far as no node is needed.
     fn travellers(&self) -> Result<Vec<v1::Traveller>, CliError> {
         let Self { mrz, name, dob, nationality, document, document_kind, document_country, .. } = self;
-        let zones = mrz.iter().map(|text| Ok(v1::Traveller { mrz: zone::text_of(text)?, ..Default::default() }));
+        let is_party = mrz.len() + name.len().max(document.len()) > 1;
+        let zones = mrz.iter().map(|text| {
+            // A scan without fillers looks like the name of a missing file. It must not stop the check of the others.
+            let mrz = zone::text_of(text).or_else(|error| {
+                if is_party {
+                    crate::output::note(error);
+                    Ok(text.clone())
+                } else {
+                    Err(error)
+                }
+            })?;
+            Ok(v1::Traveller { mrz, ..Default::default() })
+        });
         let mut travellers = zones.collect::<Result<Vec<_>, CliError>>()?;
         let typed = name.len().max(document.len());
         let of_each = |flag: &str, given: &[String]| match given.len() {
@@ -158,27 +169,20 @@ impl Stands {
             travellers.push(v1::Traveller {
                 mrz: String::new(),
                 name: names[place].clone(),
-                birth_date: birth_date(&dobs[place])?,
-                nationality: optional_country("nationality", &nationalities[place])?,
+                birth_date: canonical(&dobs[place], dobs[place].parse::<BirthDate>().ok()),
+                nationality: canonical(&nationalities[place], code_of(&nationalities[place])),
                 document: documents[place].clone(),
                 document_kind: kinds[place].clone(),
-                document_country: optional_country("document-country", &countries[place])?,
+                document_country: canonical(&countries[place], code_of(&countries[place])),
             });
         }
         Ok(travellers)
     }
 }
 
-fn birth_date(text: &str) -> Result<String, Invalid> {
-    if text.trim().is_empty() {
-        return Ok(String::new());
-    }
-    let date = text.parse::<BirthDate>().map_err(|error| Invalid::new("dob", error.reason))?;
-    Ok(date.to_string())
-}
-
-fn optional_country(field: &str, text: &str) -> Result<String, Invalid> {
-    if text.trim().is_empty() { Ok(String::new()) } else { country(field, text) }
+/// The usual form of a value. One that does not parse is sent as written: the node checks the rest and reports it.
+fn canonical(text: &str, parsed: Option<impl ToString>) -> String {
+    parsed.map_or_else(|| text.to_string(), |value| value.to_string())
 }
 
 /// Runs one of them.
@@ -267,7 +271,10 @@ mod tests {
         assert_eq!(told, [("P<UTO", "", ""), ("", "Ann", "1970"), ("", "Ben", "")]);
         let documents = travellers(&["--document", "X1", "--document", "X2"]).expect("two documents");
         assert_eq!(documents.iter().map(|one| &*one.document).collect::<Vec<_>>(), ["X1", "X2"]);
-        assert!(travellers(&["--name", "Ann", "--dob", "1970-13"]).expect_err("no month").starts_with("dob: month 13"));
+        assert_eq!(
+            travellers(&["--name", "Ann", "--dob", "1970-13"]).expect("the node reports it")[0].birth_date,
+            "1970-13"
+        );
         assert!(travellers(&["--plate", "X1"]).expect("a vehicle alone").is_empty());
     }
 

@@ -29,8 +29,7 @@ pub struct Manner {
 
 impl Question {
     /// The question without what sharpens it and cannot be used, and what was wrong with that: nobody goes unasked for it.
-    /// A date of the right form that names a month or day which no calendar has stays, to be refused: it is a mistake that
-    /// must be seen, and not a source's way to write that a date is not known.
+    /// A date of the right form that no calendar has stays: it is a mistake, not a way to write that the date is unknown.
     pub fn usable(mut self) -> (Self, Vec<Invalid>) {
         let mut left_out = Vec::new();
         if let Some(text) = given(&self.dob)
@@ -49,18 +48,27 @@ impl Question {
         (self, left_out)
     }
 
+    /// The message for screening, with bad optional fields as written. The node screens the rest, and rejects the query
+    /// unless that finds something.
+    pub fn to_lenient_message(&self, manner: Manner) -> Result<v1::ScreenRequest, Invalid> {
+        let mut rest = self.clone();
+        let dob = rest.dob.take_if(|text| birth_date(text.trim()).is_err());
+        let nationality = rest.nationality.take_if(|text| country("nationality", text.trim()).is_err());
+        let document = rest.document.take_if(|text| model::lookout::number("document", text.trim()).is_err());
+        let message = rest.to_message(manner).or_else(|_| self.to_message(manner))?;
+        Ok(v1::ScreenRequest {
+            birth_date: given(&dob).unwrap_or(message.birth_date),
+            nationality: given(&nationality).unwrap_or(message.nationality),
+            document: given(&document).unwrap_or(message.document),
+            ..message
+        })
+    }
+
     /// The message; names of fields in errors are those of the flags and columns.
     pub fn to_message(&self, manner: Manner) -> Result<v1::ScreenRequest, Invalid> {
         let birth_date = given(&self.dob).map(|text| birth_date(&text)).transpose()?;
         let nationality = given(&self.nationality).map(|text| country("nationality", &text)).transpose()?;
         let threshold = manner.threshold.map(checked_threshold).transpose()?;
-        let numbers = [("document", &self.document), ("plate", &self.plate), ("registration", &self.registration)];
-        for (field, value) in numbers {
-            if value.as_deref().is_some_and(|value| value.contains(':')) {
-                let text = "holds `:`; ask by the number alone, without its kind and country, which never decide";
-                return Err(Invalid::new(field, text.to_string()));
-            }
-        }
         let query = Query {
             name: given(&self.name),
             birth_date,
@@ -163,7 +171,7 @@ mod tests {
             ("1970-02-01", false, false),
             ("circa 1970", false, false),
             ("00/00/1970", true, false),
-            ("1970-00-00", true, false),
+            ("1970-00-00", false, false),
             ("0000", true, false),
             ("unknown", true, false),
             ("1970-13", false, true),
@@ -178,15 +186,18 @@ mod tests {
     }
 
     #[test]
-    fn a_number_written_as_for_create_is_refused_rather_than_not_found() {
+    fn a_number_written_as_for_create_is_sent_whole() {
         let manner = Manner { linearizable: false, limit: 10, threshold: None };
         for (field, question) in [
             ("document", Question { document: Some("passport:P1234567:RUS".into()), ..Question::default() }),
             ("plate", Question { plate: Some("AB 1234:TX".into()), ..Question::default() }),
             ("registration", Question { registration: Some("imo:9074729".into()), ..Question::default() }),
         ] {
-            let error = question.to_message(manner).expect_err("refused");
-            assert_eq!(error.field, field);
+            let message = question.to_message(manner).expect(field);
+            assert_eq!(
+                Some([message.document, message.plate, message.registration].concat()),
+                question.document.or(question.plate).or(question.registration)
+            );
         }
     }
 

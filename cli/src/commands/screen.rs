@@ -23,10 +23,10 @@ pub struct Args {
     /// Country by ISO 3166-1 code or English name.
     #[arg(long, value_name = "C")]
     pub nationality: Option<String>,
-    /// Number of a travel or identity document.
+    /// Travel or identity document, as [KIND:]NUMBER[:COUNTRY].
     #[arg(long, value_name = "NO")]
     pub document: Option<String>,
-    /// Plate of a vehicle.
+    /// Plate of a vehicle: ABC1234, TX:ABC1234 or ABC1234:TX.
     #[arg(long, value_name = "P")]
     pub plate: Option<String>,
     /// Registration of a vehicle, vessel or aircraft: VIN, IMO number, tail number and so on.
@@ -42,7 +42,7 @@ pub struct Args {
     /// Hits at most.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub limit: u32,
-    /// Lowest score of a hit, 0 to 1; 0.7 if left out.
+    /// Return every match from this score on as a hit, 0 to 1. Without it the matching policy decides.
     #[arg(long, value_name = "T")]
     pub threshold: Option<f64>,
 }
@@ -58,6 +58,8 @@ JSON: {"hits":[{"id","source","source_ref","name","score","action","reason","exp
 "words":[{"asked","found","how","edits","bits","swapped"}]}],"version","sentence","overridden"?,"document_state"?}],
 "as_of":{"token","time","mode"},"audit":{"receipt","released_by"},"partial","policy_version",
 "document_checks":[{"field","value","result","note"}]?,"warnings":[{"field","text"}]?}; with a ? only where there is some.
+"possible" lists weaker matches in the form of hits; they refer nobody. "unchecked" lists fields that were not understood,
+and "document_state" is there if the issuer reports the document lost, stolen or revoked.
 Numbers meet whatever their blanks and signs; from five characters on also what reads alike (O for 0, I for 1, S for 5, B
 for 8, Z for 2, G for 6), and plates with and without their state, at a lower score that the explanation names.
 The lines of a zone may be in small letters, without line breaks, with `«` for two fillers. A flag given beside it is
@@ -78,17 +80,28 @@ pub enum Freshness {
 impl Args {
     /// The question of the flags, checked.
     pub fn to_message(self) -> Result<v1::ScreenRequest, CliError> {
+        let (question, manner) = self.parts()?;
+        Ok(question.to_message(manner)?)
+    }
+
+    fn parts(self) -> Result<(Question, Manner), CliError> {
         let Self { name, dob, nationality, document, plate, registration, mrz, freshness, limit, threshold } = self;
         let mrz = mrz.as_deref().map(zone::text_of).transpose()?;
         let question = Question { name, dob, nationality, document, plate, registration, mrz };
         let manner = Manner { linearizable: freshness == Freshness::Linearizable, limit, threshold };
-        Ok(question.to_message(manner)?)
+        Ok((question, manner))
     }
 }
 
 /// Asks and prints the answer.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
-    let message = args.to_message()?;
-    let answer = Answer::from(globals.client_for(Function::PrimaryQuery)?.screen(message).await?);
+    let (question, manner) = args.parts()?;
+    let message = question.to_lenient_message(manner)?;
+    let answer = match (globals.client_for(Function::PrimaryQuery)?.screen(message).await, question.to_message(manner))
+    {
+        // The node names a field; this error names the flag.
+        (Err(error), Err(invalid)) if error.kind == client::ErrorKind::Invalid => return Err(invalid.into()),
+        (answer, _) => Answer::from(answer?),
+    };
     globals.output.show(&answer, Answer::to_text)
 }

@@ -2,6 +2,7 @@
 
 use model::country::code_of;
 use model::lookout::*;
+use model::written;
 
 use super::{Entry, Fault, checked, name};
 
@@ -43,7 +44,7 @@ pub const COLUMNS: [Column; 16] = [
         "document",
         "identity documents: NUMBER for a passport, or kind:NUMBER or kind:NUMBER:COUNTRY with kind passport, national-id, driver-licence, tax-id, visa, residence-permit, seafarer-id, company-registration, social-security, alien-number, fbi-number, ncic-number, state-id, importer-number, duns, lei or other; after it :STATE where it is lost, stolen, revoked or invalid",
     ),
-    many("plate", "plates: NUMBER or NUMBER:JURISDICTION"),
+    many("plate", "plates: NUMBER, NUMBER:JURISDICTION or JURISDICTION:NUMBER"),
     many(
         "registration",
         "registrations: kind:NUMBER with kind vin, imo, mmsi, call-sign, tail-number, serial-number, hull-number, mode-s, official-number or rfid-tag; NUMBER alone is a vehicle's vin, a vessel's imo, an aircraft's tail-number",
@@ -162,22 +163,13 @@ impl Fields {
             lookout.countries.push(Country { role: role.unwrap_or(CountryRole::Residence), code: country(text) });
         }
         for text in self.all("document") {
-            let (kind, rest) = split("document", text, DocumentKind::from_code, DocumentKind::ALL, DocumentKind::code)?;
-            // What is reported of it stands last.
-            let reported = rest.rsplit_once(':').and_then(|(rest, last)| Some((rest, DocumentState::from_code(last)?)));
-            let (rest, state) = reported.map_or((rest, None), |(rest, state)| (rest, Some(state)));
-            let (number, issuer) = halves(rest.trim());
-            let (kind, country) = (kind.unwrap_or(DocumentKind::Passport), issuer.map(country));
-            lookout.documents.push(Document { kind, number: number.to_string(), country, state });
+            let document = written::document(text).map_err(|error| Fault::new("document", error.reason))?;
+            lookout.documents.push(document.into());
         }
-        for text in self.all("plate") {
-            let (number, jurisdiction) = halves(text);
-            let jurisdiction = jurisdiction.map(str::to_string);
-            lookout.plates.push(Plate { number: number.to_string(), jurisdiction });
-        }
+        lookout.plates.extend(self.all("plate").iter().map(|text| written::plate(text)));
         for text in self.all("registration") {
-            let (read, all, code) = (RegistrationKind::from_code, RegistrationKind::ALL, RegistrationKind::code);
-            let (kind, number) = split("registration", text, read, all, code)?;
+            let (kind, number) =
+                written::registration(text).map_err(|error| Fault::new("registration", error.reason))?;
             let kind = kind.or(match subject {
                 SubjectKind::Vehicle => Some(RegistrationKind::Vin),
                 SubjectKind::Vessel => Some(RegistrationKind::Imo),
@@ -235,13 +227,6 @@ fn split<'a, T: Copy>(
             Some(kind) => Ok((Some(kind), rest.trim())),
             None => Err(Fault::new(column, format!("before the colon must stand one of {}", codes(all, code)))),
         },
-    }
-}
-
-fn halves(text: &str) -> (&str, Option<&str>) {
-    match text.split_once(':') {
-        Some((left, right)) => (left.trim(), Some(right.trim()).filter(|right| !right.is_empty())),
-        None => (text, None),
     }
 }
 

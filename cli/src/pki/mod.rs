@@ -76,7 +76,9 @@ impl Authority {
         std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
         let key = KeyPair::generate().map_err(failed)?;
         let mut params = CertificateParams::default();
-        params.distinguished_name.push(DnType::CommonName, format!("Portcullis cluster {cluster}"));
+        // Revocation lists are found by name, so a CA and its successor need different ones.
+        let key_id = model::ids::to_hex(&<sha2::Sha256 as sha2::Digest>::digest(key.public_key_raw())[..4]);
+        params.distinguished_name.push(DnType::CommonName, format!("Portcullis cluster {cluster} {key_id}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
         params.not_before = date(now.before(LATE_MS))?;

@@ -16,6 +16,16 @@ pub struct Answer {
     /// More lookouts matched than are listed; present only then.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more_hits: bool,
+    /// Weaker matches, which refer nobody.
+    pub possible: Vec<Hit>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_possible: bool,
+    /// Fields that were not understood.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unchecked: Vec<String>,
+    /// What the issuer's feed reports of the document.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub document_state: Option<String>,
     pub as_of: Option<AsOf>,
     pub audit: Option<AuditRef>,
     pub partial: bool,
@@ -136,11 +146,27 @@ impl From<v1::DocumentCheck> for DocumentCheck {
 
 impl From<v1::ScreenResponse> for Answer {
     fn from(message: v1::ScreenResponse) -> Self {
-        let v1::ScreenResponse { hits, more_hits, as_of, audit, partial, document_checks, warnings, policy_version } =
-            message;
+        let v1::ScreenResponse {
+            hits,
+            more_hits,
+            as_of,
+            audit,
+            partial,
+            document_checks,
+            warnings,
+            policy_version,
+            possible,
+            more_possible,
+            unchecked,
+            document_state,
+        } = message;
         Self {
             hits: hits.into_iter().map(Hit::from).collect(),
             more_hits,
+            possible: possible.into_iter().map(Hit::from).collect(),
+            more_possible,
+            unchecked,
+            document_state: optional(document_state),
             as_of: as_of.map(AsOf::from),
             audit: audit.map(AuditRef::from),
             partial,
@@ -178,14 +204,23 @@ impl From<v1::Hit> for Hit {
 }
 
 impl Answer {
-    /// Whether the answer says less than it should: not every group answered, and nothing was found.
+    /// Whether the answer says less than it should: something was not checked, and nothing was found.
     pub fn is_not_fully_checked(&self) -> bool {
-        self.partial && self.hits.is_empty()
+        !self.gaps().is_empty() && self.hits.is_empty()
+    }
+
+    /// What was not checked; empty if everything was.
+    pub fn gaps(&self) -> String {
+        let partial = self.partial.then_some("part of the records did not answer in time");
+        partial.into_iter().chain(self.unchecked.iter().map(String::as_str)).collect::<Vec<_>>().join("; ")
     }
 
     /// The answer as an officer reads it: first what to do, then who, then why.
     pub fn to_text(&self) -> String {
         let mut text = String::new();
+        if let Some(state) = &self.document_state {
+            let _ = writeln!(text, "DOCUMENT REPORTED {} by its issuer", state.to_uppercase());
+        }
         for warning in &self.warnings {
             let _ = writeln!(text, "{}", warning.to_line());
         }
@@ -196,19 +231,27 @@ impl Answer {
             hit.write(&mut text);
             text.push('\n');
         }
-        let verdict = match (self.hits.len(), self.partial) {
-            (0, false) => "No lookout found.".to_string(),
-            (0, true) => "NOT FULLY CHECKED: part of the records did not answer in time. This is not a clear answer; \
-                          ask again."
-                .to_string(),
-            (1, false) => "1 lookout found.".to_string(),
-            (n, false) => format!("{n} lookouts found."),
-            (n, true) => format!("{n} found, NOT FULLY CHECKED: part of the records did not answer in time."),
+        for hit in &self.possible {
+            text.push_str("POSSIBLE MATCH, not a hit. The lookout says:\n");
+            hit.write(&mut text);
+            text.push('\n');
+        }
+        let verdict = match (self.hits.len(), self.gaps().as_str()) {
+            (0, "") if !self.possible.is_empty() => "No hit.".to_string(),
+            (0, "") => "No lookout found.".to_string(),
+            (0, gaps) => format!("NOT FULLY CHECKED: {gaps}. This is not a clear answer; ask again."),
+            (1, "") => "1 lookout found.".to_string(),
+            (n, "") => format!("{n} lookouts found."),
+            (n, gaps) => format!("{n} found, NOT FULLY CHECKED: {gaps}."),
         };
         text.push_str(&verdict);
         let overridden = self.hits.iter().filter(|hit| hit.overridden.is_some()).count();
         if overridden > 0 {
             let _ = write!(text, " Of these overridden: {overridden}.");
+        }
+        if !self.possible.is_empty() {
+            let more = if self.more_possible { ", and more that are not shown" } else { "" };
+            let _ = write!(text, " Possible matches: {}{more}.", self.possible.len());
         }
         text.push('\n');
         if self.more_hits {
@@ -282,6 +325,10 @@ pub(super) fn write_reasons(text: &mut String, sentence: &str, explanation: &[Ev
     for (at, evidence) in explanation.iter().enumerate() {
         let label = if at == 0 && sentence.is_empty() { "Because" } else { "" };
         let field = evidence.field.replace('_', " ");
+        if field == model::screen::DOUBT {
+            let _ = writeln!(text, "  {label:<12} {field}: {}, {}", evidence.note, weight(evidence.weight));
+            continue;
+        }
         let _ = write!(text, "  {label:<12} {field}: asked `{}`, found `{}`", evidence.asked, evidence.found);
         let _ = write!(text, ", {} % alike, {}", percent(evidence.agreement), weight(evidence.weight));
         let _ = match evidence.note.as_str() {
@@ -340,7 +387,7 @@ mod tests {
         let json = crate::output::json(&answer(1, false)).expect("encodes");
         assert_eq!(
             json,
-            r#"{"hits":[{"id":"0a","source":"ofac-sdn","source_ref":"306","name":"Ivan PETROV","score":0.934,"action":"armed-and-dangerous","reason":"SDGT","explanation":[{"field":"birth_date","asked":"1970","found":"1970-01-02","agreement":1.0,"weight":0.2,"note":"same year"}],"version":2,"sentence":"Same year of birth."}],"as_of":{"token":"t","time":"2026-01-02T03:04:05Z","mode":"connected"},"audit":{"receipt":"r","released_by":"quorum"},"partial":false,"policy_version":3}"#
+            r#"{"hits":[{"id":"0a","source":"ofac-sdn","source_ref":"306","name":"Ivan PETROV","score":0.934,"action":"armed-and-dangerous","reason":"SDGT","explanation":[{"field":"birth_date","asked":"1970","found":"1970-01-02","agreement":1.0,"weight":0.2,"note":"same year"}],"version":2,"sentence":"Same year of birth."}],"possible":[],"as_of":{"token":"t","time":"2026-01-02T03:04:05Z","mode":"connected"},"audit":{"receipt":"r","released_by":"quorum"},"partial":false,"policy_version":3}"#
         );
     }
 

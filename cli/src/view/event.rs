@@ -102,6 +102,9 @@ pub struct Found {
     /// The hit was shown in part, as every lane sees a lookout on primary; only there when it was.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub minimal: bool,
+    /// It was shown only as a possible match; present only then.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub possible: bool,
 }
 
 /// One record that was denied.
@@ -158,13 +161,15 @@ impl From<v1::AuditEvent> for Event {
         let changes =
             changes.into_iter().map(|v1::AuditChange { id, version, change }| ChangedRecord { id, version, change });
         let terms = terms.into_iter().map(|v1::AuditTerm { field, value }| Term { field, value });
-        let results = results.into_iter().map(|v1::AuditResult { id, version, score, overridden, minimal }| Found {
-            id,
-            version,
-            score,
-            overridden,
-            minimal,
-        });
+        let results =
+            results.into_iter().map(|v1::AuditResult { id, version, score, overridden, minimal, possible }| Found {
+                id,
+                version,
+                score,
+                overridden,
+                minimal,
+                possible,
+            });
         let denied = denied.into_iter();
         let denied = denied.map(|v1::AuditDenied { id, version, score, code }| Denied { id, version, score, code });
         Self {
@@ -290,11 +295,12 @@ fn scored(score: f64) -> String {
 /// The first records found, with their scores where they have one, and how many more there are.
 fn found(results: &[Found]) -> String {
     const SHOWN: usize = 5;
-    let show = |Found { id, version, score, overridden, minimal }: &Found| {
+    let show = |Found { id, version, score, overridden, minimal, possible }: &Found| {
         let (mark, part) = (if *overridden { " overridden" } else { "" }, if *minimal { " in part" } else { "" });
         // Of one whose words were read in the audit log no version is named.
         let version = if *version == 0 { String::new() } else { format!(" v{version}") };
-        format!("{id}{version}{}{mark}{part}", scored(*score))
+        let band = if *possible { " possible" } else { "" };
+        format!("{id}{version}{}{band}{mark}{part}", scored(*score))
     };
     let shown: Vec<String> = results.iter().take(SHOWN).map(show).collect();
     match results.len() {
@@ -330,7 +336,14 @@ mod tests {
         let destroyed = Event { payload_destroyed: true, terms: Vec::new(), ..event.clone() };
         let text = destroyed.to_text();
         assert!(text.ends_with("\n          payload destroyed at the end of its term"), "{text}");
-        let hit = |overridden, minimal| Found { id: "0a".into(), version: 1, score: 0.9, overridden, minimal };
+        let hit = |overridden, minimal| Found {
+            id: "0a".into(),
+            version: 1,
+            score: 0.9,
+            overridden,
+            minimal,
+            possible: false,
+        };
         assert_eq!(found(&[hit(false, false), hit(true, true)]), "0a v1 0.90, 0a v1 0.90 overridden in part");
         let denied = vec![Denied { id: "0b".into(), version: 2, score: 1.0, code: "L4".into() }];
         let text = Event { denied, ..event }.to_text();

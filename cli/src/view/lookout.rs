@@ -157,7 +157,7 @@ pub(super) fn display_name(names: &[Name]) -> &str {
 /// A value under its label, where there is one.
 pub(super) fn line(text: &mut String, label: &str, value: &str) {
     if !value.trim().is_empty() {
-        let _ = writeln!(text, "  {label:<14} {value}");
+        let _ = writeln!(text, "  {label:<14} {}", super::continued(17, value));
     }
 }
 

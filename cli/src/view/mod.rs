@@ -101,6 +101,11 @@ fn page_text<T>(rows: &[T], write: impl Fn(&T, &mut String), next_page_token: Op
     text
 }
 
+/// Indents and marks the further lines of a user's text, so that none can pass for a field of its own.
+fn continued(indent: usize, text: &str) -> String {
+    text.replace('\n', &format!("\n{:indent$}| ", ""))
+}
+
 /// Columns that everything about the lane fits.
 const COLUMNS: usize = 80;
 

@@ -27,7 +27,7 @@ pub struct Notice {
 
 impl From<v1::Notice> for Notice {
     fn from(message: v1::Notice) -> Self {
-        let v1::Notice { id, owner, kind, at, port, by, record, version, name, read } = message;
+        let v1::Notice { id, owner, kind, at, port, by, record, version, name, read, key: _ } = message;
         Self { id, owner, kind, at, port: optional(port), by: optional(by), record, version, name, read }
     }
 }
@@ -67,7 +67,9 @@ impl Notices {
         if lines.is_empty() {
             lines.push("No notices.".to_string());
         }
-        if self.notices.iter().any(|notice| notice.kind == NoticeKind::MetBefore.code()) {
+        if self.notices.iter().any(|notice| {
+            [NoticeKind::MetBefore, NoticeKind::LookBackIncomplete].iter().any(|kind| notice.kind == kind.code())
+        }) {
             lines.push(format!("met-before lists at most {LOOK_BACK_NOTICES_MAX} encounters per lookout; `lookout look-back ID` lists the rest."));
         }
         if self.more {

@@ -81,7 +81,9 @@ impl Policies {
             }
             text.push('\n');
         }
-        text.push_str("  anything else    from 0.70, everything weighed");
+        text.push_str(
+            "  anything else    from 0.70, everything weighed; graded as hit or possible by the default policy",
+        );
         text
     }
 }

@@ -27,6 +27,10 @@ pub struct Inspection {
     /// More lookouts matched than are listed; present only then.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more_vehicle_hits: bool,
+    /// Weaker matches, which refer nobody.
+    pub vehicle_possible: Vec<Hit>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_vehicle_possible: bool,
     pub vehicle_crossings: Vec<Crossing>,
     pub unchecked: Vec<String>,
     pub partial: bool,
@@ -47,6 +51,10 @@ pub struct Traveller {
     /// More lookouts matched than are listed; present only then.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub more_hits: bool,
+    /// Weaker matches, which refer nobody.
+    pub possible: Vec<Hit>,
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub more_possible: bool,
     /// How the one that he showed stands.
     pub document: Option<Standing>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -73,6 +81,8 @@ impl Traveller {
             referral: optional(referral),
             hits: hits.into_iter().map(Hit::from).collect(),
             more_hits: message.more_hits,
+            possible: message.possible.into_iter().map(Hit::from).collect(),
+            more_possible: message.more_possible,
             document: document.map(Standing::from),
             document_checks,
             warnings: warnings.into_iter().map(Warning::from).collect(),
@@ -83,7 +93,8 @@ impl Traveller {
     fn write(&self, place: usize, text: &mut String) {
         let Self { who, reason, hits, document, document_checks, warnings, crossings, .. } = self;
         text.push_str(&wrapped(0, &format!("{place}. {who}: {reason}")));
-        write_hits(hits, self.more_hits, text);
+        write_hits("", hits, self.more_hits, text);
+        write_hits(POSSIBLE, &self.possible, self.more_possible, text);
         if let Some(Standing { state, holder_differs, .. }) = document.as_ref().filter(|it| it.state != "unknown") {
             let differs = if *holder_differs { ", issued to somebody else" } else { "" };
             text.push_str(&wrapped(3, &format!("Document {state}{differs}")));
@@ -112,6 +123,8 @@ impl Inspection {
             travellers: travellers.map(|(place, answer)| Traveller::new(answer, asked.get(place))).collect(),
             vehicle: vehicle.into_iter().map(Hit::from).collect(),
             more_vehicle_hits: message.more_vehicle_hits,
+            vehicle_possible: message.vehicle_possible.into_iter().map(Hit::from).collect(),
+            more_vehicle_possible: message.more_vehicle_possible,
             vehicle_crossings: message.vehicle_crossings.into_iter().map(Crossing::from).collect(),
             unchecked: message.unchecked,
             partial: message.partial,
@@ -126,6 +139,7 @@ impl Inspection {
         let to = self.referral.as_ref().map(|to| format!(" ({to})")).unwrap_or_default();
         match self.advice.as_str() {
             "refer" => (format!("REFER{to}"), Colour::Red),
+            "go" if !self.safety.is_empty() => ("GO".to_string(), Colour::Yellow),
             "go" => ("GO".to_string(), Colour::Green),
             // Also what a later node advises: it is not to be taken for a clear answer.
             _ => ("NOT FULLY CHECKED: ASK AGAIN".to_string(), Colour::Yellow),
@@ -147,9 +161,10 @@ impl Inspection {
             text.push('\n');
             traveller.write(place + 1, &mut text);
         }
-        if !(self.vehicle.is_empty() && self.vehicle_crossings.is_empty()) {
+        if !(self.vehicle.is_empty() && self.vehicle_possible.is_empty() && self.vehicle_crossings.is_empty()) {
             text.push_str("\nVehicle\n");
-            write_hits(&self.vehicle, self.more_vehicle_hits, &mut text);
+            write_hits("", &self.vehicle, self.more_vehicle_hits, &mut text);
+            write_hits(POSSIBLE, &self.vehicle_possible, self.more_vehicle_possible, &mut text);
             write_crossings(&self.vehicle_crossings, &mut text);
         }
         let _ = writeln!(text, "\nEncounter {}", self.encounter);
@@ -157,7 +172,9 @@ impl Inspection {
     }
 }
 
-fn write_hits(hits: &[Hit], more: bool, text: &mut String) {
+const POSSIBLE: &str = "POSSIBLE MATCH: ";
+
+fn write_hits(band: &str, hits: &[Hit], more: bool, text: &mut String) {
     for Hit { action, score, name, reason, sentence, overridden, document_state, overdue, .. } in hits {
         let action = match overridden {
             None => action.replace('-', " ").to_uppercase(),
@@ -165,7 +182,7 @@ fn write_hits(hits: &[Hit], more: bool, text: &mut String) {
         };
         let state = document_state.as_ref().map(|state| format!(", document reported {state}")).unwrap_or_default();
         let late = if *overdue { ", APPROVAL OVERDUE" } else { "" };
-        text.push_str(&wrapped(3, &format!("{action}  {} %  {name}{state}{late}", percent(*score))));
+        text.push_str(&wrapped(3, &format!("{band}{action}  {} %  {name}{state}{late}", percent(*score))));
         text.push_str(&wrapped(5, if reason.is_empty() { WITHHELD } else { reason }));
         text.push_str(&wrapped(5, sentence));
     }
@@ -275,8 +292,8 @@ Encounter 0e
         let expected = concat!(
             r#"{"encounter":"0e","advice":"go","refer":false,"reason":"Armed and dangerous: keep your distance","#,
             r#""referral":null,"safety":[],"travellers":[{"who":"Iwan Petrow","refer":false,"#,
-            r#""reason":"Armed and dangerous: keep your distance","referral":null,"hits":[],"document":null,"#,
-            r#""crossings":[]}],"vehicle":[],"vehicle_crossings":[],"unchecked":[],"partial":false,"#,
+            r#""reason":"Armed and dangerous: keep your distance","referral":null,"hits":[],"possible":[],"document":null,"#,
+            r#""crossings":[]}],"vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial":false,"#,
             r#""policy_version":0,"as_of":null,"audit":null}"#,
         );
         assert_eq!(json, expected);

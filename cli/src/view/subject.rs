@@ -315,7 +315,7 @@ impl Note {
     pub fn to_line(&self) -> String {
         let Self { id, record, version, name, field, seen, noted_at, noted_by, agency, .. } = self;
         let on_record = self.on_record.as_deref().unwrap_or("nothing");
-        let differs = format!("{field} is {on_record} on record, {seen} was seen");
+        let differs = format!("{field} is {on_record} on record, {seen} was seen").replace('\n', " ");
         format!("{id}  {name} ({record} v{version}): {differs} by {noted_by} of {agency}, {noted_at}")
     }
 }

@@ -230,6 +230,15 @@ pub struct EventPayload {
     /// The queries, counted from 0, that had more hits than `results` names. Absent if there are none.
     #[n(15)]
     pub shortened: Option<Vec<u16>>,
+    /// The list size that the default policy was calibrated for. Absent where the threshold alone decided.
+    #[n(16)]
+    pub list_size: Option<u64>,
+    /// The results that were shown only as possible matches. Absent if there are none.
+    #[n(17)]
+    pub possible: Option<Vec<RecordId>>,
+    /// As `shortened`, for possible matches.
+    #[n(18)]
+    pub more_possible: Option<Vec<u16>>,
 }
 
 /// A time from inclusive, to exclusive.
@@ -389,6 +398,16 @@ impl EventPayload {
     /// Whether a query, counted from 0, had more hits than `results` names.
     pub fn is_shortened(&self, query: usize) -> bool {
         self.shortened.iter().flatten().any(|shortened| usize::from(*shortened) == query)
+    }
+
+    /// Whether a result was shown only as a possible match.
+    pub fn is_possible(&self, result: &ResultRef) -> bool {
+        self.possible.iter().flatten().any(|id| id.0 == result.id)
+    }
+
+    /// The results without the possible matches.
+    pub fn hits(&self) -> impl Iterator<Item = &ResultRef> {
+        self.results.iter().filter(|result| !self.is_possible(result))
     }
 
     /// Every record that the answer showed anything of, with its version; 0 is none in particular.

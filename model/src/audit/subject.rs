@@ -41,7 +41,7 @@ impl Subject {
 
     /// A number; `None` where nothing of it is left, or where it was masked before it was written down.
     pub fn number(text: &str) -> Option<Self> {
-        let number = normalise_number(text);
+        let number = normalise_number(crate::written::number_in(text));
         if number.is_empty() || text.contains('*') { None } else { Some(Self::Number(number)) }
     }
 
@@ -64,7 +64,7 @@ pub fn subjects(payload: &EventPayload, at: UnixMillis) -> BTreeSet<Subject> {
             "name" => subjects.extend(Subject::name(value)),
             "document" | "registration" | "rfid" | "number" => subjects.extend(Subject::number(value)),
             "birth_date" => subjects.extend(born(value.parse().ok())),
-            "plate" => subjects.extend(Subject::plate(value)),
+            "plate" => subjects.extend(value.split(';').flat_map(Subject::plate)),
             "documents" => subjects.extend(value.split(',').filter_map(Subject::number)),
             "mrz" => {
                 // What cannot be read was asked by nothing.

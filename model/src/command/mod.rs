@@ -134,6 +134,7 @@ crate::numbered! {
         153 => MoveSettled(RequestId),
         154 => MoveSlots(move_slots::MoveSlots),
         155 => AddAuditGroup(scale::AddAuditGroup),
+        156 => Calibrate(crate::calibration::Calibrate),
     }
 }
 

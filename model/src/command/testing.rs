@@ -368,6 +368,8 @@ impl World {
                 Write::PutReceipt(receipt, _) => drop(self.islands.receipts.insert(receipt)),
                 Write::PutUnjudged(index, unjudged) => drop(self.islands.unjudged.insert(index, unjudged)),
                 Write::DeleteUnjudged(index) => drop(self.islands.unjudged.remove(&index)),
+                // No command reads it.
+                Write::PutListSize(_) => {}
                 Write::PutLevel(level) => self.level = level,
                 Write::PutPlacement(applied) => self.placement = Some(applied),
                 Write::PutScale(scale) => self.scale = scale,

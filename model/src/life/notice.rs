@@ -30,6 +30,8 @@ crate::coded! {
         7 "met-before" => MetBefore,
         /// Somebody like its subject was let pass by a port that was cut off and had not heard of it.
         8 "late-hit" => LateHit,
+        /// The automatic look-back stopped at its limit: there may be more encounters than it reported.
+        9 "look-back-incomplete" => LookBackIncomplete,
     }
 }
 

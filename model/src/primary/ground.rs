@@ -35,6 +35,8 @@ crate::coded! {
         10 "lookout" => Lookout,
         11 "verify-visa" => VerifyVisa,
         12 "document-expired" => DocumentExpired,
+        15 "possibly-armed-and-dangerous" => PossiblyArmed,
+        16 "possible" => Possible,
         13 "information" => Information,
         14 "overridden" => Overridden,
     }
@@ -68,11 +70,15 @@ impl Cause {
             Self::Lookout => (Some(Other), "A lookout says to refer"),
             Self::VerifyVisa => (Some(Immigration), "The visa is to be verified"),
             Self::DocumentExpired => (Some(Immigration), "The document has expired"),
+            Self::PossiblyArmed => {
+                (None, "Possible match with an armed and dangerous person: take care, and compare the details")
+            }
+            Self::Possible => (None, "No hit, but a possible match: compare the details"),
             Self::Information => (None, "A lookout has information, and nobody is to be referred for it"),
             Self::Overridden => (None, "The one who is looked for is another person"),
         };
         let safety = match self {
-            Self::ArmedAndDangerous => Some("armed-and-dangerous"),
+            Self::ArmedAndDangerous | Self::PossiblyArmed => Some("armed-and-dangerous"),
             _ => None,
         };
         Rule { referral, line, safety }
@@ -124,6 +130,8 @@ pub(super) fn causes(hit: &Hit) -> impl Iterator<Item = Cause> {
         return std::iter::once(Cause::Overridden).chain(None);
     }
     let action = match hit.action {
+        Action::ArmedAndDangerous if hit.is_possible() => Cause::PossiblyArmed,
+        _ if hit.is_possible() => Cause::Possible,
         Action::Refer => Cause::Lookout,
         Action::ReferToCustoms => Cause::ForCustoms,
         Action::ReferToImmigration => Cause::ForImmigration,

@@ -42,8 +42,30 @@ pub fn shorten(hits: &mut Vec<Hit>, limit: usize) -> bool {
     true
 }
 
-/// Drops the hits of a partial result that cannot affect [`shorten`], whichever hits are merged in later.
-pub fn narrow(hits: &mut Vec<Hit>, limit: usize) {
+/// Shortens hits and possible matches to `limit` each, hits first. Returns whether hits, and possible matches, were left out.
+///
+/// Beside a shortened list of hits, a possible match is shown only for a safety warning that no hit gives.
+pub fn shorten_both(matches: &mut Vec<Hit>, limit: usize) -> (bool, bool) {
+    let mut possible: Vec<Hit> = matches.extract_if(.., |hit| hit.is_possible()).collect();
+    let more_hits = shorten(matches, limit);
+    if more_hits {
+        let is_warned = matches.iter().flat_map(causes).any(|cause| cause == Cause::ArmedAndDangerous);
+        possible.retain(|hit| !is_warned && causes(hit).any(|cause| cause == Cause::PossiblyArmed));
+    }
+    let more_possible = shorten(&mut possible, limit);
+    matches.append(&mut possible);
+    (more_hits, more_possible)
+}
+
+/// Drops the matches of a partial result that cannot affect [`shorten_both`], whichever are merged in later.
+pub fn narrow(matches: &mut Vec<Hit>, limit: usize) {
+    let mut possible = matches.extract_if(.., |hit| hit.is_possible()).collect();
+    narrow_band(matches, limit);
+    narrow_band(&mut possible, limit);
+    matches.append(&mut possible);
+}
+
+fn narrow_band(hits: &mut Vec<Hit>, limit: usize) {
     sort(hits);
     // One hit beyond the limit shows that there are more.
     let Some(last) = hits.get(limit).map(priority) else { return };

@@ -122,6 +122,7 @@ impl Act {
             | Command::PlacementReached(_)
             | Command::AddGroup(_)
             | Command::AddAuditGroup(_)
+            | Command::Calibrate(_)
             | Command::OrderMove(_)
             | Command::StopMove(_)
             | Command::MoveSettled(_)

@@ -6,6 +6,10 @@
 //! another name after a marriage, pet names, typing errors. Screening compares names by what they sound like; this does
 //! not.
 
+use ::mrz::CyrillicLanguage::{Belarusian, Bulgarian, Macedonian, Russian, Serbian, Ukrainian};
+use unicode_normalization::UnicodeNormalization;
+use unicode_normalization::char::is_combining_mark;
+
 use super::{ShownDocument, TravelDocument};
 use crate::date::PartialDate;
 
@@ -28,10 +32,47 @@ fn may_be_one_date(one: PartialDate, other: PartialDate) -> bool {
     (one.year() - other.year()) % 100 == 0 && agree(one.month(), other.month()) && agree(one.day(), other.day())
 }
 
+/// Letters that national romanisations of Cyrillic use for one sound: `SERHII`, `SERGIY`, `SERGEI`.
+const ONE_SOUND: [(&str, &str); 14] = [
+    ("SHCH", "S"),
+    ("SHT", "S"),
+    ("SH", "S"),
+    ("CH", "C"),
+    ("TS", "C"),
+    ("ZH", "Z"),
+    ("KH", "H"),
+    ("G", "H"),
+    ("X", "KS"),
+    ("Y", "I"),
+    ("J", "I"),
+    ("E", "I"),
+    ("IA", "A"),
+    ("IU", "U"),
+];
+
+/// Whether two names agree in the spelling of any language.
+fn may_be_one_name(one: &str, other: &str) -> bool {
+    if !one.chars().chain(other.chars()).any(|c| ('\u{400}'..='\u{52f}').contains(&c)) {
+        let plain = |name: &str| words(&name.replace('Đ', "Dj").replace('đ', "dj"));
+        return words_agree(words(one), words(other)) || words_agree(plain(one), plain(other));
+    }
+    let by_sound = |word: String| {
+        let mut letters = ONE_SOUND.iter().fold(word, |word, (from, to)| word.replace(from, to)).into_bytes();
+        letters.dedup();
+        String::from_utf8_lossy(&letters).into_owned()
+    };
+    [Russian, Ukrainian, Belarusian, Bulgarian, Serbian, Macedonian].into_iter().any(|language| {
+        let romanised = |name: &str| {
+            let latin = ::mrz::transliterate_cyrillic(&name.to_uppercase().nfc().collect::<String>(), language);
+            words(&latin).into_iter().map(by_sound).collect()
+        };
+        words_agree(romanised(one), romanised(other))
+    })
+}
+
 /// Whether all words of the name of fewer words stand in the other one, whole or cut; or both have the same letters in
 /// the same order.
-fn may_be_one_name(one: &str, other: &str) -> bool {
-    let (one, other) = (words(one), words(other));
+fn words_agree(one: Vec<String>, other: Vec<String>) -> bool {
     // A name of another script than the zone's says nothing here.
     if one.is_empty() || other.is_empty() || one.concat() == other.concat() {
         return true;
@@ -45,7 +86,9 @@ fn may_be_one_name(one: &str, other: &str) -> bool {
 /// The words of a name as a zone writes them.
 fn words(name: &str) -> Vec<String> {
     let folded = |word: &str| ONE_LETTER.iter().fold(word.to_string(), |word, (two, one)| word.replace(two, one));
-    let written = ::mrz::encode_name_component(name);
+    // The encoder drops letters that ICAO's table lacks, such as those of Vietnamese, Romanian and Azerbaijani.
+    let unmarked: String = name.nfkd().filter(|c| !is_combining_mark(*c)).collect();
+    let written = ::mrz::encode_name_component(&unmarked.replace(['Ə', 'ə'], "A"));
     written.split('<').map(folded).filter(|word| !word.is_empty()).collect()
 }
 
@@ -61,6 +104,15 @@ mod tests {
             ("Anna Maria Eriksson", "ANNA M ERIKS"),
             ("J\u{fc}rgen M\u{fc}ller", "JUERGEN MUELLER"),
             ("J\u{fc}rgen M\u{fc}ller", "JURGEN MULLER"),
+            ("Nguyễn Văn Hải", "VAN HAI NGUYEN"),
+            ("Đặng Thị Phương", "THI PHUONG DANG"),
+            ("Ștefan Țurcanu", "STEFAN TURCANU"),
+            ("Сергій Гончар", "SERHII HONCHAR"),
+            ("Юлія Коваль", "YULIIA KOVAL"),
+            ("Євген Щербак", "YEVHEN SHCHERBAK"),
+            ("Мар'яна Їжакевич", "MARIANA YIZHAKEVYCH"),
+            ("Христо Стоянов", "HRISTO STOYANOV"),
+            ("Đorđe Petrović", "DJORDJE PETROVIC"),
             ("Sinead O'Connor", "SINEAD OCONNOR"),
             ("Pieter van den Berg", "PIETER VANDENBERG"),
             ("\u{418}\u{432}\u{430}\u{43d} \u{41f}\u{435}\u{442}\u{440}\u{43e}\u{432}", "IVAN PETROV"),
@@ -68,9 +120,13 @@ mod tests {
         ] {
             assert!(may_be_one_name(one, other) && may_be_one_name(other, one), "{one} and {other}");
         }
-        for (one, other) in
-            [("Anna Eriksson", "ANNE ERIKSSON"), ("Ivan Petrov", "IVAN SIDOROV"), ("Anna Maria Eriksson", "MARIA BERG")]
-        {
+        for (one, other) in [
+            ("Сергій Гончар", "SERHII BONDAR"),
+            ("Nguyễn Văn Hải", "VAN MINH NGUYEN"),
+            ("Anna Eriksson", "ANNE ERIKSSON"),
+            ("Ivan Petrov", "IVAN SIDOROV"),
+            ("Anna Maria Eriksson", "MARIA BERG"),
+        ] {
             assert!(!may_be_one_name(one, other) && !may_be_one_name(other, one), "{one} and {other}");
         }
     }

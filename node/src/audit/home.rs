@@ -26,7 +26,7 @@ const LOOK: Duration = Duration::from_millis(50);
 
 /// Whether a quorum of a group was heard so lately that a node is no island for it.
 pub fn is_in_reach(group: &Group) -> bool {
-    group.staleness().is_some_and(|age| age < ALONE)
+    group.silence().is_some_and(|age| age < ALONE)
 }
 
 /// A node's way into the audit groups.

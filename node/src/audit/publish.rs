@@ -392,6 +392,10 @@ impl Publisher {
         for (answer, watching) in answers.await.into_iter().zip(&mut self.watching) {
             match answer {
                 Ok(Answer::Cosigned(_)) => watching.seen = shown_size,
+                Ok(Answer::LastIs(seen)) if seen > size && !watching.place.is_authenticated() => {
+                    away.push(format!("{}: claims a longer log, over plain HTTP", watching.witness.name));
+                    continue;
+                }
                 Ok(Answer::LastIs(seen)) => watching.seen = seen,
                 Err(error) => {
                     away.push(format!("{}: {error}", watching.witness.name));
@@ -452,7 +456,7 @@ impl Publisher {
             let witness = watching.witness.name.clone();
             match cosigned {
                 Ok(signatures) => asked.note = signatures.into_iter().fold(asked.note, Note::with),
-                Err(reason) if reason.disowns() => {
+                Err(reason) if reason.disowns() && watching.place.is_authenticated() => {
                     asked.against = Some(Unpublished::Disowned { witness, reason });
                 }
                 Err(error) => asked.away.push(format!("{witness}: {error}")),

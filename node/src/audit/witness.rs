@@ -26,6 +26,7 @@ pub struct Place {
     address: String,
     /// What stands before `/add-checkpoint`.
     prefix: String,
+    https: bool,
 }
 
 /// What a witness answered.
@@ -58,18 +59,26 @@ impl WitnessError {
 }
 
 impl Place {
-    /// Reads the URL of a witness. Checkpoints are public and signed, so plain HTTP takes nothing from them.
+    /// Reads the URL of a witness.
     pub fn parse(url: &str) -> Result<Self, String> {
-        let rest = url.strip_prefix("http://").ok_or_else(|| format!("`{url}` is not http://HOST:PORT[/PREFIX]"))?;
+        let https = url.starts_with("https://");
+        let rest = url
+            .strip_prefix(if https { "https://" } else { "http://" })
+            .ok_or_else(|| format!("`{url}` is not http[s]://HOST:PORT[/PREFIX]"))?;
         let (authority, path) = rest.split_once('/').unwrap_or((rest, ""));
-        let (host, port) = authority.rsplit_once(':').unwrap_or((authority, "80"));
+        let (host, port) = authority.rsplit_once(':').unwrap_or((authority, if https { "443" } else { "80" }));
         let plain = |c: char| c.is_ascii_graphic() && c != '@' && c != '?' && c != '#';
         if host.is_empty() || port.parse::<u16>().is_err() || !rest.chars().all(plain) {
-            return Err(format!("`{url}` is not http://HOST:PORT[/PREFIX]"));
+            return Err(format!("`{url}` is not http[s]://HOST:PORT[/PREFIX]"));
         }
         let path = path.trim_end_matches('/');
         let prefix = if path.is_empty() { String::new() } else { format!("/{path}") };
-        Ok(Self { address: format!("{host}:{port}"), prefix })
+        Ok(Self { address: format!("{host}:{port}"), prefix, https })
+    }
+
+    /// Whether an unsigned answer, such as a refusal, is known to come from the witness.
+    pub fn is_authenticated(&self) -> bool {
+        self.https || crate::config::is_loopback(&self.address)
     }
 
     /// Asks for a cosignature.
@@ -88,7 +97,8 @@ impl Place {
 
     async fn post(&self, network: &dyn Network, body: String) -> Result<(u16, String, Vec<u8>), WitnessError> {
         let away = |error: &dyn std::fmt::Display| WitnessError::Away(error.to_string());
-        let stream = network.connect(&self.address).await.map_err(|error| away(&error))?;
+        let stream = if self.https { network.connect_https(&self.address) } else { network.connect(&self.address) };
+        let stream = stream.await.map_err(|error| away(&error))?;
         let handshake = hyper::client::conn::http1::handshake(TokioIo::new(stream));
         let (mut sender, connection) = handshake.await.map_err(|error| away(&error))?;
         let request = Request::post(format!("{}/add-checkpoint", self.prefix))
@@ -150,15 +160,22 @@ mod tests {
     }
 
     #[test]
+    fn refusals_are_believed_over_https_or_loopback_only() {
+        let urls = ["https://w.example", "http://127.0.0.1:7300", "http://w.example", "http://192.0.2.7:7300"];
+        assert_eq!(urls.map(|url| Place::parse(url).expect(url).is_authenticated()), [true, true, false, false]);
+    }
+
+    #[test]
     fn urls_of_witnesses_read_and_others_are_refused() {
-        let place = |address: &str, prefix: &str| Ok(Place { address: address.into(), prefix: prefix.into() });
+        let place =
+            |address: &str, prefix: &str| Ok(Place { address: address.into(), prefix: prefix.into(), https: false });
         assert_eq!(Place::parse("http://127.0.0.1:7000"), place("127.0.0.1:7000", ""));
         assert_eq!(Place::parse("http://w.example/a/b/"), place("w.example:80", "/a/b"));
         assert_eq!(Place::parse("http://[::1]:7/"), place("[::1]:7", ""));
         for url in [
             "",
             "w.example:80",
-            "https://w.example",
+            "ftp://w.example",
             "http://",
             "http://:80",
             "http://w.example:x",

@@ -159,7 +159,7 @@ impl Island {
     }
 
     fn silent_for(&self, group: &Group) -> Duration {
-        group.staleness().unwrap_or_else(|| self.0.started.elapsed())
+        group.silence().unwrap_or_else(|| self.0.started.elapsed())
     }
 
     /// How the node stands for the officers of a port.

@@ -56,9 +56,10 @@ impl Judge {
         queued: &[RecordId],
     ) -> storage::Result<Vec<DeniedRecord>> {
         let (mut denied, mut best, mut found) = (Vec::new(), Best::new(DENIED_MAX), found.into_iter());
+        let mut met = std::collections::BTreeSet::new();
         for (place, search) in question.searches.iter().enumerate() {
             let prepared = &search.prepared;
-            let all = self.candidates(kept, prepared, found.next().unwrap_or_default(), queued)?;
+            let all = self.candidates(kept, search, found.next().unwrap_or_default(), queued)?;
             let scorer = Scorer::new(&search.query, prepared, &self.tables);
             let mut judging = Judging { question, search, place, scorer, queued };
             for candidate in all {
@@ -69,7 +70,9 @@ impl Judge {
                 let Some(withheld) = withheld else { continue };
                 // One that does not open would fail the answer of whoever sees it.
                 let judged = withheld.for_the_audit(|record| self.judge(&mut judging, record));
-                if let Ok(Some(Judged { hit, .. })) = judged {
+                if let Ok(Some(Judged { hit, .. })) = judged
+                    && met.insert(hit.id)
+                {
                     best.take(hit.id, hit.score);
                     denied.push(DeniedRecord::new(hit.id, hit.version, hit.score, withheld.denial()));
                 }

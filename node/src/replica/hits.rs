@@ -12,15 +12,14 @@ use model::known_bugs::{KnownBug, planted};
 use model::life::Presence;
 use model::lookout::{Action, Lookout};
 use model::overrides::StoredOverride;
-use model::primary::narrow;
+use model::primary::{narrow, priority};
 use model::record::{RecordKind, RecordState, StoredRecord};
 use model::screen::{Hit, Score};
+use model::written::reversed_plate_keys;
 use raft::machine::State;
 use raft::storage;
-use search::{
-    Best, Candidate, NameFound, PreparedQuery, PreparedRecord, Scored, Scorer, Tables, WordTeller, is_candidate,
-    sentence,
-};
+use search::grade::Grade;
+use search::{Best, Candidate, NameFound, PreparedRecord, Scored, Scorer, Tables, WordTeller, is_candidate, sentence};
 use tokio::time::Instant;
 
 use crate::error::ApiError;
@@ -117,7 +116,7 @@ impl Judge {
 
     /// The hits of a question. `found` is what the index found for each of its searches, `queued` what changed since, sorted.
     ///
-    /// Returns every hit that [`model::primary::shorten`] may need once groups are merged, which can be more than the limit.
+    /// Returns every hit that [`model::primary::shorten_both`] may need once groups are merged, which can be more than the limit.
     pub fn hits(
         &self,
         kept: &impl Kept,
@@ -126,11 +125,11 @@ impl Judge {
         found: Vec<Vec<Candidate>>,
         queued: &[RecordId],
     ) -> storage::Result<Result<Vec<Hit>, ApiError>> {
-        let (mut hits, mut best, mut found) = (Vec::new(), BTreeMap::new(), found.into_iter());
-        let (mut grounds, mut hidden) = (BTreeMap::new(), 0);
+        let (mut hits, mut best, mut found) = (Vec::<Hit>::new(), BTreeMap::new(), found.into_iter());
+        let (mut grounds, mut hidden, mut full_hits) = (BTreeMap::new(), 0, 0);
         for (place, search) in question.searches.iter().enumerate() {
             let prepared = &search.prepared;
-            let all = self.candidates(kept, prepared, found.next().unwrap_or_default(), queued)?;
+            let all = self.candidates(kept, search, found.next().unwrap_or_default(), queued)?;
             let scorer = Scorer::new(&search.query, prepared, &self.tables);
             let mut judging = Judging { question, search, place, scorer, queued };
             for (number, candidate) in all.into_iter().enumerate() {
@@ -143,14 +142,21 @@ impl Judge {
                     continue;
                 }
                 let mut judge = |record: &StoredRecord| {
-                    if hits.len() > question.limit && self.is_outranked(record, candidate, &best)? {
+                    if full_hits > question.limit
+                        && !grounds.contains_key(&candidate.id)
+                        && self.is_outranked(record, candidate, &best)?
+                    {
                         return Ok(None);
                     }
                     self.judge(&mut judging, record)
                 };
                 let judged = match question.cut.show(record, on_primary) {
                     Seen::Full(record) => judge(record.get()),
-                    Seen::Primary(record) => record.minimal(judge).map(|judged| judged.map(Judged::on_primary)),
+                    Seen::Primary(record) => record.minimal(|record| {
+                        let list = record.header.source.as_ref().map(|source| &source.list);
+                        let judged = judge(record)?.filter(|judged| !question.is_below_policy(list, judged.hit.score));
+                        Ok(judged.map(Judged::on_primary))
+                    }),
                     Seen::Nothing => {
                         hidden += usize::from(planted(KnownBug::HiddenTakesAPlace));
                         Ok(None)
@@ -161,11 +167,22 @@ impl Judge {
                     Ok(None) => continue,
                     Err(error) => return Ok(Err(error)),
                 };
-                if let Err(error) = self.mark(kept, question, until, std::slice::from_mut(&mut hit))? {
+                if let Err(error) =
+                    self.mark(kept, (question, &search.probe.query), until, std::slice::from_mut(&mut hit))?
+                {
                     return Ok(Err(error));
                 }
-                if hit.overridden.is_none() {
-                    best.entry(hit.action).or_insert_with(|| Best::new(question.limit)).take(hit.id, hit.score);
+                // A record that several readings match is shown once, by the most severe.
+                if let Some(at) = grounds.get(&hit.id).and_then(|_| hits.iter().position(|known| known.id == hit.id)) {
+                    if priority(&hits[at]) <= priority(&hit) {
+                        continue;
+                    }
+                    hits.swap_remove(at);
+                } else if !hit.is_possible() {
+                    full_hits += 1;
+                    if hit.overridden.is_none() {
+                        best.entry(hit.action).or_insert_with(|| Best::new(question.limit)).take(hit.id, hit.score);
+                    }
                 }
                 grounds.insert(hit.id, own);
                 hits.push(hit);
@@ -185,7 +202,7 @@ impl Judge {
         if planted(KnownBug::BearersCountedBeforeTheCut)
             && let Some(search) = question.searches.first()
         {
-            let bearers = self.candidates(kept, &search.prepared, Vec::new(), &[])?.len();
+            let bearers = self.candidates(kept, search, Vec::new(), &[])?.len();
             let told = format!(" {bearers} records bear this number.");
             hits.iter_mut().filter(|_| bearers > 1).for_each(|hit| hit.sentence.push_str(&told));
         }
@@ -209,14 +226,15 @@ impl Judge {
     pub(super) fn candidates(
         &self,
         kept: &impl Kept,
-        prepared: &PreparedQuery,
+        search: &Search,
         mut all: Vec<Candidate>,
         queued: &[RecordId],
     ) -> storage::Result<Vec<Candidate>> {
         // What the index did not judge may be the best.
         let best = |id| Candidate { id, most: Score::MAX };
         let ring = self.records.keys().ring();
-        for key in prepared.number_keys() {
+        let reversed = search.query.plate.as_deref().map(reversed_plate_keys).unwrap_or_default();
+        for key in search.prepared.number_keys().iter().chain(&reversed) {
             all.extend(kept.with_token(ring.token(key))?.into_iter().map(best));
         }
         all.extend(queued.iter().copied().map(best));
@@ -235,12 +253,23 @@ impl Judge {
         let Judging { question, search, place, scorer, queued } = judging;
         let header = &record.header;
         let source = header.source.as_ref();
-        let Some(threshold) = question.threshold(search, source.map(|source| &source.list)) else { return Ok(None) };
-        let opened = self.open(record)?;
-        let Scored { score, evidence, name, document_state, .. } = scorer.score(&opened.lookout, &opened.prepared);
-        if score < threshold || score == Score::default() {
+        let list = source.map(|source| &source.list);
+        if !question.is_judged_by(search, list) {
             return Ok(None);
         }
+        let opened = self.open(record)?;
+        let mut scored = scorer.score(&opened.lookout, &opened.prepared);
+        match question.grade(search, list, (&opened.lookout, &opened.prepared), &scored, &self.tables) {
+            Grade::Hit => {}
+            // A weak match of a mere guess at a number says nothing.
+            Grade::Possible(doubt)
+                if question.with_possible && (search.query.name.is_some() || search.probe.query == question.query) =>
+            {
+                doubt.apply(&mut scored)
+            }
+            Grade::Possible(_) | Grade::Nothing => return Ok(None),
+        }
+        let Scored { score, evidence, name, document_state, .. } = scored;
         // A record that changed since the index looked at it must be one that the index would give now (SameAnswer).
         // Asked last, since a record's keys cost more than its score.
         if queued.binary_search(&header.id).is_ok() && !is_candidate(&search.prepared, &opened.prepared, &self.tables) {

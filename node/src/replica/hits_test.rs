@@ -228,8 +228,12 @@ impl Ask {
             weighing: Weighing { birth_date: false, ..Weighing::ALL },
         };
         let policies = Policies { version: 1, policies: if self.policies { vec![own] } else { Vec::new() } };
-        let by = (policies, Purpose::new("primary").expect("a code"));
-        Question::new((query, NOW), threshold, by, cut, &tables())
+        let rules = crate::question::Rules {
+            policies,
+            purpose: Purpose::new("primary").expect("a code"),
+            list_size: Some(Default::default()),
+        };
+        Question::new((&query.into(), &[]), NOW, threshold, rules, cut, &tables())
     }
 
     fn hits(
@@ -442,7 +446,15 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Ask, Grants, Function)>) -> Result<(
         });
         prop_assert_eq!(ask.denied(&judge, &world, &cut(function), &index, &queued), Denied::of(rest.collect()));
 
-        let expected: Vec<Hit> = of_all.into_iter().map(|hit| as_on_primary(&world, &grants, hit)).collect();
+        // A low threshold reveals no hidden lookout that the policy would not.
+        let floor = |hit: &Hit| Score::from_parts(if ask.policies && hit.source.is_some() { 500_000 } else { 700_000 });
+        let is_guarded = |id: &RecordId| {
+            !smaller.records.contains_key(id) && everybody.iter().any(|hit| hit.id == *id && hit.score < floor(hit))
+        };
+        let mut shown = world.clone();
+        shown.records.retain(|id, _| !is_guarded(id));
+        let of_shown = ask.hits(&judge, &shown, &Cut::Ungated, None, &all(&shown));
+        let expected: Vec<Hit> = of_shown.into_iter().map(|hit| as_on_primary(&world, &grants, hit)).collect();
         let answer = ask.hits(&judge, &world, &cut(Function::PrimaryQuery), Some(&index), &queued);
         for hit in answer.iter().filter(|hit| hit.minimal) {
             let told = hit.overridden.as_ref().is_some_and(|mark| mark.told.is_some());

@@ -20,11 +20,11 @@ impl Judge {
     pub(super) fn mark(
         &self,
         kept: &impl Kept,
-        question: &Question,
+        (question, query): (&Question, &Query),
         until: Instant,
         hits: &mut [Hit],
     ) -> storage::Result<Result<(), ApiError>> {
-        let (query, at) = (&question.query, question.at);
+        let at = question.at;
         if !may_be_told_apart(query) {
             return Ok(Ok(()));
         }

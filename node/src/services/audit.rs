@@ -187,6 +187,7 @@ impl Api {
                     score: f64::from(result.score) / 1_000_000.0,
                     overridden: result.overridden,
                     minimal: result.minimal,
+                    possible: payload.possible.iter().flatten().any(|id| id.0 == result.id),
                 })
                 .collect(),
             denied: payload.denied.iter().flat_map(Denied::records).map(denied_message).collect(),

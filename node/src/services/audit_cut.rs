@@ -152,6 +152,7 @@ impl<'a> Sights<'a> {
                         shown.push(result);
                     }
                 }
+                payload.possible.iter_mut().for_each(|ids| ids.retain(|id| shown.iter().any(|it| it.id == id.0)));
                 payload.results = shown;
             }
         }

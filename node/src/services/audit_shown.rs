@@ -23,13 +23,15 @@ use tokio::time::Instant;
 
 use super::asked::question_of;
 use super::audit_cut::Sights;
+use super::bands::{Bands, more};
+use super::input::Asks;
 use super::lookouts::sighted;
-use super::screening::{Asks, answer_of, asks, hit_message};
+use super::screening::answer_of;
 use super::{Api, Call};
 use crate::audit::{Released, Unreleased, digest_of};
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::question::Question;
+use crate::question::{Question, Rules};
 use crate::records::DATASET;
 use crate::replica::Again;
 
@@ -88,6 +90,11 @@ pub(super) struct Given<'a> {
 }
 
 impl Given<'_> {
+    /// The rules that its answer was made by.
+    pub(super) fn rules(&self, policies: Policies, purpose: Purpose) -> Rules {
+        Rules { policies, purpose, list_size: self.payload.list_size.map(model::calibration::ListSize) }
+    }
+
     /// Whether an answer has the digest that the event holds.
     pub(super) fn is(&self, answer: &impl Message) -> bool {
         let digest = self.payload.nonce.map(|nonce| digest_of(nonce, &answer.encode_to_vec()));
@@ -167,9 +174,10 @@ impl Api {
         let Given { header, payload } = given;
         let at = UnixMillis(header.at_ms);
         let asked = question_of(&payload.terms).and_then(|question| {
-            asks(&question, at, &self.0.tables).map_err(|error| format!("this program refuses the question: {error}"))
+            Asks::read(&question, at, &self.0.tables)
+                .map_err(|error| format!("this program refuses the question: {error}"))
         });
-        let Asks { query, threshold, document_checks, warnings, .. } = match asked {
+        let asks = match asked {
             Ok(asked) => asked,
             Err(reason) => return Ok(Built::nothing(reason)),
         };
@@ -178,18 +186,28 @@ impl Api {
             return Ok(Built::nothing(format!("version {version} of the matching policies is not there")));
         };
         let purpose = Purpose::new(&header.purpose)?;
-        let by = (policies.clone(), purpose.clone());
-        let question = Question::new((query, at), threshold, by, admitted.cut.clone(), &self.0.tables);
+        let rules = given.rules(policies.clone(), purpose.clone());
+        let question = asks.question(at, &rules, &admitted.cut, &self.0.tables).with_possible();
+        let reported = match payload.inspected.iter().flatten().next() {
+            Some(kept) => match self.standing_again(admitted, kept)? {
+                None => return Ok(Built::nothing(NOT_THERE)),
+                standing => standing,
+            },
+            None => None,
+        };
         let Again { hits, labels } = self.hits_again(admitted, Arc::new(question), &payload.results).await?;
-        let more_hits = payload.is_shortened(0) && labels.len() == payload.results.len();
+        let more = if labels.len() == payload.results.len() { more(payload, 0) } else { (false, false) };
         let partial = self.was_partial(payload)?;
-        let answer = |hits: Vec<message::Hit>| {
-            answer_of((hits, more_hits), partial, (document_checks.clone(), warnings.clone()), version)
+        let answer = |hits| {
+            let mut answer = answer_of(Bands::of(hits, more), partial, (&asks.presented, reported.as_ref()), version);
+            // Answers without a calibration come from a release that had no such field.
+            answer.unchecked.retain(|_| payload.list_size.is_some());
+            answer
         };
         let at_the_lane = header.kind() == Some(EventKind::Query)
             && Need::Question.function(&purpose) == Some(Function::PrimaryQuery);
         let ways = ways(&hits, &payload.results, &labels, at_the_lane);
-        let whole = hits.iter().cloned().map(hit_message).collect();
+        let whole = hits.clone();
         let (screen, compared) = match ways.map(&answer).find(|answer| given.is(answer)) {
             _ if labels.len() < payload.results.len() => (answer(whole), Compared::Not(NOT_THERE.into())),
             Some(answer) => (answer, Compared::Same),
@@ -199,7 +217,8 @@ impl Api {
         let as_given = matches!(compared, Compared::Same);
         let results = payload.results.iter().filter(|result| labels.contains_key(&RecordId(result.id)));
         let results = results.map(|result| ResultRef { minimal: as_given && result.minimal, ..result.clone() });
-        let results = results.collect();
+        let document = reported.iter().filter_map(|standing| standing.id.parse().ok());
+        let results = results.chain(document.map(|id| super::people::result_of(id, 0))).collect();
         Ok(Built { screen: Some(screen), policies: Some(policies), results, ..Built::new(compared) })
     }
 
@@ -254,10 +273,10 @@ fn ways(
     results: &[ResultRef],
     labels: &BTreeMap<RecordId, Labels>,
     at_the_lane: bool,
-) -> impl Iterator<Item = Vec<message::Hit>> {
+) -> impl Iterator<Item = Vec<Hit>> {
     let in_part = |hit: &Hit| results.iter().any(|result| result.minimal && result.id == hit.id.0);
-    let marked = |hit: &Hit| hit_message(if in_part(hit) { on_primary(hit.clone()) } else { hit.clone() });
-    let as_marked: Vec<message::Hit> = hits.iter().map(marked).collect();
+    let marked = |hit: &Hit| if in_part(hit) { on_primary(hit.clone()) } else { hit.clone() };
+    let as_marked: Vec<Hit> = hits.iter().map(marked).collect();
     let mut sorts: Vec<Option<&Labels>> = Vec::new();
     let mut each = Vec::new();
     for hit in hits {
@@ -267,11 +286,11 @@ fn ways(
             sorts.push(own);
             sorts.len() - 1
         });
-        each.push((sort, hit_message(hit.clone()), hit_message(on_primary(hit.clone()))));
+        each.push((sort, hit.clone(), on_primary(hit.clone())));
     }
     let tried = if at_the_lane && sorts.len() <= TRIED_MAX { 1_u32 << sorts.len() } else { 1 };
     let tried = (0..tried).map(move |minimal| {
-        let shown = |(sort, whole, less): &(usize, message::Hit, message::Hit)| {
+        let shown = |(sort, whole, less): &(usize, Hit, Hit)| {
             if (minimal >> sort) & 1 == 1 { less.clone() } else { whole.clone() }
         };
         each.iter().map(shown).collect()

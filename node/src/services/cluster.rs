@@ -258,7 +258,7 @@ impl Api {
     /// The node at an address, which is to be a member.
     pub(super) async fn joining(&self, field: &str, address: &str) -> Result<NodeId, ApiError> {
         let router = self.0.groups.router();
-        let said = router.describe(address, Duration::from_secs(2)).await.map_err(|status| {
+        let said = router.describe(address, raft::network::CONNECT_TIMEOUT).await.map_err(|status| {
             let text = format!("no node answers at `{address}` ({}); start it with --join first", status.message());
             Invalid::new(field, text)
         })?;

@@ -18,8 +18,9 @@ use model::mrz::{self, Mrz};
 use model::record::{AccessLevel, Draft, RecordHeader, RecordKind, RecordState, Source, StoredRecord};
 use model::time::UnixMillis;
 use model::travel_document::{
-    ShownDocument, TravelDocument, TravelDocumentKind, feed_of, key_of, meant, standing, state_of,
+    ShownDocument, StandingState, TravelDocument, TravelDocumentKind, feed_of, key_of, meant, standing, state_of,
 };
+use model::written;
 use proto::convert::documents::{travel_document_from, travel_document_to};
 use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;
@@ -105,9 +106,11 @@ fn shown_of(request: &message::CheckDocumentRequest, at: UnixMillis) -> Result<(
     }
     let zone = typed(&request.mrz).map(|text| mrz::read(&text, at)).transpose()?;
     let read = zone.as_ref().map(ShownDocument::of).unwrap_or_default();
+    let given = written::document(&request.number).map_err(|error| Invalid::new("number", error.reason))?;
+    let issuer = given.country.map(|text| state_of("number", text).map(str::to_string)).transpose()?;
     let shown = ShownDocument {
-        number: typed(&request.number).unwrap_or(read.number),
-        country: country.or(read.country),
+        number: typed(given.number).unwrap_or(read.number),
+        country: country.or(issuer).or(read.country),
         kind: kind.or(read.kind),
         holder: holder.or(read.holder),
         birth_date: date_from("birth_date", &request.birth_date)?.or(read.birth_date),
@@ -117,6 +120,11 @@ fn shown_of(request: &message::CheckDocumentRequest, at: UnixMillis) -> Result<(
         key_of(&shown.number)?;
     }
     Ok((shown, zone))
+}
+
+/// Whether a document must not be used.
+pub(super) fn is_reported(standing: &message::DocumentStanding) -> bool {
+    StandingState::from_code(&standing.state).is_some_and(StandingState::is_reported)
 }
 
 impl Api {
@@ -163,7 +171,26 @@ impl Api {
         })
     }
 
-    /// The same for an answer that was given at a time, by what is known now.
+    /// The standing of the first of these documents that is reported lost, stolen or revoked, as far as the caller may know.
+    /// The search that goes with it has checked that the replicas are fresh.
+    pub(super) fn first_reported(
+        &self,
+        admitted: &Admitted,
+        documents: &[ShownDocument],
+    ) -> Result<Option<message::DocumentStanding>, ApiError> {
+        let opens = |header: &RecordHeader| self.0.gate.would_open(admitted, Object::of(header));
+        for shown in documents {
+            let standing = self.standing_among(shown, admitted.at, |share, token| {
+                self.documents_held(&admitted.cut, opens, share, token)
+            })?;
+            if is_reported(&standing) {
+                return Ok(Some(standing));
+            }
+        }
+        Ok(None)
+    }
+
+    /// [`Self::document_standing`] for an answer that was given at a time, by what is known now.
     pub(super) fn document_standing_now(
         &self,
         (cut, with_enhanced): (&Cut, bool),
@@ -347,7 +374,7 @@ impl Api {
         admitted: &Admitted,
         request: message::FindDocumentsRequest,
     ) -> Result<Released<message::FindDocumentsResponse>, ApiError> {
-        let token = self.0.records.keys().ring().token(&key_of(&request.number)?);
+        let token = self.0.records.keys().ring().token(&key_of(written::number_in(&request.number))?);
         let of = match request.country.trim() {
             "" => None,
             text => Some(state_of("country", text)?),

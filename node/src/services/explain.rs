@@ -14,7 +14,8 @@ use proto::v1::ExplainResponse;
 use raft::error::GroupError;
 use search::{Supposed, WordFound};
 
-use super::screening::{Answered, Asks, asks, evidence_message, overridden_message};
+use super::input::Asks;
+use super::screening::{Answered, evidence_message, overridden_message};
 use super::{Api, Call};
 use crate::audit::{Released, Unreleased};
 use crate::error::ApiError;
@@ -40,9 +41,10 @@ impl Api {
     ) -> Result<Released<ExplainResponse>, ApiError> {
         let id: RecordId = request.record.parse().map_err(|error: Invalid| Invalid::new("record", error.reason))?;
         let asked = request.question.ok_or_else(|| Invalid::new("question", "is missing".into()))?;
-        let Asks { query, threshold, freshness, .. } = asks(&asked, admitted.at, &self.0.tables)?;
-        let (limit, by) = (query.limit, (self.policies()?, admitted.caller.purpose.clone()));
-        let question = Question::new((query, admitted.at), threshold, by, admitted.cut.clone(), &self.0.tables);
+        let asks = Asks::read(&asked, admitted.at, &self.0.tables)?.strict()?;
+        let question =
+            asks.question(admitted.at, &self.rules(admitted.caller.purpose.clone())?, &admitted.cut, &self.0.tables);
+        let (limit, freshness) = (question.limit, asks.freshness);
         let policy_version = question.policy_version();
         let asked = Arc::new(vec![question]);
         let found = self.beside(admitted, id, &asked).await?;

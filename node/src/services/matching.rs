@@ -13,13 +13,14 @@ use proto::convert::{policies_from, policies_to};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
-use super::screening::{Answered, Asks, asks, hit_message, results};
+use super::input::Asks;
+use super::screening::{Answered, hit_message, results};
 use super::v1::matching_server::Matching;
 use super::{Api, Call};
 use crate::audit::{Released, Unreleased};
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::question::Question;
+use crate::question::{Question, Rules};
 
 const GET: Call = Call { name: "matching_get_policies", kind: EventKind::Administration, need: Need::Session };
 const PUT: Call = Call {
@@ -82,18 +83,20 @@ impl Api {
     ) -> Result<Released<message::CompareResponse>, ApiError> {
         let message::CompareRequest { question, first, second, purpose } = request;
         let question = given("question", question)?;
-        let Asks { query, threshold, freshness, .. } = asks(&question, admitted.at, &self.0.tables)?;
+        let asks = Asks::read(&question, admitted.at, &self.0.tables)?.strict()?;
         let purpose = match purpose.as_str() {
             "" => admitted.caller.purpose.clone(),
             other => Purpose::new(other)?,
         };
+        let rules = self.rules(purpose)?;
         let question = |field: &'static str, policies: Option<message::Policies>| -> Result<Question, ApiError> {
             let policies = policies_from(given(field, policies)?).map_err(|error| error.within(field))?;
-            let (asked, by) = ((query.clone(), admitted.at), (policies, purpose.clone()));
-            Ok(Question::new(asked, threshold, by, admitted.cut.clone(), &self.0.tables).telling_denied())
+            Ok(asks
+                .question(admitted.at, &Rules { policies, ..rules.clone() }, &admitted.cut, &self.0.tables)
+                .telling_denied())
         };
         let questions = Arc::new(vec![question("first", first)?, question("second", second)?]);
-        let answered = self.ask(admitted, &questions, freshness).await?;
+        let answered = self.ask(admitted, &questions, asks.freshness).await?;
         let as_of = self.as_of(admitted, &answered.positions, answered.age);
         let Answered { mut hits, shortened, positions, partial, denied, .. } = answered;
         let second = hits.pop().unwrap_or_default();

@@ -43,8 +43,10 @@ impl Found {
 
     fn message(self, name: String) -> message::Notice {
         let Self { group, owner, notice } = self;
-        let Notice { number, kind, change, record, version, at, port, by, read, .. } = notice;
+        let Notice { number, kind, change, record, version, at, port, by, read, cause, .. } = notice;
+        let key = <sha2::Sha256 as sha2::Digest>::digest(format!("{owner} {cause} {record} {version} {kind}"));
         message::Notice {
+            key: model::ids::to_hex(&key[..16]),
             id: format!("{group}/{number}"),
             owner: owner.to_string(),
             kind: change.map_or(kind.to_string(), |change| change.to_string()),
@@ -69,7 +71,9 @@ impl Api {
         let (found, dropped) = self.notices_for(admitted, request.read).await?;
         let found = found.into_iter().filter(|one| !request.own || one.owner == admitted.caller.user);
         let reads_history = self.0.gate.also_as(admitted, Function::QueryHistory).is_some();
-        let found = found.filter(|one| reads_history || one.notice.kind != NoticeKind::MetBefore);
+        let found = found.filter(|one| {
+            reads_history || !matches!(one.notice.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete)
+        });
         let (mut notices, mut results, mut more) = (Vec::new(), Vec::<ResultRef>::new(), false);
         for (number, one) in found.enumerate() {
             if number >= LIST_LOOKED_AT_MAX {

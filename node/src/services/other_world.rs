@@ -18,11 +18,13 @@ use raft::storage;
 use search::Tables;
 use tokio::time::Instant;
 
-use super::screening::{Asks, answer_of, asks, hit_message};
+use super::bands::Bands;
+use super::input::Asks;
+use super::screening::answer_of;
 use crate::cut::Cut;
 use crate::error::ApiError;
 use crate::keys::Keys;
-use crate::question::Question;
+use crate::question::Rules;
 use crate::records::Records;
 use crate::replica::{Judge, Kept};
 
@@ -89,8 +91,10 @@ impl OtherWorld {
     pub fn screen(&self, given: &Given<'_>, asked: Asked<'_>) -> Result<message::ScreenResponse, Unanswered> {
         let Asked { request, at, purpose, policies, partial } = asked;
         let (tables, version) = (&self.judge.tables, policies.version);
-        let Asks { query, threshold, document_checks, warnings, .. } = asks(request, at, tables)?;
-        let question = Question::new((query, at), threshold, (policies, purpose), Cut::Ungated, tables);
+        let asks = Asks::read(request, at, tables).map_err(ApiError::from)?;
+        let rules =
+            Rules { policies, purpose, list_size: Some(model::calibration::ListSize::of(given.records.len() as u64)) };
+        let question = asks.question(at, &rules, &Cut::Ungated, tables).with_possible();
         // There is no index: by name each record is looked at, as one is that changed since the index was written.
         let looked_at: Vec<RecordId> = match question.query.name {
             Some(_) => given.records.keys().copied().collect(),
@@ -98,9 +102,8 @@ impl OtherWorld {
         };
         let hits = self.judge.hits(given, &question, Instant::now() + PATIENCE, Vec::new(), &looked_at);
         let mut hits = hits.map_err(|error| Unanswered(error.to_string()))??;
-        let more_hits = model::primary::shorten(&mut hits, question.limit);
-        let hits = hits.into_iter().map(hit_message).collect();
-        Ok(answer_of((hits, more_hits), partial, (document_checks, warnings), version))
+        let more = model::primary::shorten_both(&mut hits, question.limit);
+        Ok(answer_of(Bands::of(hits, more), partial, (&asks.presented, None), version))
     }
 
     /// A version of a record as whoever sees it reads it.

@@ -7,31 +7,30 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
+use model::audit::beside::{Beside, Inspected};
 use model::audit::denied::Denied;
 use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
-use model::check_digit;
-use model::country;
-use model::date::BirthDate;
-use model::error::{Invalid, Warning};
 use model::known_bugs::{KnownBug, planted};
-use model::limits::{DEADLINE_DEFAULT_MS, MRZ_CHARS_MAX};
-use model::mrz::{self, CheckResult, DocumentCheck, Mrz};
+use model::limits::DEADLINE_DEFAULT_MS;
+use model::mrz::DocumentCheck;
 use model::overrides::{Mark, MarkTold};
-use model::primary::{LANE_HITS, shorten};
-use model::screen::{Evidence, Hit, Query, Score, WordMet};
-use model::time::UnixMillis;
-use proto::convert::{date_from, warnings_to};
+use model::primary::shorten_both;
+use model::screen::{Evidence, Hit, Score, WordMet};
+use prost::Message;
+use proto::convert::warnings_to;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::routing::Share;
-use search::{Tables, travel_document};
+use search::presented::Presented;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::{Instrument, debug_span};
 
 use super::asked::Asked;
+use super::bands::{Bands, more, only_possible};
 use super::explain::EXPLAIN;
+use super::input::{Asks, Freshness};
 use super::v1::screening_server::Screening;
 use super::{Api, Call, DENIED_TICK, tick_after, until_idle};
 use crate::audit::{Released, Unreleased};
@@ -48,99 +47,18 @@ const BATCH_CONCURRENCY: usize = 8;
 pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
 /// A local answer waits no longer for a group: the officer reads that it is not whole.
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
-/// Hits when the caller names no limit.
-const LIMIT_DEFAULT: usize = LANE_HITS;
 
 const SCREEN: Call = Call { name: "screen", kind: EventKind::Query, need: Need::Question };
 const BATCH: Call = Call { name: "batch", kind: EventKind::BatchRow, need: Need::Function(Function::BatchVetting) };
 
-/// How fresh an answer must be.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Freshness {
-    Local,
-    Linearizable,
-}
-
-fn optional(text: &str) -> Option<String> {
-    let text = text.trim();
-    (!text.is_empty()).then(|| text.to_string())
-}
-
-/// A question of a message, checked: who stands there, how low a score is a hit where it says so, how fresh the answer must
-/// be; and what is said of it beside the hits.
-pub(super) struct Asks {
-    pub query: Query,
-    pub threshold: Option<Score>,
-    pub freshness: Freshness,
-    pub document_checks: Vec<DocumentCheck>,
-    pub warnings: Vec<Warning>,
-}
-
-/// The machine readable zone, if there is one that can be read. One that cannot costs nobody the check of what else was
-/// given; alone, or beyond its bound, it is refused.
-fn zone(request: &message::ScreenRequest, at: UnixMillis) -> Result<Option<Result<Mrz, Invalid>>, ApiError> {
-    let Some(text) = optional(&request.mrz) else { return Ok(None) };
-    let read = mrz::read(&text, at);
-    let others = [&request.name, &request.document, &request.plate, &request.registration];
-    match read {
-        Err(error) if text.chars().count() > MRZ_CHARS_MAX => Err(error.into()),
-        Err(error) if others.into_iter().all(|other| optional(other).is_none()) => Err(error.into()),
-        read => Ok(Some(read)),
-    }
-}
-
-/// Reads a question, as of its evaluation time.
-pub(super) fn asks(request: &message::ScreenRequest, at: UnixMillis, tables: &Tables) -> Result<Asks, ApiError> {
-    let freshness = match request.freshness.as_str() {
-        "" | "local" => Freshness::Local,
-        "linearizable" => Freshness::Linearizable,
-        _ => return Err(Invalid::new("freshness", "must be local or linearizable".into()).into()),
-    };
-    let threshold = match request.threshold {
-        None => None,
-        Some(threshold) if (0.0..=1.0).contains(&threshold) => Some(Score::from_fraction(threshold)),
-        Some(_) => return Err(Invalid::new("threshold", "must be between 0 and 1".into()).into()),
-    };
-    let birth_date = date_from::<BirthDate>("birth_date", &request.birth_date)?;
-    let nationality = optional(&request.nationality)
-        .map(|text| country::code_of(&text).map_or_else(|| text.to_uppercase(), str::to_string));
-    let mut query = Query {
-        name: optional(&request.name),
-        birth_date,
-        nationality,
-        document: optional(&request.document),
-        plate: optional(&request.plate),
-        registration: optional(&request.registration),
-        limit: if request.limit == 0 { LIMIT_DEFAULT } else { request.limit as usize },
-        ..Query::default()
-    };
-    let (mut document_checks, mut warnings) = (Vec::new(), Vec::new());
-    match zone(request, at)? {
-        Some(Ok(zone)) => {
-            warnings.extend(zone.warnings());
-            warnings.extend(travel_document::fill(&mut query, &zone, tables));
-            document_checks = zone.checks;
-        }
-        Some(Err(error)) => {
-            let (field, value, note) = ("mrz", String::new(), error.reason);
-            warnings.push(Warning::new(field, format!("is not asked for: it {note}")));
-            document_checks.push(DocumentCheck { field, value, result: CheckResult::Unreadable, note });
-        }
-        None => {}
-    }
-    query.validate()?;
-    let registration = query.registration.as_deref();
-    let guessed = registration.and_then(|number| check_digit::check(check_digit::kind_by_shape(number)?, number));
-    warnings.extend(guessed);
-    Ok(Asks { query, threshold, freshness, document_checks, warnings })
-}
-
 /// What all groups together answer.
 pub(super) struct Answered {
-    /// Of each question, in the order of an answer.
+    /// Of each question, in the order of an answer: hits, then possible matches.
     pub hits: Vec<Vec<Hit>>,
     /// The queries, counted from 0, that had more hits than their limit; None if there are none.
     pub shortened: Option<Vec<u16>>,
+    /// The same for possible matches.
+    pub more_possible: Option<Vec<u16>>,
     pub positions: Vec<Position>,
     /// Whether a group did not answer.
     pub partial: bool,
@@ -157,15 +75,24 @@ impl Api {
         admitted: &Admitted,
         request: message::ScreenRequest,
     ) -> Result<Released<message::ScreenResponse>, ApiError> {
-        let Asks { query, threshold, freshness, document_checks, warnings } =
-            asks(&request, admitted.at, &self.0.tables)?;
-        let by = (self.policies()?, admitted.caller.purpose.clone());
-        let question = Question::new((query, admitted.at), threshold, by, admitted.cut.clone(), &self.0.tables);
+        let asks = Asks::read(&request, admitted.at, &self.0.tables)?;
+        let rules = self.rules(admitted.caller.purpose.clone())?;
+        let question = asks.question(admitted.at, &rules, &admitted.cut, &self.0.tables).with_possible();
         let policy_version = question.policy_version();
-        let answered = self.ask(admitted, &Arc::new(vec![question.telling_denied()]), freshness).await?;
+        let answered = self.ask(admitted, &Arc::new(vec![question.telling_denied()]), asks.freshness).await?;
         let as_of = self.as_of(admitted, &answered.positions, answered.age);
-        let Answered { mut hits, shortened, positions, partial, denied, .. } = answered;
+        let Answered { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
+        let reported = match self.first_reported(admitted, &asks.presented.documents) {
+            Err(ApiError::Group(_)) if partial => None,
+            reported => reported?,
+        };
         let mut hits = hits.pop().unwrap_or_default();
+        // A client that does not read `unchecked` would take an answer without hits as clear.
+        if let Some(error) =
+            asks.presented.errors.first().filter(|_| reported.is_none() && hits.iter().all(Hit::is_possible))
+        {
+            return Err(error.clone().into());
+        }
         if planted(KnownBug::ScoreByMachine) && admitted.caller.node.0 % 2 == 1 {
             hits.iter_mut().for_each(|hit| hit.score = Score::from_parts(hit.score.parts() + 1));
         }
@@ -184,14 +111,20 @@ impl Api {
             policies,
             denied,
             shortened,
+            more_possible,
+            possible: only_possible(hits.iter()),
+            list_size: rules.list_size.map(|size| size.0),
+            beside: Beside::of(reported.iter().filter_map(|standing| standing.id.parse().ok()).collect(), Vec::new()),
+            inspected: reported.as_ref().map(|standing| {
+                vec![Inspected { hits: hits.len(), standing: Some(standing.encode_to_vec()), crossings: Vec::new() }]
+            }),
             partial: partial.then_some(true),
             ..admitted.payload()
         };
         let overridden = hits.iter().filter(|hit| hit.overridden.is_some()).count();
         let partial = partial && !planted(KnownBug::PartialLooksWhole);
         let stated = if planted(KnownBug::PolicyVersionMissing) { 0 } else { policy_version };
-        let hits = hits.into_iter().map(hit_message).collect();
-        let body = answer_of((hits, payload.is_shortened(0)), partial, (document_checks, warnings), stated);
+        let body = answer_of(Bands::of(hits, more(&payload, 0)), partial, (&asks.presented, reported.as_ref()), stated);
         let unreleased = Unreleased::new(body, Some(as_of), admitted.event(kind), payload);
         let released = self.release(admitted, unreleased).await?;
         self.0.metrics.overridden(overridden);
@@ -251,12 +184,15 @@ impl Api {
                 Err(error) => return Err(error),
             }
         }
-        let each = (0..).zip(hits.iter_mut().zip(asked.iter()));
-        let shortened: Vec<u16> =
-            each.filter_map(|(at, (hits, query))| shorten(hits, query.limit).then_some(at)).collect();
-        let shortened = (!shortened.is_empty()).then_some(shortened);
+        let (mut shortened, mut more_possible) = (None::<Vec<u16>>, None::<Vec<u16>>);
+        for (at, (hits, query)) in (0..).zip(hits.iter_mut().zip(asked.iter())) {
+            let more = shorten_both(hits, query.limit);
+            for (_, queries) in [(more.0, &mut shortened), (more.1, &mut more_possible)].into_iter().filter(|it| it.0) {
+                queries.get_or_insert_default().push(at);
+            }
+        }
         let denied = asked.iter().any(|question| question.tells_denied).then(|| Denied::of(left_out));
-        Ok(Answered { hits, shortened, positions, partial, age, denied })
+        Ok(Answered { hits, shortened, more_possible, positions, partial, age, denied })
     }
 
     /// Where an answer stands that is so old.
@@ -312,19 +248,23 @@ impl Api {
 
 /// The answer to a question, as its digest covers it: what makes it is here alone, so that it can be made once more.
 pub(super) fn answer_of(
-    (hits, more_hits): (Vec<message::Hit>, bool),
+    Bands { hits, possible, more_hits, more_possible }: Bands,
     partial: bool,
-    (document_checks, warnings): (Vec<DocumentCheck>, Vec<Warning>),
+    (presented, reported): (&Presented, Option<&message::DocumentStanding>),
     policy_version: u64,
 ) -> message::ScreenResponse {
     message::ScreenResponse {
         hits,
         more_hits,
+        possible,
+        more_possible,
         as_of: None,
         audit: None,
         partial,
-        document_checks: document_checks.into_iter().map(check_message).collect(),
-        warnings: warnings_to(warnings),
+        unchecked: presented.checklist.unchecked().map(|part| part.to_string()).collect(),
+        document_state: reported.map(|standing| standing.state.clone()).unwrap_or_default(),
+        document_checks: presented.document_checks.iter().cloned().map(check_message).collect(),
+        warnings: warnings_to(presented.warnings.clone()),
         policy_version,
     }
 }

@@ -11,6 +11,7 @@ mod life;
 mod misuse;
 mod people;
 mod power_loss;
+mod resets;
 mod roots;
 mod services;
 mod shown;

@@ -18,6 +18,9 @@ use crate::types::LogId;
 /// Messages of a leader that wait until their commit is applied here.
 const HEARD_MAX: usize = 256;
 
+/// The most staleness that is put down to distance. An island must open before its replica is too old to decide on access.
+const DISTANCE_MAX: Duration = Duration::from_millis(model::limits::DECISION_VALID_MS - model::island::ALONE_MS);
+
 /// A group that may be gone.
 pub(crate) struct WeakGroup(Weak<Inner>);
 
@@ -28,14 +31,14 @@ impl WeakGroup {
     }
 
     /// What a message of this leader says of the age of the receiver's copy.
-    pub fn freshness(&self, receiver: NodeId) -> Option<peer::Freshness> {
+    pub fn freshness(&self, receiver: NodeId, round_trip: Duration) -> Option<peer::Freshness> {
         let group = self.upgrade()?;
         // Its own commit, and not the one in openraft's message: that was made earlier, and may know less than the quorum's
         // word that the age is counted from.
         let (confirmed, committed) = group.led()?;
         let before = if planted(KnownBug::UnconfirmedLeaderBelieved) { Instant::now() } else { confirmed };
         let echo = group.0.router.stamps().echo(receiver, before)?;
-        Some(peer::Freshness { echo: Some(echo), committed })
+        Some(peer::Freshness { echo: Some(echo), committed, round_trip_ms: round_trip.as_millis() as u64 })
     }
 
     /// Whether the group has members that do not vote.
@@ -51,6 +54,8 @@ pub(super) struct Heard {
     waiting: VecDeque<(Instant, u64)>,
     /// When the newest message was sent whose commit is applied here.
     fresh: Option<Instant>,
+    /// To the leader, as it measured it.
+    round_trip: Duration,
 }
 
 impl Heard {
@@ -90,6 +95,7 @@ impl Group {
             at = Some(now);
         }
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.round_trip = Duration::from_millis(freshness.round_trip_ms);
         if planted(KnownBug::StaleCopyLooksFresh) {
             heard.heard(now, 0, u64::MAX);
             return;
@@ -137,6 +143,12 @@ impl Group {
             heard.heard(confirmed, committed, applied);
         }
         heard.take(applied).map(|fresh| fresh.elapsed())
+    }
+
+    /// The staleness beyond what the distance to the leader explains. It tells a cut line from a long one.
+    pub fn silence(&self) -> Option<Duration> {
+        let round_trip = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).round_trip;
+        Some(self.staleness()?.saturating_sub(round_trip.saturating_mul(2).min(DISTANCE_MAX)))
     }
 
     /// What a member was seen to have of the committed log while this replica led; it must never have less again.

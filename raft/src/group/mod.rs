@@ -203,7 +203,7 @@ impl Group {
             self.step_down().await;
             return Err(self.unavailable(format!("the leader's clock is {ahead} ms ahead of its quorum's")));
         }
-        if let Some(node) = is_bulk(&envelope.command).then(|| self.member_without_room()).flatten() {
+        if let Some(node) = is_bulk(&envelope.command).then(|| self.voter_without_room()).flatten() {
             return Err(GroupError::NoRoom { node });
         }
         envelope.time = self.0.router.clock().now();
@@ -234,9 +234,9 @@ impl Group {
         }
     }
 
-    /// Every member stores every entry, so one whose disk is full is enough.
-    fn member_without_room(&self) -> Option<NodeId> {
-        self.status().addresses.into_keys().find(|node| self.0.router.ailments_of(*node).has(Ailment::DiskFull))
+    /// A voter whose disk is nearly full. Learners do not count: one port must not keep new lookouts from all others.
+    fn voter_without_room(&self) -> Option<NodeId> {
+        self.status().voters.into_iter().find(|node| self.0.router.ailments_of(*node).has(Ailment::DiskFull))
     }
 
     fn clock_ahead_ms(&self) -> Option<u64> {

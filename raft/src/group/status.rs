@@ -74,7 +74,7 @@ pub(super) fn status(metrics: &Metrics) -> Status {
         purged: metrics.purged.map_or(0, |id| id.index),
         voters: membership.voter_ids().map(NodeId).collect(),
         joint: membership.get_joint_config().len() > 1,
-        learners: membership.learner_ids().map(NodeId).collect(),
+        learners: membership.non_write_voter_ids().map(NodeId).collect(),
         addresses: membership.nodes().map(|(id, member)| (NodeId(*id), member.address.clone())).collect(),
         matched: matched.map(|(id, at)| (NodeId(*id), at.map_or(0, |id| id.index))).collect(),
     }

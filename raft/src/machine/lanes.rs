@@ -11,10 +11,30 @@ impl State<'_> {
     /// The oldest messages of the outbox in lanes that are wanted. Those of others are passed over unread, however many
     /// they are.
     pub fn outbox(&self, limit: usize, wanted: impl Fn(Lane) -> bool) -> Result<Vec<Posted>> {
-        let (mut rows, mut from) = (Vec::new(), keys::OUTBOX.to_vec());
-        loop {
+        self.outbox_after(None, limit, wanted)
+    }
+
+    /// The same, starting after a lane and wrapping around, so that callers can serve lanes in turn.
+    pub fn outbox_after(&self, lane: Option<Lane>, limit: usize, wanted: impl Fn(Lane) -> bool) -> Result<Vec<Posted>> {
+        let start = lane.map_or(keys::OUTBOX.to_vec(), |lane| after_prefix(&keys::outbox_lane(lane)));
+        let mut rows = self.outbox_between(start.clone(), &after_prefix(keys::OUTBOX), limit, &wanted)?;
+        if lane.is_some() && rows.len() < limit {
+            rows.extend(self.outbox_between(keys::OUTBOX.to_vec(), &start, limit - rows.len(), &wanted)?);
+        }
+        Ok(rows)
+    }
+
+    fn outbox_between(
+        &self,
+        mut from: Vec<u8>,
+        to: &[u8],
+        limit: usize,
+        wanted: &dyn Fn(Lane) -> bool,
+    ) -> Result<Vec<Posted>> {
+        let mut rows = Vec::new();
+        while from.as_slice() < to {
             let mut passed = None;
-            self.0.scan(&from, &after_prefix(keys::OUTBOX), &mut |key, value| {
+            self.0.scan(&from, to, &mut |key, value| {
                 passed = keys::lane_of(key).filter(|lane| !wanted(*lane));
                 if passed.is_none() {
                     rows.push(decode(key, value));
@@ -23,9 +43,10 @@ impl State<'_> {
             })?;
             match passed {
                 Some(lane) => from = after_prefix(&keys::outbox_lane(lane)),
-                None => return rows.into_iter().collect(),
+                None => break,
             }
         }
+        rows.into_iter().collect()
     }
 
     /// How many messages are in the outbox, counted up to a limit.

@@ -201,6 +201,7 @@ impl<'a> Overlay<'a> {
                 }
                 Write::PutUnjudged(index, unjudged) => self.put(keys::unjudged(index), &unjudged)?,
                 Write::DeleteUnjudged(index) => self.delete(keys::unjudged(index)),
+                Write::PutListSize(size) => self.put(keys::LIST_SIZE.to_vec(), &size)?,
                 Write::PutLevel(level) => self.put(keys::LEVEL.to_vec(), &level)?,
                 Write::PutPlacement(applied) => self.put(keys::PLACEMENT.to_vec(), &applied)?,
                 Write::PutScale(scale) => {

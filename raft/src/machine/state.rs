@@ -478,6 +478,11 @@ impl State<'_> {
         self.value(keys::POLICIES)
     }
 
+    /// The list size that the policies in force are calibrated for.
+    pub fn list_size(&self) -> Result<model::calibration::ListSize> {
+        Ok(self.value(keys::LIST_SIZE)?.unwrap_or_default())
+    }
+
     /// The matching policies of a version.
     pub fn policies_of(&self, version: u64) -> Result<Option<Policies>> {
         self.value(&keys::policies_of(version))

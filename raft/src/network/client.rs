@@ -11,7 +11,7 @@ use model::known_bugs::{KnownBug, planted};
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
+    AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
 };
 use proto::peer;
@@ -29,6 +29,9 @@ use crate::types::{
 const ENTRIES_DEADLINE: Duration = Duration::from_secs(3);
 /// A snapshot's transfer and installation may take this long; what was sent is kept when it takes longer.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
+
+/// Duplicates of one heartbeat at most.
+const REPEATS_MAX: u128 = 4;
 
 /// Makes the senders of one group.
 pub struct GroupNetworks {
@@ -53,6 +56,7 @@ impl RaftNetworkFactory<Config> for GroupNetworks {
 }
 
 /// Sends one group's messages to one node.
+#[derive(Clone)]
 pub struct GroupNetwork {
     router: Router,
     machine: Machine,
@@ -140,6 +144,38 @@ impl GroupNetwork {
         Ok(SnapshotResponse::new(vote))
     }
 
+    /// Sends entries or a heartbeat, with this moment's clock and freshness.
+    async fn append(
+        &self,
+        mut request: peer::AppendRequest,
+        round_trip: Duration,
+        deadline: Duration,
+    ) -> Result<peer::AppendReply, tonic::Status> {
+        request.route = self.route();
+        request.freshness = self.group.get().and_then(|group| group.freshness(self.target, round_trip));
+        let (name, to) =
+            (if request.entries.is_empty() { "heartbeat" } else { "append" }, (&*self.address, Some(self.target)));
+        let reply = self.router.call(name, to, deadline, async |mut peer| peer.append(request).await).await?;
+        self.router.saw_clock(self.target, reply.clock_ms);
+        self.router.saw_ailments(self.target, Ailments(reply.ailments));
+        reply.stamp.into_iter().for_each(|stamp| self.router.stamps().keep(self.target, stamp, Instant::now()));
+        Ok(reply)
+    }
+
+    /// openraft sends one heartbeat per round trip, which is too few to keep a distant replica fresh. This fills the gap with
+    /// duplicates, which Raft tolerates.
+    fn repeat(&self, heartbeat: &peer::AppendRequest, interval: Duration, round_trip: Duration, deadline: Duration) {
+        let repeats = (round_trip.as_millis() / interval.as_millis().max(1)).min(REPEATS_MAX) as u32;
+        for turn in 1..=repeats {
+            let (network, heartbeat) = (self.clone(), heartbeat.clone());
+            tokio::spawn(async move {
+                tokio::time::sleep(round_trip * turn / (repeats + 1)).await;
+                // The original heartbeat reports failures.
+                drop(network.append(heartbeat, round_trip, deadline).await);
+            });
+        }
+    }
+
     async fn ask_vote(
         &self,
         rpc: VoteRequest<Config>,
@@ -151,7 +187,8 @@ impl GroupNetwork {
             vote: Some(vote_to(&rpc.vote)),
             last_log: rpc.last_log_id.as_ref().map(log_id_to),
             pre,
-            leader_transfer: rpc.leadership_transfer,
+            leader_transfer: rpc.leadership_transfer_from.is_some(),
+            transfer_from: rpc.leadership_transfer_from.as_ref().map(vote_to),
         };
         let call = self.router.call("vote", (&self.address, Some(self.target)), option.soft_ttl(), async |mut peer| {
             peer.vote(request).await
@@ -169,45 +206,42 @@ impl RaftNetworkV2<Config> for GroupNetwork {
         &mut self,
         rpc: AppendEntriesRequest<Config>,
         option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Config>, RPCError<Config>> {
+    ) -> Result<AppendResult<Config>, RPCError<Config>> {
         let entries: Result<Vec<_>, _> = rpc.entries.iter().map(|entry| encode_entry(entry).map(Into::into)).collect();
         let request = peer::AppendRequest {
-            route: self.route(),
             vote: Some(vote_to(&rpc.vote)),
             previous: rpc.prev_log_id.as_ref().map(log_id_to),
             entries: entries.map_err(|error| unreachable(&error))?,
             leader_committed: rpc.leader_commit.as_ref().map(log_id_to),
-            freshness: self.group.get().and_then(|group| group.freshness(self.target)),
+            ..Default::default()
         };
-        let (name, deadline) = if rpc.entries.is_empty() {
-            ("heartbeat", option.soft_ttl())
-        } else {
-            ("append", option.soft_ttl().max(ENTRIES_DEADLINE))
-        };
-        let call = self
-            .router
-            .call(name, (&self.address, Some(self.target)), deadline, async |mut peer| peer.append(request).await);
-        let reply = call.await;
+        let link = self.router.link(&self.address, Some(self.target));
+        let round_trip = link.round_trip.unwrap_or_default();
+        let deadline = link.patience + if rpc.entries.is_empty() { option.soft_ttl() } else { ENTRIES_DEADLINE };
+        if rpc.entries.is_empty() {
+            self.repeat(&request, option.hard_ttl(), round_trip, deadline);
+        }
+        let reply = self.append(request, round_trip, deadline).await;
         if planted(KnownBug::LearnerCountedInQuorum)
             && reply.is_err()
             && self.group.get().is_some_and(WeakGroup::has_learners)
         {
-            return Ok(AppendEntriesResponse::Success);
+            return Ok(Ok(rpc.last_log_id()));
         }
         if planted(KnownBug::BatchAcknowledgedBeforeQuorum) && reply.is_err() && matches!(self.id(), GroupId::Audit(_))
         {
-            return Ok(AppendEntriesResponse::Success);
+            return Ok(Ok(rpc.last_log_id()));
         }
         let reply = reply.map_err(|error| unreachable(&error))?;
-        self.router.saw_clock(self.target, reply.clock_ms);
-        self.router.saw_ailments(self.target, Ailments(reply.ailments));
-        reply.stamp.into_iter().for_each(|stamp| self.router.stamps().keep(self.target, stamp, Instant::now()));
         Ok(match reply.kind() {
-            peer::append_reply::Kind::Success => AppendEntriesResponse::Success,
-            peer::append_reply::Kind::Partial => AppendEntriesResponse::PartialSuccess(reply.matched.map(log_id_from)),
-            peer::append_reply::Kind::Conflict => AppendEntriesResponse::Conflict,
+            peer::append_reply::Kind::Success => Ok(rpc.last_log_id()),
+            peer::append_reply::Kind::Partial => Ok(reply.matched.map(log_id_from)),
+            peer::append_reply::Kind::Conflict => Err(AppendError::Conflict {
+                log_id: rpc.prev_log_id.ok_or_else(|| nonsense("entry to conflict with"))?,
+                hint: None,
+            }),
             peer::append_reply::Kind::HigherVote => {
-                AppendEntriesResponse::HigherVote(vote_from(reply.vote).ok_or_else(|| nonsense("vote"))?)
+                Err(AppendError::HigherVote(vote_from(reply.vote).ok_or_else(|| nonsense("vote"))?))
             }
         })
     }

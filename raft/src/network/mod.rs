@@ -1,12 +1,14 @@
-//! Messages between nodes: one connection per peer for all groups. Every call has a deadline, and a connection on which a
-//! call timed out is made anew.
+//! Messages between nodes: one connection per peer for all groups. Every call has a deadline, and a connection that stays
+//! silent for longer than its distance explains is replaced.
 
 mod client;
+mod link;
 mod server;
 mod skew;
 mod stamps;
 
 pub use client::{GroupNetwork, GroupNetworks};
+use link::Link;
 pub use server::PeerService;
 pub use skew::Skew;
 use stamps::Stamps;
@@ -26,10 +28,15 @@ use model::placement::Site;
 use model::time::Clock;
 use proto::peer::{self, peer_client::PeerClient};
 use proto::transport::{Network, channel};
+use tokio::time::Instant;
 use tonic::transport::Channel;
 
-/// How long a connection may take.
-const CONNECT_TIMEOUT: Duration = Duration::from_millis(500);
+/// The default time for TCP, TLS and a first call together: three round trips.
+pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(3);
+/// How long a machine may take to refuse a connection.
+const REFUSAL_TIMEOUT: Duration = Duration::from_millis(500);
+/// The most that distance adds to the deadline of a probe.
+const PROBE_EXTRA_MAX: Duration = Duration::from_secs(1);
 /// Bytes of one message between nodes: a message and its frame.
 pub const PEER_MESSAGE_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
 
@@ -58,7 +65,14 @@ pub struct Presence {
 #[derive(Default)]
 struct Channels {
     made: u64,
-    open: BTreeMap<(String, Option<NodeId>), (u64, PeerClient<Channel>)>,
+    open: BTreeMap<(String, Option<NodeId>), Open>,
+    connect_timeout: Option<Duration>,
+}
+
+struct Open {
+    number: u64,
+    client: PeerClient<Channel>,
+    link: Link,
 }
 
 /// The connections of one node to its peers.
@@ -124,6 +138,12 @@ impl Router {
             cut_off,
             removed,
         }))
+    }
+
+    /// Replaces [`CONNECT_TIMEOUT`].
+    pub fn with_connect_timeout(self, timeout: Duration) -> Self {
+        self.channels().connect_timeout = Some(timeout);
+        self
     }
 
     /// What this node tells of itself.
@@ -245,7 +265,7 @@ impl Router {
 
     /// Whether the machine at an address says that nobody listens there.
     pub(crate) async fn is_refused_at(&self, address: &str) -> bool {
-        let connected = tokio::time::timeout(CONNECT_TIMEOUT, self.0.network.connect(address)).await;
+        let connected = tokio::time::timeout(REFUSAL_TIMEOUT, self.0.network.connect(address)).await;
         matches!(connected, Ok(Err(error)) if error.kind() == std::io::ErrorKind::ConnectionRefused)
     }
 
@@ -264,35 +284,66 @@ impl Router {
     /// Asks a peer who it is and what it knows of this node.
     pub async fn describe(&self, address: &str, deadline: Duration) -> Result<peer::DescribeReply, tonic::Status> {
         let request = peer::DescribeRequest { from: self.0.me.0, key_check: self.0.key_check.0.to_vec().into() };
-        // Who is there is what is asked.
-        self.call(DESCRIBE, (address, None), deadline, async |mut peer| peer.describe(request).await).await
+        let Link { patience, round_trip, .. } = self.link(address, None);
+        let (router, to) = (self.clone(), address.to_string());
+        // In a task, so that a distant peer gets connected even if this probe gives up, and the next one reaches it.
+        let probe = tokio::spawn(async move {
+            router.call(DESCRIBE, (&to, None), deadline + patience, async |mut peer| peer.describe(request).await).await
+        });
+        let deadline = deadline + round_trip.unwrap_or_default().min(PROBE_EXTRA_MAX);
+        tokio::time::timeout(deadline, probe)
+            .await
+            .ok()
+            .and_then(Result::ok)
+            .unwrap_or_else(|| Err(late(address, deadline)))
     }
 
-    /// A client of the peer at an address, and the number of its connection.
+    /// The timing of the connection to a peer, or of one that would be opened now.
+    fn link(&self, address: &str, node: Option<NodeId>) -> Link {
+        let channels = self.channels();
+        let new = || Link::new(Instant::now(), channels.connect_timeout.unwrap_or(CONNECT_TIMEOUT));
+        channels.open.get(&(address.to_string(), node)).map_or_else(new, |open| open.link)
+    }
+
+    /// A client for one call to the peer at an address, and the number of its connection.
     fn peer(&self, address: &str, node: Option<NodeId>) -> Result<(u64, PeerClient<Channel>), tonic::Status> {
         let mut channels = self.channels();
         let key = (address.to_string(), node);
-        if let Some(open) = channels.open.get(&key) {
-            return Ok(open.clone());
+        if let Some(open) = channels.open.get_mut(&key) {
+            open.link.sent(Instant::now());
+            return Ok((open.number, open.client.clone()));
         }
+        let connect_timeout = channels.connect_timeout.unwrap_or(CONNECT_TIMEOUT);
         let name = node.map(|node| CertificateName::node(self.0.cluster, node).to_string());
-        let channel = channel(self.0.network.clone(), address, name, CONNECT_TIMEOUT)
+        let channel = channel(self.0.network.clone(), address, name, connect_timeout)
             .map_err(|error| tonic::Status::invalid_argument(format!("address `{address}`: {error}")))?;
         let client = PeerClient::new(channel)
             .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
             .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
         channels.made += 1;
-        let open = (channels.made, client);
-        channels.open.insert(key, open.clone());
-        Ok(open)
+        let (number, mut link) = (channels.made, Link::new(Instant::now(), connect_timeout));
+        link.sent(Instant::now());
+        channels.open.insert(key, Open { number, client: client.clone(), link });
+        Ok((number, client))
+    }
+
+    /// Notes how a call ended, and drops a connection that is broken or may be half-open.
+    fn settle(&self, (address, node): (&str, Option<NodeId>), number: u64, sent: Instant, ending: Ending) {
+        let (mut channels, key) = (self.channels(), (address.to_string(), node));
+        // Another call may have opened a new one meanwhile.
+        let Some(open) = channels.open.get_mut(&key).filter(|open| open.number == number) else { return };
+        match ending {
+            Ending::Answered => open.link.answered(sent, Instant::now()),
+            Ending::TimedOut if !open.link.is_dead(Instant::now()) => {}
+            Ending::TimedOut | Ending::Broken => drop(channels.open.remove(&key)),
+        }
     }
 
     fn channels(&self) -> std::sync::MutexGuard<'_, Channels> {
         self.0.channels.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// Runs a call with a deadline; after a timeout the connection is dropped, for it may be half-open. `name` is for
-    /// metrics; with a node, nobody is called whose certificate names another.
+    /// Runs a call with a deadline. `name` is for metrics; with a node, nobody is called whose certificate names another.
     pub async fn call<T>(
         &self,
         name: &'static str,
@@ -304,7 +355,15 @@ impl Router {
             self.refuse_cut_off()?;
         }
         let (number, client) = self.peer(address, node)?;
+        let sent = Instant::now();
         let answered = tokio::time::timeout(deadline, call(client)).await;
+        let ending = match &answered {
+            Err(_) => Ending::TimedOut,
+            // A status that the peer sent has no source.
+            Ok(Err(status)) if std::error::Error::source(status).is_some() => Ending::Broken,
+            Ok(_) => Ending::Answered,
+        };
+        self.settle((address, node), number, sent, ending);
         self.0.metrics.called(name, matches!(answered, Ok(Ok(_))));
         match answered {
             Ok(Ok(answer)) => Ok(answer.into_inner()),
@@ -313,15 +372,17 @@ impl Router {
                 self.0.removed.fetch_or(removed, Ordering::Relaxed);
                 Err(status)
             }
-            Err(_) => {
-                let mut channels = self.channels();
-                // Another call may have made a new one meanwhile, which is not to blame.
-                let key = (address.to_string(), node);
-                if channels.open.get(&key).is_some_and(|(open, _)| *open == number) {
-                    channels.open.remove(&key);
-                }
-                Err(tonic::Status::deadline_exceeded(format!("{address} did not answer within {deadline:?}")))
-            }
+            Err(_) => Err(late(address, deadline)),
         }
     }
+}
+
+enum Ending {
+    Answered,
+    Broken,
+    TimedOut,
+}
+
+fn late(address: &str, deadline: Duration) -> tonic::Status {
+    tonic::Status::deadline_exceeded(format!("{address} did not answer within {deadline:?}"))
 }

@@ -9,7 +9,8 @@ use model::codec;
 use model::command::Command;
 use model::envelope::Envelope;
 use model::ids::{ClusterId, GroupId, NodeId};
-use openraft::raft::{AppendEntriesRequest, AppendEntriesResponse, TransferLeaderRequest, VoteRequest};
+use openraft::async_runtime::WatchReceiver;
+use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest};
 use proto::peer::{self, fault, peer_server::Peer};
 use proto::transport::Remote;
 use tonic::{Request, Response, Status};
@@ -175,15 +176,16 @@ impl Peer for PeerService {
             entries: entries.map_err(|error| Status::invalid_argument(format!("entries: {error}")))?,
             leader_commit: request.leader_committed.map(log_id_from),
         };
+        let last = rpc.last_log_id();
         let reply = group.raft().append_entries(rpc).await.map_err(stopped)?;
-        if matches!(reply, AppendEntriesResponse::Success | AppendEntriesResponse::PartialSuccess(_)) {
+        if reply.is_ok() {
             request.freshness.iter().for_each(|freshness| group.heard(freshness));
         }
         let (kind, matched, vote) = match reply {
-            AppendEntriesResponse::Success => (peer::append_reply::Kind::Success, None, None),
-            AppendEntriesResponse::PartialSuccess(matched) => (peer::append_reply::Kind::Partial, matched, None),
-            AppendEntriesResponse::Conflict => (peer::append_reply::Kind::Conflict, None, None),
-            AppendEntriesResponse::HigherVote(vote) => (peer::append_reply::Kind::HigherVote, None, Some(vote)),
+            Ok(matched) if matched == last => (peer::append_reply::Kind::Success, None, None),
+            Ok(matched) => (peer::append_reply::Kind::Partial, matched, None),
+            Err(AppendError::Conflict { .. }) => (peer::append_reply::Kind::Conflict, None, None),
+            Err(AppendError::HigherVote(vote)) => (peer::append_reply::Kind::HigherVote, None, Some(vote)),
         };
         Ok(Response::new(peer::AppendReply {
             kind: kind.into(),
@@ -200,8 +202,10 @@ impl Peer for PeerService {
         let (group, from) = self.admit(remote.as_ref(), request.route.as_ref())?;
         self.saw_clock(from, request.route.as_ref());
         let mut rpc = VoteRequest::new(required_vote(request.vote)?, request.last_log.map(log_id_from));
-        rpc.leadership_transfer = request.leader_transfer;
         let raft = group.raft();
+        // An older node does not name the leader that asked it to take over. No read relies on the lease that this ends.
+        let followed = || request.leader_transfer.then(|| raft.metrics().borrow_watched().vote);
+        rpc.leadership_transfer_from = vote_from(request.transfer_from).or_else(followed);
         let reply = if request.pre { raft.pre_vote(rpc).await } else { raft.vote(rpc).await };
         let reply = reply.map_err(stopped)?;
         Ok(Response::new(peer::VoteReply {

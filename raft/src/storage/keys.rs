@@ -49,6 +49,7 @@
 //! | 0x50 | state | - | `ClusterInfo` |
 //! | 0x51 | state | node u64 | `NodeInfo` |
 //! | 0x52 | state | - | `Policies` in force |
+//! | 0x52 | state | 0x01 | `ListSize`; from feature level 5 on |
 //! | 0x53 | state | version u64 | `Policies` |
 //! | 0x54 | state | key id u32 | `DataKey` |
 //! | 0x55 | state | - | `RootRegister` |
@@ -173,6 +174,8 @@ pub const FEED: &[u8] = &[0x30];
 pub const FEED_TRIMMED: &[u8] = &[0x31];
 /// The matching policies in force.
 pub const POLICIES: &[u8] = &[0x52];
+/// The list size that the policies in force are calibrated for.
+pub const LIST_SIZE: &[u8] = &[0x52, 0x01];
 /// Prefix of the keys of data.
 pub const DATA_KEYS: &[u8] = &[0x54];
 /// What is known of root keys.

@@ -38,6 +38,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::audit::published => Published;
         model::audit::shard => Shard;
         model::budget => BudgetsInForce, Shown;
+        model::calibration => ListSize;
         model::command => Outcome, Remembered;
         model::command::cluster => ClusterInfo, NodeInfo;
         model::command::import => ImportState;

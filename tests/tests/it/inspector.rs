@@ -76,7 +76,7 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     assert!(exported["size"].as_u64() > kept["witnessed"]["size"].as_u64(), "{exported} {kept}");
     let index = (exported["first"].as_u64().unwrap() + PLACE).to_string();
     cli.json(&["audit", "prove", "--index", &index, "--out", &event]);
-    let found = cli.json(&["audit", "search", "--kind", "query", "--limit", "20", "--out", &events]);
+    let found = cli.json(&["audit", "search", "--kind", "batch-row", "--limit", "20", "--out", &events]);
     let last_year = cli.json(&["audit", "checkpoint", "--year", "2026"])["witnessed"].clone();
     std::fs::write(dir.join("last-year-checkpoint"), last_year["note"].as_str().unwrap()).unwrap();
     for (kept, name) in [("audit.policy", "audit.policy"), ("context.json.receipts", "receipts")] {

@@ -19,16 +19,16 @@ fn policies_are_compared_put_in_force_and_named_in_answer_and_event() {
     cli.json(&["import", "--format", "csv", "--source", "wanted", &list]);
     let by_hand = ["lookout", "create", "--name", "Ottokar Pfefferkorn", "--action", "refer", "--reason", "by hand"];
     cli.json(&by_hand);
-    let asks = ["screen", "--name", "Ottokar Pfefferkorn", "--dob", "1951-11-30", "--freshness", "linearizable"];
+    let asks = ["screen", "--name", "Ottokar Pfefferkorn", "--dob", "1970-01-03", "--freshness", "linearizable"];
     let before = cli.json(&asks);
     assert_eq!((&before["policy_version"], ids(&before["hits"]).len()), (&json!(0), 2));
 
-    // The list alone from a higher score on, where the other date of birth speaks against it.
+    // The list alone from a higher score on, which a mistyped date of birth does not reach.
     let strict = write(
         "strict.json",
         r#"{"policies":[{"name":"strict","lists":["wanted"],"purposes":["primary"],"threshold":0.99}]}"#,
     );
-    let rows = write("rows.csv", "name,dob\nOttokar Pfefferkorn,1951-11-30\nNobody Atall,\nBad Row,1970-13-01\n");
+    let rows = write("rows.csv", "name,dob\nOttokar Pfefferkorn,1970-01-03\nNobody Atall,\nBad Row,1970-13-01\n");
     let compare = ["matcher", "compare", "--policy", "in-force", "--policy", &strict, "--queries", &rows];
     let differences = cli.run(&compare).ok().lines();
     let [difference, bad, summary] = differences.as_slice() else { panic!("{differences:?}") };

@@ -235,16 +235,21 @@ async fn what_is_wrong_at_the_lane_names_its_field() {
         (v1::InspectRequest { direction: "sideways".into(), ..right.clone() }, "direction"),
         (v1::InspectRequest { mode: "rail".into(), ..right.clone() }, "mode"),
         (v1::InspectRequest { device: "crystal ball".into(), ..right.clone() }, "device"),
-        (v1::InspectRequest { plate: "--".into(), ..right.clone() }, "plate"),
         (v1::InspectRequest { travellers: Vec::new(), ..right.clone() }, "travellers"),
         (v1::InspectRequest { travellers: vec![ann.clone(); 65], ..right.clone() }, "travellers"),
         (with(v1::Traveller::default()), "travellers[1].name"),
-        (with(v1::Traveller { mrz: "P<SWE".into(), ..Default::default() }), "travellers[1].mrz"),
-        (with(v1::Traveller { birth_date: "1970-13".into(), ..ann.clone() }), "travellers[1].birth_date"),
-        (with(v1::Traveller { document_kind: "napkin".into(), ..ann.clone() }), "travellers[1].document_kind"),
     ] {
         let error = client.inspect(wrong).await.expect_err(field);
         assert_eq!((error.kind, error.field.as_deref()), (ErrorKind::Invalid, Some(field)), "{error:?}");
+    }
+    for (wrong, field) in [
+        (v1::InspectRequest { plate: "--".into(), ..right.clone() }, "plate"),
+        (with(v1::Traveller { mrz: "P<SWE".into(), ..Default::default() }), "zone"),
+        (with(v1::Traveller { birth_date: "1970-13".into(), ..ann.clone() }), "birth_date"),
+        (with(v1::Traveller { document_kind: "napkin".into(), ..ann.clone() }), "document_kind"),
+    ] {
+        let answer = client.inspect(wrong).await.expect(field);
+        assert!(answer.advice == "ask-again" && answer.unchecked[0].contains(field), "{answer:?}");
     }
     // A zone that cannot be read costs nobody the rest, and is never clear.
     let unread = with(v1::Traveller { mrz: "P<SWE".into(), ..ann.clone() });

@@ -56,12 +56,15 @@ fn f46_a_new_lookout_tells_whom_it_missed_and_a_webhook_gets_that_until_it_takes
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let (url, secret) = (format!("http://{}/in", listener.local_addr().unwrap()), playground.text_path("secret"));
     std::fs::write(&secret, "A".repeat(32)).unwrap();
-    let server = std::thread::spawn(move || [503, 200, 200].map(|status| receive(&listener, status)));
+    let server = std::thread::spawn(move || [503, 429, 410, 200, 200].map(|status| receive(&listener, status)));
     let forward = ["notice", "forward", "--once", "--to", &url, "--secret-file", &secret];
     cli.run(&forward).fails(1, &["503"]);
+    // 429 stops the page, and 410 also the forwarder.
+    cli.run(&forward).fails(1, &["429"]);
+    cli.run(&[&forward[..2], &forward[3..]].concat()).fails(1, &["410"]);
     assert_eq!(notices(&cli).len(), 2);
     assert_eq!(cli.run(&forward).ok().lines().len(), 2);
-    let [refused, again, next] = server.join().unwrap();
+    let [refused, _, _, again, next] = server.join().unwrap();
     assert!(refused == again && again.0 != next.0);
     assert_eq!((text(&next.1, "type"), text(&next.1["data"], "record")), ("lookout.met-before", id.as_str()));
     assert!(!next.1.to_string().contains("Eri") && notices(&cli).is_empty());

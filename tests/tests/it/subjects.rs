@@ -197,7 +197,7 @@ async fn what_a_record_may_not_hold_is_refused_by_its_field_and_nothing_is_store
     for (fields, told) in [
         (&["--subject", "vessel", "--name", "A", "--height", "510"][..], "person: does not go with"),
         (&["--name", "A", "--violation", "undeclared watches"], "violation: expected CODE:DATE:PLACE:TEXT"),
-        (&["--name", "A", "--document", "badge:1"], "document: unknown kind"),
+        (&["--name", "A", "--document", "badge:1"], "document: expected [KIND:]NUMBER"),
     ] {
         cli.run(&[&["subject", "create"], fields].concat()).fails(2, &[told]);
     }

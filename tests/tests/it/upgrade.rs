@@ -64,3 +64,51 @@ async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_
     assert_eq!(all.len(), done, "no write is lost");
     assert_eq!(new.json(&["audit", "verify"])["ok"], true);
 }
+
+/// `PORTCULLIS_RELEASED` names a directory with the two programs of the last release.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: scripts/test --full"]
+async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_are_found() {
+    static OVER: AtomicBool = AtomicBool::new(false);
+    let Ok(released) = std::env::var("PORTCULLIS_RELEASED") else {
+        return eprintln!("skipped: PORTCULLIS_RELEASED is not set");
+    };
+    let dir = tempfile::tempdir().unwrap();
+    let program = dir.path().join("portcullis-node");
+    std::os::unix::fs::symlink(format!("{released}/portcullis-node"), &program).unwrap();
+    let playground =
+        Playground::start_with(PlaygroundOptions { node_program: Some(program.clone()), ..Default::default() });
+    let mut old = std::process::Command::new(format!("{released}/portcullis"));
+    old.env("PORTCULLIS_CONTEXT", playground.context().path);
+    old.args([
+        "lookout",
+        "create",
+        "--subject",
+        "vehicle",
+        "--plate",
+        "TX:ABC1234",
+        "--action",
+        "refer",
+        "--reason",
+        "test",
+    ]);
+    assert!(old.output().unwrap().status.success());
+
+    std::fs::remove_file(&program).unwrap();
+    std::os::unix::fs::symlink(portcullis_tests::binary("portcullis-node"), &program).unwrap();
+    let (cli, load) = (playground.cli(), tokio::spawn(load(playground.client(), &OVER)));
+    // Node 1 twice, so that leadership also passes from the new version to the old.
+    for node in [1, 2, 1, 3] {
+        playground.stop_node(node);
+        playground.restart(node);
+        playground.wait_ready(node);
+    }
+    OVER.store(true, Ordering::Relaxed);
+    let (done, failed) = load.await.unwrap();
+    assert!(done > 0 && failed.is_empty(), "of {done}: {failed:?}");
+    for plate in ["TX:ABC1234", "ABC1234"] {
+        assert_eq!(cli.json(&["primary", "inspect", "--lane", "1", "--plate", plate])["advice"], "refer");
+    }
+    assert_eq!(cli.json(&["upgrade", "raise", "5"])["level"], 5);
+    cli.json(&["audit", "verify"]);
+}

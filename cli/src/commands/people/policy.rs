@@ -1,6 +1,7 @@
 //! `policy`: by which policies access is decided, checked here and put in force by two persons.
 
 use model::access::function::Function;
+use model::printable::check_reviewable;
 use std::path::{Path, PathBuf};
 
 use access::{Bundle, BundleError, Corpus, CorpusError};
@@ -90,6 +91,10 @@ async fn show(globals: &Globals, version: u64, proposed: bool) -> Result<(), Cli
         globals.client_for(Function::AccessPolicies)?.access_policies(v1::GetAccessPoliciesRequest { version }).await?;
     if proposed {
         let found = answer.proposed.ok_or_else(|| CliError::Failed("nothing is proposed".into()))?;
+        if let Err(error) = check_reviewable("the proposal", &found.text) {
+            crate::output::note(&found.text);
+            return Err(CliError::Failed(format!("{error}; do not approve it")));
+        }
         // Byte for byte, so that its SHA-256 is that of the proposal.
         return globals.output.bytes(found.text.as_bytes());
     }
@@ -97,7 +102,9 @@ async fn show(globals: &Globals, version: u64, proposed: bool) -> Result<(), Cli
 }
 
 fn read(path: &Path) -> Result<String, CliError> {
-    std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))
+    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    check_reviewable("text", &text)?;
+    Ok(text)
 }
 
 /// What is wrong with a text, by what the nodes check.

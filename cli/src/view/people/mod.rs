@@ -66,7 +66,7 @@ fn line(text: &mut String, label: &str, value: impl AsRef<str>) {
     use std::fmt::Write;
     let value = value.as_ref();
     if !value.is_empty() {
-        let _ = writeln!(text, "  {label:<16} {value}");
+        let _ = writeln!(text, "  {label:<16} {}", super::continued(19, value));
     }
 }
 

@@ -25,12 +25,13 @@ use super::{Alike, Findings, Kind, NEWEST_QUERIES, OLDER_PASSAGES, Row};
 use crate::audit::Released;
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::question::Question;
+use crate::question::{Question, Rules};
 use crate::records::DATASET;
 use crate::replica::denied_record;
+use crate::services::input::{Asks, Freshness};
 use crate::services::lookouts::{codes, present};
 use crate::services::primary::time;
-use crate::services::screening::{Answered, Asks, Freshness, asks};
+use crate::services::screening::Answered;
 use crate::services::{Api, Call, TICK, tick_after};
 
 pub(super) const FIND: Call =
@@ -66,12 +67,14 @@ impl Api {
         request: message::FindRequest,
     ) -> Result<Released<message::FindResponse>, ApiError> {
         let asked = message::ScreenRequest { limit: HITS_MAX as u32, ..present("question", request.question)? };
-        let Asks { query, threshold, freshness, .. } = asks(&asked, admitted.at, &self.0.tables)?;
+        let asks = Asks::read(&asked, admitted.at, &self.0.tables)?.strict()?;
+        let freshness = asks.freshness;
         let (kinds, page) = (kinds_of(&request.kinds)?, self.page_of(request.page_size, &request.page_token)?);
         let from = time("from", &request.from)?.unwrap_or(UnixMillis(0));
         let logs = if freshness == Freshness::Linearizable { self.catch_up(admitted).await? } else { self.logs() };
-        let by = (self.policies()?, admitted.caller.purpose.clone());
-        let question = Question::new((query, admitted.at), threshold, by, admitted.cut.clone(), &self.0.tables);
+        // Nobody is referred by this search, so it lists whatever resembles the query.
+        let rules = Rules { list_size: None, ..self.rules(admitted.caller.purpose.clone())? };
+        let question = asks.question(admitted.at, &rules, &admitted.cut, &self.0.tables);
         let (asked, begun) = (Arc::new(vec![question.telling_denied()]), Instant::now());
         // Whichever kinds are asked for: it says as well whether a replica is too old to answer.
         let Answered { mut hits, shortened, partial, denied, .. } = self.ask(admitted, &asked, freshness).await?;

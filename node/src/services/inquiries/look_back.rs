@@ -11,20 +11,22 @@ use model::command::Outcome;
 use model::command::notices::{Met, owner};
 use model::error::Invalid;
 use model::ids::{Purpose, RecordId, RequestId};
+use model::level::Level;
 use model::life::NoticeKind;
 use model::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX, LOOK_BACK_NOTICES_MAX, NOTICES_QUEUE_MAX};
-use model::policy::Pass;
 use model::record::{RecordKind, StoredRecord};
 use model::screen::Query;
 use prometheus::IntGauge;
 use proto::v1 as message;
-use search::PreparedQuery;
+use search::PreparedRecord;
+use search::grade::Grade;
 use tokio::sync::mpsc;
 
 use super::{Alike, Findings, NEWEST_QUERIES, OLDER_PASSAGES, Page, Row};
 use crate::audit::Released;
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need, PRIMARY};
+use crate::question::Question;
 use crate::records::DATASET;
 use crate::services::lookouts::sighted;
 use crate::services::{Api, Call};
@@ -93,13 +95,18 @@ impl Api {
     ) -> Result<(Vec<(RequestId, Row)>, bool), ApiError> {
         let (lookout, from) = (self.0.records.open(record)?, reader.at.before(u64::from(days) * DAY_MS));
         let list = record.header.source.as_ref().map(|source| &source.list);
-        let (weighing, threshold) = self.policies()?.hold(list, &Purpose::new(PRIMARY)?);
+        let (rules, tables) = (self.rules(Purpose::new(PRIMARY)?)?, &*self.0.tables);
+        let prepared = PreparedRecord::new(&lookout, tables);
         let alike = |who: &Query| {
             // As at the lane, the vehicle is a question of its own.
             let asked = [Query { plate: None, ..who.clone() }, Query { plate: who.plate.clone(), ..Query::default() }];
-            let answers = asked.iter().filter_map(|asked| {
-                let query = Pass { weighing, threshold }.of(asked);
-                Alike::of((&query, &PreparedQuery::new(&query, &self.0.tables)), &lookout, &self.0.tables)
+            let answers = asked.into_iter().filter_map(|asked| {
+                let question =
+                    Question::new((&asked.into(), &[]), reader.at, None, rules.clone(), reader.cut.clone(), tables);
+                let search = question.searches.iter().find(|search| question.is_judged_by(search, list))?;
+                let scored = search::score(&search.query, &search.prepared, &lookout, &prepared, tables);
+                let is_hit = question.grade(search, list, (&lookout, &prepared), &scored, tables) == Grade::Hit;
+                is_hit.then(|| Alike::of((&search.query, &search.prepared), &lookout, tables))?
             });
             let best = answers.max_by_key(|alike| alike.score)?;
             Some(Alike { name: who.likeness().display_name().to_string(), ..best })
@@ -169,9 +176,13 @@ impl Api {
             let (at, port) = row.stood.clone()?;
             Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *question })
         });
-        let met = met.collect();
+        let mut met: Vec<Met> = met.collect();
         // When and where somebody crossed is charged, accounted for and audited as if he had asked, before he is told.
         reader.request = self.0.gate.request_id();
+        if is_shortened && self.local(id, |state| state.level())? >= Level::CALIBRATION {
+            let (at, port, kind) = (writer.at, writer.caller.port.clone(), NoticeKind::LookBackIncomplete);
+            met.push(Met { dataset: DATASET, id, version, at, port, kind, question: reader.request });
+        }
         reader.terms = vec![Term { field: "lookout".into(), value: id.to_string() }];
         reader.terms.extend(is_shortened.then(|| Term { field: UNCHECKED.into(), value: MORE_ENCOUNTERS.into() }));
         let findings = Findings { rows: missed.into_iter().map(|(_, row)| row).collect(), ..Findings::default() };

@@ -19,7 +19,6 @@ use model::known_bugs::{KnownBug, planted};
 use model::life::NoticeKind;
 use model::limits::{HITS_MAX, NOTICES_BATCH_MAX};
 use model::primary::{Priority, priority};
-use model::screen::Query;
 use model::time::UnixMillis;
 use raft::outbox::of_the_cluster;
 use raft::routing::{Routing, Share};
@@ -34,7 +33,8 @@ use crate::replica::Lasted;
 use crate::services::Api;
 use crate::services::asked::question_of;
 use crate::services::audit_shown::Given;
-use crate::services::screening::{Asks, asks, results};
+use crate::services::input::Asks;
+use crate::services::screening::results;
 
 /// Between two looks for answers.
 const LOOK: Duration = Duration::from_millis(500);
@@ -167,21 +167,16 @@ impl Api {
         let at = UnixMillis(header.at_ms);
         let asked = match header.kind() {
             Some(EventKind::Inspect) => self.asked_at_the_lane(given),
-            _ => question_of(&payload.terms).ok().and_then(|it| asks(&it, at, &self.0.tables).ok()).map(|it| vec![it]),
+            _ => question_of(&payload.terms)
+                .ok()
+                .and_then(|it| Asks::read(&it, at, &self.0.tables).ok())
+                .map(|it| vec![it]),
         };
         let version = payload.policies.unwrap_or_default();
         let policies = self.0.groups.get(GroupId::Directory)?.read(|state| state.policies_of(version))?;
-        let by = (policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
+        let rules = given.rules(policies.unwrap_or_default(), Purpose::new(PRIMARY)?);
         let cut = at_any_lane(header)?;
-        let question = |Asks { query, threshold, .. }| {
-            Question::new(
-                (Query { limit: usize::MAX, ..query }, at),
-                threshold,
-                by.clone(),
-                cut.clone(),
-                &self.0.tables,
-            )
-        };
+        let question = |asks: Asks| asks.question(at, &rules, &cut, &self.0.tables).unlimited();
         Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
     }
 
@@ -278,7 +273,7 @@ impl Api {
         let (routing, mut notices) = (self.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
         for case in cases {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
-            for result in &case.payload.results {
+            for result in case.payload.hits() {
                 all.extend(self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
             }
             for (result, kind) in all {

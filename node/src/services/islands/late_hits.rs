@@ -84,7 +84,14 @@ impl Api {
     fn whom(&self, given: &Given<'_>) -> Vec<String> {
         if given.header.kind() == Some(EventKind::Inspect) {
             let asked = self.asked_at_the_lane(given).into_iter().flatten();
-            return asked.map(|asks| asks.query.name.or(asks.query.plate).unwrap_or_default()).collect();
+            return asked
+                .map(|asks| {
+                    asks.presented
+                        .probes()
+                        .find_map(|it| it.query.name.clone().or(it.query.plate.clone()))
+                        .unwrap_or_default()
+                })
+                .collect();
         }
         let named = given.payload.terms.iter().find(|term| matches!(term.field.as_str(), "name" | "plate"));
         named.map(|term| term.value.clone()).into_iter().collect()

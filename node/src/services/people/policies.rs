@@ -84,6 +84,7 @@ impl Api {
             let reason = format!("has {} bytes, at most {ACCESS_POLICIES_BYTES_MAX} are allowed", text.len());
             return Err(Invalid::new("text", reason).into());
         }
+        model::printable::check_reviewable("text", &text)?;
         // Looking at a text takes time: only for who may propose one.
         self.reader(calls::ACCESS_POLICIES_PROPOSE, admitted).await?;
         let (version, library) = (expected_version.saturating_add(1), self.0.policies.clone());

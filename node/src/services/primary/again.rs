@@ -8,22 +8,21 @@ use model::audit::event::{EventPayload, ResultRef};
 use model::ids::{Purpose, RequestId};
 use model::screen::Hit;
 use model::time::UnixMillis;
-use model::travel_document::StandingState;
 use prost::Message;
 use proto::v1 as message;
 
-use super::answer::{LookedUp, answer_of};
-use super::lane::{Traveller, vehicle};
+use super::answer::{LookedUp, answer_of, lacked_history};
+use super::lane::Party;
 use super::queries::record_of;
 use crate::cut::Cut;
 use crate::error::ApiError;
 use crate::gate::{Admitted, PRIMARY};
-use crate::question::Question;
 use crate::services::Api;
 use crate::services::audit_cut::Sights;
 use crate::services::audit_shown::{Built, Compared, Given, NOT_THERE, on_primary};
+use crate::services::documents::is_reported;
+use crate::services::input::Asks;
 use crate::services::people::result_of;
-use crate::services::screening::Asks;
 
 impl LookedUp {
     /// As its event keeps it.
@@ -31,7 +30,7 @@ impl LookedUp {
         Inspected {
             hits: self.hits.len(),
             standing: self.standing.as_ref().map(Message::encode_to_vec),
-            crossings: self.crossings.iter().map(|seen| seen.header.id).collect(),
+            crossings: self.crossings.iter().flatten().map(|seen| seen.header.id).collect(),
         }
     }
 }
@@ -51,28 +50,30 @@ impl Api {
             return Ok(Built::nothing(NOT_THERE));
         }
         let version = payload.policies.unwrap_or_default();
-        let (Some((travellers, vehicle)), Some(kept), Some(policies)) =
+        let (Some(party), Some(kept), Some(policies)) =
             (self.stood_there(given), &payload.inspected, self.policies_then(reader, version).await?)
         else {
             return Ok(Built::nothing("its event does not hold all that was asked and looked up"));
         };
         let (mut looked_up, mut results) = (Vec::new(), payload.results.iter().cloned());
-        let asked: Vec<&Asks> = travellers.iter().map(|traveller| &traveller.asks).chain(&vehicle).collect();
-        for (Asks { query, .. }, kept) in asked.into_iter().zip(kept) {
-            let (asked, by) = ((query.clone(), UnixMillis(header.at_ms)), (policies.clone(), Purpose::new(PRIMARY)?));
-            let question = Arc::new(Question::new(asked, None, by, reader.cut.clone(), &self.0.tables));
+        let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
+        for (query, (asks, kept)) in party.all().zip(kept).enumerate() {
+            let question =
+                Arc::new(asks.question(UnixMillis(header.at_ms), &rules, &reader.cut, &self.0.tables).with_possible());
             let own: Vec<ResultRef> = results.by_ref().take(kept.hits).collect();
             let hits = self.hits_again(reader, question, &own).await?.hits;
             let in_part = |hit: &Hit| own.iter().any(|result| result.minimal && result.id == hit.id.0);
             let hits = hits.into_iter().map(|hit| if in_part(&hit) { on_primary(hit) } else { hit }).collect();
-            let Some(of_one) = self.looked_up_again(reader, kept, hits)? else { return Ok(Built::nothing(NOT_THERE)) };
+            let Some(mut of_one) = self.looked_up_again(reader, kept, hits)? else {
+                return Ok(Built::nothing(NOT_THERE));
+            };
+            of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
             looked_up.push(of_one);
         }
         let told = looked_up.iter().flat_map(LookedUp::told).map(|id| result_of(id, 0));
         let results = payload.results.iter().cloned().chain(told).collect();
         let partial = self.was_partial(payload)?;
-        let (answer, _) =
-            answer_of(RequestId(header.id), (travellers, looked_up), (partial, payload.shortened.as_deref()), version);
+        let (answer, _) = answer_of(RequestId(header.id), (&party, looked_up), partial, payload);
         let compared = match given.is(&answer) {
             true => Compared::Same,
             false => {
@@ -84,8 +85,8 @@ impl Api {
 
     /// The questions of an inspection: about each traveller, then about the vehicle.
     pub(in crate::services) fn asked_at_the_lane(&self, given: &Given<'_>) -> Option<Vec<Asks>> {
-        let (travellers, vehicle) = self.stood_there(given)?;
-        Some(travellers.into_iter().map(|traveller| traveller.asks).chain(vehicle).collect())
+        let Party { travellers, vehicle } = self.stood_there(given)?;
+        Some(travellers.into_iter().chain(vehicle).collect())
     }
 
     /// The travellers of an inspection whose document is reported now, which the lane was not told, each with how it stands.
@@ -94,34 +95,52 @@ impl Api {
         given: &Given<'_>,
         cut: &Cut,
     ) -> Result<Vec<(u16, String)>, ApiError> {
-        let Some((kept, (travellers, _))) = given.payload.inspected.as_ref().zip(self.stood_there(given)) else {
+        let Some((kept, Party { travellers, .. })) = given.payload.inspected.as_ref().zip(self.stood_there(given))
+        else {
             return Ok(Vec::new());
         };
-        let is_reported = |state: &str| StandingState::from_code(state).is_some_and(StandingState::is_reported);
         let mut reported = Vec::new();
         for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
-            let Some(shown) = traveller.document else { continue };
             let then = standing_of(kept)?.unwrap_or_default();
             // Of a document for the lane alone nobody is told more than that lane was (R19).
             let was_on_record = !then.kind.is_empty();
-            let now = self.document_standing_now((cut, was_on_record), &shown, UnixMillis(given.header.at_ms))?;
-            if is_reported(&now.state) && !is_reported(&then.state) {
-                reported.push((place, now.state));
+            for shown in traveller.presented.documents.iter().filter(|_| !is_reported(&then)) {
+                let now = self.document_standing_now((cut, was_on_record), shown, UnixMillis(given.header.at_ms))?;
+                if is_reported(&now) {
+                    reported.push((place, now.state));
+                    break;
+                }
             }
         }
         Ok(reported)
     }
 
     /// Travellers and vehicle as they were read; None where a number was masked before it was written down.
-    fn stood_there(&self, Given { header, payload }: &Given<'_>) -> Option<(Vec<Traveller>, Option<Asks>)> {
+    fn stood_there(&self, Given { header, payload }: &Given<'_>) -> Option<Party> {
         let (message::QueryRecord { travellers, plate, .. }, at) =
             (record_of(header, payload), UnixMillis(header.at_ms));
-        let rfid = payload.terms.iter().find(|term| term.field == "rfid").map(|term| term.value.clone());
-        let request = message::InspectRequest { plate, rfid: rfid.unwrap_or_default(), ..Default::default() };
-        let read = |one: &message::Traveller| {
-            Traveller::read(one, at, &self.0.tables).ok().filter(|_| !one.document.contains('*'))
-        };
-        Some((travellers.iter().map(read).collect::<Option<_>>()?, vehicle(&request, at, &self.0.tables).ok()?))
+        let term = |field| payload.terms.iter().find(|term| term.field == field).map(|term| term.value.clone());
+        let [rfid, conveyance] = ["rfid", "conveyance"].map(|field| term(field).unwrap_or_default());
+        let is_masked = travellers.iter().any(|one| model::ssn::is_masked(&one.document));
+        let request = message::InspectRequest { travellers, plate, rfid, conveyance, ..Default::default() };
+        Party::read(&request, at, &self.0.tables).ok().filter(|_| !is_masked)
+    }
+
+    /// The document status that an event keeps, if there is one that the reader may see.
+    pub(in crate::services) fn standing_again(
+        &self,
+        reader: &Admitted,
+        kept: &Inspected,
+    ) -> Result<Option<message::DocumentStanding>, ApiError> {
+        let standing = standing_of(kept)?;
+        // The kind is told of a document that is on record.
+        let is_seen =
+            match standing.as_ref().filter(|standing| !standing.kind.is_empty()).map(|standing| standing.id.parse()) {
+                None => true,
+                Some(Ok(id)) => Sights::new(self, reader).sees(id)?,
+                Some(Err(_)) => reader.cut.is_ungated(),
+            };
+        Ok(standing.filter(|_| is_seen))
     }
 
     /// None where the reader does not see the document, or all of each crossing.
@@ -131,20 +150,14 @@ impl Api {
         kept: &Inspected,
         hits: Vec<Hit>,
     ) -> Result<Option<LookedUp>, ApiError> {
-        let (standing, ids) = (standing_of(kept)?, &kept.crossings);
-        // The kind is told of a document that is on record.
-        let is_seen =
-            match standing.as_ref().filter(|standing| !standing.kind.is_empty()).map(|standing| standing.id.parse()) {
-                None => true,
-                Some(Ok(id)) => Sights::new(self, reader).sees(id)?,
-                Some(Err(_)) => reader.cut.is_ungated(),
-            };
+        let (standing, ids) = (self.standing_again(reader, kept)?, &kept.crossings);
+        let is_seen = standing.is_some() == kept.standing.is_some();
         let (with_enhanced, mut crossings) = (self.sees_enhanced_documents(reader), Vec::new());
         for id in ids {
             let both = self.seen_crossing(reader, *id, with_enhanced)?.zip(self.seen_crossing(reader, *id, true)?);
             crossings.extend(both.filter(|(seen, whole)| seen.crossing == whole.crossing).map(|(seen, _)| seen));
         }
-        Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp { hits, standing, crossings }))
+        Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp { hits, standing, crossings: Some(crossings) }))
     }
 }
 

@@ -3,82 +3,79 @@
 
 use std::collections::BTreeSet;
 
-use model::audit::event::{GROUND, Term, UNCHECKED};
+use model::audit::event::{EventPayload, GROUND, Term, UNCHECKED};
 use model::ids::{RecordId, RequestId};
-use model::primary::{Advice, Cause, Ground, Outcome, VEHICLE, decide, of_document, of_hits};
+use model::primary::{Advice, Cause, Checklist, Ground, Outcome, VEHICLE, advise, of_document, of_hits};
 use model::screen::Hit;
 use proto::convert::warnings_to;
 use proto::v1 as message;
+use search::presented::{Presented, UNREADABLE_ZONE};
 
 use super::crossings::{Seen, crossing_message};
-use super::lane::Traveller;
-use crate::services::screening::{check_message, hit_message};
+use super::lane::Party;
+use crate::services::bands::{Bands, more};
+use crate::services::screening::check_message;
 
 /// What was looked up about a traveller, or about the vehicle.
-#[derive(Default)]
 pub(super) struct LookedUp {
     pub hits: Vec<Hit>,
     /// None where no document was shown, or nobody could say how it stands.
     pub standing: Option<message::DocumentStanding>,
-    pub crossings: Vec<Seen>,
+    /// None where the history could not be read.
+    pub crossings: Option<Vec<Seen>>,
 }
 
 impl LookedUp {
     /// The document and the crossings that it tells of.
     pub fn told(&self) -> impl Iterator<Item = RecordId> {
         let document = self.standing.iter().filter_map(|standing| standing.id.parse().ok());
-        document.chain(self.crossings.iter().map(|seen| seen.header.id))
+        document.chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
     }
 }
 
 const PARTIAL: &str = "part of the records did not answer in time";
 
-/// What is found out so far.
+const UNKNOWN_STANDING: &str = "how the document stands is not known";
+const HISTORY: &str = "history";
+const NO_HISTORY: &str = "earlier crossings could not be read";
+
+/// What was found and what was checked, for the whole party.
 #[derive(Default)]
-pub(super) struct Findings {
+struct Findings {
     grounds: BTreeSet<Ground>,
-    /// What could not be checked fully, and of whom.
-    unchecked: Vec<(u16, String)>,
+    checklists: Vec<Checklist>,
+    unchecked: Vec<String>,
 }
 
-impl Findings {
-    /// What is said of one traveller, or of the vehicle.
-    fn of(&self, whom: u16, is_partial: bool) -> Outcome {
-        let grounds = self.grounds.iter().copied().filter(|ground| ground.whom == whom).collect();
-        decide(&grounds, !is_partial && self.unchecked.iter().all(|(of, _)| *of != whom))
-    }
-
-    /// As its event keeps it.
-    pub fn terms(&self, is_partial: bool) -> impl Iterator<Item = Term> {
-        let term = |field: &str, value: String| Term { field: field.to_string(), value };
-        let grounds = self.grounds.iter().map(move |ground| term(GROUND, ground.to_string()));
-        grounds.chain(self.said(is_partial).into_iter().map(move |value| term(UNCHECKED, value)))
-    }
-
-    fn said(&self, is_partial: bool) -> Vec<String> {
-        let partial = is_partial.then(|| PARTIAL.to_string());
-        partial.into_iter().chain(self.unchecked.iter().map(|(_, said)| said.clone())).collect()
-    }
+fn label(whom: u16) -> String {
+    if whom == VEHICLE { "vehicle".to_string() } else { format!("traveller {whom}") }
 }
 
-/// The answer as its digest covers it. `looked_up` is of each traveller and then of the vehicle, if there is one.
+/// Whether an event says that the history of a traveller, or of the vehicle, could not be read.
+pub(super) fn lacked_history(payload: &EventPayload, whom: u16) -> bool {
+    let line = format!("{}: {HISTORY}: {NO_HISTORY}", label(whom));
+    payload.terms.iter().any(|term| term.field == UNCHECKED && term.value == line)
+}
+
+/// The answer as its digest covers it, and the terms for its event. `looked_up` is of each traveller and then of the vehicle.
 pub(super) fn answer_of(
     encounter: RequestId,
-    (travellers, looked_up): (Vec<Traveller>, Vec<LookedUp>),
-    (partial, shortened): (bool, Option<&[u16]>),
-    policy_version: u64,
-) -> (message::InspectResponse, Findings) {
-    let (mut findings, mut looked_up) = (Findings::default(), looked_up.into_iter());
-    let is_shortened = |query: u16| shortened.is_some_and(|shortened| shortened.contains(&query));
-    let more_vehicle_hits = is_shortened(travellers.len() as u16);
-    let travellers = (0..).zip(travellers).zip(&mut looked_up).map(|((query, traveller), found)| {
-        of_traveller((query + 1, traveller), (found, is_shortened(query)), &mut findings, partial)
-    });
-    let travellers = travellers.collect();
-    let vehicle = looked_up.next().unwrap_or_default();
-    findings.grounds.extend(of_hits(VEHICLE, &vehicle.hits));
-    let unchecked = findings.said(partial);
-    let Outcome { advice, reason, referral, safety } = decide(&findings.grounds, unchecked.is_empty());
+    (party, looked_up): (&Party, Vec<LookedUp>),
+    partial: bool,
+    payload: &EventPayload,
+) -> (message::InspectResponse, Vec<Term>) {
+    let mut findings =
+        Findings { unchecked: Vec::from_iter(partial.then(|| PARTIAL.to_string())), ..Findings::default() };
+    let mut travellers = Vec::new();
+    for (query, (asks, found)) in party.all().zip(looked_up).enumerate() {
+        travellers.push(findings.add((party.whom(query), &asks.presented), found, more(payload, query), partial));
+    }
+    let vehicle = travellers.split_off(party.travellers.len().min(travellers.len())).pop().unwrap_or_default();
+    let Findings { grounds, checklists, unchecked } = findings;
+    let Outcome { advice, reason, referral, safety } = advise(&grounds, &checklists);
+    let term = |field: &str, value: String| Term { field: field.to_string(), value };
+    let terms = grounds.iter().map(|ground| term(GROUND, ground.to_string()));
+    let terms = terms.chain(unchecked.iter().map(|line| term(UNCHECKED, line.clone()))).collect();
     let body = message::InspectResponse {
         encounter: encounter.to_string(),
         refer: advice == Advice::Refer,
@@ -86,48 +83,85 @@ pub(super) fn answer_of(
         referral: referral.map(|referral| referral.to_string()).unwrap_or_default(),
         safety: safety.into_iter().map(str::to_string).collect(),
         travellers,
-        vehicle: vehicle.hits.into_iter().map(hit_message).collect(),
-        more_vehicle_hits,
-        vehicle_crossings: vehicle.crossings.into_iter().map(crossing_message).collect(),
+        vehicle: vehicle.hits,
+        more_vehicle_hits: vehicle.more_hits,
+        vehicle_possible: vehicle.possible,
+        more_vehicle_possible: vehicle.more_possible,
+        vehicle_crossings: vehicle.crossings,
         unchecked,
         as_of: None,
         audit: None,
-        policy_version,
+        policy_version: payload.policies.unwrap_or_default(),
         partial,
         advice: advice.to_string(),
     };
-    (body, findings)
+    (body, terms)
 }
 
-fn of_traveller(
-    (place, traveller): (u16, Traveller),
-    (LookedUp { hits, standing, crossings }, more_hits): (LookedUp, bool),
-    findings: &mut Findings,
-    is_partial: bool,
-) -> message::TravellerAnswer {
-    let Traveller { asks, document, expired, unread } = traveller;
-    findings.grounds.extend(of_hits(place, &hits));
-    if expired {
-        findings.grounds.insert(Ground { cause: Cause::DocumentExpired, whom: place, record: None });
+impl Findings {
+    /// Adds one traveller, or the vehicle, and returns the answer about that one.
+    fn add(
+        &mut self,
+        (whom, presented): (u16, &Presented),
+        LookedUp { hits, standing, crossings }: LookedUp,
+        more: (bool, bool),
+        is_partial: bool,
+    ) -> message::TravellerAnswer {
+        let (mut grounds, mut checklist) = (BTreeSet::from_iter(of_hits(whom, &hits)), presented.checklist.clone());
+        grounds.extend(presented.expired.then_some(Ground { cause: Cause::DocumentExpired, whom, record: None }));
+        match &standing {
+            Some(standing) => grounds.extend(of_document(whom, &standing.state, standing.holder_differs)),
+            None if presented.documents.is_empty() => {}
+            None => checklist.fail("document", UNKNOWN_STANDING),
+        }
+        if crossings.is_none() {
+            checklist.fail(HISTORY, NO_HISTORY);
+        }
+        if !is_partial {
+            checklist.searched();
+        }
+        let Outcome { advice, reason, referral, .. } = advise(&grounds, std::slice::from_ref(&checklist));
+        self.unchecked.extend(checklist.unchecked().map(|part| match part.reason.as_str() {
+            // Digests of audited answers cover these two lines as they are.
+            UNKNOWN_STANDING | UNREADABLE_ZONE => format!("{}: {}", label(whom), part.reason),
+            _ => format!("{}: {part}", label(whom)),
+        }));
+        self.grounds.extend(grounds);
+        self.checklists.push(checklist);
+        let Bands { hits, possible, more_hits, more_possible } = Bands::of(hits, more);
+        message::TravellerAnswer {
+            refer: advice == Advice::Refer,
+            reason,
+            referral: referral.map(|referral| referral.to_string()).unwrap_or_default(),
+            hits,
+            more_hits,
+            possible,
+            more_possible,
+            document: standing,
+            document_checks: presented.document_checks.iter().cloned().map(check_message).collect(),
+            warnings: warnings_to(presented.warnings.clone()),
+            crossings: crossings.into_iter().flatten().map(crossing_message).collect(),
+        }
     }
-    if unread {
-        findings.unchecked.push((place, format!("traveller {place}: the machine readable zone could not be read")));
-    }
-    if let Some(message::DocumentStanding { state, holder_differs, .. }) = &standing {
-        findings.grounds.extend(of_document(place, state, *holder_differs));
-    } else if document.is_some() {
-        findings.unchecked.push((place, format!("traveller {place}: how the document stands is not known")));
-    }
-    let Outcome { advice, reason, referral, .. } = findings.of(place, is_partial);
-    message::TravellerAnswer {
-        refer: advice == Advice::Refer,
-        reason,
-        referral: referral.map(|referral| referral.to_string()).unwrap_or_default(),
-        hits: hits.into_iter().map(hit_message).collect(),
-        more_hits,
-        document: standing,
-        document_checks: asks.document_checks.into_iter().map(check_message).collect(),
-        warnings: warnings_to(asks.warnings),
-        crossings: crossings.into_iter().map(crossing_message).collect(),
+}
+
+#[cfg(test)]
+mod tests {
+    use model::time::UnixMillis;
+
+    use super::*;
+
+    #[test]
+    fn a_history_error_keeps_what_was_found_and_never_gives_go() {
+        let traveller = message::Traveller { document: "P1234567".into(), ..Default::default() };
+        let request = message::InspectRequest { travellers: vec![traveller], ..Default::default() };
+        let party = Party::read(&request, UnixMillis(0), &search::Tables::unlearned()).expect("valid");
+        for (state, advice) in [("stolen", "refer"), ("valid", "ask-again")] {
+            let standing = Some(message::DocumentStanding { state: state.into(), ..Default::default() });
+            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: None }];
+            let (answer, terms) = answer_of(RequestId::default(), (&party, found), false, &EventPayload::default());
+            assert_eq!(answer.advice, advice);
+            assert!(lacked_history(&EventPayload { terms, ..EventPayload::default() }, 1));
+        }
     }
 }

@@ -16,7 +16,7 @@ use model::time::UnixMillis;
 use proto::v1 as message;
 
 use super::crossings::{encounter_of, given};
-use super::lane::{Lane, Traveller, check_count, check_typed, field_of, within};
+use super::lane::{self, Lane, check_count, check_typed, field_of, within};
 use crate::audit::Released;
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
@@ -118,8 +118,8 @@ impl Api {
         codes: &mut Codes<'_>,
     ) -> Result<Crossing, ApiError> {
         let traveller = decided.traveller.clone().unwrap_or_default();
-        let traveller = Traveller::read(&traveller, together.request.time(), &self.0.tables)?;
-        let (query, document) = (traveller.asks.query, traveller.document);
+        let presented = lane::traveller(&traveller, together.request.time(), &self.0.tables)?.strict()?.presented;
+        let (query, document) = (presented.main.query, presented.documents.into_iter().next());
         let mut code =
             |field: &str, table, text: &str| given(text).map(|code| codes.in_force(field, table, code)).transpose();
         let crossing = Crossing {

@@ -8,21 +8,22 @@ use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload};
 use model::crossing::Wanted;
-use model::error::Invalid;
 use model::ids::Purpose;
 use model::limits::CROSSINGS_AT_THE_LANE_MAX;
 use model::screen::Hit;
 use proto::v1 as message;
+use search::presented::Presented;
 
 use super::answer::{LookedUp, answer_of};
-use super::crossings::given;
-use super::lane::{Lane, Traveller, check_count, check_device, check_typed, field_of, vehicle, within};
+use super::lane::{Lane, Party, check_count, check_device};
 use crate::audit::{Released, Unreleased};
 use crate::error::ApiError;
 use crate::gate::{Admitted, Need, PRIMARY};
 use crate::notices;
-use crate::question::Question;
-use crate::services::screening::{Answered, Asks, Freshness, results};
+use crate::services::bands::only_possible;
+use crate::services::documents::is_reported;
+use crate::services::input::Freshness;
+use crate::services::screening::{Answered, results};
 use crate::services::{Api, Call};
 
 /// Whoever asks so stands at a lane, for whichever purpose he says that he asks.
@@ -37,38 +38,30 @@ impl Api {
     ) -> Result<Released<message::InspectResponse>, ApiError> {
         Lane::read(&request.lane, &request.direction, &request.mode)?;
         check_device(&request.device)?;
-        check_typed("conveyance", &request.conveyance)?;
         check_count(request.travellers.len())?;
-        let mut travellers = Vec::new();
-        for (place, traveller) in request.travellers.iter().enumerate() {
-            let read = Traveller::read(traveller, admitted.at, &self.0.tables);
-            travellers.push(read.map_err(|error| within(error, &field_of(place)))?);
-        }
-        let vehicle = vehicle(&request, admitted.at, &self.0.tables)?;
-        if travellers.is_empty() && vehicle.is_none() {
-            return Err(Invalid::new("travellers", "is empty, and there is no plate: who stands there?".into()).into());
-        }
-        let asked = travellers.iter().map(|traveller| &traveller.asks).chain(&vehicle);
-        let questions = self.questions(admitted, asked)?;
-        let policy_version = questions.first().map(Question::policy_version).unwrap_or_default();
-        let Answered { hits, shortened, positions, partial, age, denied } =
+        let party = Party::read(&request, admitted.at, &self.0.tables)?;
+        let rules = self.rules(Purpose::new(PRIMARY)?)?;
+        let questions = party.all().map(|asks| asks.question(admitted.at, &rules, &admitted.cut, &self.0.tables));
+        let questions = questions.map(|question| question.with_possible().on_primary().telling_denied()).collect();
+        let Answered { hits, shortened, more_possible, positions, partial, age, denied } =
             self.ask(admitted, &Arc::new(questions), Freshness::Local).await?;
         let as_of = self.as_of(admitted, &positions, age);
         let hits = self.charged_together(admitted, hits)?;
         let wished = hits.iter().flat_map(|hits| notices::wished(admitted, hits, true)).collect();
         let results = hits.iter().flat_map(|hits| results(hits)).collect();
         let overridden = hits.iter().flatten().filter(|hit| hit.overridden.is_some()).count();
-        let each = hits.into_iter().enumerate();
-        let looked_up = each.map(|(place, hits)| self.look_up(admitted, travellers.get(place), &request.plate, hits));
-        let looked_up = looked_up.collect::<Result<Vec<_>, _>>()?;
+        let possible = only_possible(hits.iter().flatten());
+        let looked_up: Vec<LookedUp> =
+            party.all().zip(hits).map(|(asks, hits)| self.look_up(admitted, &asks.presented, hits)).collect();
         let beside = Beside::of(looked_up.iter().flat_map(LookedUp::told).collect(), Vec::new());
         let inspected = Some(looked_up.iter().map(LookedUp::kept).collect());
-        let (body, findings) =
-            answer_of(admitted.request, (travellers, looked_up), (partial, shortened.as_deref()), policy_version);
         let mut payload = EventPayload {
             results,
             as_of: positions,
-            policies: Some(policy_version),
+            policies: Some(rules.policies.version),
+            list_size: rules.list_size.map(|size| size.0),
+            possible,
+            more_possible,
             denied,
             beside,
             inspected,
@@ -76,28 +69,13 @@ impl Api {
             partial: partial.then_some(true),
             ..admitted.payload()
         };
-        payload.terms.extend(findings.terms(partial));
+        let (body, terms) = answer_of(admitted.request, (&party, looked_up), partial, &payload);
+        payload.terms.extend(terms);
         let unreleased = Unreleased::new(body, Some(as_of), admitted.event(INSPECT.kind), payload);
         let released = self.release(admitted, unreleased).await?;
         self.0.metrics.overridden(overridden);
         self.0.notices.tell(&admitted.caller.user, wished);
         Ok(released)
-    }
-
-    /// Questions at the lane, all by the same matching policies.
-    fn questions<'a>(
-        &self,
-        admitted: &Admitted,
-        asked: impl Iterator<Item = &'a Asks>,
-    ) -> Result<Vec<Question>, ApiError> {
-        let (policies, purpose) = (self.policies()?, Purpose::new(PRIMARY)?);
-        let question = |asks: &Asks| {
-            let by = (policies.clone(), purpose.clone());
-            let question =
-                Question::new((asks.query.clone(), admitted.at), None, by, admitted.cut.clone(), &self.0.tables);
-            question.on_primary().telling_denied()
-        };
-        Ok(asked.map(question).collect())
     }
 
     /// The hits of each question as the officer may see them. One answer shows them, so they are charged together.
@@ -107,26 +85,41 @@ impl Api {
         Ok(counts.into_iter().map(|count| charged.by_ref().take(count).collect()).collect())
     }
 
-    /// What is known beside its hits of a traveller, or else of the vehicle.
-    fn look_up(
+    /// Adds document status and history to the hits. A failure of either is reported as unchecked, and keeps the hits.
+    fn look_up(&self, admitted: &Admitted, presented: &Presented, hits: Vec<Hit>) -> LookedUp {
+        let failed = |error: &ApiError| tracing::debug!(code = error.code(), "a lookup of an inspection failed");
+        let standing = self.standing_at_the_lane(admitted, presented).inspect_err(failed).ok().flatten();
+        let query = &presented.main.query;
+        // Who shows a document is known by it, and else by his name with his date of birth.
+        let wanted = match presented.documents.first() {
+            Some(shown) => {
+                let issuer = shown.country.as_deref().and_then(model::country::code_of).unwrap_or_default();
+                Wanted { document: Some(format!("{}:{issuer}", shown.number)), ..Wanted::default() }
+            }
+            None => Wanted {
+                person: query.name.clone().zip(query.birth_date),
+                plate: query.plate.clone(),
+                ..Wanted::default()
+            },
+        };
+        let crossings = self.newest_crossings(admitted, &wanted, CROSSINGS_AT_THE_LANE_MAX).inspect_err(failed).ok();
+        LookedUp { hits, standing, crossings }
+    }
+
+    /// None if no document was presented, or if a reader error may conceal one that is reported.
+    fn standing_at_the_lane(
         &self,
         admitted: &Admitted,
-        traveller: Option<&Traveller>,
-        plate: &str,
-        hits: Vec<Hit>,
-    ) -> Result<LookedUp, ApiError> {
-        let document = traveller.and_then(|traveller| traveller.document.as_ref());
-        let standing = match document.map(|shown| self.document_standing(admitted, shown)).transpose() {
-            // Whom else it is about is known all the same.
-            Err(ApiError::Group(_)) => None,
-            standing => standing?,
-        };
-        // Who shows a document is known by it, and else by his name with his date of birth.
-        let wanted = match (document, traveller.map(|traveller| &traveller.asks.query)) {
-            (Some(document), _) => Wanted { document: Some(document.number.clone()), ..Wanted::default() },
-            (None, Some(query)) => Wanted { person: query.name.clone().zip(query.birth_date), ..Wanted::default() },
-            (None, None) => Wanted { plate: given(plate).map(str::to_string), ..Wanted::default() },
-        };
-        Ok(LookedUp { hits, standing, crossings: self.newest_crossings(admitted, &wanted, CROSSINGS_AT_THE_LANE_MAX)? })
+        presented: &Presented,
+    ) -> Result<Option<message::DocumentStanding>, ApiError> {
+        let Some((shown, others)) = presented.documents.split_first() else { return Ok(None) };
+        let standing = self.document_standing(admitted, shown)?;
+        if is_reported(&standing) {
+            return Ok(Some(standing));
+        }
+        if let Some(reported) = self.first_reported(admitted, others)? {
+            return Ok(Some(reported));
+        }
+        Ok(self.first_reported(admitted, &presented.doubtful_documents)?.is_none().then_some(standing))
     }
 }

@@ -1,23 +1,19 @@
 //! Who and what stands at a lane, read from a request: a question about each, and the document that he showed.
 
-use model::country;
 use model::crossing::{Direction, Mode};
-use model::date::{BirthDate, PartialDate};
 use model::error::Invalid;
 use model::ids::check_code;
 use model::limits::{NUMBER_CHARS_MAX, TRAVELLERS_MAX};
 use model::lookout::{number, text};
-use model::mrz;
-use model::number::plate_with_state;
 use model::time::UnixMillis;
-use model::travel_document::{ShownDocument, TravelDocumentKind};
 use proto::v1 as message;
 use search::Tables;
+use search::presented::{Input, Presented};
 
 use super::crossings::given;
 use crate::error::ApiError;
+use crate::services::input::Asks;
 use crate::services::lookouts::codes;
-use crate::services::screening::{Asks, asks};
 
 /// Where it is, and which way it goes.
 pub(super) struct Lane {
@@ -80,73 +76,53 @@ pub(super) fn within(error: ApiError, outer: &str) -> ApiError {
     }
 }
 
-/// One of those who stand there.
-pub(super) struct Traveller {
-    /// The question about him: what was typed, and what his document says beside it.
-    pub asks: Asks,
-    pub document: Option<ShownDocument>,
-    /// Whether the last day of the document is over, as it says itself.
-    pub expired: bool,
-    /// Whether there was a machine readable zone that could not be read.
-    pub unread: bool,
+/// Reads one traveller as of a time.
+pub(super) fn traveller(traveller: &message::Traveller, at: UnixMillis, tables: &Tables) -> Result<Asks, Invalid> {
+    // Without `..`, so that a new field cannot go unscreened.
+    let message::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country } =
+        traveller;
+    let input =
+        Input { mrz, name, birth_date, nationality, document, document_kind, document_country, ..Input::default() };
+    let mut presented = Presented::read(input, at, tables)?;
+    presented.expect_person();
+    Ok(presented.into())
 }
 
-impl Traveller {
-    /// Reads him, as of a time.
-    pub fn read(traveller: &message::Traveller, at: UnixMillis, tables: &Tables) -> Result<Self, ApiError> {
-        let message::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country } =
-            traveller.clone();
-        let (kind, country) = (given(&document_kind), given(&document_country));
-        if kind.is_some_and(|kind| TravelDocumentKind::from_code(kind).is_none()) {
-            return Err(codes("document_kind", TravelDocumentKind::ALL.iter().map(|it| it.code())).into());
+/// All who cross together, and what they came by.
+pub(super) struct Party {
+    pub travellers: Vec<Asks>,
+    pub vehicle: Option<Asks>,
+}
+
+impl Party {
+    /// Reads a request as of a time. What is unreadable is reported in the answer, unless nothing at all can be checked.
+    pub fn read(request: &message::InspectRequest, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
+        let message::InspectRequest { travellers, plate, rfid, conveyance, lane: _, direction: _, mode: _, device: _ } =
+            request;
+        let read = |(place, one)| traveller(one, at, tables).map_err(|error| error.within(&field_of(place)));
+        let travellers: Vec<Asks> = travellers.iter().enumerate().map(read).collect::<Result<_, _>>()?;
+        given(rfid).map_or(Ok(()), |tag| number("rfid", tag))?;
+        let input = Input { plate, registration: rfid, conveyance, ..Input::default() };
+        let has_vehicle = [plate, rfid, conveyance].into_iter().any(|text| given(text).is_some());
+        let vehicle = has_vehicle.then(|| Presented::read(input, at, tables)).transpose()?.map(Asks::from);
+        let party = Self { travellers, vehicle };
+        if party.all().any(|asks| !asks.presented.is_empty()) {
+            return Ok(party);
         }
-        if let Some(country) = country {
-            text("document_country", country, NUMBER_CHARS_MAX, true)?;
-        }
-        let is_given = !mrz.trim().is_empty();
-        let zone = if is_given { mrz::read(&mrz, at).ok() } else { None };
-        let question = message::ScreenRequest { mrz, name, birth_date, nationality, document, ..Default::default() };
-        let asks = asks(&question, at, tables)?;
-        let read = zone.as_ref().map(ShownDocument::of).unwrap_or_default();
-        let document = asks.query.document.clone().map(|number| ShownDocument {
-            number,
-            country: country.map(state).or(read.country),
-            kind: kind.map(str::to_string).or_else(|| read.kind.as_deref().map(kind_of)),
-            holder: asks.query.name.clone(),
-            birth_date: asks.query.birth_date.and_then(exact),
-            expires: read.expires,
-        });
-        let expired = zone.as_ref().is_some_and(|zone| zone.expired);
-        Ok(Self { asks, document, expired, unread: is_given && zone.is_none() })
+        Err(match party.all().find_map(|asks| asks.presented.errors.first().cloned()) {
+            Some(error) if party.travellers.is_empty() => error,
+            Some(error) => error.within(&field_of(0)),
+            None => Invalid::new("travellers", "is empty, and there is no plate: who stands there?".into()),
+        })
     }
-}
 
-/// The question about a vehicle by its plate and the tag that was read, if there is either.
-pub(super) fn vehicle(
-    request: &message::InspectRequest,
-    at: UnixMillis,
-    tables: &Tables,
-) -> Result<Option<Asks>, ApiError> {
-    let (plate, tag) = (given(&request.plate), given(&request.rfid));
-    if plate.is_none() && tag.is_none() {
-        return Ok(None);
+    /// Whom the grounds of a query, counted from 0, are about.
+    pub fn whom(&self, query: usize) -> u16 {
+        if query < self.travellers.len() { query as u16 + 1 } else { model::primary::VEHICLE }
     }
-    tag.map_or(Ok(()), |tag| number("rfid", tag))?;
-    let (plate, registration) = (plate.map(plate_with_state).unwrap_or_default(), request.rfid.clone());
-    asks(&message::ScreenRequest { plate, registration, ..Default::default() }, at, tables).map(Some)
-}
 
-/// A date of birth that is known as one date.
-fn exact(date: BirthDate) -> Option<PartialDate> {
-    (!date.circa && date.to.is_none()).then_some(date.from)
-}
-
-/// The code of a state, by its name or code.
-fn state(text: &str) -> String {
-    country::code_of(text).map_or_else(|| text.to_uppercase(), str::to_string)
-}
-
-/// The kind of travel document that a zone is of; zones know more.
-fn kind_of(zone: &str) -> String {
-    TravelDocumentKind::from_code(zone).unwrap_or(TravelDocumentKind::Other).to_string()
+    /// Each traveller, then the vehicle.
+    pub fn all(&self) -> impl Iterator<Item = &Asks> {
+        self.travellers.iter().chain(&self.vehicle)
+    }
 }

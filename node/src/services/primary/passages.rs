@@ -15,7 +15,7 @@ use model::time::UnixMillis;
 use proto::v1 as message;
 
 use super::crossings::{Seen, given};
-use super::lane::Traveller;
+use super::lane;
 use crate::error::ApiError;
 use crate::gate::Admitted;
 use crate::services::Api;
@@ -51,7 +51,7 @@ impl Api {
         from: UnixMillis,
     ) -> Result<Passages, ApiError> {
         let documents = whom.documents.iter().flat_map(|document| Way::document(&document.number));
-        let plates = whom.plates.iter().flat_map(|plate| plate.comparable().writings()).map(Way::Plate);
+        let plates = plate_writings(whom).map(Way::Plate);
         let born = whom.birth_dates.iter().map(|date| Way::Born(date.to_string()));
         // His own are found however many share his birthday.
         let named = whom
@@ -117,8 +117,9 @@ impl Api {
     fn passage_of(&self, encounter: RequestId, query: &message::QueryRecord) -> Result<Passage, ApiError> {
         let (at, plate) = (UnixMillis::read("at", &query.at)?, given(&query.plate).map(plate_with_state));
         // Of somebody who showed nothing but what the caller may not see there is nothing to read.
-        let read = query.travellers.iter().filter_map(|traveller| Traveller::read(traveller, at, &self.0.tables).ok());
-        let mut who: Vec<Query> = read.map(|traveller| traveller.asks.query).collect();
+        let read = query.travellers.iter().filter_map(|traveller| lane::traveller(traveller, at, &self.0.tables).ok());
+        let mut who: Vec<Query> =
+            read.filter(|asks| !asks.presented.is_empty()).map(|asks| asks.presented.main.query).collect();
         if who.is_empty() {
             who.push(Query::default());
         }
@@ -132,7 +133,7 @@ impl Api {
 fn keys(whom: &Lookout) -> BTreeSet<Subject> {
     let names = whom.names.iter().filter_map(|name| Subject::name(&name.full));
     let documents = whom.documents.iter().filter_map(|document| Subject::number(&document.number));
-    let plates = whom.plates.iter().flat_map(|plate| plate.comparable().writings()).map(Subject::Number);
+    let plates = plate_writings(whom).map(Subject::Number);
     let born = whom.birth_dates.iter().map(|date| Subject::Born(date.to_string()));
     names.chain(documents).chain(plates).chain(born).collect()
 }
@@ -140,4 +141,9 @@ fn keys(whom: &Lookout) -> BTreeSet<Subject> {
 /// Whether what is shown of a traveller leads to somebody: by a number that is left out nothing is found (R19).
 fn shares_a_key(who: &Query, whom: &Lookout) -> bool {
     !keys(&who.likeness()).is_disjoint(&keys(whom))
+}
+
+fn plate_writings(whom: &Lookout) -> impl Iterator<Item = String> {
+    let plates = whom.plates.iter().flat_map(|plate| std::iter::once(plate.clone()).chain(plate.reversed()));
+    plates.flat_map(|plate| plate.comparable().writings())
 }

@@ -264,7 +264,7 @@ pub(super) fn record_of(header: &EventHeader, payload: &EventPayload) -> message
     }
     let outcome = decide(&grounds, is_whole);
     (query.referred, query.reason) = (outcome.advice == Advice::Refer, outcome.reason);
-    let hits: BTreeSet<String> = payload.results.iter().map(|result| to_hex(&result.id)).collect();
+    let hits: BTreeSet<String> = payload.hits().map(|result| to_hex(&result.id)).collect();
     query.hits = hits.into_iter().collect();
     query.overridden =
         u32::try_from(payload.results.iter().filter(|result| result.overridden).count()).unwrap_or(u32::MAX);

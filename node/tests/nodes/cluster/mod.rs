@@ -307,6 +307,11 @@ impl Cluster {
         &self.disks[node - 1]
     }
 
+    /// Where a node listens.
+    pub fn address(&self, node: u64) -> &str {
+        &self.members[&NodeId(node)]
+    }
+
     /// A node's clock.
     pub fn clock(&self, node: usize) -> &WrongClock {
         &self.clocks[node - 1]

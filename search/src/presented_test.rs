@@ -1,0 +1,248 @@
+//! NoFalseClear, and the default policy on each kind of input. All people are invented and the expectations model-labelled.
+
+use std::collections::BTreeSet;
+
+use model::calibration::ListSize;
+use model::lookout::{Action, Lookout, Name, NameKind};
+use model::primary::{Advice, advise};
+use model::screen::THRESHOLD_DEFAULT;
+use proptest::prelude::*;
+use proptest::sample::select;
+
+use super::*;
+use crate::grade::{Doubt, Grade, Grader};
+use crate::{PreparedQuery, PreparedRecord, is_candidate, score};
+
+/// 2026-11-27.
+const NOW: UnixMillis = UnixMillis(1_795_780_800_000);
+
+fn listed(subject: SubjectKind, name: &str, born: &str, document: &str) -> Lookout {
+    let mut lookout = Lookout::new(subject, Action::Refer, "test");
+    lookout.names.push(Name { kind: NameKind::Primary, full: name.into(), family: None, given: None, original: None });
+    lookout.birth_dates.extend(born.parse::<BirthDate>());
+    lookout.documents.extend(written::document(document).ok().filter(|_| !document.is_empty()).map(Into::into));
+    lookout
+}
+
+fn person(name: &str, born: &str, document: &str) -> Lookout {
+    listed(SubjectKind::Person, name, born, document)
+}
+
+fn typed<'a>(name: &'a str, birth_date: &'a str, document: &'a str) -> Input<'a> {
+    Input { name, birth_date, document, ..Input::default() }
+}
+
+fn scanned(mrz: &str) -> Input<'_> {
+    Input { mrz, ..Input::default() }
+}
+
+fn read(input: Input<'_>) -> Presented {
+    Presented::read(input, NOW, Tables::shared()).expect("within the limits")
+}
+
+fn grade_at(lookouts: u64, lookout: &Lookout, input: Input<'_>) -> Grade {
+    let (tables, list_size) = (Tables::shared(), ListSize::of(lookouts));
+    let record = PreparedRecord::new(lookout, tables);
+    let of = |Probe { query, issued, .. }: &Probe| {
+        let query = &Query { threshold: THRESHOLD_DEFAULT, ..query.clone() };
+        let prepared = &PreparedQuery::new(query, tables).with_namesakes();
+        let scored =
+            is_candidate(prepared, &record, tables).then(|| score(query, prepared, lookout, &record, tables))?;
+        Some(Grader { prepared, issued, list_size, tables }.grade(lookout, &record, &scored))
+    };
+    let grades: Vec<Grade> =
+        read(input).probes().filter(|probe| probe.covers(lookout.subject)).filter_map(of).collect();
+    grades.into_iter().min_by_key(|grade| (*grade != Grade::Hit, *grade == Grade::Nothing)).unwrap_or(Grade::Nothing)
+}
+
+fn grade(lookout: &Lookout, input: Input<'_>) -> Grade {
+    grade_at(0, lookout, input)
+}
+
+/// The advice if no lookout matches.
+fn otherwise(input: Input<'_>) -> Advice {
+    let mut presented = read(input);
+    presented.expect_person();
+    presented.checklist.searched();
+    advise(&BTreeSet::new(), &[presented.checklist]).advice
+}
+
+fn is_cleared(lookout: &Lookout, input: Input<'_>) -> bool {
+    grade_at(1_000_000, lookout, input) != Grade::Hit && otherwise(input) == Advice::Go
+}
+
+fn check_digit_of(field: &str) -> u32 {
+    field
+        .chars()
+        .zip([7, 3, 1].into_iter().cycle())
+        .map(|(c, weight)| c.to_digit(36).unwrap_or(0) * weight)
+        .sum::<u32>()
+        % 10
+}
+
+fn checked(field: &str) -> String {
+    format!("{field}{}", check_digit_of(field))
+}
+
+/// A passport, a card of three lines and one of two.
+fn zones(state: &str, name: &str, number: &str, born: &str) -> [String; 3] {
+    let (number, born, expires) = (checked(&format!("{number:<<9}")), checked(born), checked("340517"));
+    let (all, middle) = (check_digit_of(&format!("{number}{born}{expires}")), format!("{born}M{expires}"));
+    [
+        format!("P<{state}{name:<<39}\n{number}{state}{middle}{:<<14}0{all}", ""),
+        format!("RP{state}{number:<<25}\n{middle}{state:<<14}{all}\n{name:<<30}"),
+        format!("ME{state}{name:<<31}\n{number}{state}{middle:<<22}{all}"),
+    ]
+}
+
+fn names() -> impl Strategy<Value = (&'static str, &'static str)> {
+    let given = select(&["JOHN", "MARIA", "WEI", "ALI", "OLEKSANDR", "PRIYA", "THABO", "INGRID", "JOSE", "BEN"][..]);
+    (given, select(&["SMITH", "GARCIA", "ZHANG", "KHAN", "HALUSHKO", "OKONKWO", "NGUYEN", "LINDQVIST", "HALL"][..]))
+}
+
+/// Whether a check digit misses this substitution although no reader makes it, such as 0 for U.
+fn is_undetectable_and_unlike(one: char, other: char) -> bool {
+    let value = |c: char| c.to_digit(36).unwrap_or(0) % 10;
+    value(one) == value(other)
+        && !["G6", "L1", "S8", "K<"].iter().any(|pair| pair.contains(one) && pair.contains(other))
+}
+
+proptest! {
+    #[test]
+    fn no_false_clear_with_one_reader_error(
+        (given, family) in names(),
+        state in select(&["AUS", "AUT", "IRN", "BWA", "UKR", "USA"][..]),
+        number in "[A-Z0-9]{2}[0-9OB][0-9]{5,6}",
+        (year, month, day) in (40..99, 2..=12, 1..=28),
+        errors in prop::collection::vec((0..3_usize, any::<prop::sample::Index>(), "[A-Z0-9<]?"), 12),
+    ) {
+        let by_name = person(&format!("{given} {family}"), &format!("19{year}-{month:02}-{day:02}"), "");
+        let by_number = person("Somebody Else", "", &format!("{number}:{state}:stolen"));
+        let zones = zones(state, &format!("{family}<<{given}"), &number, &format!("{year}{month:02}{day:02}"));
+        for (layout, place, wrong) in errors {
+            let mut zone = zones[layout].clone();
+            prop_assert_eq!(otherwise(scanned(&zone)), Advice::Go, "{}", zone);
+            let at = place.index(zone.len());
+            let right = zone.remove(at);
+            zone.insert_str(at, &wrong);
+            prop_assert!(!is_cleared(&by_name, scanned(&zone)), "by name: {zone}");
+            if !wrong.starts_with(|wrong| is_undetectable_and_unlike(right, wrong)) {
+                prop_assert!(!is_cleared(&by_number, scanned(&zone)), "by number: {zone}");
+            }
+        }
+    }
+
+    #[test]
+    fn no_false_clear_in_any_written_form(
+        (given, family) in names(),
+        name_form in select(&["g f", "f, g", "f g", "f/g", "f/gMR", "fJR/gMRS", "f/g MS", "f<<g", "DR. g f"][..]),
+        born in select(&["1974-03-12", "1974-12-03", "1974", "1974-00-00", "circa 1975", "12.03.1974", "1974-03-32", ""][..]),
+        number in "[A-Z]{1,3}[0-9]{6}",
+        document_form in select(&["#", "passport:#", "#:RUS", "RUS:#", "Passport:#:Russia:lost", "pasport:#", "X7654321; #", "# RUS"][..]),
+        plate_forms in prop::collection::vec(select(&["#", "TX:#", "#:TX", "Texas:#", "US-TX:#", "TX #", "#:USA"][..]), 2),
+    ) {
+        let name = name_form.replace('g', given).replace('f', family);
+        let by_name = person(&format!("{given} {family}"), "1974-03-12", "");
+        prop_assert!(!is_cleared(&by_name, typed(&name, born, "")), "{name}");
+        let by_number = person("Somebody Else", "", &format!("passport:{number}:RUS"));
+        prop_assert_eq!(grade(&by_number, typed(&name, born, &document_form.replace('#', &number))), Grade::Hit);
+        prop_assert!(!is_cleared(&by_number, typed(&[&name, born, &number].join(", "), "", "")));
+        let mut vehicle = Lookout::new(SubjectKind::Vehicle, Action::Refer, "test");
+        vehicle.plates.push(written::plate(&plate_forms[0].replace('#', &number)));
+        let plate = &plate_forms[1].replace('#', &number);
+        prop_assert_eq!(grade(&vehicle, Input { plate, ..Input::default() }), Grade::Hit);
+    }
+}
+
+#[test]
+fn a_letter_read_for_a_digit_is_repaired_and_other_errors_ask_again() {
+    let [zone, ..] = zones("BWA", "MOLEFE<<TUMO", "BN0481726", "820828");
+    let repaired = zone.replace("BN0", "BNO");
+    assert_eq!(read(scanned(&repaired)).main.query.document.as_deref(), Some("BN0481726"));
+    assert_eq!(otherwise(scanned(&repaired)), Advice::Go);
+    for (right, wrong) in [("481726", "481326"), ("820828", "820823"), ("340517", "340511"), ("\n", "")] {
+        let expected = if wrong.is_empty() { Advice::Go } else { Advice::AskAgain };
+        assert_eq!(otherwise(scanned(&zone.replace(right, wrong))), expected, "{wrong}");
+    }
+}
+
+#[test]
+fn a_partly_unknown_birth_date_keeps_its_year() {
+    for born in ["74<<12", "74XXXX", "740000", "740941"] {
+        let [zone, ..] = zones("XEC", "SIDIBE<<YACOUB", "H83178305", born);
+        assert_eq!(read(scanned(&zone)).main.query.birth_date, "1974".parse().ok(), "{born}");
+        assert_eq!(otherwise(scanned(&zone)), Advice::Go);
+    }
+}
+
+#[test]
+fn a_zone_is_screened_even_if_typed_fields_contradict_it() {
+    let [mrz, ..] = &zones("SWE", "ERLANDSSON<<NILS", "M37429574", "770715");
+    let input = Input { mrz, ..typed("Peter Brown", "1950-02-03", "X1234567") };
+    for lookout in
+        [person("Nils Erlandsson", "1977-07-15", ""), person("Ann Lee", "", "M37429574"), person("Peter Brown", "", "")]
+    {
+        assert_eq!(grade(&lookout, input), Grade::Hit);
+    }
+}
+
+#[test]
+fn conventions_of_airlines_passports_and_shipping_are_undone_on_both_sides() {
+    use SubjectKind::{Business, Person, Vessel};
+    for (subject, one, other) in [
+        (Person, "Iñigo Muñoz", "INXXIGO MUNXXOZ"),
+        (Person, "Jürgen Müller", "JUXXRGEN MUXXLLER"),
+        (Person, "محمد الحسين", "MXHMD ALXHSYN"),
+        (Person, "Amy Cole", "COLE/AMYMISS"),
+        (Person, "Omar Nasr", "NASR/OMARDR"),
+        (Business, "United Chemical Equipment Trading", "UTD CHEM EQPT TRDG"),
+        (Vessel, "DELIA XIV", "M.V. DELIA NO. 14"),
+        (Vessel, "NOVA 3", "MOTOR TANKER NOVA THREE"),
+    ] {
+        for (held, asked) in [(one, other), (other, one)] {
+            assert_eq!(grade(&listed(subject, held, "", ""), typed(asked, "", "")), Grade::Hit, "{asked}");
+        }
+    }
+    let conveyance = Input { conveyance: "MV Maria Rosa (IMO 9074729)", ..Input::default() };
+    assert_eq!(grade(&listed(Vessel, "MARIA ROSA", "", ""), conveyance), Grade::Hit);
+    assert_eq!(grade(&person("Maria Rosa", "", ""), conveyance), Grade::Nothing);
+}
+
+#[test]
+fn contradiction_makes_a_match_possible_and_missing_data_does_not() {
+    let lookout = person("Maria Smith", "1970-05-19", "passport:718264093:RUS");
+    for (name, born, document, expected) in [
+        ("Maria Smith", "", "", Grade::Hit),
+        ("Maria Smith", "1970", "", Grade::Hit),
+        ("Maria Smith", "1970-05-18", "", Grade::Hit),
+        ("Maria Smith", "1970-05-20", "", Grade::Hit),
+        ("Maria Smith-Okafor", "1970-05-19", "", Grade::Hit),
+        ("Grant Miller", "2001-06-11", "718264093", Grade::Hit),
+        ("Maria Smith", "1970-05-19", "718264093:USA", Grade::Hit),
+        ("Maria Okafor", "1970-05-19", "", Grade::Possible(Doubt::OtherFamilyName)),
+        ("Maria Smith", "2000-11-02", "", Grade::Possible(Doubt::OtherBirthDate)),
+        ("Grant Miller", "2001-06-11", "718264093:USA", Grade::Possible(Doubt::OtherIssuer)),
+        ("Mario Smit", "2000-11-02", "", Grade::Nothing),
+    ] {
+        assert_eq!(grade(&lookout, typed(name, born, document)), expected, "{name} {born} {document}");
+    }
+    let namesake = grade(&person("Иван Иванов", "1950-03-04", ""), typed("Иван Иванов", "1990-10-21", ""));
+    assert_eq!(namesake, Grade::Possible(Doubt::OtherBirthDate));
+}
+
+#[test]
+fn a_typo_in_any_alphabet_is_a_hit_on_the_longest_list() {
+    for (listed, asked) in [("אסף ישראל", "אסףף ישראל"), ("Наум Пенджаков", "аум Пенджаков"), ("يعرب حاشد", "يعب حاشد")]
+    {
+        let grade = grade_at(1_000_000, &person(listed, "1983-07-27", ""), typed(asked, "1983-07-27", ""));
+        assert_eq!(grade, Grade::Hit, "{asked}");
+    }
+}
+
+#[test]
+fn a_longer_list_needs_more_of_a_name() {
+    let (lookout, married) =
+        (person("Ottoline Vasselinck", "1970-05-19", ""), typed("Ottoline Carter", "1970-05-19", ""));
+    assert_eq!(grade_at(10_000, &lookout, married), Grade::Hit);
+    assert_eq!(grade_at(1_000_000, &lookout, married), Grade::Possible(Doubt::OtherFamilyName));
+}

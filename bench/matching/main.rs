@@ -1,6 +1,8 @@
 //! Asks the queries that `prepare.py` made against its lists with the product's own index and score, and writes the answers
 //! as the other matchers do (`peers/common.py`), so that `report.py` can set them side by side.
 
+mod referrals;
+
 use std::collections::{BTreeSet, HashMap};
 use std::fs::{self, File};
 use std::io::{BufRead, BufReader, BufWriter, Write};
@@ -47,6 +49,9 @@ struct Arguments {
     /// Write what each record that was compared speaks with instead of answers, for `train/fit.py`
     #[arg(long)]
     features: Option<PathBuf>,
+    /// Print how many queries the default policy refers, instead of writing answers
+    #[arg(long, conflicts_with = "features")]
+    referrals: bool,
 }
 
 #[derive(Deserialize)]
@@ -68,6 +73,7 @@ struct Listed {
 struct Asked {
     id: String,
     kind: String,
+    script: String,
     set: String,
     list: String,
     part: String,
@@ -123,7 +129,7 @@ fn main() -> std::process::ExitCode {
 }
 
 fn run(arguments: &Arguments) -> Result<(), Failure> {
-    let Arguments { data, set, part, features: _ } = arguments;
+    let Arguments { data, set, part, .. } = arguments;
     let mut queries: Vec<Asked> = rows(&data.join("queries.jsonl"))?;
     queries.retain(|query| query.set == *set && query.part == *part);
     let list = &queries.first().ok_or(Failure::NoQueries)?.list;
@@ -133,6 +139,9 @@ fn run(arguments: &Arguments) -> Result<(), Failure> {
     let built = begun.elapsed();
     if let Some(path) = &arguments.features {
         return matcher.write_features(&queries, path);
+    }
+    if arguments.referrals {
+        return matcher.print_referrals(set, &queries);
     }
     let folder = data.join("answers").join("portcullis");
     let path = folder.join(format!("{set}-{part}.jsonl"));
@@ -176,7 +185,7 @@ impl<'a> Matcher<'a> {
     fn new(listed: &'a [Listed]) -> Result<Self, Failure> {
         let tables = Arc::new(Tables::standard());
         let index = Index::open(Place::Memory, tables.clone())?;
-        let mut records = HashMap::new();
+        let mut records = HashMap::with_capacity(listed.len());
         let mut changes = Vec::new();
         // Everybody's: matchers are compared, and not who may see what.
         let owner = AgencyId::new("MEASURED")?;

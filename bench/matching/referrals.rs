@@ -1,0 +1,52 @@
+//! Counts the queries that the default policy refers, beside those that the threshold alone would.
+
+use std::collections::BTreeMap;
+use std::io::Write;
+
+use model::calibration::ListSize;
+use model::screen::{Query, THRESHOLD_DEFAULT};
+use search::grade::{Grade, Grader, Issued};
+use search::{PreparedQuery, Scorer, Sought};
+
+use super::{Asked, Failure, Matcher};
+
+impl Matcher<'_> {
+    /// Prints a Markdown row for each kind of query, by script and for all scripts.
+    pub(super) fn print_referrals(&self, set: &str, queries: &[Asked]) -> Result<(), Failure> {
+        let mut rows: BTreeMap<(&str, &str), Vec<[bool; 3]>> = BTreeMap::new();
+        for asked in queries {
+            let outcome = self.outcome(asked)?;
+            for script in [&asked.script, "all"] {
+                rows.entry((&asked.kind, script)).or_default().push(outcome);
+            }
+        }
+        for ((kind, script), outcomes) in rows {
+            let count = outcomes.len();
+            let percent = |at: usize| 100.0 * outcomes.iter().filter(|it| it[at]).count() as f64 / count as f64;
+            let [hit, shown, above] = [0, 1, 2].map(percent);
+            writeln!(std::io::stdout(), "| {set} | {kind} | {script} | {count} | {hit:.2} | {shown:.2} | {above:.2} |")
+                .map_err(|error| Failure::File("stdout".into(), error))?;
+        }
+        Ok(())
+    }
+
+    /// Whether the true record, or for an innocent any record, is a hit; is at least possible; reaches the threshold.
+    fn outcome(&self, asked: &Asked) -> Result<[bool; 3], Failure> {
+        let (query, tables) = (Query { threshold: THRESHOLD_DEFAULT, ..self.query(asked)? }, &*self.tables);
+        let prepared = &PreparedQuery::new(&query, tables).with_namesakes();
+        let list_size = ListSize::of(self.records.len() as u64);
+        let grader = Grader { prepared, issued: &Issued::default(), list_size, tables };
+        let (mut scorer, [mut hit, mut shown, mut above]) = (Scorer::new(&query, prepared, tables), [false; 3]);
+        for candidate in self.index.candidates(prepared, Sought::All)? {
+            let Some((id, lookout, record)) = self.records.get(&candidate.id) else { continue };
+            if asked.truth.as_deref().is_none_or(|truth| truth == *id) {
+                let scored = scorer.score(lookout, record);
+                let grade = grader.grade(lookout, record, &scored);
+                hit |= grade == Grade::Hit;
+                shown |= grade != Grade::Nothing;
+                above |= scored.score >= THRESHOLD_DEFAULT;
+            }
+        }
+        Ok([hit, shown, above])
+    }
+}

@@ -33,6 +33,9 @@ pub struct Warning {
 }
 
 impl Warning {
+    /// Begins the text about a field that was left out of a query.
+    pub const NOT_CHECKED: &str = "not checked";
+
     /// A warning about a field.
     pub fn new(field: impl Into<String>, text: impl Into<String>) -> Self {
         Self { field: field.into(), text: text.into() }

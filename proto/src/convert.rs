@@ -364,7 +364,7 @@ mod tests {
 
     #[test]
     fn a_number_is_stored_without_its_kind_country_or_jurisdiction() {
-        let documents = documents_from(lookout(&[("passport", "passport:P1234567:RUS")]).documents).unwrap();
+        let documents = documents_from(lookout(&[("passport", "passport:P1234567:RUS")]).documents).expect("valid");
         assert_eq!((documents[0].number.as_str(), documents[0].country.as_deref()), ("P1234567", Some("RUS")));
         let plates = plates_from(vec![v1::Plate { number: "TX:ABC1234".into(), ..Default::default() }]);
         assert_eq!(plates, [Plate { number: "ABC1234".into(), jurisdiction: Some("TX".into()) }]);

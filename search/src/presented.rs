@@ -159,7 +159,7 @@ impl Presented {
     }
 
     fn leave_out(&mut self, field: &'static str, reason: String) {
-        self.warnings.push(Warning::new(field, format!("not checked: {reason}")));
+        self.warnings.push(Warning::new(field, format!("{}: {reason}", Warning::NOT_CHECKED)));
         self.checklist.fail(field, &reason);
         self.errors.push(Invalid::new(field, reason));
     }

@@ -5,6 +5,7 @@ use std::io::{BufRead, Read};
 
 use client::{Client, v1};
 use model::access::function::Function;
+use model::error::Warning;
 use model::ids::check_code;
 use model::limits::MRZ_CHARS_MAX;
 
@@ -34,6 +35,8 @@ vehicle `plate TX:ABC1234`. An empty line asks about all. Ctrl-D ends.";
 const DECIDE: &str = "\
 Decide: a [CLASS] admitted, r [TO] referred, x refused, w withdrawn,
 d departed. `-` records nothing of this encounter.";
+const CORRECT: &str = "To record a decision, enter the party again with that field corrected.";
+
 const KEYS: [(&str, &str); 5] =
     [("a", "admitted"), ("r", "referred"), ("x", "refused"), ("w", "withdrawn"), ("d", "departed")];
 /// Characters of a line of a zone, and of all of them (ICAO 9303: TD1, TD2, TD3).
@@ -124,8 +127,14 @@ async fn serve(
     let answer = asks.inspect(stands.clone()).await?;
     let v1::InspectRequest { lane, direction, mode, travellers, plate, .. } = stands;
     let encounter = answer.encounter.clone();
+    let has_bad_field =
+        answer.travellers.iter().flat_map(|one| &one.warnings).any(|it| it.text.starts_with(Warning::NOT_CHECKED));
     let inspection = Inspection::new(answer, &travellers);
     globals.output.show_headed(&inspection, inspection.head().1, |inspection| inspection.to_text())?;
+    if has_bad_field {
+        note(CORRECT);
+        return Ok(());
+    }
     // One id for all attempts: one whose outcome is unknown makes no second crossing.
     let request_id = records.new_request_id().to_string();
     let message = v1::DisposeRequest {
@@ -142,6 +151,10 @@ async fn serve(
         match records.dispose(v1::DisposeRequest { travellers, ..message.clone() }).await {
             Ok(v1::DisposeResponse { crossings }) => {
                 return globals.output.show(&Disposed { crossings, request_id }, Disposed::to_text);
+            }
+            Err(error) if error.field.as_deref().is_some_and(|field| field == "plate" || field.ends_with(".mrz")) => {
+                note(format!("{error}\n{CORRECT}"));
+                break;
             }
             Err(error) => {
                 has_failed = true;

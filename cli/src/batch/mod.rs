@@ -3,3 +3,4 @@
 pub mod bounded;
 pub mod rows;
 pub mod sink;
+pub mod window;

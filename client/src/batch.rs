@@ -47,7 +47,7 @@ impl Client {
                 let Some(row) = waiting.front().map(|waiting| waiting.row) else { return Ok(()) };
                 let left = until.saturating_duration_since(Instant::now());
                 match next(&mut answers, row, patience.min(left), address).await {
-                    Ok(answer) => told(answer),
+                    Ok(answer) => told(answer.inspect(|answer| self.keep_receipt(answer))),
                     Err(failure) => break failure,
                 }
                 waiting.pop_front();

@@ -135,7 +135,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     globals.output.show(&summary, |summary| {
         let Summary { rows, resumed, with_hits, with_possible, reported_documents, errors, noted, seconds } = summary;
         let others = [(reported_documents, "a reported document"), (with_possible, "possible matches"), (noted, "a note")];
-let noted: String = others.iter().filter(|(count, _)| **count > 0).map(|(count, what)| format!(", {count} with {what}")).collect();
+        let others = others.iter().filter(|(count, _)| **count > 0);
+        let noted: String = others.map(|(count, what)| format!(", {count} with {what}")).collect();
         format!(
             "{rows} rows ({resumed} answered before); of this run {with_hits} with hits, {errors} errors{noted}, {seconds:.1} s"
         )
@@ -182,30 +183,18 @@ async fn vet(client: &Client, queries: Vec<v1::ScreenRequest>) -> Vec<Result<v1:
 
 fn line_of(row: u64, note: Option<String>, answer: Answer) -> Line {
     let error = answer.is_not_fully_checked().then(|| format!("not fully checked: {}", answer.gaps()));
-    let Answer {
-        hits,
-        more_hits,
-        possible,
-        more_possible,
-        unchecked,
-        document_state,
-        partial,
-        document_checks,
-        warnings,
-        ..
-    } = answer;
     Line {
         row,
         error,
         note,
-        hits,
-        more_hits,
-        possible,
-        more_possible,
-        unchecked,
-        document_state,
-        partial,
-        document_checks,
-        warnings,
+        hits: answer.hits,
+        more_hits: answer.more_hits,
+        possible: answer.possible,
+        more_possible: answer.more_possible,
+        unchecked: answer.unchecked,
+        document_state: answer.document_state,
+        partial: answer.partial,
+        document_checks: answer.document_checks,
+        warnings: answer.warnings,
     }
 }

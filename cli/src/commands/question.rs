@@ -64,6 +64,17 @@ impl Question {
         })
     }
 
+    /// Fails if a number written with colons is among the fields that an answer reports as unchecked.
+    pub(super) fn check_colon_forms(&self, unchecked: &[String]) -> Result<(), Invalid> {
+        let numbers = [("document", &self.document), ("plate", &self.plate), ("registration", &self.registration)];
+        for (field, reason) in unchecked.iter().filter_map(|line| line.split_once(": ")) {
+            if numbers.iter().any(|(name, value)| *name == field && value.as_ref().is_some_and(|it| it.contains(':'))) {
+                return Err(Invalid::new(field, reason.to_string()));
+            }
+        }
+        Ok(())
+    }
+
     /// The message; names of fields in errors are those of the flags and columns.
     pub fn to_message(&self, manner: Manner) -> Result<v1::ScreenRequest, Invalid> {
         let birth_date = given(&self.dob).map(|text| birth_date(&text)).transpose()?;

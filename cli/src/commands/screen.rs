@@ -97,11 +97,18 @@ impl Args {
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let (question, manner) = args.parts()?;
     let message = question.to_lenient_message(manner)?;
-    let answer = match (globals.client_for(Function::PrimaryQuery)?.screen(message).await, question.to_message(manner))
-    {
+    let answer = match globals.client_for(Function::PrimaryQuery)?.screen(message).await {
         // The node names a field; this error names the flag.
-        (Err(error), Err(invalid)) if error.kind == client::ErrorKind::Invalid => return Err(invalid.into()),
-        (answer, _) => Answer::from(answer?),
+        Err(error) if error.kind == client::ErrorKind::Invalid => {
+            question.to_message(manner)?;
+            return Err(error.into());
+        }
+        answer => Answer::from(answer?),
     };
+    // A script would take exit code 0 without a hit as clear, so a bad flag is an error then.
+    if answer.hits.is_empty() && answer.document_state.is_none() {
+        question.to_message(manner)?;
+        question.check_colon_forms(&answer.unchecked)?;
+    }
     globals.output.show(&answer, Answer::to_text)
 }

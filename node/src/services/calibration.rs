@@ -14,7 +14,7 @@ use super::Api;
 use crate::error::ApiError;
 use crate::question::Rules;
 
-const LOOK: Duration = Duration::from_secs(1);
+const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(3);
 
 impl Api {
@@ -27,7 +27,7 @@ impl Api {
 
     /// Runs until the node stops; only the directory's leader acts.
     pub async fn keep_calibrated(self, node: Caller) {
-        while self.0.stopping.run_until_cancelled(tokio::time::sleep(LOOK)).await.is_some() {
+        while self.0.stopping.run_until_cancelled(tokio::time::sleep(CHECK_INTERVAL)).await.is_some() {
             if let Some(Err(error)) = self.0.stopping.run_until_cancelled(self.calibrate(&node)).await {
                 tracing::debug!(%error, "the matching policy is calibrated later");
             }

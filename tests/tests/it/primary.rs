@@ -237,13 +237,15 @@ async fn what_is_wrong_at_the_lane_names_its_field() {
         (v1::InspectRequest { device: "crystal ball".into(), ..right.clone() }, "device"),
         (v1::InspectRequest { travellers: Vec::new(), ..right.clone() }, "travellers"),
         (v1::InspectRequest { travellers: vec![ann.clone(); 65], ..right.clone() }, "travellers"),
-        (with(v1::Traveller::default()), "travellers[1].name"),
+        (v1::InspectRequest { travellers: vec![v1::Traveller::default()], ..right.clone() }, "travellers[0].name"),
     ] {
         let error = client.inspect(wrong).await.expect_err(field);
         assert_eq!((error.kind, error.field.as_deref()), (ErrorKind::Invalid, Some(field)), "{error:?}");
     }
     for (wrong, field) in [
         (v1::InspectRequest { plate: "--".into(), ..right.clone() }, "plate"),
+        (v1::InspectRequest { rfid: "--".into(), ..right.clone() }, "vehicle"),
+        (with(v1::Traveller::default()), "traveller 2: name"),
         (with(v1::Traveller { mrz: "P<SWE".into(), ..Default::default() }), "zone"),
         (with(v1::Traveller { birth_date: "1970-13".into(), ..ann.clone() }), "birth_date"),
         (with(v1::Traveller { document_kind: "napkin".into(), ..ann.clone() }), "document_kind"),

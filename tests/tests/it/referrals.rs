@@ -84,6 +84,7 @@ fn f8_f28_f48_a_lookout_alone_refers_and_after_three_referrals_for_nothing_its_r
     assert_eq!(inspect(&cli, &["--mrz", BERTIL])["referral"], "agriculture");
     assert_eq!(proposal(), "follow-up");
     // A date that no calendar has, a key that is none and a code that is none close no lane.
+    // The name beside the bad date is still screened, and counts as a referral without a decision.
     let slips = "Bertil Lindqvist; 1960-13-45\n\nBertil Lindqvist; 1960-01-02\nplate TX:ABC1234\n\nz\na NONE\na B2\n";
     lane(&playground, &format!("{slips}{}", format!("{BERTIL}\n\na\n").repeat(2)));
     assert_eq!(each(&crossings(&cli, &["--plate", "TX:ABC1234"]), "class_of_admission"), ["B2"]);
@@ -97,8 +98,8 @@ fn f8_f28_f48_a_lookout_alone_refers_and_after_three_referrals_for_nothing_its_r
 
     let out = playground.text_path("report.csv");
     let totals = cli.json(&["query", "report", "--lane", "4", "--out", &out]);
-    assert_eq!(totals, json!({ "queries": 10, "travellers": 10, "referred": 4, "without_disposition": 2 }));
-    assert_eq!(std::fs::read_to_string(out).unwrap().matches(&id).count(), 4);
+    assert_eq!(totals, json!({ "queries": 11, "travellers": 11, "referred": 5, "without_disposition": 3 }));
+    assert_eq!(std::fs::read_to_string(out).unwrap().matches(&id).count(), 5);
 
     let tagged = ["--subject", "vehicle", "--registration", "rfid-tag:E2003412DC03", "--level", "4"];
     let supervisor = playground.cli_as("supervisor");

@@ -101,7 +101,10 @@ impl Party {
             request;
         let read = |(place, one)| traveller(one, at, tables).map_err(|error| error.within(&field_of(place)));
         let travellers: Vec<Asks> = travellers.iter().enumerate().map(read).collect::<Result<_, _>>()?;
-        given(rfid).map_or(Ok(()), |tag| number("rfid", tag))?;
+        // A misread tag must not stop the check of the travellers.
+        if travellers.is_empty() && given(plate).is_none() || rfid.chars().count() > NUMBER_CHARS_MAX {
+            given(rfid).map_or(Ok(()), |tag| number("rfid", tag))?;
+        }
         let input = Input { plate, registration: rfid, conveyance, ..Input::default() };
         let has_vehicle = [plate, rfid, conveyance].into_iter().any(|text| given(text).is_some());
         let vehicle = has_vehicle.then(|| Presented::read(input, at, tables)).transpose()?.map(Asks::from);

@@ -70,9 +70,7 @@ async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_
 #[ignore = "long: scripts/test --full"]
 async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_are_found() {
     static OVER: AtomicBool = AtomicBool::new(false);
-    let Ok(released) = std::env::var("PORTCULLIS_RELEASED") else {
-        return eprintln!("skipped: PORTCULLIS_RELEASED is not set");
-    };
+    let released = std::env::var("PORTCULLIS_RELEASED").expect("PORTCULLIS_RELEASED must name a directory");
     let dir = tempfile::tempdir().unwrap();
     let program = dir.path().join("portcullis-node");
     std::os::unix::fs::symlink(format!("{released}/portcullis-node"), &program).unwrap();

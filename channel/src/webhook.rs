@@ -97,7 +97,7 @@ pub(crate) fn connector(authorities: &Path) -> Result<TlsConnector, FileError> {
     let mut roots = RootCertStore::empty();
     roots.add_parsable_certificates(pem::<CertificateDer>(authorities, &read(authorities)?)?);
     let versions = ClientConfig::builder_with_provider(Arc::new(aws_lc_rs::default_provider()))
-        .with_safe_default_protocol_versions()
+        .with_protocol_versions(&[&rustls::version::TLS13])
         .map_err(|error| FileError::Setup(error.to_string()))?;
     Ok(Arc::new(versions.with_root_certificates(roots).with_no_client_auth()).into())
 }

@@ -8,8 +8,9 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 14] = [
+const MAY_DEPEND_ON: [(&str, &[&str]); 15] = [
     ("model", &[]),
+    ("table", &[]),
     ("access", &["model"]),
     ("proto", &["model"]),
     ("channel", &["model", "proto"]),
@@ -19,8 +20,8 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 14] = [
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
     ("node", &["access", "channel", "model", "proto", "raft", "rest", "search"]),
-    ("cli", &["access", "channel", "client", "generator", "model"]),
-    ("tests", &["channel", "client", "generator", "model", "proto"]),
+    ("cli", &["access", "channel", "client", "generator", "model", "table"]),
+    ("tests", &["channel", "client", "generator", "model", "proto", "table"]),
     ("bench", &["channel", "client", "generator", "model", "proto", "search"]),
     ("chaos", &["client", "generator", "model", "node", "raft", "search"]),
 ];

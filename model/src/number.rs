@@ -35,6 +35,9 @@ pub const KEYS_MAX: usize = 8;
 /// what reads like one of them is mostly another.
 pub const LOOSE_CHARS_MIN: usize = 5;
 
+/// Leading zeros that a query restores.
+const LOST_ZEROS_MAX: usize = 4;
+
 /// A key of a number: whoever has an equal one is a candidate.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub struct NumberKey {
@@ -70,6 +73,8 @@ pub enum Likeness {
     OtherState,
     /// Alike: for each pair that differs, what is asked and what is held, sorted.
     Alike(Vec<(char, char)>),
+    /// The same document number but for leading zeros, which spreadsheets drop.
+    LeadingZeros,
 }
 
 impl Number {
@@ -127,6 +132,21 @@ impl Number {
         keys
     }
 
+    /// The keys that a query looks up: also those of the number with other leading zeros.
+    pub fn query_keys(&self) -> Vec<NumberKey> {
+        let padded = self.with_other_zeros().map(|text| NumberKey { kind: self.kind, form: NumberForm::Exact, text });
+        self.keys().into_iter().chain(padded).collect()
+    }
+
+    /// A document number of digits with its leading zeros dropped or, if it has none, restored.
+    fn with_other_zeros(&self) -> impl Iterator<Item = String> {
+        let bare = self.written.trim_start_matches('0');
+        let applies =
+            self.kind == NumberKind::Document && is_long(bare) && bare.bytes().all(|byte| byte.is_ascii_digit());
+        let zeros = if bare == self.written { 1..=LOST_ZEROS_MAX } else { 0..=0 };
+        zeros.filter(move |_| applies).map(move |zeros| "0".repeat(zeros) + bare)
+    }
+
     /// The ways in which the number may be written, the one that was written first; none of an empty number.
     pub fn writings(&self) -> Vec<String> {
         let mut writings = vec![self.written.clone()];
@@ -148,6 +168,9 @@ impl Number {
         }
         if self.written == held.written {
             return Some(Likeness::Same);
+        }
+        if self.with_other_zeros().any(|text| text == held.written) {
+            return Some(Likeness::LeadingZeros);
         }
         let (asked, other) = (self.writings(), held.writings());
         let states = self.state.as_ref().zip(held.state.as_ref());

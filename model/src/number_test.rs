@@ -169,7 +169,8 @@ proptest! {
             prop_assert!(keys.len() <= KEYS_MAX && keys.is_empty() == number.written().is_empty());
             prop_assert!(keys.is_sorted() && keys.iter().all(|key| key.kind == number.kind()));
             for other in &numbers {
-                prop_assert!(number.likeness(other).is_none() || meet(number, other), "{:?} {:?}", number, other);
+                let is_found = number.query_keys().iter().any(|key| other.keys().contains(key));
+ prop_assert!(number.likeness(other).is_none() || is_found, "{:?} {:?}", number, other);
                 // Nothing meets without saying how, but what reads alike and is of another state.
                 if meet(number, other) && number.likeness(other).is_none() {
                     prop_assert!(number.state.as_ref().zip(other.state.as_ref()).is_some_and(|(a, b)| a.contradicts(b)));
@@ -186,4 +187,16 @@ fn a_state_that_is_guessed_from_the_writing_says_nothing_against_the_writing_as_
     assert!(meet(&asked, &held));
     assert_eq!(asked.likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
     assert_eq!(asked_plate("AB12045").likeness(&held), Some(Likeness::Alike(vec![('0', 'O')])));
+}
+
+#[test]
+fn a_document_number_is_found_when_either_side_lost_its_leading_zeros() {
+    let number = |text| Number::new(NumberKind::Document, text);
+    for (asked, held) in [("8812345", "008812345"), ("008812345", "8812345")] {
+        assert_eq!(number(asked).likeness(&number(held)), Some(Likeness::LeadingZeros));
+        assert!(number(asked).query_keys().iter().any(|key| number(held).keys().contains(key)));
+    }
+    for (asked, held) in [("123", "000123"), ("A812345", "0A812345"), ("08812345", "008812345")] {
+        assert_eq!(number(asked).likeness(&number(held)), None, "{asked}");
+    }
 }

@@ -72,6 +72,7 @@ fn said(likeness: &Likeness, asked: &Number) -> (i32, u32, String) {
         Likeness::SameState => (NUMBER_SAME_STATE, 1_000_000, "the same, with the same state".into()),
         Likeness::StateLeftOut => (NUMBER_WITHOUT_STATE, 950_000, "the same without the state".into()),
         Likeness::OtherState => (NUMBER_OTHER_STATE, 500_000, "the same number of another state".into()),
+        Likeness::LeadingZeros => (NUMBER_ALIKE, 800_000, "the same but for leading zeros".into()),
         Likeness::Alike(pairs) => {
             let further = pairs.len().clamp(1, NUMBER_ALIKE_PAIRS) - 1;
             let bits = NUMBER_ALIKE + NUMBER_ALIKE_MORE * further as i32;

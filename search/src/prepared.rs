@@ -53,7 +53,7 @@ impl PreparedQuery {
         let written = spellings.chain(read.iter().map(without_titles)).collect();
         add_readings(&mut read, &rewrite::of_thing(name, tables), tables);
         let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
-        let number_keys = numbers.iter().flat_map(Number::keys).collect();
+        let number_keys = numbers.iter().flat_map(Number::query_keys).collect();
         let readings: Vec<Reading> = read.into_iter().map(|tokens| Reading::new(tokens, tables)).collect();
         let is_strange = readings[..personal]
             .iter()

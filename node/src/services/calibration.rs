@@ -59,7 +59,10 @@ impl Api {
         tracing::info!("{text}");
         let mut header = EventHeader::new(EventKind::Administration, self.0.gate.request_id(), node, self.0.gate.now());
         header.verdict = Verdict::Changed.number();
-        self.0.pipeline.record(header, &EventPayload { text: Some(text), ..EventPayload::default() }).await?;
+        let payload = EventPayload { text: Some(text), ..EventPayload::default() };
+        while self.0.pipeline.record(header.clone(), &payload).await.is_err() {
+            tokio::time::sleep(CHECK_INTERVAL).await;
+        }
         Ok(())
     }
 }

@@ -317,7 +317,13 @@ impl Stock {
             | Write::ForgetSession { .. } => {}
             Write::PutPublished(_) | Write::PutClosed(..) => unreachable!("nothing is published"),
             Write::PutShard(_) => unreachable!("no new year"),
-            Write::PutImport(..) | Write::PutSourceMark(..) | Write::DeleteSourceMark(..) => unreachable!("no imports"),
+            Write::PutSource(_)
+            | Write::PutImportRun(..)
+            | Write::PutJournalEntry(..)
+            | Write::DeleteJournalEntry(..)
+            | Write::PutImport(..)
+            | Write::PutSourceMark(..)
+            | Write::DeleteSourceMark(..) => unreachable!("no imports"),
             Write::PutTimed(..) | Write::DeleteTimed(..) => unreachable!("no crossings"),
             Write::PutOverride(_) | Write::DeleteOverride(..) => unreachable!("no overrides"),
             Write::PutImage(_) => unreachable!("no images"),

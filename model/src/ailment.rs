@@ -151,7 +151,12 @@ impl Examination {
 /// has begun is let end: writes may wait for it.
 pub fn is_bulk(command: &Command) -> bool {
     match command {
-        Command::ImportBegin(_) | Command::ImportBatch(_) | Command::LoadRecords(_) | Command::AttachImage(_) => true,
+        Command::ImportBegin(_)
+        | Command::BeginRun(_)
+        | Command::UndoImport(_)
+        | Command::ImportBatch(_)
+        | Command::LoadRecords(_)
+        | Command::AttachImage(_) => true,
         Command::MoveSlots(moves) => moves.steps.iter().any(|(_, step)| matches!(step, Step::Begin(_))),
         _ => false,
     }

@@ -3,7 +3,8 @@
 use crate::command::{
     Command, Outcome, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure,
     end_link, end_override, hold, import, island, load, make_key, move_slots, notices, people, place, publish,
-    put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, sweep, update,
+    put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, source, sweep, undo_import,
+    update,
 };
 use crate::envelope::Envelope;
 use crate::error::{Refusal, RefusalCode};
@@ -69,6 +70,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
             | Command::DraftLookout(_)
             | Command::ChangeHold(_)
             | Command::PutTable(_)
+            | Command::ChangeSource(_)
             | Command::RecordCrossings(_)
             | Command::CreateLink(_)
             | Command::EndLink(_)
@@ -85,6 +87,10 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::ImportBegin(command) => import::begin(view, context, envelope, command),
         Command::ImportBatch(command) => import::batch(view, context, envelope, command),
         Command::ImportSweep(command) => import::sweep(view, context, envelope, command),
+        Command::ChangeSource(command) => source::change(view, context, envelope, command),
+        Command::TrackImport(command) => source::track(view, context, envelope, command),
+        Command::BeginRun(command) => undo_import::begin(view, context, envelope, command),
+        Command::UndoImport(command) => undo_import::undo(view, context, envelope, command),
         Command::RecordOverride(command) => record_override::decide(view, context, envelope, command),
         Command::EndOverride(command) => end_override::decide(view, context, envelope, command),
         Command::Reseal(command) => reseal::decide(view, command),

@@ -63,6 +63,8 @@ crate::coded! {
         21 "owner" => Owner,
         /// The list holds records of another agency, which alone imports it (R20).
         22 "list-of-another" => ListOfAnother,
+        /// The import is above its source's change limit, or lacks the preview that a limit needs.
+        23 "import-held" => ImportHeld,
         /// Who asks may not do this; the text names the rule.
         30 "not-entitled" => NotEntitled,
         /// Somebody else must do this: it takes another person, or not the one who benefits.
@@ -111,6 +113,7 @@ impl RefusalCode {
                 | Self::KeyReplaced
                 | Self::ImportSuperseded
                 | Self::ListOfAnother
+                | Self::ImportHeld
         )
     }
 }

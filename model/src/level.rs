@@ -36,8 +36,10 @@ impl Level {
     pub const AUDIT_GROUPS: Self = Self(4);
     /// Calibration of the default matching policy by list size, and the notice of an incomplete look-back.
     pub const CALIBRATION: Self = Self(5);
+    /// Settings and change limits of sources, and the undo of imports.
+    pub const SOURCES: Self = Self(6);
     /// This program's.
-    pub const NEWEST: Self = Self::CALIBRATION;
+    pub const NEWEST: Self = Self::SOURCES;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {
@@ -65,6 +67,9 @@ impl Level {
             | Command::MoveSettled(_)
             | Command::MoveSlots(_) => Self::SCALE,
             Command::AddAuditGroup(_) => Self::AUDIT_GROUPS,
+            Command::ChangeSource(_) | Command::TrackImport(_) | Command::BeginRun(_) | Command::UndoImport(_) => {
+                Self::SOURCES
+            }
             Command::Calibrate(_) => Self::CALIBRATION,
             Command::TellOwners(tell) if tell.met.iter().any(|met| met.kind == NoticeKind::LookBackIncomplete) => {
                 Self::CALIBRATION

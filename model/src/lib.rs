@@ -62,6 +62,7 @@ pub mod session;
 pub mod signed;
 pub mod slot_move;
 pub mod slots;
+pub mod source;
 pub mod ssn;
 pub mod subject;
 pub mod time;

@@ -17,7 +17,9 @@ use crate::command::{Outcome, Remembered};
 use crate::data_key::DataKey;
 use crate::disclosure::{Accounting, DisclosureCase};
 use crate::feed::Change;
-use crate::ids::{ImportId, NodeId, OverrideId, PortId, RecordId, RequestId, SlotId, SourceList, Token, UserId};
+use crate::ids::{
+    AgencyId, ImportId, NodeId, OverrideId, PortId, RecordId, RequestId, SlotId, SourceList, Token, UserId,
+};
 use crate::image::StoredImage;
 use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
 use crate::level::Level;
@@ -36,6 +38,7 @@ use crate::root_register::RootRegister;
 use crate::scale::{Held, Row, Scale, SlotView};
 use crate::session::Session;
 use crate::slots::SlotMap;
+use crate::source::{JournalEntry, RunNumber, SourceState};
 use crate::time::UnixMillis;
 
 /// State could not be read: damage or an I/O error. The replica stops; it never goes on with "nothing there".
@@ -123,6 +126,18 @@ pub trait View: PeopleView + SlotView {
     fn placement(&self) -> Read<Option<Applied>>;
     /// The group's feature level.
     fn level(&self) -> Read<Level>;
+    /// An agency's source.
+    fn source(&self, _: &AgencyId, _: &SourceList) -> Read<Option<SourceState>> {
+        Ok(None)
+    }
+    /// The run under which a source's changes are journalled.
+    fn import_run(&self, _: &SourceList) -> Read<Option<RunNumber>> {
+        Ok(None)
+    }
+    /// The latest change that an import made to a record.
+    fn journal_entry(&self, _: &SourceList, _: RecordId) -> Read<Option<JournalEntry>> {
+        Ok(None)
+    }
 }
 
 /// The place of a record among those that are found newest first.
@@ -174,6 +189,10 @@ pub enum Write {
     PutImport(SourceList, ImportState),
     PutSourceMark(SourceList, RecordId, ImportId),
     DeleteSourceMark(SourceList, RecordId),
+    PutSource(Box<SourceState>),
+    PutImportRun(SourceList, RunNumber),
+    PutJournalEntry(SourceList, RecordId, JournalEntry),
+    DeleteJournalEntry(SourceList, RecordId),
     /// Puts a message into the outbox and moves its lane's sequence.
     Post(Posted),
     DeletePosted(Lane, u64),

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, Verdict};
 use crate::codec::Stored;
 use crate::command::remember::{is_on_its_way, misplaced_among, post, put, stamp, told};
+use crate::command::undo_import::journal;
 use crate::command::{Imported, Outcome};
 use crate::decide::Context;
 use crate::envelope::Envelope;
@@ -162,6 +163,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     let named = state.named + (command.drafts.len() + command.seen.len() + command.kept.len()) as u64;
     writes.push(Write::PutImport(command.source.clone(), ImportState { named, ..state }));
     writes.extend(ids.map(|id| Write::PutSourceMark(command.source.clone(), id, command.import)));
+    writes.extend(journal(view, &command.source, &changes)?);
     writes.extend(tell(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }
@@ -204,23 +206,31 @@ pub fn sweep(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         let state = ImportState { ended: Some(context.time), ..state };
         writes.push(Write::PutImport(command.source.clone(), state));
     }
+    writes.extend(journal(view, &command.source, &changes)?);
     writes.extend(tell(view, &command.event, &changes)?);
     Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
 }
 
 /// Whether a record is another agency's than that of who imports.
-fn foreign(envelope: &Envelope, record: Option<&StoredRecord>) -> bool {
+pub(super) fn foreign(envelope: &Envelope, record: Option<&StoredRecord>) -> bool {
     let agency = envelope.caller.as_ref().map(|caller| &caller.agency);
     record.is_some_and(|record| agency != Some(&record.header.owner))
 }
 
-fn of_another(source: &SourceList) -> Effects {
-    let text = format!("the list `{source}` is another agency's; give yours another name");
-    Effects::refused(RefusalCode::ListOfAnother, text)
+pub(super) fn of_another(source: &SourceList) -> Effects {
+    Effects { writes: Vec::new(), outcome: Outcome::Refused(list_of_another(source)) }
+}
+
+/// The refusal of a source that holds another agency's records.
+pub fn list_of_another(source: &SourceList) -> Refusal {
+    Refusal::new(
+        RefusalCode::ListOfAnother,
+        format!("the list `{source}` is another agency's; give yours another name"),
+    )
 }
 
 /// The import, if it is still the one that runs.
-fn current(view: &dyn View, source: &SourceList, import: ImportId) -> Read<Result<ImportState, Refusal>> {
+pub(super) fn current(view: &dyn View, source: &SourceList, import: ImportId) -> Read<Result<ImportState, Refusal>> {
     let superseded = || {
         let text = format!("another import of `{source}` has begun since, or a group was added");
         Refusal::new(RefusalCode::ImportSuperseded, text)

@@ -30,11 +30,15 @@ pub mod remove;
 pub mod reseal;
 pub mod root_key;
 pub mod scale;
+pub mod source;
 pub mod sweep;
+pub mod undo_import;
 pub mod update;
 
 #[cfg(test)]
 mod links_test;
+#[cfg(test)]
+mod source_test;
 #[cfg(test)]
 pub(crate) mod testing;
 
@@ -135,6 +139,10 @@ crate::numbered! {
         154 => MoveSlots(move_slots::MoveSlots),
         155 => AddAuditGroup(scale::AddAuditGroup),
         156 => Calibrate(crate::calibration::Calibrate),
+        160 => ChangeSource(source::ChangeSource),
+        161 => TrackImport(source::TrackImport),
+        162 => BeginRun(undo_import::BeginRun),
+        163 => UndoImport(undo_import::UndoImport),
     }
 }
 

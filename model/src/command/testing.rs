@@ -44,6 +44,7 @@ use crate::root_register::RootRegister;
 use crate::scale::{Held, Row, Scale, SlotView};
 use crate::seal::Sealed;
 use crate::slots::SlotMap;
+use crate::source::{JournalEntry, RunNumber, SourceState};
 use crate::time::UnixMillis;
 use crate::view::{Read, View, Write};
 
@@ -61,6 +62,9 @@ pub struct World {
     map: Option<SlotMap>,
     imports: BTreeMap<String, ImportState>,
     marks: BTreeMap<(String, RecordId), ImportId>,
+    source: Option<SourceState>,
+    run: Option<RunNumber>,
+    journal: BTreeMap<RecordId, JournalEntry>,
     posted: BTreeMap<Lane, u64>,
     outbox: BTreeMap<(Lane, u64), Posted>,
     cursors: BTreeMap<Lane, u64>,
@@ -113,6 +117,9 @@ impl Default for World {
             map: Some(SlotMap::even(1)),
             imports: BTreeMap::new(),
             marks: BTreeMap::new(),
+            source: None,
+            run: None,
+            journal: BTreeMap::new(),
             posted: BTreeMap::new(),
             outbox: BTreeMap::new(),
             cursors: BTreeMap::new(),
@@ -277,6 +284,15 @@ impl View for World {
     fn unjudged(&self, index: u64) -> Read<Option<Unjudged>> {
         Ok(self.islands.unjudged.get(&index).copied())
     }
+    fn source(&self, _: &AgencyId, _: &SourceList) -> Read<Option<SourceState>> {
+        Ok(self.source.clone())
+    }
+    fn import_run(&self, _: &SourceList) -> Read<Option<RunNumber>> {
+        Ok(self.run)
+    }
+    fn journal_entry(&self, _: &SourceList, id: RecordId) -> Read<Option<JournalEntry>> {
+        Ok(self.journal.get(&id).copied())
+    }
     fn level(&self) -> Read<Level> {
         Ok(self.level)
     }
@@ -333,6 +349,10 @@ impl World {
                 Write::PutImport(source, state) => drop(self.imports.insert(source.to_string(), state)),
                 Write::PutSourceMark(source, id, import) => drop(self.marks.insert((source.to_string(), id), import)),
                 Write::DeleteSourceMark(source, id) => drop(self.marks.remove(&(source.to_string(), id))),
+                Write::PutSource(state) => self.source = Some(*state),
+                Write::PutImportRun(_, run) => self.run = Some(run),
+                Write::PutJournalEntry(_, id, entry) => drop(self.journal.insert(id, entry)),
+                Write::DeleteJournalEntry(_, id) => drop(self.journal.remove(&id)),
                 Write::Post(posted) => {
                     self.posted.insert(posted.lane, posted.sequence);
                     self.outbox.insert((posted.lane, posted.sequence), posted);

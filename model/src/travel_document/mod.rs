@@ -168,6 +168,29 @@ impl TravelDocument {
         }
     }
 
+    /// Whether both describe one document.
+    pub fn is_same_as(&self, other: &Self) -> bool {
+        (self.kind, &self.country, normalise_number(&self.number))
+            == (other.kind, &other.country, normalise_number(&other.number))
+    }
+
+    /// For a feed entry without a status: keeps the report of the stored version. Returns whether there is one.
+    pub fn keep_report_of(&mut self, stored: &Self) -> Result<bool, Invalid> {
+        if stored.status == DocumentStatus::Valid {
+            return Ok(false);
+        }
+        if !self.is_same_as(stored) {
+            let reason = format!(
+                "is empty, and the entry would replace a document that is reported {}; state the status",
+                stored.status
+            );
+            return Err(Invalid::new("status", reason));
+        }
+        (self.status, self.status_since, self.reported_by) =
+            (stored.status, stored.status_since, stored.reported_by.clone());
+        Ok(true)
+    }
+
     /// The kind of its record.
     pub fn record_kind(&self) -> RecordKind {
         if self.kind.is_enhanced() { RecordKind::EnhancedDocument } else { RecordKind::TravelDocument }

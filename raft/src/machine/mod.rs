@@ -7,6 +7,7 @@ mod overlay;
 mod people;
 mod reached;
 mod slots;
+mod sources;
 mod state;
 
 pub use people::Facts;

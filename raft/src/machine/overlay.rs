@@ -38,6 +38,7 @@ use model::root_register::RootRegister;
 use model::scale::Moved;
 use model::session::Session;
 use model::slots::SlotMap;
+use model::source::{JournalEntry, RunNumber, SourceState};
 use model::time::UnixMillis;
 use model::view::{Read, View, ViewError, Write};
 
@@ -145,6 +146,10 @@ impl<'a> Overlay<'a> {
                     self.put_raw(keys::source_mark(&source, id), import.0.to_vec());
                 }
                 Write::DeleteSourceMark(source, id) => self.delete(keys::source_mark(&source, id)),
+                Write::PutSource(state) => self.put(keys::source(&state.agency, &state.source), &*state)?,
+                Write::PutImportRun(source, run) => self.put(keys::import_run(&source), &run)?,
+                Write::PutJournalEntry(source, id, entry) => self.put(keys::journal_entry(&source, id), &entry)?,
+                Write::DeleteJournalEntry(source, id) => self.delete(keys::journal_entry(&source, id)),
                 Write::Post(posted) => {
                     self.put_raw(keys::posted(posted.lane), posted.sequence.to_be_bytes().to_vec());
                     self.put(keys::outbox(posted.lane, posted.sequence), &posted)?;
@@ -634,6 +639,18 @@ impl View for Overlay<'_> {
 
     fn unjudged(&self, index: u64) -> Read<Option<Unjudged>> {
         self.value(&keys::unjudged(index))
+    }
+
+    fn source(&self, agency: &AgencyId, source: &SourceList) -> Read<Option<SourceState>> {
+        self.value(&keys::source(agency, source))
+    }
+
+    fn import_run(&self, source: &SourceList) -> Read<Option<RunNumber>> {
+        self.value(&keys::import_run(source))
+    }
+
+    fn journal_entry(&self, source: &SourceList, id: RecordId) -> Read<Option<JournalEntry>> {
+        self.value(&keys::journal_entry(source, id))
     }
 
     fn level(&self) -> Read<Level> {

@@ -43,6 +43,7 @@ impl Elsewhere {
             return Err(damaged(key, "holds another record".into()));
         }
         of.beside.extend(header.source.as_ref().map(|source| keys::source_mark(&source.list, header.id)));
+        of.beside.extend(header.source.as_ref().map(|source| keys::journal_entry(&source.list, header.id)));
         for write in put(None, record) {
             match write {
                 Write::PutToken(token, dataset, id) => of.tokens.push(keys::token(token, dataset, id)),

@@ -88,6 +88,9 @@
 //! | 0x7b | state | - | `Signatures`: since when they are demanded |
 //! | 0x7c | state | reference table u16 | its newest `Table` |
 //! | 0x7d | state | reference table u16, version u64 | `Table` |
+//! | 0x7e | state | agency, 0x00, source list, 0x00 | `SourceState` |
+//! | 0x7f | state | source list, 0x00 | `RunNumber` |
+//! | 0x80 | state | source list, 0x00, record id | `JournalEntry` |
 
 use model::audit::circumstances::SessionName;
 use model::audit::found_by::FoundBy;
@@ -139,7 +142,7 @@ pub fn is_framed(key: &[u8]) -> bool {
         key.first(),
         Some(0x10 | 0x11 | 0x12 | 0x14 | 0x16 | 0x17 | 0x19 | 0x1b | 0x1e | 0x20 | 0x30)
             | Some(0x40 | 0x42 | 0x44 | 0x4e..=0x5f)
-            | Some(0x60..=0x62 | 0x64..=0x67 | 0x6a | 0x6d..=0x70 | 0x72 | 0x74 | 0x75 | 0x78..=0x7d)
+            | Some(0x60..=0x62 | 0x64..=0x67 | 0x6a | 0x6d..=0x70 | 0x72 | 0x74 | 0x75 | 0x78..=0x80)
     )
 }
 
@@ -316,7 +319,22 @@ pub fn source_marks(source: &SourceList) -> Vec<u8> {
 pub fn source_mark(source: &SourceList, id: RecordId) -> Vec<u8> {
     key(0x18, &[source.as_str().as_bytes(), &[0], &id.0])
 }
-/// The record in a source mark's key.
+/// Prefix of the sources of all agencies.
+pub const SOURCES: &[u8] = &[0x7e];
+pub fn source(agency: &AgencyId, source: &SourceList) -> Vec<u8> {
+    of_code(&of_code(SOURCES, agency.as_str()), source.as_str())
+}
+pub fn import_run(source: &SourceList) -> Vec<u8> {
+    of_code(&[0x7f], source.as_str())
+}
+/// Prefix of the journal of a source.
+pub fn journal(source: &SourceList) -> Vec<u8> {
+    of_code(&[0x80], source.as_str())
+}
+pub fn journal_entry(source: &SourceList, id: RecordId) -> Vec<u8> {
+    [&journal(source)[..], &id.0].concat()
+}
+/// The record in the key of a source mark or a journal entry.
 pub fn marked_record(key: &[u8]) -> Option<RecordId> {
     key.len().checked_sub(16).and_then(|at| key[at..].try_into().ok()).map(RecordId)
 }
@@ -420,7 +438,7 @@ pub fn stored_under(key: &[u8]) -> Option<SlotId> {
 /// The slot that a row belongs to: that, or the one of the record which it leads to. None: it is its group's.
 pub fn slot_of(key: &[u8]) -> Option<SlotId> {
     match key.first()? {
-        0x13 | 0x18 | 0x1a | 0x1c => key.last_chunk().map(|id| RecordId(*id).slot()),
+        0x13 | 0x18 | 0x1a | 0x1c | 0x80 => key.last_chunk().map(|id| RecordId(*id).slot()),
         _ => stored_under(key),
     }
 }

@@ -67,6 +67,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::seal => Sealed;
         model::session => Session;
         model::slots => SlotMap;
+        model::source => JournalEntry, RunNumber, SourceState;
         model::subject => Discrepancy, SubjectRecord;
         model::totp => CodeSecret;
         model::travel_document => TravelDocument;

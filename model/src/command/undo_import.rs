@@ -1,0 +1,118 @@
+//! Undoing an import. A records group journals the latest change of each imported record, and an undo writes the
+//! version from before that change as a new version.
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft};
+use crate::command::import::{self, ImportBegin, ImportState};
+use crate::command::remember::{misplaced_among, put, stamp};
+use crate::command::{Imported, Outcome};
+use crate::decide::Context;
+use crate::envelope::Envelope;
+use crate::ids::{ImportId, RecordId, SourceList};
+use crate::limits::IMPORT_BATCH_MAX;
+use crate::record::{Dataset, RecordState, StoredRecord};
+use crate::source::{JournalEntry, RunNumber};
+use crate::view::{Effects, Read, View, Write};
+
+/// Begins an import whose changes are journalled.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BeginRun {
+    pub begin: ImportBegin,
+    pub run: RunNumber,
+}
+
+/// Reverts what a run did to these records. Repeating it changes nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UndoImport {
+    pub source: SourceList,
+    /// The undo's own id, with which it was begun.
+    pub import: ImportId,
+    pub run: u64,
+    pub ids: std::collections::BTreeSet<RecordId>,
+    pub event: EventDraft,
+}
+
+pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginRun) -> Read<Effects> {
+    let mut effects = import::begin(view, context, envelope, &command.begin)?;
+    if effects.outcome == Outcome::Done(()) {
+        effects.writes.push(Write::PutImportRun(command.begin.source.clone(), command.run));
+    }
+    Ok(effects)
+}
+
+/// The journal entries for the changes of an import's batch or sweep.
+pub(super) fn journal(view: &dyn View, source: &SourceList, changes: &[ChangedRecord]) -> Read<Vec<Write>> {
+    let Some(RunNumber(run)) = view.import_run(source)? else { return Ok(Vec::new()) };
+    let entry = |change: &ChangedRecord| {
+        let (id, previous) = (RecordId(change.id), change.version - 1);
+        let earlier = if previous == 0 { None } else { view.journal_entry(source, id)? };
+        let before = earlier.filter(|it| it.run == run && it.after == previous).map_or(previous, |it| it.before);
+        Ok(Write::PutJournalEntry(source.clone(), id, JournalEntry { run, before, after: change.version }))
+    };
+    changes.iter().map(entry).collect()
+}
+
+/// What an undo does to a record.
+#[derive(Debug)]
+pub enum Reversal {
+    /// The record was changed since, or cannot be removed.
+    Skip,
+    Remove,
+    Restore(Box<StoredRecord>),
+}
+
+impl Reversal {
+    /// `before` is the version that the entry names.
+    pub fn of(entry: &JournalEntry, current: &StoredRecord, before: Option<StoredRecord>) -> Self {
+        let header = &current.header;
+        match before.filter(|before| before.header.state == RecordState::Active) {
+            _ if header.version != entry.after => Self::Skip,
+            Some(before) => Self::Restore(Box::new(before)),
+            None if header.state == RecordState::Active && header.life.holds.is_empty() => Self::Remove,
+            None => Self::Skip,
+        }
+    }
+}
+
+pub fn undo(view: &dyn View, context: Context, envelope: &Envelope, command: &UndoImport) -> Read<Effects> {
+    let UndoImport { source, import, run, ids, event } = command;
+    let misplaced = misplaced_among(view, context, ids.iter().map(|id| id.slot()))?;
+    let (state, stamp) = match (import::current(view, source, *import)?, stamp(context, envelope), misplaced) {
+        (Ok(state), Ok(stamp), None) => (state, stamp),
+        (Err(refusal), ..) | (_, Err(refusal), _) | (.., Some(refusal)) => {
+            return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+        }
+    };
+    let mut writes = vec![Write::PutImport(source.clone(), ImportState { ended: Some(context.time), ..state })];
+    let (mut changes, mut outcome) = (Vec::new(), Imported::default());
+    for &id in ids.iter().take(IMPORT_BATCH_MAX) {
+        let Some(entry) = view.journal_entry(source, id)?.filter(|entry| entry.run == *run) else { continue };
+        let Some(current) = view.record(Dataset::Tecs, id)? else { continue };
+        if import::foreign(envelope, Some(&current)) {
+            return Ok(import::of_another(source));
+        }
+        let (after, kind, count) = match Reversal::of(&entry, &current, view.version(Dataset::Tecs, id, entry.before)?)
+        {
+            Reversal::Skip => continue,
+            Reversal::Remove => {
+                writes.push(Write::DeleteSourceMark(source.clone(), id));
+                (current.removed(stamp.clone()), ChangeKind::Removed, &mut outcome.removed)
+            }
+            Reversal::Restore(mut before) => {
+                writes.push(Write::PutSourceMark(source.clone(), id, *import));
+                (before.header.version, before.header.updated) = (current.header.version + 1, stamp.clone());
+                match current.header.state {
+                    RecordState::Removed => (*before, ChangeKind::Created, &mut outcome.created),
+                    RecordState::Active => (*before, ChangeKind::Updated, &mut outcome.updated),
+                }
+            }
+        };
+        *count += 1;
+        changes.push(ChangedRecord::new(id, after.header.version, kind));
+        writes.push(Write::DeleteJournalEntry(source.clone(), id));
+        writes.extend(put(Some(&current), after));
+    }
+    writes.extend(import::tell(view, event, &changes)?);
+    Ok(Effects { writes, outcome: Outcome::Imported(outcome) })
+}

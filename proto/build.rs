@@ -28,6 +28,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             "portcullis/v1/slots.proto",
             "portcullis/v1/backups.proto",
             "portcullis/v1/watch.proto",
+            "portcullis/v1/sources.proto",
         ],
         ["."],
     )?;

@@ -167,9 +167,9 @@ pub fn entry_bytes<E: Entry>(entry: &E) -> usize {
 /// Batches on their way at a time: enough that the cluster never waits for the reader, few enough to bound memory.
 const WINDOW: usize = 4;
 /// A batch is acknowledged within this time, or the stream counts as broken.
-const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
+pub(crate) const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// The end of an import sweeps every records group.
-const FINISH_TIMEOUT: Duration = Duration::from_secs(45);
+pub(crate) const FINISH_TIMEOUT: Duration = Duration::from_secs(45);
 
 /// A batch that the cluster has taken, and what came of it.
 #[derive(Debug, Clone, PartialEq)]

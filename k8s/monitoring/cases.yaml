@@ -100,6 +100,12 @@ cases:
   no node has a directory for backups:
     series: {portcullis_backup_timestamp_seconds: _, portcullis_backup_base_timestamp_seconds: _}
     fires: {20: [], 35: [NoBackup critical]}
+  sources need attention:
+    series:
+      portcullis_sources{state="stale"}: 0x4 1x20
+      portcullis_sources{state="held"}: 0x9 1x4 0x10
+      portcullis_sources{state="large-change"}: 0x14 1x10
+    fires: {3: [], 7: [SourceStale warning], 12: [ImportHeld warning, SourceStale warning], 18: [LargeSourceChange warning, SourceStale warning]}
   the audit log splits:
     series: {portcullis_audit_split: 0x4 1x4}
     fires: {4: [], 5: [AuditSplit critical]}

@@ -186,6 +186,27 @@ groups:
           summary: "{{ $labels.instance }} fails to write its backup."
           runbook: docs/runbooks.md#portcullisbackupfails
 
+  - name: portcullis-sources
+    rules:
+      - alert: PortcullisSourceStale
+        expr: max by (job) (portcullis_sources{state="stale"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "A list or feed is older than its maximum age."
+          runbook: docs/runbooks.md#portcullissourcestale
+      - alert: PortcullisImportHeld
+        expr: max by (job) (portcullis_sources{state="held"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An import is held for approval."
+          runbook: docs/runbooks.md#portcullisimportheld
+      - alert: PortcullisLargeSourceChange
+        expr: max by (job) (portcullis_sources{state="large-change"}) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "An import removed, replaced or weakened many entries, or lifted a report."
+          runbook: docs/runbooks.md#portcullislargesourcechange
+
   - name: portcullis-audit
     rules:
       - alert: PortcullisAuditSplit

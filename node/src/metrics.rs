@@ -47,6 +47,8 @@ pub struct Metrics {
     pub vitals: Vitals,
     pub notices_lost: IntCounter,
     pub looks_back: IntGauge,
+    pub sources: IntGaugeVec,
+    pub calibration: IntGauge,
     calls: IntCounterVec,
     seconds: HistogramVec,
     overridden: IntCounter,
@@ -83,6 +85,17 @@ impl Metrics {
             vitals: Vitals::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
             looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts that are still to look back.")?,
+            sources: IntGaugeVec::new(
+                Opts::new(
+                    "portcullis_sources",
+                    "Sources that are `stale`, have a `held` import, or had a `large-change` in the last day.",
+                ),
+                &["state"],
+            )?,
+            calibration: IntGauge::new(
+                "portcullis_calibration_lookouts",
+                "List size that the default matching policy is calibrated for.",
+            )?,
             calls: IntCounterVec::new(
                 Opts::new(
                     "portcullis_calls_total",
@@ -104,6 +117,8 @@ impl Metrics {
         };
         metrics.registry.register(Box::new(metrics.info.clone()))?;
         metrics.registry.register(Box::new(metrics.looks_back.clone()))?;
+        metrics.registry.register(Box::new(metrics.sources.clone()))?;
+        metrics.registry.register(Box::new(metrics.calibration.clone()))?;
         metrics.registry.register(Box::new(metrics.calls.clone()))?;
         metrics.registry.register(Box::new(metrics.seconds.clone()))?;
         metrics.registry.register(Box::new(metrics.overridden.clone()))?;

@@ -40,6 +40,7 @@ mod people_test;
 mod people_to;
 mod personal;
 pub mod reference;
+mod sources;
 pub mod subjects;
 
 fn optional(text: String) -> Option<String> {

@@ -109,6 +109,7 @@ mod disclosure;
 mod documents;
 mod people;
 mod primary;
+mod sources;
 mod subjects;
 
 asked! {

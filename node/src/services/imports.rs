@@ -9,22 +9,22 @@ use futures_util::future::join_all;
 use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
 use model::audit::event::{EventKind, Term, Verdict};
-use model::command::import::{ImportBatch, ImportBegin, ImportSweep, Seen};
+use model::command::import::{ImportBatch, ImportSweep, Seen};
+use model::command::source::ImportStep;
 use model::command::{Command, Imported, Outcome};
 use model::error::{Invalid, RefusalCode};
-use model::ids::{GroupId, ImportId, RecordId, SourceList, check_code};
-use model::limits::{DEADLINE_MAX_MS, IMPORT_BATCH_MAX};
-use model::record::{AccessLevel, Dataset, Draft, Source};
+use model::ids::{GroupId, ImportId, RecordId, SourceList};
+use model::limits::DEADLINE_MAX_MS;
+use model::record::{AccessLevel, Dataset, Draft};
 use model::slots::SlotSet;
 use model::travel_document::{feed_of, source_of};
-use proto::convert::documents::travel_document_from;
-use proto::convert::lookout_from;
 use proto::v1 as message;
 use proto::v1::{feed_request, import_request};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::asked::Asked;
+use super::sources::{Compared, RunTally, Tally};
 use super::v1::imports_server::Imports;
 use super::{Api, Call, until_idle};
 use crate::audit::{Released, Unreleased};
@@ -34,7 +34,7 @@ use crate::records::DATASET;
 
 const IMPORT: Call = Call { name: "import", kind: EventKind::Import, need: Need::Function(Function::ListImport) };
 /// The level of what a list names.
-const LEVEL: AccessLevel = AccessLevel::One;
+pub(super) const LEVEL: AccessLevel = AccessLevel::One;
 /// Batches of a stream that are under way at a time.
 const PIPELINE: usize = 4;
 /// Attempts at a batch whose entries change under it.
@@ -47,8 +47,6 @@ const INDEX_BEHIND_MAX: u64 = 256;
 /// How long it waits at most; an index that does not get on must not stop the lists.
 const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
 const INDEX_LOOK: Duration = Duration::from_millis(20);
-/// How long an import waits for a group that was added and has no slot yet.
-const UNUSED_WAIT: Duration = Duration::from_secs(1);
 
 /// The answers to the steps of a stream.
 pub(super) type Progress = Pin<Box<dyn Stream<Item = Result<Released<message::ImportProgress>, Status>> + Send>>;
@@ -86,38 +84,54 @@ pub(super) enum Brings {
 
 /// An entry of a batch.
 pub(super) struct Entry {
-    row: u64,
-    reference: String,
-    content: Content,
+    pub row: u64,
+    pub reference: String,
+    pub content: Content,
 }
 
 /// What an entry holds.
-enum Content {
+pub(super) enum Content {
     Lookout(Option<message::Lookout>),
     Document(Option<message::TravelDocument>),
 }
 
 /// The import that a stream is about.
 #[derive(Clone)]
-struct Running {
-    call: Call,
-    source: SourceList,
-    import: ImportId,
-    brings: Brings,
+pub(super) struct Running {
+    pub call: Call,
+    pub source: SourceList,
+    pub import: ImportId,
+    pub brings: Brings,
+    pub tally: RunTally,
+}
+
+impl Content {
+    /// Whether it is a document whose status is not stated.
+    pub fn lacks_status(&self) -> bool {
+        matches!(self, Self::Document(Some(document)) if document.status.trim().is_empty())
+    }
+}
+
+impl From<message::ImportEntry> for Entry {
+    fn from(entry: message::ImportEntry) -> Self {
+        Self { row: entry.row, reference: entry.source_ref, content: Content::Lookout(entry.lookout) }
+    }
+}
+
+impl From<message::DocumentEntry> for Entry {
+    fn from(entry: message::DocumentEntry) -> Self {
+        Self { row: entry.row, reference: entry.source_ref, content: Content::Document(entry.document) }
+    }
 }
 
 impl From<import_request::Step> for Step {
     fn from(step: import_request::Step) -> Self {
-        let entry = |message::ImportEntry { row, source_ref: reference, lookout }| {
-            let content = Content::Lookout(lookout);
-            Entry { row, reference, content }
-        };
         match step {
             import_request::Step::Begin(message::ImportBegin { source, import_id }) => {
                 Self::Begin(Begin { source, import_id, brings: Brings::Lookouts })
             }
             import_request::Step::Batch(message::ImportBatch { entries, kept }) => {
-                Self::Batch { entries: entries.into_iter().map(entry).collect(), kept }
+                Self::Batch { entries: entries.into_iter().map(Entry::from).collect(), kept }
             }
             import_request::Step::Finish(_) => Self::Finish,
         }
@@ -126,16 +140,12 @@ impl From<import_request::Step> for Step {
 
 impl From<feed_request::Step> for Step {
     fn from(step: feed_request::Step) -> Self {
-        let entry = |message::DocumentEntry { row, source_ref: reference, document }| {
-            let content = Content::Document(document);
-            Entry { row, reference, content }
-        };
         match step {
             feed_request::Step::Begin(message::FeedBegin { source, import_id, partial }) => {
                 Self::Begin(Begin { source, import_id, brings: Brings::Documents { partial } })
             }
             feed_request::Step::Batch(message::FeedBatch { entries, kept }) => {
-                Self::Batch { entries: entries.into_iter().map(entry).collect(), kept }
+                Self::Batch { entries: entries.into_iter().map(Entry::from).collect(), kept }
             }
             feed_request::Step::Finish(_) => Self::Finish,
         }
@@ -144,7 +154,7 @@ impl From<feed_request::Step> for Step {
 
 impl Begin {
     /// The import that it begins, of this call.
-    fn running(&self, call: Call) -> Result<Running, Invalid> {
+    pub fn running(&self, call: Call) -> Result<Running, Invalid> {
         let import = self.import_id.parse::<ImportId>()?;
         let source = match self.brings {
             Brings::Lookouts | Brings::Records => SourceList::new(&self.source)?,
@@ -154,7 +164,7 @@ impl Begin {
             let reason = "is the name of a feed of travel documents; give the list another one".into();
             return Err(Invalid::new("source", reason));
         }
-        Ok(Running { call, source, import, brings: self.brings })
+        Ok(Running { call, source, import, brings: self.brings, tally: RunTally::default() })
     }
 }
 
@@ -188,22 +198,8 @@ impl Api {
 
     async fn begin(&self, admitted: &Admitted, running: &Running) -> Result<message::ImportProgress, ApiError> {
         self.may_enter(admitted, LEVEL)?;
-        if running.brings == Brings::Records {
-            return Ok(message::ImportProgress::default());
-        }
-        let routing = self.routing()?;
-        for group in self.0.groups.ids().filter(|group| group.is_records()).collect::<Vec<_>>() {
-            let command = Command::ImportBegin(ImportBegin { source: running.source.clone(), import: running.import });
-            let request = self.0.gate.request_id();
-            if routing.share(group).is_none() {
-                // It may be given slots before the import is through; if it does not answer, it refuses the import then.
-                drop(self.propose(group, &admitted.renewed(UNUSED_WAIT), request, command).await);
-                continue;
-            }
-            match self.propose(group, admitted, request, command).await? {
-                Outcome::Done(()) => {}
-                other => return Err(unexpected(other)),
-            }
+        if running.brings != Brings::Records {
+            self.begin_run(admitted, running, None).await?;
         }
         Ok(message::ImportProgress::default())
     }
@@ -212,35 +208,15 @@ impl Api {
         &self,
         admitted: &Admitted,
         running: &Running,
-        (entries, kept): (Vec<Entry>, Vec<String>),
+        batch: (Vec<Entry>, Vec<String>),
     ) -> Result<message::ImportProgress, ApiError> {
-        let count = entries.len() + kept.len();
-        if count > IMPORT_BATCH_MAX {
-            let text = format!("has {count} entries, at most {IMPORT_BATCH_MAX} are allowed");
-            return Err(Invalid::new("entries", text).into());
-        }
-        let mut progress = message::ImportProgress::default();
-        let (mut drafts, mut ids) = (Vec::new(), BTreeSet::new());
         self.let_the_index_catch_up().await;
-        self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        for entry in entries {
-            let row = entry.row;
-            match self.entry(admitted, running, entry) {
-                Ok(draft) if !ids.insert(draft.id) => {
-                    let reason = "stands twice in the list; the first one counts".to_string();
-                    progress.rejected.push(message::ImportRejection { row, field: "source_ref".into(), reason });
-                }
-                Ok(draft) => drafts.push(draft),
-                Err(ApiError::Invalid(Invalid { field, reason })) => {
-                    progress.rejected.push(message::ImportRejection { row, field, reason });
-                }
-                Err(error) => return Err(error),
-            }
-        }
-        kept.iter().try_for_each(|reference| check_code("kept", reference))?;
-        let kept: Vec<_> =
-            kept.iter().map(|reference| RecordId::of_source(running.source.as_str(), reference)).collect();
-        let slots: Vec<_> = ids.iter().chain(&kept).map(|id| id.slot()).collect();
+        let mut tally = Tally::default();
+        let Compared { drafts, kept, rejected, .. } =
+            self.compare_batch(admitted, &running.source, batch, &mut tally).await?;
+        self.count_batch(admitted, running, &tally.change).await?;
+        let mut progress = message::ImportProgress { rejected, ..message::ImportProgress::default() };
+        let slots: Vec<_> = drafts.iter().map(|draft| &draft.id).chain(&kept).map(|id| id.slot()).collect();
         let (routing, mut shares) = (self.writable(admitted, &slots).await?, BTreeMap::<GroupId, Share>::new());
         for draft in drafts {
             shares.entry(routing.holder(draft.id.slot())?.id()).or_default().drafts.push(draft);
@@ -255,29 +231,11 @@ impl Api {
         Ok(progress)
     }
 
-    async fn let_the_index_catch_up(&self) {
+    pub(super) async fn let_the_index_catch_up(&self) {
         let begun = Instant::now();
         let behind = || self.0.replicas.all().iter().any(|replica| replica.behind() > INDEX_BEHIND_MAX);
         while behind() && begun.elapsed() < INDEX_WAIT_MAX {
             tokio::time::sleep(INDEX_LOOK).await;
-        }
-    }
-
-    fn entry(&self, admitted: &Admitted, running: &Running, entry: Entry) -> Result<Draft, ApiError> {
-        let Entry { row: _, reference, content } = entry;
-        check_code("source_ref", &reference)?;
-        let missing = |field| Invalid::new(field, "is missing".into());
-        let (id, owner) = (RecordId::of_source(running.source.as_str(), &reference), admitted.caller.agency.clone());
-        let source = Some(Source { list: running.source.clone(), reference });
-        match content {
-            Content::Lookout(lookout) => {
-                let lookout = lookout_from(lookout.ok_or_else(|| missing("lookout"))?)?;
-                self.0.records.draft(id, &lookout, owner, (LEVEL, Vec::new()), source)
-            }
-            Content::Document(document) => {
-                let document = document.ok_or_else(|| missing("document"))?;
-                self.document_draft(id, &travel_document_from(document, admitted.at)?, owner, source)
-            }
         }
     }
 
@@ -343,14 +301,27 @@ impl Api {
     }
 
     async fn finish(&self, admitted: &Admitted, running: &Running) -> Result<message::ImportProgress, ApiError> {
+        let progress = match running.brings {
+            Brings::Records => return Ok(message::ImportProgress::default()),
+            Brings::Documents { partial: true } => message::ImportProgress::default(),
+            Brings::Documents { partial: false } | Brings::Lookouts => self.remove_unnamed(admitted, running).await?,
+        };
+        let change = *running.tally.lock().await;
+        self.track(admitted, running, ImportStep::Progress { change, ended: true }).await?;
+        Ok(progress)
+    }
+
+    async fn remove_unnamed(
+        &self,
+        admitted: &Admitted,
+        running: &Running,
+    ) -> Result<message::ImportProgress, ApiError> {
         let mut progress = message::ImportProgress::default();
-        if matches!(running.brings, Brings::Records | Brings::Documents { partial: true }) {
-            return Ok(progress);
-        }
         if self.named(admitted, running).await? == 0 {
             let text = "the list names none: nothing is removed; an empty list is taken for a broken one";
             return Err(Invalid::new("entries", text.into()).into());
         }
+        self.count_sweep(admitted, running).await?;
         // A sweep passes over what is on its way to another group: a slot is swept once it has stood still through one.
         let (mut left, renewed) = (SlotSet::all(), || admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS)));
         while let Some(first) = left.iter().next() {
@@ -407,7 +378,7 @@ impl Api {
         Ok(named)
     }
 
-    fn import_event(
+    pub(super) fn import_event(
         &self,
         admitted: &Admitted,
         running: &Running,
@@ -464,6 +435,14 @@ pub(super) fn unexpected(outcome: Outcome) -> ApiError {
 }
 
 impl Api {
+    /// Each step of a stream is a request with its own id, time and deadline.
+    pub(super) fn for_step(&self, admitted: &Admitted, terms: Vec<Term>, running: Option<&Running>) -> Admitted {
+        let mut admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
+        (admitted.at, admitted.request) = (self.0.gate.now(), self.0.gate.request_id());
+        (admitted.terms, admitted.source) = (terms, running.map(|running| running.source.clone()));
+        admitted
+    }
+
     /// Answers the steps of a stream in order, some batches of it under way at a time.
     pub(super) async fn bring_in<M: Send + 'static>(
         &self,
@@ -500,6 +479,13 @@ impl Api {
                             running = begin.running(call).ok();
                         }
                         under_way.push_back(one_step(call, api.clone(), admitted.clone(), running.clone(), step));
+                        // No batch may overtake a begin that is refused.
+                        if alone {
+                            let Some(done) = under_way.next().await else { continue };
+                            let failed = Result::is_err(&done);
+                            yield done;
+                            if failed { return }
+                        }
                     }
                     Some(done) = under_way.next(), if !under_way.is_empty() => {
                         let failed = Result::is_err(&done);
@@ -534,11 +520,7 @@ async fn one_step(
     step: Option<Step>,
 ) -> Result<Released<message::ImportProgress>, Status> {
     let _place = api.0.admission.turn(&admitted).await;
-    let mut admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
-    admitted.at = api.0.gate.now();
-    admitted.request = api.0.gate.request_id();
-    admitted.terms = step.terms();
-    admitted.source = running.as_ref().map(|running| running.source.clone());
+    let admitted = api.for_step(&admitted, step.terms(), running.as_ref());
     let run = async |admitted: &Admitted, step| api.step(call, admitted, &running, step).await;
     let result = api.run(call, admitted, step, run).await;
     result.map_err(Status::from)

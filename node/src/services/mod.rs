@@ -41,6 +41,7 @@ mod serving;
 mod sessions;
 mod shown;
 mod slots;
+mod sources;
 mod subjects;
 mod upgrades;
 mod watch;

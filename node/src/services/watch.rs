@@ -22,6 +22,14 @@ impl Api {
     pub fn metrics_text(&self) -> Result<String, prometheus::Error> {
         self.0.metrics.set_ready(self.ready());
         self.0.replicas.all().iter().for_each(Replica::measure);
+        if let Err(error) = self.measure_sources() {
+            tracing::debug!(%error, "sources were not measured");
+        }
+        if let Ok(size) =
+            self.0.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.list_size()))
+        {
+            self.0.metrics.calibration.set(i64::try_from(size.0).unwrap_or(i64::MAX));
+        }
         self.0.metrics.text()
     }
 

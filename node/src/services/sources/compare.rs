@@ -1,0 +1,256 @@
+//! Compares an import with what its source holds. Previews and imports share this, so that they count alike.
+
+use std::collections::BTreeSet;
+
+use model::command::import::list_of_another;
+use model::error::Invalid;
+use model::ids::{ImportId, RecordId, SourceList, check_code};
+use model::limits::IMPORT_BATCH_MAX;
+use model::lookout::Lookout;
+use model::record::{Draft, RecordHeader, RecordKind, RecordState, Source, StoredRecord};
+use model::source::{Harm, ImportChange};
+use model::travel_document::TravelDocument;
+use proto::convert::documents::travel_document_from;
+use proto::convert::lookout_from;
+use proto::v1 as message;
+
+use crate::error::ApiError;
+use crate::gate::Admitted;
+use crate::records::DATASET;
+use crate::services::Api;
+use crate::services::imports::{Content, Entry, LEVEL};
+
+/// Harmed entries that a preview names.
+const EXAMPLES_MAX: usize = 20;
+/// Where counting a source stops. A size that is too small only makes a change look larger.
+pub const COUNT_MAX: u64 = 2_000_000;
+
+/// The counts so far.
+#[derive(Default)]
+pub struct Tally {
+    pub change: ImportChange,
+    pub reports_kept: u64,
+    pub examples: Vec<(RecordId, message::PreviewExample)>,
+}
+
+impl Tally {
+    fn add(&mut self, header: &RecordHeader, harm: Harm) {
+        self.change.add(harm);
+        // Enhanced documents are read at primary only.
+        if let Some((source, change)) = header.source.as_ref().zip(harm.worst())
+            && header.kind != RecordKind::EnhancedDocument
+            && self.examples.len() < EXAMPLES_MAX
+        {
+            self.examples.push((
+                header.id,
+                message::PreviewExample { source_ref: source.reference.clone(), change: change.into() },
+            ));
+        }
+    }
+}
+
+/// A batch that is ready to be proposed.
+#[derive(Default)]
+pub struct Compared {
+    pub drafts: Vec<Draft>,
+    pub kept: Vec<RecordId>,
+    pub rejected: Vec<message::ImportRejection>,
+    /// The stored records that the batch names.
+    pub known: Vec<RecordId>,
+}
+
+/// The content of an imported record.
+pub enum Body {
+    Lookout(Box<Lookout>),
+    Document(Box<TravelDocument>),
+}
+
+impl Api {
+    /// Refuses a source that holds another agency's records.
+    pub(super) fn check_source_owner(&self, admitted: &Admitted, source: &SourceList) -> Result<(), ApiError> {
+        for share in self.routing()?.shares() {
+            for id in share.read(|state| state.source_records(source, None, 1))? {
+                self.own_record(admitted, source, id)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// A record of the source; an error if it is another agency's.
+    pub(super) fn own_record(
+        &self,
+        admitted: &Admitted,
+        source: &SourceList,
+        id: RecordId,
+    ) -> Result<Option<StoredRecord>, ApiError> {
+        match self.local(id, |state| state.record(DATASET, id))? {
+            Some(record) if record.header.owner != admitted.caller.agency => Err(list_of_another(source).into()),
+            record => Ok(record),
+        }
+    }
+
+    pub(super) fn body(&self, record: &StoredRecord) -> Result<Body, ApiError> {
+        Ok(match record.header.kind {
+            RecordKind::Lookout => Body::Lookout(Box::new(self.0.records.open(record)?)),
+            _ => Body::Document(Box::new(self.0.records.open_as(record)?)),
+        })
+    }
+
+    /// Counts what happens to a record: it gets a new body, or without one is removed.
+    pub(super) fn count_change(
+        &self,
+        tally: &mut Tally,
+        stored: Option<&StoredRecord>,
+        after: Option<&Body>,
+    ) -> Result<(), ApiError> {
+        let Some(stored) = stored.filter(|stored| stored.header.state == RecordState::Active) else {
+            tally.change.created += u64::from(after.is_some());
+            return Ok(());
+        };
+        tally.change.updated += u64::from(after.is_some());
+        let harm = match (self.body(stored)?, after) {
+            (Body::Lookout(before), Some(Body::Lookout(after))) => Harm::to_lookout(&before, Some(after)),
+            (Body::Lookout(before), _) => Harm::to_lookout(&before, None),
+            (Body::Document(before), Some(Body::Document(after))) => Harm::to_document(&before, Some(after)),
+            (Body::Document(before), _) => Harm::to_document(&before, None),
+        };
+        tally.add(&stored.header, harm);
+        Ok(())
+    }
+
+    /// Checks and counts the entries of a batch.
+    pub(in crate::services) async fn compare_batch(
+        &self,
+        admitted: &Admitted,
+        source: &SourceList,
+        (entries, kept): (Vec<Entry>, Vec<String>),
+        tally: &mut Tally,
+    ) -> Result<Compared, ApiError> {
+        let count = entries.len() + kept.len();
+        if count > IMPORT_BATCH_MAX {
+            let text = format!("has {count} entries, at most {IMPORT_BATCH_MAX} are allowed");
+            return Err(Invalid::new("entries", text).into());
+        }
+        kept.iter().try_for_each(|reference| check_code("kept", reference))?;
+        self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
+        let id_of = |reference: &String| RecordId::of_source(source.as_str(), reference);
+        if entries.iter().any(|entry| entry.content.lacks_status()) {
+            // A report that was just made must be seen here.
+            self.current(admitted).await?;
+        }
+        let references = entries.iter().map(|entry| &entry.reference).chain(&kept);
+        let slots: Vec<_> = references.map(|reference| id_of(reference).slot()).collect();
+        self.writable(admitted, &slots).await?;
+
+        let (mut compared, mut seen) =
+            (Compared { kept: kept.iter().map(id_of).collect(), ..Compared::default() }, BTreeSet::new());
+        for &id in &compared.kept {
+            compared.known.extend(self.local(id, |state| state.record(DATASET, id))?.map(|_| id));
+        }
+        for entry in entries {
+            let (row, id) = (entry.row, id_of(&entry.reference));
+            let stored = self.own_record(admitted, source, id)?;
+            let draft = match seen.contains(&id) {
+                true => Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into()),
+                false => self.compare_entry(admitted, source, entry, stored.as_ref(), tally),
+            };
+            match draft {
+                Ok(draft) => {
+                    seen.insert(id);
+                    compared.known.extend(stored.map(|_| id));
+                    compared.drafts.push(draft);
+                }
+                Err(ApiError::Invalid(Invalid { field, reason })) => {
+                    compared.rejected.push(message::ImportRejection { row, field, reason })
+                }
+                Err(error) => return Err(error),
+            }
+        }
+        Ok(compared)
+    }
+
+    fn compare_entry(
+        &self,
+        admitted: &Admitted,
+        source: &SourceList,
+        Entry { reference, content, .. }: Entry,
+        stored: Option<&StoredRecord>,
+        tally: &mut Tally,
+    ) -> Result<Draft, ApiError> {
+        check_code("source_ref", &reference)?;
+        let missing = |field| Invalid::new(field, "is missing".into());
+        let (id, owner) = (RecordId::of_source(source.as_str(), &reference), admitted.caller.agency.clone());
+        let (source, lacks_status) = (Some(Source { list: source.clone(), reference }), content.lacks_status());
+        let (draft, body) = match content {
+            Content::Lookout(lookout) => {
+                let lookout = lookout_from(lookout.ok_or_else(|| missing("lookout"))?)?;
+                (
+                    self.0.records.draft(id, &lookout, owner, (LEVEL, Vec::new()), source)?,
+                    Body::Lookout(Box::new(lookout)),
+                )
+            }
+            Content::Document(document) => {
+                let mut document = travel_document_from(document.ok_or_else(|| missing("document"))?, admitted.at)?;
+                if let Some(stored) = stored.filter(|stored| lacks_status && stored.header.state == RecordState::Active)
+                {
+                    tally.reports_kept += u64::from(document.keep_report_of(&self.0.records.open_as(stored)?)?);
+                }
+                (self.document_draft(id, &document, owner, source)?, Body::Document(Box::new(document)))
+            }
+        };
+        match stored.is_some_and(|stored| stored.header.is_as_listed(draft.content)) {
+            true => tally.change.unchanged += 1,
+            false => self.count_change(tally, stored, Some(&body))?,
+        }
+        Ok(draft)
+    }
+
+    /// Counts the records that a sweep would remove, and returns the size of the source.
+    pub(super) async fn count_removals(
+        &self,
+        admitted: &Admitted,
+        source: &SourceList,
+        is_named: impl Fn(RecordId, ImportId) -> bool + Sync,
+        tally: &mut Tally,
+    ) -> Result<u64, ApiError> {
+        self.visit_marks(source, u64::MAX, &mut |id, mark| {
+            if is_named(id, mark) {
+                return Ok(());
+            }
+            let is_swept =
+                |header: &RecordHeader| header.owner == admitted.caller.agency && header.life.holds.is_empty();
+            let stored = self.local(id, |state| state.record(DATASET, id))?.filter(|record| is_swept(&record.header));
+            self.count_change(tally, stored.as_ref(), None)
+        })
+        .await
+    }
+
+    /// The entries of a source, counted up to about `limit`.
+    pub(super) async fn source_size(&self, source: &SourceList, limit: u64) -> Result<u64, ApiError> {
+        self.visit_marks(source, limit, &mut |_, _| Ok(())).await
+    }
+
+    async fn visit_marks(
+        &self,
+        source: &SourceList,
+        limit: u64,
+        visit: &mut (dyn FnMut(RecordId, ImportId) -> Result<(), ApiError> + Send),
+    ) -> Result<u64, ApiError> {
+        let (routing, mut count) = (self.routing()?, 0);
+        routing.whole()?;
+        for share in routing.shares() {
+            let mut after = None;
+            while count < limit {
+                let page = share.read(|state| state.marks(source, after))?;
+                count += page.rows.len() as u64;
+                page.rows.iter().try_for_each(|(id, mark)| visit(*id, *mark))?;
+                after = page.rows.last().map(|(id, _)| *id);
+                if !page.cut {
+                    break;
+                }
+                tokio::task::yield_now().await;
+            }
+        }
+        Ok(count)
+    }
+}

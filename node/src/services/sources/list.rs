@@ -1,0 +1,137 @@
+//! How sources stand: for their agency as a list, and for operators as metrics.
+
+use std::collections::BTreeMap;
+
+use model::access::denial::Denial;
+use model::access::function::Function;
+use model::audit::event::EventKind;
+use model::command::import::ImportState;
+use model::ids::{GroupId, ImportId};
+use model::record::Stamp;
+use model::source::{ImportChange, SourceState};
+use model::time::UnixMillis;
+use proto::v1 as message;
+
+use super::compare::COUNT_MAX;
+use crate::audit::{Released, Unreleased};
+use crate::error::ApiError;
+use crate::gate::{Admitted, Need};
+use crate::services::{Api, Call};
+
+pub const LIST: Call = Call { name: "source_list", kind: EventKind::Administration, need: Need::Session };
+const READERS: [Function; 3] = [Function::ListImport, Function::DocumentFeed, Function::LookoutApprove];
+/// Sources of one answer.
+const PAGE: usize = 50;
+
+impl Api {
+    pub(super) async fn list_sources(
+        &self,
+        admitted: &Admitted,
+        after: &str,
+    ) -> Result<Released<message::ListSourcesResponse>, ApiError> {
+        if self.0.gate.authority().is_some() && !READERS.iter().any(|function| self.0.gate.may_use(admitted, *function))
+        {
+            return Err(ApiError::denied(Denial::Function));
+        }
+        self.current(admitted).await?;
+        let mut states = self.untracked_sources(admitted, after).await?;
+        let tracked = self.directory(admitted, |state| state.sources()).await?.into_iter();
+        for mut state in tracked.filter(|state| state.agency == admitted.caller.agency && state.source.as_str() > after)
+        {
+            if state.last.is_none() {
+                state.fresh = state.fresh.or(states.get(state.source.as_str()).and_then(|untracked| untracked.fresh));
+            }
+            states.insert(state.source.to_string(), state);
+        }
+        let next = states.keys().nth(PAGE - 1).filter(|_| states.len() > PAGE).cloned().unwrap_or_default();
+        let mut sources = Vec::new();
+        for state in states.into_values().take(PAGE) {
+            let is_own = self.check_source_owner(admitted, &state.source).is_ok();
+            let entries = if is_own { self.source_size(&state.source, COUNT_MAX).await? } else { 0 };
+            sources.push(info(state, entries, admitted.at));
+        }
+        let answer = message::ListSourcesResponse { sources, next, audit: None };
+        self.release(admitted, Unreleased::new(answer, None, admitted.event(LIST.kind), admitted.payload())).await
+    }
+
+    /// The agency's sources as the records groups know them, which includes those imported below the feature level.
+    async fn untracked_sources(
+        &self,
+        admitted: &Admitted,
+        after: &str,
+    ) -> Result<BTreeMap<String, SourceState>, ApiError> {
+        let (mut states, mut after) = (BTreeMap::new(), after.to_string());
+        loop {
+            let page = self.0.groups.get(GroupId::Records(0))?.read(|state| state.imports_after(&after))?;
+            for (source, ImportState { begun, ended, .. }) in page.rows {
+                after = source.to_string();
+                if states.len() <= PAGE
+                    && self.check_source_owner(admitted, &source).is_ok()
+                    && self.source_size(&source, 1).await? > 0
+                {
+                    states.insert(
+                        after.clone(),
+                        SourceState { fresh: ended, ..SourceState::new(admitted.caller.agency.clone(), source, begun) },
+                    );
+                }
+            }
+            if !page.cut || states.len() > PAGE {
+                return Ok(states);
+            }
+        }
+    }
+
+    /// Sets the gauges of sources that need attention.
+    pub(in crate::services) fn measure_sources(&self) -> Result<(), ApiError> {
+        let (sources, now) = (self.0.groups.get(GroupId::Directory)?.read(|state| state.sources())?, self.0.gate.now());
+        let set = |state: &str, applies: &dyn Fn(&&SourceState) -> bool| {
+            self.0.metrics.sources.with_label_values(&[state]).set(sources.iter().filter(applies).count() as i64);
+        };
+        set("stale", &|source| source.is_stale(now));
+        set("held", &|source| source.held().is_some());
+        set("large-change", &|source| source.changed_much(now));
+        Ok(())
+    }
+}
+
+fn run(import: ImportId, stamp: &Stamp, result: &str, change: ImportChange) -> message::ImportRun {
+    message::ImportRun {
+        import_id: import.to_string(),
+        by: stamp.by.to_string(),
+        at: stamp.at.rfc3339(),
+        result: result.into(),
+        change: Some(change.into()),
+    }
+}
+
+fn info(state: SourceState, entries: u64, now: UnixMillis) -> message::SourceInfo {
+    let last = state.last.as_ref().map(|last| {
+        let result = match (last.undoes, last.ended) {
+            (None, Some(_)) => "imported",
+            (None, None) => "incomplete",
+            (Some(_), Some(_)) => "undone",
+            (Some(_), None) => "undo-incomplete",
+        };
+        run(last.import, &last.begun, result, last.change)
+    });
+    let approved = state.plan.as_ref().filter(|plan| plan.approved.is_some() && !plan.begun);
+    let pending = state.held().map(|plan| (plan, "held")).or(approved.map(|plan| (plan, "approved")));
+    message::SourceInfo {
+        source: state.source.to_string(),
+        entries,
+        more_entries: entries >= COUNT_MAX,
+        age_seconds: state.fresh.map(|fresh| now.since(fresh) / 1000),
+        stale: state.is_stale(now),
+        max_age_hours: state.max_age(),
+        limit_percent: state.limit().map(u32::from),
+        last,
+        pending: pending.map(|(plan, result)| run(plan.import, &plan.requested, result, plan.change)),
+        urls: state.urls,
+        refresh_error: state.refresh_error.unwrap_or_default(),
+        validators: state
+            .validators
+            .into_iter()
+            .map(|it| message::SourceValidator { etag: it.etag, last_modified: it.last_modified })
+            .collect(),
+    }
+}

@@ -1,0 +1,152 @@
+//! The preview of an import: the same stream of entries, compared and counted but not written.
+
+use std::collections::BTreeSet;
+use std::pin::Pin;
+
+use futures_util::{Stream, StreamExt};
+use model::audit::beside::Beside;
+use model::audit::event::{EventPayload, Term, Verdict};
+use model::command::source::{ImportStep, held};
+use model::error::Invalid;
+use model::ids::{RecordId, check_code};
+use model::source::{FIELDS_MAX, LARGE_PERCENT};
+use proto::v1::preview_request::Step;
+use proto::v1::{self as message, PreviewResponse};
+use tonic::{Request, Response, Status, Streaming};
+
+use super::compare::{COUNT_MAX, Tally};
+use crate::audit::{Released, Unreleased};
+use crate::error::ApiError;
+use crate::gate::Admitted;
+use crate::services::asked::Asked;
+use crate::services::imports::{Begin, Brings, Entry, LEVEL, Running};
+use crate::services::{Api, Call, until_idle};
+
+pub type Answers = Pin<Box<dyn Stream<Item = Result<Released<PreviewResponse>, Status>> + Send>>;
+
+/// A preview that has begun.
+struct Preview {
+    running: Running,
+    tally: Tally,
+    /// Stored records only, so it is no larger than the source.
+    named: BTreeSet<RecordId>,
+}
+
+impl Api {
+    pub(super) async fn preview(
+        &self,
+        call: Call,
+        brings: Brings,
+        request: Request<Streaming<message::PreviewRequest>>,
+    ) -> Result<Response<Answers>, Status> {
+        let (admitted, open) = self.admit_stream(call, &request).await?;
+        let (api, mut requests) = (self.clone(), until_idle(request.into_inner()));
+        Ok(Response::new(Box::pin(async_stream::try_stream! {
+            let (_open, mut preview) = (open, None);
+            while let Some(request) = requests.next().await {
+                yield api.serve_preview_step(call, brings, &admitted, &mut preview, request?).await?;
+            }
+        })))
+    }
+
+    async fn serve_preview_step(
+        &self,
+        call: Call,
+        brings: Brings,
+        admitted: &Admitted,
+        preview: &mut Option<Preview>,
+        request: message::PreviewRequest,
+    ) -> Result<Released<PreviewResponse>, ApiError> {
+        let _permit = self.0.admission.turn(admitted).await;
+        let admitted = self.for_step(admitted, request.terms(), preview.as_ref().map(|it| &it.running));
+        let step = async |admitted: &Admitted, request: message::PreviewRequest| {
+            let mut payload = admitted.payload();
+            let answer = self.preview_step((call, brings), admitted, preview, request.step, &mut payload).await?;
+            let mut header = admitted.event(call.kind);
+            header.verdict = Verdict::Unchanged.number();
+            self.release(admitted, Unreleased::new(answer, None, header, payload)).await
+        };
+        self.run(call, admitted, request, step).await
+    }
+
+    async fn preview_step(
+        &self,
+        (call, brings): (Call, Brings),
+        admitted: &Admitted,
+        state: &mut Option<Preview>,
+        step: Option<Step>,
+        payload: &mut EventPayload,
+    ) -> Result<PreviewResponse, ApiError> {
+        let (mut preview, batch) = match (state.take(), step, brings) {
+            (None, Some(Step::Begin(message::ImportBegin { source, import_id })), _) => {
+                let running = Begin { source, import_id, brings }.running(call)?;
+                self.may_enter(admitted, LEVEL)?;
+                self.current(admitted).await?;
+                self.check_source_owner(admitted, &running.source)?;
+                let is_new = self.source_size(&running.source, 1).await? == 0;
+                *state = Some(Preview { running, tally: Tally::default(), named: BTreeSet::new() });
+                return Ok(PreviewResponse { is_new, ..PreviewResponse::default() });
+            }
+            (Some(preview), Some(Step::Lookouts(batch)), Brings::Lookouts) => {
+                (preview, (batch.entries.into_iter().map(Entry::from).collect(), batch.kept))
+            }
+            (Some(preview), Some(Step::Documents(batch)), Brings::Documents { .. }) => {
+                (preview, (batch.entries.into_iter().map(Entry::from).collect(), batch.kept))
+            }
+            (Some(preview), Some(Step::Finish(finish)), _) => {
+                return self.finish_preview(admitted, preview, finish, payload).await;
+            }
+            _ => {
+                return Err(Invalid::new(
+                    "step",
+                    "expected begin, then batches of this call's kind, then finish".into(),
+                )
+                .into());
+            }
+        };
+        let compared = self.compare_batch(admitted, &preview.running.source, batch, &mut preview.tally).await?;
+        preview.named.extend(compared.known);
+        *state = Some(preview);
+        Ok(PreviewResponse { rejected: compared.rejected, ..PreviewResponse::default() })
+    }
+
+    async fn finish_preview(
+        &self,
+        admitted: &Admitted,
+        Preview { running, mut tally, named }: Preview,
+        message::PreviewFinish { removes, dry_run, default_limit, fields }: message::PreviewFinish,
+        payload: &mut EventPayload,
+    ) -> Result<PreviewResponse, ApiError> {
+        if fields.len() > FIELDS_MAX {
+            return Err(Invalid::new("fields", format!("at most {FIELDS_MAX} are allowed")).into());
+        }
+        fields.iter().try_for_each(|field| check_code("fields", field))?;
+        let source = &running.source;
+        tally.change.before = match removes {
+            true => self.count_removals(admitted, source, |id, _| named.contains(&id), &mut tally).await?,
+            false => self.source_size(source, COUNT_MAX).await?,
+        };
+        let change = tally.change;
+        if !dry_run {
+            self.track(admitted, &running, ImportStep::Plan { change, fields: fields.clone(), default_limit }).await?;
+        }
+        let mut state = self.source_state(admitted, source).await?;
+        state.limit_percent = state.limit_percent.or((dry_run && default_limit).then_some(LARGE_PERCENT));
+        let (ids, examples) = tally.examples.into_iter().unzip();
+        payload.beside = Beside::of(ids, Vec::new());
+        payload.terms.push(Term { field: "change".into(), value: change.to_string() });
+        Ok(PreviewResponse {
+            change: Some(change.into()),
+            held: if state.holds(running.import, &change) { held(&state, &change).text } else { String::new() },
+            approved: state.is_approved(running.import, &change),
+            missing_fields: state
+                .fields
+                .into_iter()
+                .filter(|field| !fields.is_empty() && !fields.contains(field))
+                .collect(),
+            reports_kept: tally.reports_kept,
+            examples,
+            ..PreviewResponse::default()
+        })
+    }
+}

@@ -5,6 +5,7 @@
 //! without it.
 
 mod accept;
+pub mod download;
 mod files;
 mod names;
 mod open;

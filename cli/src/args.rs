@@ -57,6 +57,10 @@ pub enum Command {
     Playground(playground::Args),
     /// Bring in a source list: create, update and remove what differs.
     Import(import::Args),
+    /// List, refresh and limit sources; approve and undo their imports.
+    Source(crate::commands::source::Args),
+    /// Screen a file of travellers against lists, without a cluster.
+    Vet(Box<crate::commands::vet::Args>),
     /// Ask whether anybody looks for a traveller, document, vehicle, vessel or aircraft.
     Screen(screen::Args),
     /// Work at a lane: ask about all who stand there at once, and record what you decided.

@@ -125,6 +125,20 @@ pub fn json<T: Serialize>(value: &T) -> Result<String, CliError> {
     serde_json::to_string(value).map_err(|error| CliError::Failed(format!("answer does not encode: {error}")))
 }
 
+/// Asks before a risky change, if somebody is at a terminal. An error if the answer is not yes.
+pub(crate) fn confirm(question: &str) -> Result<(), CliError> {
+    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return Ok(());
+    }
+    let _ = write!(io::stderr(), "{} [y/N] ", printable(question));
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer).map_err(|error| CliError::io("stdin", error))?;
+    match answer.trim().to_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(CliError::Failed("cancelled; nothing was changed".into())),
+    }
+}
+
 /// A remark for whoever watches, on stderr. That nobody may be there to read it is no error.
 pub fn note(text: impl std::fmt::Display) {
     let _ = writeln!(io::stderr().lock(), "{}", printable(&text.to_string()));

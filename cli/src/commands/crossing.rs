@@ -7,7 +7,7 @@ use model::limits::PAGE_MAX;
 use super::load;
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::import::open_crossings;
+use crate::import::open_crossings_with;
 use crate::view::crossing::Page;
 
 /// Rows of one page that are read without scrolling.
@@ -78,7 +78,7 @@ JSON: {"crossings":[{"id","encounter","at","port","lane","direction","mode","off
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::List(args) => list(globals, *args).await,
-        Command::Load(args) => load::run(globals, args, open_crossings).await,
+        Command::Load(args) => load::run_with(globals, args, open_crossings_with).await,
     }
 }
 

@@ -9,13 +9,13 @@ use model::access::function::Function;
 use model::time::Clock;
 use model::travel_document::source_of;
 
-use crate::commands::import::{Manner, blocking, bring_in, import_id};
+use crate::commands::import::{Guards, Job, Manner, Report};
 use crate::commands::lookout_change::Once;
 use crate::commands::lookout_read::{History, show_versions};
 use crate::commands::zone;
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::import::open_documents;
+use crate::import::{ReadOptions, open_documents_with};
 use crate::system::SystemClock;
 use crate::view::document::{Checked, Found, Record};
 use crate::view::record::{Change, Versions};
@@ -204,8 +204,12 @@ pub struct Import {
     /// Remove what the feed no longer names even though rows of it were rejected; what they name by reference stays.
     #[arg(long)]
     pub remove_missing: bool,
-    /// The file, .csv or .ndjson.
+    /// The feed: a table (CSV or xlsx) or JSON lines.
     pub path: PathBuf,
+    #[command(flatten)]
+    pub guards: Guards,
+    #[command(flatten)]
+    pub options: ReadOptions,
 }
 
 const IMPORT_HELP: &str = r#"Examples:
@@ -227,7 +231,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::History(args) => history(globals, args).await,
         Command::Note(args) => super::subject_notes::make(globals, args).await,
         Command::Check(args) => check(globals, args).await,
-        Command::Import(args) => import(globals, args).await,
+        Command::Import(args) => import(globals, args).await?.show(globals.output),
     }
 }
 
@@ -312,18 +316,14 @@ async fn check(globals: &Globals, args: Check) -> Result<(), CliError> {
     globals.output.show(&checked, Checked::to_text)
 }
 
-async fn import(globals: &Globals, args: Import) -> Result<(), CliError> {
-    let started = Instant::now();
-    let Import { source, partial, remove_missing, path } = args;
+pub(crate) async fn import(globals: &Globals, args: Import) -> Result<Report, CliError> {
+    let Import { source, partial, remove_missing, path, guards, options } = args;
     source_of(&source)?;
-    let client = globals.client_for(Function::DocumentFeed)?;
-    let reader = blocking(move || open_documents(&path)).await?;
-    let digest = reader.digest();
-    let session = match partial {
-        // A whole feed of the same content is another one: it removes.
-        true => client.feed_document_changes(&source, &import_id(&format!("changes of {source}"), &digest)).await?,
-        false => client.feed_documents(&source, &import_id(&source, &digest)).await?,
+    let manner = Manner { what: "document import", source, remove_missing, partial, started: Instant::now() };
+    let job = Job { client: globals.client_for(Function::DocumentFeed)?, manner, guards, options };
+    let begin = async |id: &str| match partial {
+        true => job.client.feed_document_changes(&job.manner.source, id).await,
+        false => job.client.feed_documents(&job.manner.source, id).await,
     };
-    let manner = Manner { what: "document import", source, remove_missing, partial, started };
-    bring_in(globals, reader, session, manner).await
+    job.run(move |options| open_documents_with(&path, options), begin).await
 }

@@ -7,10 +7,10 @@ use client::v1;
 use model::access::function::Function;
 use model::ids::check_code;
 
-use super::import::{Manner, blocking, bring_in, import_id};
+use super::import::{Checks, Manner, blocking, import_id, unguarded};
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::import::{Content, ImportError, Reader};
+use crate::import::{Content, ImportError, ReadOptions, Reader};
 
 /// Flags of both.
 #[derive(Debug, clap::Args)]
@@ -19,8 +19,12 @@ pub struct Args {
     /// Name of the system that they come from; references are its own.
     #[arg(long, value_name = "NAME")]
     pub source: String,
-    /// A file that ends in .csv or .ndjson.
+    /// A table (CSV or xlsx) or JSON lines.
     pub path: PathBuf,
+    #[command(flatten)]
+    pub checks: Checks,
+    #[command(flatten)]
+    pub options: ReadOptions,
 }
 
 const HELP: &str = r#"Examples:
@@ -37,14 +41,23 @@ JSON: as of `portcullis import`."#;
 /// Loads what a reader makes of the file.
 pub async fn run<C: Content<Sent = v1::LoadEntry>>(
     globals: &Globals,
-    Args { source, path }: Args,
+    args: Args,
     open: fn(&Path) -> Result<Reader<C>, ImportError>,
+) -> Result<(), CliError> {
+    run_with(globals, args, move |path, _| open(path)).await
+}
+
+/// The same with a reader that takes the table flags.
+pub async fn run_with<C: Content<Sent = v1::LoadEntry>>(
+    globals: &Globals,
+    Args { source, path, checks, options }: Args,
+    open: impl FnOnce(&Path, &ReadOptions) -> Result<Reader<C>, ImportError> + Send + 'static,
 ) -> Result<(), CliError> {
     let started = Instant::now();
     check_code("--source", &source)?;
     let client = globals.client_for(Function::ListImport)?;
-    let reader = blocking(move || open(&path)).await?;
+    let reader = blocking(move || open(&path, &options)).await?;
     let session = client.begin_load(&source, &import_id(&source, &reader.digest())).await?;
-    bring_in(globals, reader, session, Manner { what: "load", source, remove_missing: false, partial: true, started })
-        .await
+    let manner = Manner { what: "load", source, remove_missing: false, partial: true, started };
+    unguarded(globals, reader, session, &manner, checks).await
 }

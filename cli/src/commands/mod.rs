@@ -55,6 +55,7 @@ pub mod screen;
 pub mod sign_on;
 pub mod signing_key;
 pub mod slots;
+pub mod source;
 pub mod subject;
 pub mod subject_change;
 pub mod subject_fields;
@@ -63,6 +64,7 @@ pub mod subject_read;
 pub mod table;
 pub mod table_file;
 pub mod upgrade;
+pub mod vet;
 pub mod watch;
 pub mod witness;
 pub mod zone;
@@ -78,6 +80,8 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
     match cli.command {
         Command::Playground(args) => playground::run(&globals, args).await,
         Command::Import(args) => import::run(&globals, args).await,
+        Command::Source(args) => source::run(&globals, args).await,
+        Command::Vet(args) => vet::run(&globals, *args).await,
         Command::Screen(args) => screen::run(&globals, args).await,
         Command::Primary(command) => primary::run(&globals, command).await,
         Command::Lane(args) => lane::run(&globals, args).await,

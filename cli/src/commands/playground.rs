@@ -94,7 +94,7 @@ struct Added {
 /// Starts a playground, or asks one that runs.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     match args.command {
-        None => start(globals, args).await,
+        None => start(globals, args, None).await,
         Some(command) => ask(globals, command).await,
     }
 }
@@ -125,7 +125,35 @@ async fn ask(globals: &Globals, command: Command) -> Result<(), CliError> {
     }
 }
 
-async fn start(globals: &Globals, args: Args) -> Result<(), CliError> {
+/// Runs a one-node cluster in a directory for as long as a job takes, which is given the path of its context.
+pub(crate) async fn with_node(
+    globals: &Globals,
+    dir: &Path,
+    job: impl AsyncFnOnce(PathBuf) -> Result<(), CliError>,
+) -> Result<(), CliError> {
+    let args = Args {
+        command: None,
+        nodes: Some(1),
+        records_groups: Some(1),
+        data_dir: Some(dir.to_path_buf()),
+        ready_file: None,
+        plain_text: false,
+        backups: false,
+        rate_factor: None,
+        restart: false,
+        ready_within: 120,
+    };
+    let (owner, mut ready) = mpsc::channel(1);
+    let mut node = std::pin::pin!(start(globals, args, Some(owner)));
+    let result = tokio::select! {
+        ended = &mut node => return ended.and(Err(CliError::Failed("interrupted".into()))),
+        Some(result) = async { Some(job(ready.recv().await?).await) } => result,
+    };
+    drop(ready);
+    result.and(node.await)
+}
+
+async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf>>) -> Result<(), CliError> {
     let Args { nodes, records_groups, data_dir, ready_file, plain_text, rate_factor, backups, .. } = args;
     let Args { restart, ready_within, .. } = args;
     let program = node::program()?;
@@ -185,7 +213,7 @@ async fn start(globals: &Globals, args: Args) -> Result<(), CliError> {
     layout.write_contexts(&dir, &authority, &control)?;
     let witnesses = layout.witnesses(&dir, &entropy)?;
     let ready_file = ready_file.map(|path| absolute(&path)).transpose()?;
-    let result = supervisor::run(
+    let result = supervisor::run_for(
         Settings {
             dir,
             layout,
@@ -200,6 +228,7 @@ async fn start(globals: &Globals, args: Args) -> Result<(), CliError> {
             witnesses,
         },
         requests,
+        owner,
     )
     .await;
     let _ = std::fs::remove_file(&control);

@@ -130,12 +130,30 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 async fn load(globals: &Globals, dir: &Path) -> Result<(), CliError> {
     let aside = Globals { output: Output::aside(), ..globals.clone() };
     let (source, path) = (Some(SOURCE.to_string()), dir.join(LOOKOUTS));
-    import::run(&aside, import::Args { format: Format::Ndjson, source, remove_missing: false, path }).await?;
+    import::run(
+        &aside,
+        import::Args {
+            format: Format::Ndjson,
+            source,
+            remove_missing: false,
+            path,
+            guards: import::Guards::unattended(),
+            options: Default::default(),
+        },
+    )
+    .await?;
     load_documents(&aside, dir.join(DOCUMENTS)).await
 }
 
 async fn load_documents(globals: &Globals, path: PathBuf) -> Result<(), CliError> {
-    let feed = document::Import { source: SOURCE.to_string(), partial: false, remove_missing: false, path };
+    let feed = document::Import {
+        source: SOURCE.to_string(),
+        partial: false,
+        remove_missing: false,
+        path,
+        guards: import::Guards::unattended(),
+        options: Default::default(),
+    };
     document::run(globals, document::Command::Import(feed)).await
 }
 

@@ -3,7 +3,7 @@
 use crate::commands::{load, lookout_read, subject_change, subject_notes, subject_read};
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::import::open_subjects;
+use crate::import::open_subjects_with;
 
 /// The commands about subject records.
 #[derive(Debug, clap::Subcommand)]
@@ -41,7 +41,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Create(args) => subject_change::create(globals, *args).await,
         Command::Update(args) => subject_change::update(globals, *args).await,
         Command::Remove(args) => subject_change::remove(globals, args).await,
-        Command::Load(args) => load::run(globals, args, open_subjects).await,
+        Command::Load(args) => load::run_with(globals, args, open_subjects_with).await,
         Command::Show(args) => subject_read::show(globals, args).await,
         Command::List(args) => subject_read::list(globals, args).await,
         Command::History(args) => subject_read::history(globals, args).await,

@@ -25,6 +25,14 @@ pub enum Piece<E = v1::ImportEntry> {
 /// Reads the list to its end and hands it over in batches; returns how many entries it had. The row of an entry is the one
 /// that a rejection by the cluster is to name.
 pub fn read<C: Content>(mut reader: Reader<C>, pieces: &mpsc::Sender<Piece<C::Sent>>) -> Result<u64, ImportError> {
+    read_from(&mut reader, pieces)
+}
+
+/// The same, leaving the reader to the caller for its findings.
+pub fn read_from<C: Content>(
+    reader: &mut Reader<C>,
+    pieces: &mpsc::Sender<Piece<C::Sent>>,
+) -> Result<u64, ImportError> {
     let (mut entries, mut bytes) = (Vec::with_capacity(IMPORT_BATCH_MAX), 0);
     // When nobody receives any more, the import has failed already and says why.
     let send = |piece: Piece<C::Sent>| pieces.blocking_send(piece).is_ok();
@@ -51,7 +59,8 @@ pub fn read<C: Content>(mut reader: Reader<C>, pieces: &mpsc::Sender<Piece<C::Se
                 return Ok(reader.entries_read());
             }
         }
-        let entry = C::sent(row, entry);
+        let mut entry = C::sent(row, entry);
+        C::clear_defaults(&mut entry, &|column| reader.was_given(column));
         let size = entry_bytes(&entry);
         if size > COMMAND_BYTES_MAX * 3 / 4 {
             let rejection = Rejection {

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use client::ErrorKind;
+use futures_util::future::OptionFuture;
 use model::error::RefusalCode;
 use model::level::Level;
 use model::time::Clock;
@@ -93,7 +94,16 @@ impl Signals {
 }
 
 /// Runs a playground until a signal ends it.
-pub async fn run(settings: Settings, mut requests: mpsc::Receiver<Asked>) -> Result<(), CliError> {
+pub async fn run(settings: Settings, requests: mpsc::Receiver<Asked>) -> Result<(), CliError> {
+    run_for(settings, requests, None).await
+}
+
+/// The same for a command that uses it: `owner` is sent the context's path, and ends the playground by closing.
+pub(crate) async fn run_for(
+    settings: Settings,
+    mut requests: mpsc::Receiver<Asked>,
+    owner: Option<mpsc::Sender<PathBuf>>,
+) -> Result<(), CliError> {
     let mut signals = Signals::new()?;
     let (exited, mut exits) = mpsc::unbounded_channel();
     let (restarts, mut due) = mpsc::unbounded_channel();
@@ -118,6 +128,7 @@ pub async fn run(settings: Settings, mut requests: mpsc::Receiver<Asked>) -> Res
     while result.is_ok() {
         result = tokio::select! {
             () = signals.any() => break,
+            Some(()) = OptionFuture::from(owner.as_ref().map(mpsc::Sender::closed)) => break,
             Some(exit) = exits.recv() => playground.ended(exit),
             Some(id) = due.recv() => { playground.restart_by_itself(id); Ok(()) }
             Some((request, reply)) = requests.recv() => {
@@ -125,7 +136,7 @@ pub async fn run(settings: Settings, mut requests: mpsc::Receiver<Asked>) -> Res
                 Ok(())
             }
             Some(waiting) = waiting.recv() => { playground.meet(waiting); Ok(()) }
-            _ = probe.tick(), if !playground.serves => playground.check(started).await,
+            _ = probe.tick(), if !playground.serves => playground.check(started, owner.as_ref()).await,
         };
     }
     playground.remove_ready_file();
@@ -276,7 +287,7 @@ impl Supervisor {
     }
 
     /// Whether every node that runs serves now; a node that was added waits to be taken in and is not waited for.
-    async fn check(&mut self, started: Instant) -> Result<(), CliError> {
+    async fn check(&mut self, started: Instant, owner: Option<&mpsc::Sender<PathBuf>>) -> Result<(), CliError> {
         let nodes = self.settings.layout.nodes.iter().filter(|node| self.running.contains_key(&node.id));
         let nodes: Vec<NodeLayout> = nodes.filter(|node| !node.joined).cloned().collect();
         let probes = nodes.iter().map(|node| is_ready(&node.http));
@@ -287,6 +298,10 @@ impl Supervisor {
             }
             self.serves = true;
             self.write_ready_file();
+            if let Some(owner) = owner {
+                drop(owner.try_send(self.settings.dir.context()));
+                return Ok(());
+            }
             // The nodes serve, whether or not anybody reads that they do.
             if let Err(error) = self.settings.output.show(&self.ready(), Ready::to_text) {
                 note(format!("the playground serves, which could not be said: {error}"));

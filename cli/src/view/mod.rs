@@ -24,6 +24,7 @@ pub mod query;
 pub mod record;
 pub mod replay;
 pub mod slots;
+pub mod source;
 pub mod subject;
 pub mod table;
 pub mod upgrade;
@@ -99,6 +100,21 @@ fn page_text<T>(rows: &[T], write: impl Fn(&T, &mut String), next_page_token: Op
         None => {}
     }
     text
+}
+
+/// Rows in columns that are aligned by display width, each line with its end. The header may be empty.
+pub(crate) fn columns(header: &[&str], rows: impl IntoIterator<Item = Vec<String>>) -> String {
+    let mut table = comfy_table::Table::new();
+    table.load_preset(comfy_table::presets::NOTHING);
+    if !header.is_empty() {
+        table.set_header(header);
+    }
+    // A line break in a user's text must not pass for another row.
+    table.add_rows(rows.into_iter().map(|row| row.into_iter().map(|cell| cell.replace('\n', " "))));
+    for column in table.column_iter_mut() {
+        column.set_padding((0, 2));
+    }
+    table.lines().map(|line| format!("{}\n", line.trim_end())).collect()
 }
 
 /// Indents and marks the further lines of a user's text, so that none can pass for a field of its own.

@@ -3,7 +3,7 @@
 pub mod doctor;
 #[cfg(test)]
 mod doctor_test;
-mod samples;
+pub(crate) mod samples;
 pub mod top;
 
 use std::time::Duration;

@@ -1,0 +1,233 @@
+//! The steps of an import: preview, warnings, confirmation, the import itself, and its report.
+
+use client::{Client, ClientError, ErrorKind, ImportSession, Previewable, v1};
+use model::error::RefusalCode;
+
+use super::pass::Pass;
+use super::summary::{Change, Summary};
+use super::{Checks, Guards, Manner, blocking, import_id};
+use crate::context::Globals;
+use crate::error::CliError;
+use crate::import::{Content, Format, ImportError, ReadOptions, Reader};
+use crate::output::{Output, confirm, note};
+
+/// A preview whose node fails starts over so often.
+const PREVIEW_ATTEMPTS: u32 = 3;
+
+/// An import of a list or a feed.
+pub struct Job {
+    pub client: Client,
+    pub manner: Manner,
+    pub guards: Guards,
+    pub options: ReadOptions,
+}
+
+/// An import or dry run that has ended.
+pub struct Report {
+    pub summary: Summary,
+    /// Whether the source now holds what the file says.
+    pub is_complete: bool,
+    pub failure: Option<CliError>,
+}
+
+impl Report {
+    /// Prints the summary, and then fails if the import did.
+    pub fn show(self, output: Output) -> Result<(), CliError> {
+        output.show(&self.summary, Summary::to_text)?;
+        self.failure.map_or(Ok(()), Err)
+    }
+}
+
+impl Job {
+    /// Previews the file and, unless that is all or the change is held, imports it.
+    pub async fn run<C: Content<Sent: Previewable>>(
+        &self,
+        open: impl Fn(&ReadOptions) -> Result<Reader<C>, ImportError> + Clone + Send + 'static,
+        begin: impl AsyncFnOnce(&str) -> Result<ImportSession<C::Sent>, ClientError>,
+    ) -> Result<Report, CliError> {
+        let open = || {
+            let (open, options) = (open.clone(), self.options.clone());
+            blocking(move || open(&options))
+        };
+        let first = open().await?;
+        let (digest, findings) = (first.digest(), first.findings());
+        let mut finish = v1::PreviewFinish {
+            removes: false,
+            dry_run: self.guards.dry_run,
+            // Sources in these formats may be fed by scripts that expect no approval.
+            default_limit: !matches!(first.format(), Format::OfacSdn | Format::UnXml | Format::Csv | Format::Ndjson),
+            fields: findings.fields,
+        };
+        findings.columns.iter().for_each(note);
+        let mut unread = Some(first);
+        let mut reader = async || match unread.take() {
+            Some(reader) => Ok(reader),
+            None => Some(open().await?).filter(|reader| reader.digest() == digest).ok_or_else(|| {
+                CliError::Failed(
+                    "the file changed after its preview; nothing was imported, run the command again".into(),
+                )
+            }),
+        };
+        let id = self.id(&digest);
+        let mut attempt = 1;
+        let (pass, preview) = loop {
+            match self.preview(&id, &mut reader, &mut finish).await {
+                Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable && attempt < PREVIEW_ATTEMPTS => {
+                    attempt += 1
+                }
+                previewed => break previewed?,
+            }
+        };
+        let change = Change::of(&preview);
+        let warnings = self.warnings(&preview, change.as_ref(), &finish.fields, C::Sent::OF_A_FEED);
+        warnings.iter().for_each(|warning| note(format!("WARNING {warning}")));
+        change
+            .iter()
+            .filter(|change| change.counts.is_large() || self.guards.dry_run)
+            .for_each(|change| note(change.examples_text()));
+
+        let mut report = match pass {
+            Some(mut pass) if self.guards.dry_run => {
+                let (counts, summary) = (preview.change.unwrap_or_default(), &mut pass.summary);
+                (summary.created, summary.updated, summary.unchanged, summary.removed) =
+                    (counts.created, counts.updated, counts.unchanged, counts.removed);
+                note(if preview.held.is_empty() {
+                    "dry run: nothing is changed"
+                } else {
+                    "dry run: nothing is changed; the import would be held for approval"
+                });
+                report(pass, &self.manner, self.guards.checks)?
+            }
+            _ if !preview.held.is_empty() => return Err(held(preview.held)),
+            pass => {
+                if change.as_ref().is_some_and(|change| change.large) && !self.guards.yes && !preview.approved {
+                    let notes =
+                        pass.iter().flat_map(|pass| &pass.summary.notes).map(|text| format!("WARNING {text}\n"));
+                    confirm(&format!("{}Apply this change?", notes.collect::<String>()))?;
+                }
+                apply(reader().await?, begin(&id).await?, &self.manner, self.guards.checks).await?
+            }
+        };
+        report.summary.notes.extend(warnings);
+        report.summary.change = change;
+        Ok(report)
+    }
+
+    /// The same file is another import when it is partial.
+    fn id(&self, digest: &[u8; 32]) -> String {
+        let Manner { source, partial, .. } = &self.manner;
+        import_id(&format!("{}{source}", if *partial { "changes of " } else { "" }), digest)
+    }
+
+    /// A dry run always has a pass.
+    async fn preview<C: Content<Sent: Previewable>>(
+        &self,
+        id: &str,
+        reader: &mut impl AsyncFnMut() -> Result<Reader<C>, CliError>,
+        finish: &mut v1::PreviewFinish,
+    ) -> Result<(Option<Pass>, v1::PreviewResponse), CliError> {
+        let Some(mut preview) = self.client.begin_preview::<C::Sent>(&self.manner.source, id).await? else {
+            if self.guards.dry_run {
+                return Err(CliError::flag("--dry-run", "the node is too old for it; upgrade the cluster"));
+            }
+            note("WARNING the node is too old to preview imports, so a large change or a lifted report goes unnoticed");
+            return Ok((None, v1::PreviewResponse::default()));
+        };
+        let pass = match preview.is_new() && !self.guards.dry_run {
+            true => None,
+            false => {
+                Some(Pass::over(reader().await?, &mut preview, "compare", (&self.manner, self.guards.checks)).await?)
+            }
+        };
+        finish.removes = !self.manner.partial && pass.as_ref().is_some_and(|pass| pass.ends(&self.manner));
+        Ok((pass, preview.finish(finish.clone()).await?))
+    }
+
+    fn warnings(
+        &self,
+        preview: &v1::PreviewResponse,
+        change: Option<&Change>,
+        fields: &[String],
+        is_feed: bool,
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !preview.missing_fields.is_empty() {
+            warnings.push(format!(
+                "columns are missing that this source had before: {}",
+                preview.missing_fields.join(", ")
+            ));
+        }
+        if is_feed && !fields.is_empty() && !fields.iter().any(|field| field == "status") {
+            warnings.push(
+                "the file has no status column: all documents count as valid, except those already reported".into(),
+            );
+        }
+        if preview.reports_kept > 0 {
+            let count = preview.reports_kept;
+            warnings.push(format!("an empty status would lift {count} lost, stolen or revoked reports; they are kept. Write `valid` to lift one"));
+        }
+        if let Some(Change { counts, .. }) = change.filter(|change| change.large) {
+            let source = format!("{}{}", if is_feed { "documents:" } else { "" }, self.manner.source);
+            let hint = match (counts.removed + counts.replaced, is_feed && counts.removed > 0) {
+                (0, _) => "",
+                (_, true) => " If the file lists only changes, use --partial.",
+                (_, false) => " If this is another list, give it its own --source.",
+            };
+            warnings.push(format!(
+                "large change to `{source}`: {counts}.{hint} `portcullis source undo {source}` reverts an import"
+            ));
+        }
+        warnings
+    }
+}
+
+fn held(text: String) -> CliError {
+    let code = RefusalCode::ImportHeld.code().to_string();
+    ClientError { kind: ErrorKind::Refused, code, field: None, text, outcome_unknown: false, request_id: None }.into()
+}
+
+/// Imports without a preview, and prints the summary.
+pub async fn unguarded<C: Content>(
+    globals: &Globals,
+    reader: Reader<C>,
+    session: ImportSession<C::Sent>,
+    manner: &Manner,
+    checks: Checks,
+) -> Result<(), CliError> {
+    reader.findings().columns.iter().for_each(note);
+    apply(reader, session, manner, checks).await?.show(globals.output)
+}
+
+async fn apply<C: Content>(
+    reader: Reader<C>,
+    mut session: ImportSession<C::Sent>,
+    manner: &Manner,
+    checks: Checks,
+) -> Result<Report, CliError> {
+    let mut pass = Pass::over(reader, &mut session, manner.what, (manner, checks)).await?;
+    pass.messages.drain(..).for_each(note);
+    if pass.ends(manner) {
+        pass.summary.removed = session.finish().await?.removed;
+    }
+    if session.repeated() {
+        note("part had to be sent again: more may be created, updated or removed than is counted");
+    }
+    report(pass, manner, checks)
+}
+
+fn report(mut pass: Pass, manner: &Manner, checks: Checks) -> Result<Report, CliError> {
+    pass.messages.drain(..).for_each(note);
+    if let Some(error) = pass.error {
+        let Summary { created, updated, unchanged, rejected, .. } = pass.summary;
+        note(format!(
+            "{created} created, {updated} updated, {unchanged} unchanged, {rejected} rejected; nothing was removed"
+        ));
+        return Err(error.into());
+    }
+    let (is_complete, failure) = (pass.ends(manner), pass.failure(checks));
+    if !is_complete && failure.is_none() {
+        note("nothing was removed, since rows were rejected; fix them, or add --remove-missing");
+    }
+    pass.summary.seconds = (manner.started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
+    Ok(Report { summary: pass.summary, is_complete, failure })
+}

@@ -70,7 +70,7 @@ def pods():
 def on_machines():
     for name in ("node-1", "node-2", "node-3", "watch"):
         run("machine", name)
-    follow(lines("Prepare", "Three machines", "Found the cluster", "Three machines: finish"))
+    follow(lines("Prepare", "Three machines", "Bootstrap", "Three machines: finish"))
     # These appear with the first write or denial since a node's start, and the guide has neither.
     unused = ("portcullis_index_records{", "portcullis_group_outbox_delivered_total", "portcullis_denied_total")
     answered = eventually(lambda: live.all_answer("watch:9090", live.OF_AN_OUTAGE + live.UNPROVOKED + unused))
@@ -78,7 +78,7 @@ def on_machines():
 
 
 def in_pods():
-    follow(lines("Prepare", "Kubernetes", "Found the cluster", "Kubernetes: finish"))
+    follow(lines("Prepare", "Kubernetes", "Bootstrap", "Kubernetes: finish"))
     return "the guide's lines found a cluster of the manifests' own commands and volumes, restart it and verify a backup; probes answer"
 
 

@@ -25,7 +25,8 @@ UNPROVOKED = (
     "portcullis_reseal_failed_total",
 )
 SELECTOR = re.compile(r"\b(?:(?:job:)?portcullis_[\w:]+|ALERTS|up)\b(?:\{.*?\})?", re.S)
-REFERENCE, GUIDE = ROOT / "docs/metrics.md", ROOT / "docs/operator-guide.md"
+REFERENCE = ROOT / "docs/metrics.md"
+GUIDES = [ROOT / "docs" / page for page in ("operator-guide.md", "errors.md", "witnesses.md")]
 
 
 def get(url):
@@ -65,7 +66,7 @@ def reference_faults(texts):
     table = {name: re.findall(r"\w+", labels) for name, labels in rows}
     yield from (f"the node has no {name}" for name in UNPROVOKED if name not in table)
     # A misspelt value, or one among several, finds nothing and is not missed.
-    known = set(re.findall(r'[`"]([\w.-]+)[`"]', REFERENCE.read_text() + GUIDE.read_text() + "".join(texts)))
+    known = set(re.findall(r'[`"]([\w.-]+)[`"]', "".join(page.read_text() for page in (REFERENCE, *GUIDES)) + "".join(texts)))
     for query in [*panel_queries(), *(rule["expr"] for rule in all_rules())]:
         for selector in SELECTOR.findall(query):
             if (name := re.sub(r"_(bucket|count)$", "", selector.partition("{")[0])).startswith("portcullis_"):

@@ -1,4 +1,4 @@
-//! What the page for a sceptical inspector says: its script and its commands, as they stand in `docs/audit.md`.
+//! Runs the commands of `docs/audit.md` with the script of `docs/audit-script.md`.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -85,7 +85,8 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     // Nothing of ours runs while the inspector looks.
     playground.stop();
 
-    let page = std::fs::read_to_string(workspace_root().join("docs/audit.md")).unwrap();
+    let pages = ["docs/audit.md", "docs/audit-script.md"];
+    let page = pages.map(|page| std::fs::read_to_string(workspace_root().join(page)).unwrap()).concat();
     let blocks = blocks(&page);
     let scripts: Vec<&Block<'_>> = blocks.iter().filter(|block| block.info == "python").collect();
     assert_eq!(scripts.len(), 1, "the page has one script");

@@ -84,7 +84,7 @@ const STATICS: [(&str, &str); 4] = [
 const DECIDES: [&str; 3] = ["model/src/command/", "model/src/decide.rs", "raft/src/machine/"];
 
 /// Documents that say by which tests each of their rows is shown, and how many they name at least.
-const SHOWN_BY_TESTS: [(&str, usize); 2] = [("docs/features.md", 100), ("docs/security.md", 200)];
+const SHOWN_BY_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
 /// Words of a name from which on it is a test's: those of functions and fields are shorter there.
 const WORDS_OF_A_TEST: usize = 4;
 

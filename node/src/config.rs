@@ -37,89 +37,89 @@ pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
 #[derive(Debug, Clone, Parser)]
 #[command(
     name = "portcullis-node",
-    after_help = "`portcullis-node inspect --help`: what the directory of a node holds that does not run.\n\
-    `portcullis-node backup --help`, `portcullis-node restore --help`: check backups, and make a new cluster of them.\n\
-    `portcullis-node metrics`: the name and meaning of every metric.\n\n\
-    Exit codes: 0 stopped as asked, 1 failed, 2 wrong usage, 3 damaged or unusable data directory, 4 data directory of another node or cluster, or another key."
+    after_help = "`portcullis-node inspect --help`: inspect a stopped node's data directory.\n`portcullis-node backup \
+         --help`, `portcullis-node restore --help`: verify and restore backups.\n`portcullis-node metrics`: list \
+         and describe all metrics.\n\nExit codes: 0 clean shutdown, 1 failed, 2 usage error, 3 damaged or \
+         unusable data directory, 4 data directory of another node or cluster, or wrong key."
 )]
 pub struct Arguments {
-    /// This node's number, from 1; never used again after the node was removed
+    /// Node ID, starting at 1; the ID of a removed node cannot be reused
     #[arg(long)]
     pub node_id: u64,
-    /// Where clients and peers reach this node, HOST:PORT
+    /// API address advertised to clients and peers, HOST:PORT
     #[arg(long)]
     pub listen: String,
-    /// Where it takes their connections, if that is not --listen: 0.0.0.0:PORT behind a translated address, or in a pod
+    /// Address to bind, such as 0.0.0.0:PORT behind NAT or in a pod [default: --listen]
     #[arg(long, value_name = "HOST:PORT", conflicts_with = "plain_text")]
     pub bind: Option<String>,
-    /// Where /metrics, /livez and /readyz are served, HOST:PORT
+    /// Address for /metrics, /livez and /readyz, HOST:PORT
     #[arg(long)]
     pub http: String,
-    /// Directory of this node's data
+    /// Data directory
     #[arg(long)]
     pub data_dir: PathBuf,
-    /// Of a new cluster: its id, 32 hexadecimal digits
+    /// New cluster only: cluster ID, 32 hexadecimal digits
     #[arg(long, requires = "initial_members", conflicts_with = "join")]
     pub cluster_id: Option<String>,
-    /// Of a new cluster: its first members, as 1=HOST:PORT,2=HOST:PORT
+    /// New cluster only: initial members, as 1=HOST:PORT,2=HOST:PORT
     #[arg(long, requires = "cluster_id")]
     pub initial_members: Option<String>,
-    /// Of a new cluster: groups that records are spread over
+    /// New cluster only: number of Raft groups that store records
     #[arg(long, default_value_t = 1)]
     pub records_groups: u16,
-    /// Of a further node: a member of the cluster, HOST:PORT
+    /// Join an existing cluster through this member, HOST:PORT
     #[arg(long)]
     pub join: Option<String>,
-    /// File with the cluster's root key, as `portcullis root-key` makes it: in the open, or so that a key service
-    /// opens it
+    /// Root key file from `portcullis root-key`, in plaintext or encrypted by a key service
     #[arg(long)]
     pub key_file: PathBuf,
-    /// Socket of the key service's plugin on this machine, where one keeps the root key; it speaks the KMS v2 API of Kubernetes
+    /// Socket of the local KMS plugin (Kubernetes KMS v2 API), if a key service protects the root key
     #[arg(long, value_name = "SOCKET")]
     pub key_service: Option<PathBuf>,
-    /// Of a new cluster: file with what proves the founding ceremony, 64 hexadecimal digits; `portcullis founding secret` makes it
+    /// New cluster only: file with the bootstrap secret from `portcullis founding secret`, 64 hexadecimal digits
     #[arg(long, value_name = "FILE")]
     pub founding_file: Option<PathBuf>,
-    /// Region that the node stands in
+    /// Region where the node is located
     #[arg(long, default_value = "local")]
     pub region: String,
-    /// What fails together within the region, such as a building or a rack; voters are placed in as many as there are
+    /// Failure domain within the region, such as a building or rack; voters are spread across zones
     #[arg(long, default_value = "default")]
     pub zone: String,
-    /// Port of entry that the node stands at; such a node is made a voter only where too few others can be
+    /// Port of entry where the node is located; such a node votes only if too few others are available
     #[arg(long, default_value = NO_PORT)]
     pub port_code: String,
-    /// A directory for the events of primary queries that are answered without a quorum. Give it twice, on two devices, and the
-    /// node can be an island for the ports that are authorised (`portcullis island authorise`)
+    /// Directory that buffers audit events of primary queries answered without a quorum. Give two, on separate devices,
+    /// to let the node serve authorised ports offline, as an island (`portcullis island authorise`)
     #[arg(long, value_name = "DIR", conflicts_with = "plain_text")]
     pub spool_dir: Vec<PathBuf>,
-    /// An island closes when its copy is so many hours old
+    /// Stop serving offline when the replica is this many hours stale
     #[arg(long, value_name = "HOURS", default_value_t = IslandLimits::default().copy_age_max.as_secs() / 3_600)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=ISLAND_HOURS_MAX))]
     pub island_hours: u64,
-    /// An island closes when so many events wait in its spools
+    /// Stop serving offline when this many events are spooled
     #[arg(long, value_name = "N", default_value_t = IslandLimits::default().spooled_max)]
     #[arg(value_parser = clap::value_parser!(u64).range(10..=100_000_000))]
     pub spool_events: u64,
-    /// A directory of this node's own, on another device, that it writes encrypted backups into; it must be there
+    /// Existing directory for encrypted backups; use one per node, on a separate device
     #[arg(long, value_name = "DIR")]
     pub backup_dir: Option<PathBuf>,
-    /// Hours between two backups of the states; of each, only what has changed is written
+    /// Hours between incremental state backups
     #[arg(long, value_name = "HOURS", requires = "backup_dir", default_value_t = Schedule::default().states_every.as_secs() / 3_600)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=168))]
     pub backup_hours: u64,
-    /// Seconds between two backups of the logs: what a restore may lack
+    /// Seconds between log backups; a restore may lose writes from this interval
     #[arg(long, value_name = "SECONDS", requires = "backup_dir", default_value_t = Schedule::default().logs_every.as_secs())]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=600))]
     pub backup_log_seconds: u64,
-    /// Backups of the states that are kept, each with the logs after it; and all of the last N times --backup-hours
+    /// Number of state backups to keep with their logs; all backups from the last N times --backup-hours are also kept
     #[arg(long, value_name = "N", requires = "backup_dir", default_value_t = Schedule::default().keep as u64)]
     #[arg(value_parser = clap::value_parser!(u64).range(1..=1_000))]
     pub backup_keep: u64,
-    /// Mebibytes to keep free on the device of --data-dir: with less, lists and loads are refused, and the node gives leadership away
+    /// Minimum free space for --data-dir, in MiB; below it, imports and loads are refused and the node transfers
+    /// leadership
     #[arg(long, value_name = "MIB", default_value_t = 512)]
     pub disk_reserve: u32,
-    /// Know no feature level above this one, as an older program would not. A new cluster is founded at it
+    /// Highest feature level to support, to act like an older version. A new cluster starts at this level
     #[arg(long, value_name = "LEVEL", default_value_t = Level::NEWEST.0)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=i64::from(Level::NEWEST.0)))]
     pub feature_level: u16,
@@ -127,52 +127,50 @@ pub struct Arguments {
     #[arg(long, value_name = "MS", default_value_t = Timings::default().heartbeat_ms)]
     #[arg(value_parser = clap::value_parser!(u64).range(20..=300))]
     pub heartbeat_ms: u64,
-    /// Shortest election timeout; the longest is half as much again. At least two heartbeats, and four round trips between voters.
-    /// Connecting to a peer may take five times as long, and at least 3 seconds
+    /// Minimum election timeout in milliseconds; the maximum is 1.5 times this. Allow at least two heartbeats and four
+    /// round trips between voters. The peer connection timeout is five times this, and at least 3 seconds
     #[arg(long, value_name = "MS", default_value_t = Timings::default().election_min_ms)]
     #[arg(value_parser = clap::value_parser!(u64).range(100..=30_000))]
     pub election_timeout_ms: u64,
-    /// Log entries of a group after which a snapshot is taken
+    /// Log entries between snapshots of a group
     #[arg(long, default_value_t = Timings::default().snapshot_entries)]
     pub snapshot_entries: u64,
-    /// Log entries kept behind a snapshot
+    /// Log entries to retain after taking a snapshot
     #[arg(long, default_value_t = Timings::default().keep_entries)]
     pub keep_entries: u64,
     /// This node's certificate, PEM; it must name the node: `portcullis pki issue DIR node` makes one
     #[arg(long, requires_all = ["tls_key", "tls_ca"], value_name = "FILE")]
     pub tls_certificate: Option<PathBuf>,
-    /// The key of the certificate, PEM
+    /// Private key of the certificate, PEM
     #[arg(long, requires = "tls_certificate", value_name = "FILE")]
     pub tls_key: Option<PathBuf>,
-    /// The authorities whose certificates are believed, of nodes and of users, PEM
+    /// Trusted CA certificates for nodes and users, PEM
     #[arg(long, requires = "tls_certificate", value_name = "FILE")]
     pub tls_ca: Option<PathBuf>,
-    /// A revocation list of these authorities, PEM; read anew when it changes, may be given several times
+    /// Certificate revocation list, PEM (repeatable); reloaded when it changes
     #[arg(long, requires = "tls_certificate", value_name = "FILE")]
     pub tls_crl: Vec<PathBuf>,
-    /// A policy that cards of other issuers must be issued under, as an object identifier: 2.16.840.1.101.3.2.1.3.13
-    /// for PIV authentication; may be given several times, and one of them is enough. Without it any card of a --tls-ca
-    /// authority is taken
+    /// Certificate policy OID required of third-party smart cards, such as 2.16.840.1.101.3.2.1.3.13 for PIV
+    /// authentication (repeatable; any one must match) [default: accept any card issued by a --tls-ca CA]
     #[arg(long, requires = "tls_certificate", value_name = "OID")]
     pub card_policy: Vec<String>,
-    /// Encrypt nothing and ask nobody who he is: for development and measurements, on loopback alone
+    /// Disable TLS and authentication, for development and benchmarks; loopback only
     #[arg(long, conflicts_with = "tls_certificate")]
     pub plain_text: bool,
-    /// Serve metrics and health, which are neither encrypted nor signed on for, beyond loopback
+    /// Allow the unencrypted, unauthenticated metrics and health endpoints on a non-loopback address
     #[arg(long)]
     pub http_beyond_loopback: bool,
-    /// Questions that search at a time; the number of processors if left out
+    /// Maximum concurrent searches [default: number of CPUs]
     #[arg(long)]
     pub searches: Option<usize>,
-    /// Questions, readings and batches that are served at a time at most, lowered by itself where answers become slow;
-    /// 32 for each processor if left out
+    /// Maximum concurrent queries, reads and batches; reduced automatically when latency rises [default: 32 per CPU]
     #[arg(long, value_name = "N", env = "PORTCULLIS_SERVED_AT_ONCE", value_parser = clap::value_parser!(u32).range(1..=65_536))]
     pub served_at_once: Option<u32>,
-    /// Times the usual rates of users and agencies (20 questions a second of one person) and their budgets of distinct records;
-    /// for clusters where one stands for many, such as playgrounds. Without certificates there are neither
+    /// Multiplier for user and agency rate limits (20 queries per second per user) and daily record quotas, for
+    /// clusters where one account simulates many. Neither limit applies with --plain-text
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub rate_factor: u32,
-    /// Witnesses of the audit log, each with its URL, as lines `witness NAME KEY URL` of a C2SP tlog-policy; `portcullis witness` is one
+    /// File of audit log witnesses, as C2SP tlog-policy lines `witness NAME KEY URL`; see `portcullis witness`
     #[arg(long, value_name = "FILE")]
     pub witnesses: Option<PathBuf>,
     /// The CAs that issue the certificates of https:// witnesses, PEM
@@ -181,22 +179,21 @@ pub struct Arguments {
     /// Seconds between two cosignatures of the audit log
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     pub witness_every: u64,
-    /// Keep all memory of the process out of swap space; it must be allowed to lock as much as it uses
-    /// (LimitMEMLOCK=infinity)
+    /// Lock process memory to prevent swapping; requires LimitMEMLOCK=infinity
     #[arg(long)]
     pub lock_memory: bool,
     /// Mebibytes for the cache and the write buffers of all stores; 1024 or more for millions of records.
     #[arg(long, value_name = "MIB", env = "PORTCULLIS_STORAGE_MEMORY", default_value_t = raft::storage::MEMORY_DEFAULT_MIB)]
     #[arg(value_parser = clap::value_parser!(u32).range(16..=1 << 20))]
     pub storage_memory: u32,
-    /// Send traces of calls to this collector of OpenTelemetry, by OTLP over gRPC and in the open: http://127.0.0.1:4317
+    /// OpenTelemetry collector for request traces (OTLP over plaintext gRPC), such as http://127.0.0.1:4317
     #[arg(long, value_name = "URL", value_parser = collector)]
     pub traces: Option<String>,
-    /// Of a thousand calls, so many are traced
+    /// Requests to trace per thousand
     #[arg(long, value_name = "N", requires = "traces", default_value_t = 10)]
     #[arg(value_parser = clap::value_parser!(u16).range(1..=1_000))]
     pub traces_per_mille: u16,
-    /// Stop when standard input ends: for whoever starts nodes as children
+    /// Exit when standard input closes, for nodes run as child processes
     #[arg(long)]
     pub exit_with_stdin: bool,
 }
@@ -275,7 +272,7 @@ impl Arguments {
     pub fn validate(&self, roots: RootKeys) -> Result<Config, ConfigError> {
         let flag = |flag: &'static str, reason: String| ConfigError::Flag { flag, reason };
         if self.node_id == 0 {
-            return Err(flag("node-id", "node ids begin with 1".into()));
+            return Err(flag("node-id", "node IDs start at 1".into()));
         }
         let node = NodeId(self.node_id);
         let start = match (&self.cluster_id, &self.initial_members, &self.join) {
@@ -283,7 +280,7 @@ impl Arguments {
                 let cluster = cluster.parse::<ClusterId>().map_err(|error| flag("cluster-id", error.reason))?;
                 let members = members_of(members).map_err(|reason| flag("initial-members", reason))?;
                 if !members.contains_key(&node) {
-                    return Err(flag("initial-members", format!("node {node} is not among them")));
+                    return Err(flag("initial-members", format!("must include node {node}")));
                 }
                 if self.records_groups == 0 || self.records_groups > model::limits::RECORDS_GROUPS_MAX {
                     return Err(flag("records-groups", "must be 1 to 64".into()));
@@ -295,27 +292,27 @@ impl Arguments {
         };
         match (&self.tls_certificate, self.plain_text) {
             (None, false) => {
-                let text = "is missing: with it, --tls-key and --tls-ca everything between nodes and clients is encrypted \
-                    (`portcullis pki` makes them); --plain-text does without, on loopback alone";
+                let text = "is missing: give it with --tls-key and --tls-ca (see `portcullis pki`), or use --plain-text \
+                     on loopback";
                 return Err(flag("tls-certificate", text.into()));
             }
             (None, true) if !is_loopback(&self.listen) => {
                 let text =
-                    format!("`{}` is not on loopback, which --plain-text is for; give --tls-certificate", self.listen);
+                    format!("`{}` is not on loopback, as --plain-text requires; use --tls-certificate", self.listen);
                 return Err(flag("listen", text));
             }
             _ => {}
         }
         if !self.http_beyond_loopback && !is_loopback(&self.http) {
             let text = format!(
-                "`{}` is not on loopback: metrics and health are served in the open; where that is meant, say \
-                 --http-beyond-loopback",
+                "`{}` is not on loopback: metrics and health are served in plaintext; pass \
+                 --http-beyond-loopback to allow this",
                 self.http
             );
             return Err(flag("http", text));
         }
         if let Some(policy) = self.card_policy.iter().find(|policy| !is_object_identifier(policy)) {
-            let reason = format!("`{policy}` is no object identifier, such as 2.16.840.1.101.3.2.1.3.13");
+            let reason = format!("`{policy}` is not an object identifier, such as 2.16.840.1.101.3.2.1.3.13");
             return Err(flag("card-policy", reason));
         }
         for (name, code) in [("region", &self.region), ("zone", &self.zone), ("port-code", &self.port_code)] {
@@ -326,7 +323,7 @@ impl Arguments {
         }
         let dirs: BTreeSet<&PathBuf> = self.spool_dir.iter().chain([&self.data_dir]).collect();
         if !self.spool_dir.is_empty() && (self.spool_dir.len(), dirs.len()) != (2, 3) {
-            return Err(flag("spool-dir", "give two directories, neither of them the other or --data-dir".into()));
+            return Err(flag("spool-dir", "give two different directories, both separate from --data-dir".into()));
         }
         Ok(Config {
             node,
@@ -394,19 +391,19 @@ fn collector(text: &str) -> Result<String, &'static str> {
     let is_plain = text.parse::<hyper::Uri>().is_ok_and(|uri| uri.scheme_str() == Some("http"));
     is_plain
         .then(|| text.to_string())
-        .ok_or("it must be http://HOST:PORT; a collector beside the node can send on by TLS")
+        .ok_or("must be http://HOST:PORT; for TLS, forward through a local collector")
 }
 
 pub(crate) fn members_of(text: &str) -> Result<BTreeMap<NodeId, String>, String> {
     let mut members = BTreeMap::new();
     for member in text.split(',') {
         let (id, address) = member.split_once('=').ok_or_else(|| format!("`{member}` is not ID=HOST:PORT"))?;
-        let id: u64 = id.parse().ok().filter(|id| *id > 0).ok_or_else(|| format!("`{id}` is no node id"))?;
+        let id: u64 = id.parse().ok().filter(|id| *id > 0).ok_or_else(|| format!("`{id}` is not a node ID"))?;
         if address.rsplit_once(':').is_none_or(|(host, port)| host.is_empty() || port.parse::<u16>().is_err()) {
             return Err(format!("`{address}` is not HOST:PORT"));
         }
         if members.insert(NodeId(id), address.to_string()).is_some() {
-            return Err(format!("node {id} stands twice"));
+            return Err(format!("node {id} is listed twice"));
         }
     }
     Ok(members)

@@ -29,40 +29,42 @@ pub enum ApiError {
     #[error("{}", .0.text)]
     Refused(#[from] Refusal),
     /// The certificate names somebody else than the request.
-    #[error("the certificate is not that of {claimed}: ask as who you are, or show his")]
+    #[error("the certificate does not belong to {claimed}: use your own user name or that user's certificate")]
     OtherIdentity { claimed: String },
     /// The certificate names no user and no system.
     #[error(
-        "the certificate names no user of this cluster: have one issued to you (`portcullis pki issue DIR user NAME`)"
+        "the certificate does not identify a user of this cluster: request a user certificate (`portcullis \
+         pki issue DIR user NAME`)"
     )]
     NotAUser,
     /// A system, or a network without certificates.
-    #[error("sessions are for people with a certificate: a system asks by its certificate alone")]
+    #[error("sessions are only for users: a system authenticates with its certificate and does not log on")]
     NotAPerson,
-    #[error("this node has no gate, and so nobody is anybody: it runs with --plain-text")]
+    #[error("authentication is disabled on this node (--plain-text)")]
     NoGate,
     /// No session, or one that is over, was begun on another certificate, or is somebody else's.
-    #[error("log on first: there is no session, or it is over (`portcullis login`)")]
+    #[error("log on first: the session is missing or has expired (`portcullis login`)")]
     NoSession,
     /// Locked by its user, who is to show his factor again.
-    #[error("the session is locked: open it with the factor that it was begun with (`portcullis session unlock`)")]
+    #[error("the session is locked: unlock it with the credentials you logged on with the factor that it was begun \
+         with (`portcullis session unlock`)")]
     SessionLocked,
     /// What gives powers asks for a factor that was shown within five minutes.
-    #[error("prove yourself again for this: it is good for 5 minutes (`portcullis session unlock`)")]
+    #[error("re-authenticate to allow privileged commands for 5 minutes (`portcullis session unlock`)")]
     StepUpNeeded,
     /// Who gives rights signs for it, with a key that no node has (T16).
     #[error("{}", .0.text())]
     NotSigned(SignatureFault),
     /// A terminal's certificate says where somebody is, and not who.
-    #[error("this is the certificate of a terminal: log on with password and code (`portcullis login --password`)")]
+    #[error("a terminal certificate also requires a password and one-time code (`portcullis login --password`)")]
     FactorsNeeded,
-    #[error("this terminal is at {station}: ask from there (`port` of the context)")]
+    #[error("this terminal is at {station}: set `port` in the context to that station")]
     OtherTerminal { station: String },
     /// A rule of access refuses (SECURITY.md 1.1); all that do, the first of them for the caller.
     #[error("{} {}: {}", .denial.rule(), .denial.code(), .denial.text())]
     Denied { denial: Denial, codes: Vec<Denial> },
     /// He was shown as many distinct records as he may be, or his agency was and he more than his part (T02).
-    #[error("{} shown as many records as may be within a day; come again on {}", whose(*by_agency), until.rfc3339_seconds())]
+    #[error("{} shown the daily quota of records; retry after {}", whose(*by_agency), until.rfc3339_seconds())]
     BudgetSpent { by_agency: bool, until: UnixMillis },
     /// Missing, hidden and purged read the same (SECURITY.md 1.5).
     #[error("no record available")]
@@ -74,15 +76,15 @@ pub enum ApiError {
     Group(#[from] GroupError),
     #[error("{0}")]
     Audit(#[from] AuditError),
-    #[error("the request did not end before its deadline")]
+    #[error("the request exceeded its deadline")]
     Deadline,
     /// For the audit alone: nobody is there to be told.
-    #[error("whoever asked went away before he was answered")]
+    #[error("the caller disconnected before the response was sent")]
     Gone,
-    #[error("the node has too much to do: come again in {} ms", again.as_millis())]
+    #[error("the node is overloaded: retry after {} ms", again.as_millis())]
     Overloaded { again: Duration },
     /// Somebody asks more than he may; another node would say the same.
-    #[error("slow down: {text}; come again in {} ms", again.as_millis())]
+    #[error("slow down: {text}; retry after {} ms", again.as_millis())]
     SlowDown { text: String, again: Duration },
     #[error("internal error: {0}")]
     Internal(String),
@@ -196,8 +198,8 @@ impl ApiError {
     /// What the caller reads. Details of a failure name keys, records and paths, and stay in the node's log.
     fn public_text(&self) -> String {
         match self {
-            Self::Internal(_) => "internal error: the node's log says more".to_string(),
-            Self::Group(GroupError::Storage(_)) => "the node's storage failed: its log says more".to_string(),
+            Self::Internal(_) => "internal error: see the node's log".to_string(),
+            Self::Group(GroupError::Storage(_)) => "the node's storage failed: see its log".to_string(),
             other => other.to_string(),
         }
     }

@@ -28,7 +28,7 @@ const PAGE: usize = 512;
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-node inspect")]
 struct Arguments {
-    /// Directory of a node that does not run, or a copy of one
+    /// Data directory of a stopped node, or a copy
     #[arg(long)]
     data_dir: PathBuf,
     /// The audit group
@@ -37,8 +37,8 @@ struct Arguments {
     /// The year; the newest if left out
     #[arg(long)]
     year: Option<u16>,
-    /// Read every row of every store instead, and print {"node","cluster","in_use_by","damage":{STORE:WHY}}; `portcullis doctor --data-dir
-    /// DIR` reads this
+    /// Check every row of every store instead, and print {"node","cluster","in_use_by","damage":{STORE:WHY}}; used by
+    /// `portcullis doctor --data-dir DIR`
     #[arg(long, conflicts_with_all = ["group", "year"])]
     check: bool,
 }

@@ -48,7 +48,7 @@ fn keep_memory_in_memory(lock: bool) -> Result<(), String> {
     // One byte, and not none: with none the system still hands a dump to a program that collects them.
     let most = getrlimit(Resource::Core).maximum.map_or(1, |most| most.min(1));
     let size = Rlimit { current: Some(most), maximum: Some(most) };
-    setrlimit(Resource::Core, size).map_err(|error| format!("core dumps cannot be forbidden: {error}"))?;
+    setrlimit(Resource::Core, size).map_err(|error| format!("cannot disable core dumps: {error}"))?;
     if !lock {
         return Ok(());
     }

@@ -46,34 +46,36 @@ Then start each node on its directory, without --cluster-id and --join.";
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-node", after_help = EXIT_CODES)]
 enum Command {
-    /// Check backups, and make one of a node that has stopped.
+    /// Verify backups, or back up a stopped node.
     #[command(subcommand, after_help = EXIT_CODES)]
     Backup(Backup),
-    /// Make a new cluster of backups.
+    /// Restore backups into a new cluster.
     #[command(subcommand, after_help = RESTORE)]
     Restore(Restore),
 }
 
 #[derive(Debug, clap::Subcommand)]
 enum Backup {
-    /// Read every byte of every backup, and hold it against what the cluster signed.
+    /// Verify every byte of every backup against the cluster's signatures.
     ///
-    /// Prints JSON, a line for each: {"place","backup","node","salvaged","from","complete_until","bytes","ok","error"}.
+    /// Prints one JSON line per backup:
+    /// {"place","backup","node","salvaged","from","complete_until","bytes","ok","error"}.
     #[command(after_help = EXIT_CODES)]
     Verify {
         #[command(flatten)]
         from: From,
     },
-    /// Make a backup of all that a node has which does not run: where a majority is lost for good, restore from those of the others.
+    /// Back up a stopped node's data. After a permanent loss of quorum, salvage the surviving nodes and restore from
+    /// those backups.
     #[command(after_help = EXIT_CODES)]
     Salvage {
-        /// Directory of that node
+        /// Data directory of the stopped node
         #[arg(long, value_name = "DIR")]
         data_dir: PathBuf,
         /// An empty directory for the backup
         #[arg(long, value_name = "DIR")]
         to: PathBuf,
-        /// Leave out a group that is damaged there; it is restored from another backup
+        /// Skip a damaged group, to be restored from another backup
         #[arg(long, value_name = "GROUP")]
         without: Vec<GroupId>,
         #[command(flatten)]
@@ -83,40 +85,41 @@ enum Backup {
 
 #[derive(Debug, clap::Subcommand)]
 enum Restore {
-    /// Restore for a trial, and print the plan that two persons are to sign, with what may be lost. It is the test of a backup, too.
+    /// Test backups with a trial restore and print a plan, including possible data loss, for two people to sign.
     #[command(after_help = RESTORE)]
     Plan {
         #[command(flatten)]
         from: From,
-        /// An empty directory with room for all data; it is left empty
+        /// Empty directory with enough space for all data; emptied afterwards
         #[arg(long, value_name = "DIR")]
         scratch: PathBuf,
-        /// The nodes of the new cluster, with numbers that the old one never had, as 11=HOST:PORT,12=HOST:PORT
+        /// Nodes of the new cluster, as 11=HOST:PORT,12=HOST:PORT; use IDs that the old cluster never used
         #[arg(long, value_parser = members_of)]
         members: BTreeMap<NodeId, String>,
-        /// Why; it will stand in the audit log
+        /// Reason for the restore, recorded in the audit log
         #[arg(long)]
         reason: String,
-        /// Turn the records back to this time, such as 2027-01-31T12:00:00Z; accounts and the audit log never are
+        /// Roll records back to this time, such as 2027-01-31T12:00:00Z; accounts and the audit log are never rolled
+        /// back
         #[arg(long, value_name = "TIME", value_parser = time)]
         until: Option<UnixMillis>,
-        /// Turn back this records group alone; may be given several times
+        /// Roll back only this records group (repeatable)
         #[arg(long, requires = "until")]
         group: Vec<GroupId>,
-        /// Use nothing that was written after this time: to get before an object that is damaged
+        /// Ignore everything written after this time, to avoid a damaged backup object
         #[arg(long, value_name = "TIME", value_parser = time)]
         ignore_after: Option<UnixMillis>,
     },
-    /// Make the directory of one node of a plan. Every node must be given the very same file.
+    /// Create one node's data directory from a plan. Use the same plan file on every node.
     ///
-    /// Prints JSON: {"cluster","epoch","node","log_key"}; witnesses and auditors are to be given that key.
+    /// Prints JSON: {"cluster","epoch","node","log_key"}; give the log key to witnesses and auditors.
     #[command(after_help = RESTORE)]
     Apply {
-        /// The plan, signed by two
+        /// Plan file, signed by two people
         plan: PathBuf,
         #[command(flatten)]
         from: From,
-        /// Which of the plan's members it is
+        /// This node's ID in the plan
         #[arg(long)]
         node_id: u64,
         /// An empty directory
@@ -130,14 +133,14 @@ struct Key {
     /// File with the cluster's root key
     #[arg(long, value_name = "FILE")]
     key_file: PathBuf,
-    /// Socket of the key service's plugin, where one keeps it
+    /// Socket of the KMS plugin, if a key service protects the root key
     #[arg(long, value_name = "SOCKET")]
     key_service: Option<PathBuf>,
 }
 
 #[derive(Debug, clap::Args)]
 struct From {
-    /// The --backup-dir of a node, or a copy of it; of several, each group is taken from the one that has most of it
+    /// A node's --backup-dir, or a copy (repeatable); each group is restored from its most complete backup
     #[arg(long, value_name = "DIR", required = true)]
     from: Vec<PathBuf>,
     #[command(flatten)]

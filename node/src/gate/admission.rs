@@ -77,25 +77,27 @@ impl AdmissionMetrics {
         let by_priority = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["priority"]);
         let refused = Opts::new(
             "portcullis_admission_refused_total",
-            "Requests that were told to come later: beyond a `rate` or that of an `agency`, without a `place`, too many `streams` or `passwords`.",
+            "Requests rejected with a retry delay, by limit: user `rate`, `agency` rate, concurrency \
+             (`place`), `streams` or `passwords`.",
         );
         let metrics = Self {
             waiting: by_priority(
                 "portcullis_admission_waiting",
-                "Requests that wait for a place; 1,024 of a priority at most.",
+                "Requests waiting for a concurrency permit; at most 1,024 per priority.",
             )?,
-            in_service: by_priority("portcullis_admission_in_service", "Requests that hold a place.")?,
-            places: IntGauge::new("portcullis_admission_places", "Places for questions, reading and batches now.")?,
+            in_service: by_priority("portcullis_admission_in_service", "Requests holding a concurrency permit.")?,
+            places: IntGauge::new("portcullis_admission_places", "Current concurrency limit for queries, reads and batches.")?,
             pause: Gauge::new(
                 "portcullis_admission_pause_seconds",
-                "Pause between two questions of the desk, reads or rows of batches that keeps the lane quick; 0.125 at most.",
+                "Delay in seconds between subject queries, reads or batch rows to protect lane latency; at \
+                 most 0.125.",
             )?,
             refused: IntCounterVec::new(refused, &["priority", "why"])?,
-            paused: IntGauge::new("portcullis_excess_waiting", "Refusals beyond a rate that are held back a moment.")?,
-            braked: IntCounter::new("portcullis_flood_pauses_total", "Pauses in reading from who keeps to no rate.")?,
+            paused: IntGauge::new("portcullis_excess_waiting", "Rate-limit rejections that are briefly delayed.")?,
+            braked: IntCounter::new("portcullis_flood_pauses_total", "Pauses in reading from clients that ignore rate limits.")?,
             streams: IntGauge::new(
                 "portcullis_admission_streams",
-                "Streams of rows and lists that are open; 128 at most, 8 of a user.",
+                "Open batch and import streams; at most 128, and 8 per user.",
             )?,
         };
         for gauges in [&metrics.waiting, &metrics.in_service] {
@@ -279,7 +281,7 @@ impl Admission {
         let taken = lock(rates).agencies.take(agency, self.now(), 0);
         taken.map(drop).map_err(|wait| {
             self.count_refused(priority, "agency");
-            let text = format!("{agency} asks more than an agency may at this node");
+            let text = format!("{agency} exceeded the agency rate limit on this node");
             ApiError::SlowDown { text, again: Duration::from_nanos(wait) }
         })
     }
@@ -292,7 +294,7 @@ impl Admission {
         let Err(wait) = rates.passwords.take(&admitted.connection(), self.now(), 0) else { return Ok(()) };
         rates.exceeded(&Who::of(admitted), &admitted.caller, 1);
         self.count_refused(Priority::Control, "passwords");
-        let text = "too many passwords are tried from here".to_string();
+        let text = "too many password attempts from this client".to_string();
         Err(ApiError::SlowDown { text, again: Duration::from_nanos(wait) })
     }
 
@@ -329,7 +331,7 @@ impl Admission {
                 tokio::time::sleep(Duration::from_millis(EXCESS_PAUSE_MS)).await;
             }
         }
-        let text = format!("{} asks more than one user may at this node", admitted.caller.user);
+        let text = format!("{} exceeded the user rate limit on this node", admitted.caller.user);
         Err(ApiError::SlowDown { text, again: wait.max(Duration::from_millis(EXCESS_PAUSE_MS)) })
     }
 

@@ -71,8 +71,8 @@ pub struct AccessMetrics {
 impl AccessMetrics {
     /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let denied = Opts::new("portcullis_denied_total", "Requests that the gate refused, by the code of the rule.");
-        let errors = "Decisions that could not be made, and so were refusals: always a fault of policies or program.";
+        let denied = Opts::new("portcullis_denied_total", "Requests denied by access control, by rule code.");
+        let errors = "Requests denied because policy evaluation failed; indicates a policy or software bug.";
         let metrics = Self {
             denied: IntCounterVec::new(denied, &["code"])?,
             errors: IntCounter::new("portcullis_policy_errors_total", errors)?,
@@ -140,7 +140,7 @@ impl Authority {
                     Some(Ok(bundle)) => Some(bundle),
                     Some(Err(error)) => {
                         self.metrics.errors.inc();
-                        tracing::error!(version, %error, "the access policies in force are not for this program; nothing is allowed");
+                        tracing::error!(version, %error, "the active access policies are incompatible with this version; denying all requests");
                         None
                     }
                 };
@@ -151,7 +151,7 @@ impl Authority {
         match &in_force.bundle {
             Some(bundle) => Ok((in_force.version, bundle.clone())),
             None => {
-                let reason = "this node's program cannot read the access policies in force: upgrade it".to_string();
+                let reason = "this node's version cannot read the active access policies: upgrade it".to_string();
                 Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
             }
         }
@@ -163,8 +163,8 @@ impl Authority {
         if decides || self.directory.staleness().is_some_and(|age| age <= FRESH) {
             return Ok(());
         }
-        let reason = "this node has not heard for 2 seconds whose access was taken away: it is cut off, and \
-                      answers nothing but the primary queries of ports whose island is open"
+        let reason = "this node is cut off and has had no revocation updates for 2 seconds: it serves only primary queries \
+             for ports in island mode; try another node"
             .to_string();
         Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
     }
@@ -319,7 +319,7 @@ impl Authority {
             Unknown::Group(error) => error.into(),
             Unknown::Policies(errors) => {
                 self.metrics.errors.inc();
-                tracing::error!(errors, "a caller cannot be shown to the access policies; he is refused");
+                tracing::error!(errors, "cannot evaluate access policies for a caller; request denied");
                 self.denied(vec![Denial::Closed])
             }
         }

@@ -41,7 +41,7 @@ impl DenialMetrics {
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let lost = "Denials that did not reach the directory, and so did not count against their account.";
         let metrics = Self {
-            waiting: IntGauge::new("portcullis_denials_queue", "Denials that wait to be told to the directory.")?,
+            waiting: IntGauge::new("portcullis_denials_queue", "Denials waiting to be recorded in the directory.")?,
             lost: IntCounter::new("portcullis_denials_lost_total", lost)?,
         };
         registry.register(Box::new(metrics.waiting.clone()))?;
@@ -130,7 +130,7 @@ impl Teller {
         let event = match self.pipeline.draft(header, &EventPayload::default()) {
             Ok(event) => event,
             Err(error) => {
-                tracing::error!(%error, "denials cannot be told");
+                tracing::error!(%error, "cannot record denials");
                 return false;
             }
         };
@@ -140,11 +140,11 @@ impl Teller {
         for _ in 0..ATTEMPTS {
             match self.directory.propose(&envelope, DEADLINE).await {
                 Ok(model::command::Outcome::Refused(refusal)) => {
-                    tracing::error!(text = refusal.text, "denials were not taken");
+                    tracing::error!(text = refusal.text, "the directory rejected a batch of denials");
                     return false;
                 }
                 Ok(_) => return true,
-                Err(error) => tracing::debug!(%error, "denials are told again"),
+                Err(error) => tracing::debug!(%error, "retrying a batch of denials"),
             }
         }
         false

@@ -28,8 +28,8 @@ pub struct SecondLooks {
 impl SecondLooks {
     /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let taken = "Records about which labels and access policies were both asked.";
-        let differ = "Records about which labels and access policies said different things; must stay 0.";
+        let taken = "Records checked against both labels and access policies.";
+        let differ = "Records on which labels and access policies disagreed; must stay 0.";
         let metrics = Self {
             looks: Arc::default(),
             taken: IntCounter::new("portcullis_second_looks_total", taken)?,

@@ -29,7 +29,7 @@ pub struct Seen {
 impl Seen {
     /// Nothing seen yet.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let gauge = IntGauge::new("portcullis_seen_queue", "Sessions whose sign of life waits to be written down.")?;
+        let gauge = IntGauge::new("portcullis_seen_queue", "Sessions with activity waiting to be recorded.")?;
         registry.register(Box::new(gauge.clone()))?;
         Ok(Self { waiting: Arc::default(), gauge })
     }
@@ -66,7 +66,7 @@ impl Seen {
                 }
                 let command = of_the_cluster(Command::SeenSessions(SeenSessions { seen }));
                 if let Err(error) = directory.propose(&command, DEADLINE).await {
-                    tracing::debug!(%error, "signs of life are not written down");
+                    tracing::debug!(%error, "cannot record session activity");
                 }
                 if !full {
                     break;

@@ -62,9 +62,10 @@ impl SpendingMetrics {
     /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let spent =
-            "Budgets of distinct records that were spent by answers of this node: an alarm, and an audit event each.";
-        let refused = "Answers that were refused (`desk`), shown in part (`lane`) or slowed (`vetting`) since a budget of distinct records was spent.";
-        let waiting = "Answers of which the directory is still to be told whose records they showed.";
+            "Daily record quotas exhausted on this node; each raises an alarm and an audit event.";
+        let refused = "Responses refused (`desk`), reduced (`lane`) or throttled (`vetting`) because a daily record quota \
+             was exhausted.";
+        let waiting = "Responses whose quota usage is waiting to be recorded in the directory.";
         let metrics = Self {
             waiting: IntGauge::new("portcullis_shown_queue", waiting)?,
             spent: IntCounterVec::new(Opts::new("portcullis_budgets_spent_total", spent), &["way"])?,
@@ -200,7 +201,7 @@ impl Spending {
                 0 => Ok(()),
                 wait => {
                     self.0.metrics.refused(Way::Vetting);
-                    let text = "the budget of distinct records is spent, and more of them come slowly".to_string();
+                    let text = "daily record quota reached, so further records are throttled".to_string();
                     Err(ApiError::SlowDown { text, again: Duration::from_nanos(wait) })
                 }
             },
@@ -237,7 +238,7 @@ impl Spending {
             return Ok(());
         }
         let untold = || {
-            let reason = "it did not count in time what was shown to whom".to_string();
+            let reason = "timed out recording quota usage".to_string();
             GroupError::Unavailable { group: self.0.directory.id(), reason }
         };
         let counted = tokio::time::timeout(left, counted).await.ok().and_then(Result::ok).ok_or_else(untold)?;
@@ -422,18 +423,18 @@ impl Spending {
             match self.0.directory.propose(&command, DEADLINE).await {
                 Ok(Outcome::Counted(all)) => break all,
                 Ok(other) => {
-                    tracing::error!(outcome = other.name(), "what was shown to whom was not counted");
+                    tracing::error!(outcome = other.name(), "quota usage was not counted");
                     return;
                 }
                 Err(GroupError::Refused { reason, .. }) => {
-                    tracing::error!(reason, "what was shown to whom cannot be told");
+                    tracing::error!(reason, "cannot record quota usage");
                     return;
                 }
                 Err(error) if served.is_cancelled() => {
-                    tracing::warn!(%error, "what was shown to whom last was not told");
+                    tracing::warn!(%error, "the latest quota usage was not recorded");
                     return;
                 }
-                Err(error) => tracing::debug!(%error, "what was shown to whom is told again"),
+                Err(error) => tracing::debug!(%error, "retrying a quota usage update"),
             }
             tokio::time::sleep(AGAIN).await;
         };
@@ -446,7 +447,7 @@ impl Spending {
                 tracing::warn!(
                     event = "alarm",
                     way,
-                    "a budget of distinct records is spent; the event `budget-spent` says whose"
+                    "a daily record quota is exhausted; see the `budget-spent` audit event"
                 );
             }
             lock(&self.0.known).remove(&key);

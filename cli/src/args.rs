@@ -37,13 +37,13 @@ Answers go to stdout, everything else to stderr. With --output json an answer is
     arg_required_else_help = true
 )]
 pub struct Cli {
-    /// Context file: endpoints and who asks.
+    /// Context file with the cluster's endpoints and your identity.
     #[arg(long, global = true, env = "PORTCULLIS_CONTEXT", value_name = "FILE")]
     pub context: Option<PathBuf>,
-    /// Act as this identity of the context; else a command takes the one whose duty it is.
+    /// Identity from the context to act as [default: the one assigned to the command's function].
     #[arg(long = "as", global = true, value_name = "USER")]
     pub identity: Option<String>,
-    /// Form of answers on stdout.
+    /// Output format.
     #[arg(long, global = true, value_enum, default_value_t)]
     pub output: Form,
     #[command(subcommand)]
@@ -53,148 +53,148 @@ pub struct Cli {
 /// The commands.
 #[derive(Debug, Subcommand)]
 pub enum Command {
-    /// Start a local cluster of several node processes.
+    /// Start a local practice cluster.
     Playground(playground::Args),
-    /// Bring in a source list: create, update and remove what differs.
+    /// Import a watchlist, creating, updating and removing lookouts to match it.
     Import(import::Args),
-    /// Ask whether anybody looks for a traveller, document, vehicle, vessel or aircraft.
+    /// Screen a traveller, document, vehicle, vessel or aircraft against lookouts.
     Screen(screen::Args),
-    /// Work at a lane: ask about all who stand there at once, and record what you decided.
+    /// Run a primary inspection and record its outcome.
     #[command(subcommand)]
     Primary(primary::Command),
-    /// Keep a lane open on this terminal: scan or type, read the answer, key in what you decide.
+    /// Run an interactive inspection lane in this terminal.
     Lane(lane::Args),
-    /// Find what is known of somebody or something: lookouts, subject records, documents, crossings and queries.
+    /// Search lookouts, subject records, documents, crossings and queries.
     Find(Box<find::Args>),
-    /// Read who crossed, or load the crossings of another system.
+    /// List border crossings, or load them from another system.
     #[command(subcommand)]
     Crossing(crossing::Command),
     /// Read the history of primary queries.
     #[command(subcommand)]
     Query(query::Command),
-    /// Say why a lookout comes up for a question, or does not, word by word.
+    /// Explain why a lookout does or does not match a query.
     #[command(after_help = explain::HELP)]
     Explain(explain::Args),
-    /// Ask for each row of a CSV file; goes on where it left off.
+    /// Screen a file of travellers; resumes if interrupted.
     Batch(batch::Args),
     /// Create, read and change lookouts.
     #[command(subcommand)]
     Lookout(lookout::Command),
-    /// Read what you are told of lookouts that you or your people created.
+    /// Read notices about lookouts that you or your staff created.
     #[command(subcommand)]
     Notice(notice::Command),
-    /// Say of whom a lookout is not about, so that he is not stopped again for it.
+    /// Record a false match so that a lookout does not stop the traveller again.
     #[command(subcommand)]
     Override(overrides::Command),
-    /// Keep what is known of people, businesses, vehicles, vessels and aircraft.
+    /// Manage records of people, businesses, vehicles, vessels and aircraft.
     #[command(subcommand)]
     Subject(subject::Command),
-    /// Attach images to lookouts, subject records and travel documents, and fetch them.
+    /// Manage images attached to lookouts, subject records and travel documents.
     #[command(subcommand)]
     Image(image::Command),
-    /// Say that two records belong together, and see what belongs to one.
+    /// Link related records and browse their links.
     #[command(subcommand)]
     Link(link::Command),
-    /// Look after accounts: request, approve, certify, suspend, grant, read.
+    /// Manage user accounts.
     #[command(subcommand)]
     User(Box<people::user::Command>),
-    /// Make and change agencies.
+    /// Manage agencies.
     #[command(subcommand)]
     Agency(people::agency::Command),
-    /// Make and change roles: what a job carries of functions.
+    /// Manage roles and the functions they grant.
     #[command(subcommand)]
     Role(people::role::Command),
     /// Draft, review, approve and end agreements with agencies.
     #[command(subcommand)]
     Agreement(Box<people::agreement::Command>),
-    /// Draft, accept and end memoranda, by which an owner opens records to others.
+    /// Manage memoranda that share an agency's records with others.
     #[command(subcommand)]
     Memorandum(Box<people::memorandum::Command>),
-    /// Read, check, propose and approve the policies by which access is decided.
+    /// Read, check, propose and approve access policies.
     #[command(subcommand)]
     Policy(people::policy::Command),
     /// Certify an account for another year; short for `user certify`.
     Certify(people::user_change::OfUser),
-    /// Suspend an account, at once and on every node; short for `user suspend`.
+    /// Suspend an account immediately; short for `user suspend`.
     Suspend(people::user_change::Suspend),
     /// Grant a role or a function to an account; short for `user grant`.
     Grant(people::user_change::Grant),
     /// Read, verify and export the audit log.
     #[command(subcommand)]
     Audit(audit::Command),
-    /// Account for disclosures of people's records: read, report, enter, and disclose by cases.
+    /// Record, approve and report disclosures of personal records.
     #[command(subcommand)]
     Disclosure(Box<disclosure::Command>),
-    /// Travel documents: enter, read and report them, bring in what issuers report, see how one stands.
+    /// Manage travel documents, import issuer feeds and check document status.
     #[command(subcommand)]
     Document(document::Command),
-    /// Watch nodes, groups and calls, live.
+    /// Monitor nodes, groups and requests live.
     Top(watch::Top),
-    /// Find out what is wrong with a cluster, or with the directory of a node, and what to do.
+    /// Diagnose a cluster or data directory and suggest fixes.
     Doctor(watch::Doctor),
-    /// What has happened: elections, moves, islands, drills, upgrades, backups, alarms.
+    /// List elections, moves, islands, drills, upgrades, backups and alarms.
     Events(watch::Events),
-    /// Look after the cluster.
+    /// Manage cluster membership, leadership and encryption keys.
     #[command(subcommand)]
     Cluster(cluster::Command),
-    /// Choose which nodes vote, add nodes and replace dead ones, one safe step at a time.
+    /// Place voters, add nodes and replace failed nodes.
     #[command(subcommand)]
     Placement(placement::Command),
-    /// Add groups of records, and move slots to them while the cluster serves.
+    /// Add records groups and rebalance data online.
     #[command(subcommand)]
     Slots(slots::Command),
-    /// See how backups stand, take one now, and sign the plan of a restore.
+    /// Check backup status, take a backup or sign a restore plan.
     #[command(subcommand)]
     Backup(backup::Command),
-    /// Go to a new version node by node, and let the cluster use it then.
+    /// Track a rolling upgrade and raise the feature level.
     #[command(subcommand)]
     Upgrade(upgrade::Command),
-    /// Let a port go on answering when it is cut off, and see whom it let pass.
+    /// Authorise a port to operate offline, and review missed hits.
     #[command(subcommand)]
     Island(island::Command),
-    /// Cut a port or region off on purpose, and see how it did.
+    /// Test offline operation by disconnecting a port or region.
     #[command(subcommand)]
     Drill(island::DrillCommand),
-    /// Decide from which score on records are hits, and see first what that would change.
+    /// Set match thresholds and preview their effect.
     #[command(subcommand)]
     Matcher(matcher::Command),
-    /// Say what codes mean, and put their tables: ports, classes of admission, dispositions and the like.
+    /// Manage code tables, such as ports, admission classes and dispositions.
     #[command(subcommand)]
     Table(table::Command),
     /// Begin a session: read and acknowledge the banner.
     #[command(after_help = sign_on::LOGIN_HELP)]
     Login(sign_on::LoginArgs),
-    /// Set your own password, for stations where you have no certificate.
+    /// Set your password for logging on without a personal certificate.
     #[command(after_help = factors::PASSWORD_HELP)]
     Password(factors::PasswordArgs),
     /// End the session.
     Logout(sign_on::LogoutArgs),
-    /// Who you are to the cluster, what you may use and what you lack.
+    /// Show your identity, permissions and unmet requirements.
     Whoami,
-    /// Look at sessions, lock and unlock your own, end somebody's.
+    /// List, lock, unlock and end sessions.
     #[command(subcommand)]
     Session(sign_on::SessionCommand),
-    /// Make the first accounts of a new cluster.
+    /// Bootstrap the first accounts of a new cluster.
     #[command(subcommand, after_help = founding::HELP)]
     Founding(founding::Command),
-    /// Make the key by which you sign what gives rights, and show its public half.
+    /// Create your key for signing privileged changes, or show its public key.
     #[command(after_help = signing_key::HELP)]
     SigningKey(signing_key::Args),
     /// Issue and revoke the certificates of nodes, users and systems.
     #[command(subcommand, after_help = pki::HELP)]
     Pki(pki::Command),
-    /// Make the root key of a cluster or its successor, or have a key service keep it.
+    /// Create or replace a root key, or protect it with a key service.
     #[command(subcommand, after_help = root_key::HELP)]
     RootKey(root_key::Command),
-    /// Watch audit logs of others and cosign what only grew.
+    /// Run a witness that cosigns append-only audit logs.
     #[command(after_help = witness::HELP)]
     Witness(witness::Args),
-    /// Make synthetic lists, travellers and their truth, from a seed.
+    /// Generate synthetic lists, travellers and ground truth from a seed.
     #[command(subcommand)]
     Generate(generate::Command),
-    /// Run a generated border through the cluster, and say who was stopped and who should have been.
+    /// Replay generated border traffic and compare results with the ground truth.
     Replay(replay::Args),
-    /// Print the completion script of a shell.
+    /// Print a shell completion script.
     Completion(completion::Args),
 }
 

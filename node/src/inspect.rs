@@ -34,7 +34,7 @@ struct Arguments {
     /// The audit group
     #[arg(long, default_value = "audit-0")]
     group: GroupId,
-    /// The year; the newest if left out
+    /// The year [default: the newest]
     #[arg(long)]
     year: Option<u16>,
     /// Check every row of every store instead, and print {"node","cluster","in_use_by","damage":{STORE:WHY}}; used by

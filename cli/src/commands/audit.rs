@@ -18,41 +18,41 @@ use crate::error::CliError;
 /// The commands about the audit log.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// The newest events.
+    /// Show the latest events.
     Tail(audit_tail::Args),
-    /// Events by who, what, where and when.
+    /// Search events by user, subject, port and time.
     Search(audit_search::Args),
-    /// What an answer showed, built once more from its event: of a receipt, or at a lane in a minute.
+    /// Reconstruct a past response, by receipt or by port and time.
     Shown(audit_shown::Args),
-    /// All that one person did in a time, as a report.
+    /// Report one user's activity over a period.
     Activity(audit_activity::Args),
-    /// Signs of misuse: who asked about himself, his kin, his colleagues; who fished for records.
+    /// Report possible misuse: queries about oneself, relatives or colleagues, and probing for records.
     Findings(audit_findings::Args),
-    /// Recompute the log from its stored events and prove that it only grew.
+    /// Recompute the log from its events and verify that it is append-only.
     Verify(audit_verify::Args),
     /// The newest checkpoints that the log has signed and witnesses have cosigned.
     Checkpoint {
         /// The audit group; needed where the cluster has several.
         #[arg(long)]
         group: Option<GroupId>,
-        /// Whose signatures are believed (C2SP tlog-policy); that of the context if left out.
+        /// Trust policy file (C2SP tlog-policy) [default: from the context].
         #[arg(long, value_name = "FILE")]
         policy: Option<PathBuf>,
-        /// The year, also one that has not begun: its key is known; the newest if left out.
+        /// Log year; a future year shows its key [default: latest].
         #[arg(long)]
         year: Option<u16>,
     },
-    /// One event with the proof that it stands in the log, as files for whoever must be convinced.
+    /// Export one event with its inclusion proof.
     Prove(audit_prove::Args),
     /// Write a year of the log into a directory that verifies offline, with stock tools (C2SP tlog-tiles).
     Export {
         /// The audit group; needed where the cluster has several.
         #[arg(long)]
         group: Option<GroupId>,
-        /// The directory: created, or empty.
+        /// Output directory; must be new or empty.
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
-        /// The year; the newest if left out.
+        /// The year [default: the newest].
         #[arg(long)]
         year: Option<u16>,
     },

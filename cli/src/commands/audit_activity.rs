@@ -20,9 +20,9 @@ use crate::view::place_of;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// Whose activity.
+    /// User to report on.
     user: String,
-    /// This audit group alone; all of them if left out.
+    /// Only this audit group [default: all].
     #[arg(long)]
     group: Option<GroupId>,
     /// Recorded at that time or later: YYYY-MM-DD, or RFC 3339.
@@ -34,14 +34,16 @@ pub struct Args {
 }
 
 const HELP: &str = "\
-Sessions with their stations and times, what was done in each, what was refused, whom and what was asked about, which records were
-found, denied and changed. An answer that stands in the log twice, since its append was repeated, counts once. The request is an event itself, which
-its reader sees and the person concerned does not.
+Lists sessions with their stations, times and actions, refused requests, search terms, and records found, denied or
+changed. A response logged twice after a retry counts once. This request is itself audited, visibly to auditors but
+not to the user concerned.
 
-JSON: {\"user\",\"since\",\"until\",\"events\",\"first\",\"last\",\"kinds\":{KIND:N},\"sessions\":[{\"session\",\"port\",\"first\",\"last\",
+JSON:
+{\"user\",\"since\",\"until\",\"events\",\"first\",\"last\",\"kinds\":{KIND:N},\"sessions\":[{\"session\",\"port\",\"first\",\"last\",
 \"events\",\"kinds\",\"refused\"}],\"refused\":[{\"index\",\"at\",\"kind\",\"code\"}],\"asked\":[{\"field\",\"value\",\"times\"}],
-\"found\":[{\"id\",\"times\"}],\"denied\":[{\"id\",\"times\"}],\"changed\":[{\"id\",\"change\",\"index\"}]}. Every line of it stands
-in events that `audit search --user` shows and `audit prove` proves.
+\"found\":[{\"id\",\"times\"}],\"denied\":[{\"id\",\"times\"}],\"changed\":[{\"id\",\"change\",\"index\"}]}. 
+
+Use `audit search --user` to list the underlying events and `audit prove` to prove them.
 
 Example:
   portcullis audit activity officer --since 2026-11-01 --until 2026-12-01";

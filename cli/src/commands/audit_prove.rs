@@ -33,18 +33,18 @@ pub struct Args {
     /// The event's index in the log.
     #[arg(long, value_name = "N")]
     index: Option<u64>,
-    /// Take it from this export, without a cluster.
+    /// Read from this export instead of a cluster.
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Where the files are written; the directory is made.
+    /// Output directory; created if missing.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
 }
 
 const HELP: &str = "\
-Writes event.cbor, the event as the log's tree holds it; event.tlog-proof, its place in the tree with the signed checkpoint (C2SP
-tlog-proof); and payload.sealed, the sealed part that the event commits to by its digest. Whoever has these and the keys of the log
-and its witnesses needs nothing else:
+Writes event.cbor (the Merkle tree leaf), event.tlog-proof (its inclusion proof and signed checkpoint, C2SP
+tlog-proof) and payload.sealed (the encrypted payload whose digest is in the event). Verification needs only these
+files and the public keys of the log and its witnesses:
 
   portcullis audit verify --proof event.tlog-proof --event event.cbor --policy audit.policy
 

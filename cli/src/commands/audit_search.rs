@@ -17,31 +17,31 @@ use crate::view::event::Event;
 /// What is asked of the audit; given together, all of it must hold.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Question {
-    /// This audit group alone; all of them if left out.
+    /// Only this audit group [default: all].
     #[arg(long)]
     pub group: Option<GroupId>,
-    /// What this user did.
+    /// Only events of this user.
     #[arg(long, value_name = "USER")]
     pub user: Option<String>,
-    /// What was done at this port.
+    /// Only events at this port.
     #[arg(long, value_name = "PORT")]
     pub port: Option<String>,
-    /// What was done in this session, as the audit names it.
+    /// Only events with this session ID, as shown in the audit log.
     #[arg(long, value_name = "SESSION")]
     pub session: Option<String>,
-    /// Who looked at, found or changed this record, or asked for it and may not see it.
+    /// Only events that read, matched, changed or were denied this record.
     #[arg(long, value_name = "ID")]
     pub record: Option<String>,
-    /// Who asked about this name: the same words, in any order and writing.
+    /// Only queries for this name: the same words, in any order or script.
     #[arg(long, value_name = "NAME")]
     pub name: Option<String>,
-    /// Who asked about this document, plate or registration.
+    /// Only queries for this document, plate or registration number.
     #[arg(long, value_name = "NUMBER")]
     pub number: Option<String>,
-    /// Events of this kind, such as query or record-view; may be given several times.
+    /// Events of this kind, such as query or record-view (repeatable).
     #[arg(long, value_name = "KIND")]
     pub kind: Vec<String>,
-    /// Events that came to this, such as refused; may be given several times.
+    /// Only events with this verdict, such as refused (repeatable).
     #[arg(long, value_name = "VERDICT")]
     pub verdict: Vec<String>,
     /// Recorded at that time or later: YYYY-MM-DD, or RFC 3339.
@@ -58,24 +58,25 @@ pub struct Question {
 pub struct Args {
     #[command(flatten)]
     question: Question,
-    /// Events at most; all of them if left out.
+    /// Maximum number of events [default: all].
     #[arg(long, value_name = "N")]
     limit: Option<u64>,
-    /// Go on from this index of the log.
+    /// Resume from this log index.
     #[arg(long, value_name = "N")]
     from: Option<u64>,
-    /// Write them into this directory instead, each with its proof, for whoever must be convinced of them.
+    /// Export the events with inclusion proofs to this directory.
     #[arg(long, value_name = "DIR")]
     out: Option<PathBuf>,
 }
 
 const HELP: &str = "\
-Oldest first, of all audit groups; --from and --out are of one. JSON: one event a line, as of `audit tail`. The question is an event itself.
+Lists events from all audit groups, oldest first; --from and --out apply to one group. JSON: one event per line, as
+in `audit tail`. The search is itself audited.
 
-With --out each event is written as `audit prove` writes one: the leaf, its sealed payload, and the proof that it stands in the log under the
-signed checkpoint of its year. `audit verify --dir DIR` checks the directory without a cluster. What breaks off goes on when the same
-command is given again. JSON: {\"events\",\"logs\":[{\"log\",\"size\"}],\"next\",\"out\"}; where there are more than one directory takes (50,000),
-or --limit, \"next\" says from where on.
+--out writes each event as `audit prove` does: leaf, encrypted payload and inclusion proof under its year's signed
+checkpoint. Check the result offline with `audit verify --dir DIR`. Repeat the command to resume an interrupted
+export. JSON: {\"events\",\"logs\":[{\"log\",\"size\"}],\"next\",\"out\"}; if --limit or the maximum of 50,000
+events per directory is reached, \"next\" is the index to resume from.
 
 Examples:
   portcullis audit search --user officer --since 2026-11-01 --until 2026-12-01

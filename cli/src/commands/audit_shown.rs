@@ -22,7 +22,7 @@ use crate::view::record::Record;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP, group(clap::ArgGroup::new("which").required(true)))]
 pub struct Args {
-    /// This audit group alone; needed for an index where the cluster has several.
+    /// Only this audit group; required with an index if the cluster has several.
     #[arg(long)]
     group: Option<GroupId>,
     /// The receipt that came with the answer.
@@ -31,27 +31,29 @@ pub struct Args {
     /// The index of its event in the log.
     #[arg(long, value_name = "N", group = "which")]
     index: Option<u64>,
-    /// What was shown at this port, in the minute of --at.
+    /// Responses shown at this port during the minute given by --at.
     #[arg(long, value_name = "PORT", requires = "at", group = "which")]
     port: Option<String>,
-    /// The minute: a time such as 2026-11-28T08:15:00Z that lies in it.
+    /// Any time within the minute, such as 2026-11-28T08:15:00Z.
     #[arg(long, value_name = "TIME", requires = "port")]
     at: Option<String>,
-    /// To this user alone.
+    /// Only responses shown to this user.
     #[arg(long, value_name = "USER", requires = "port")]
     user: Option<String>,
 }
 
 const HELP: &str = "\
-The event of an answer holds what was asked, which versions of which records were found, and the digest of the answer. From these and the
-matching policies of then the answer is built once more, whatever became of the records since, and compared with the digest:
-  same          it is what was shown, byte by byte
-  different     it is not; what the event tells of the reason is said
-  not-compared  not all of it can be built, such as where a record is not there for you any more
-Answers to questions, inspections and records that were read are built; of other events only the event is shown. Asking is an event itself.
+Rebuilds a response from the query and record versions in its audit event, using the matching policies of that time.
+Later changes to the records have no effect. The result is compared with the logged digest:
+  same          identical to the original response
+  different     not identical; the reason is shown if known
+  not-compared  cannot be fully rebuilt, for example because you can no longer see a record
+Queries, inspections and record reads are rebuilt; otherwise only the event is shown. This request is itself audited.
 
-JSON, one answer a line: {\"event\",\"answer\":{}|null,\"inspection\":{}|null,\"record\":{}|null,\"policies\":{}|null,\"compared\",\"reason\"}, with the event as of `audit tail`,
-the answer as of `screen`, the inspection as of `primary inspect`, the record as of `lookout get`, the policies as of `matcher policies`.
+JSON, one response per line:
+{\"event\",\"answer\":{}|null,\"inspection\":{}|null,\"record\":{}|null,\"policies\":{}|null,\"compared\",\"reason\"}.
+The first five fields use the formats of `audit tail`, `screen`, `primary inspect`, `lookout get` and `matcher
+policies`.
 
 Examples:
   portcullis audit shown --receipt 2a6b3072d9c055079f2554d6061ee55d6f132dbcfc6f30450478dc45dd7e3ada

@@ -17,19 +17,18 @@ const POLL: Duration = Duration::from_millis(500);
 
 /// Flags of `audit tail`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "JSON: one event a line. Reading the audit log is an event itself; what this command adds by \
-                        following is not shown.")]
+#[command(after_help = "JSON: one event per line. Reading the audit log is itself audited; events caused by --follow are not shown.")]
 pub struct Args {
-    /// This audit group alone; all of them if left out.
+    /// Only this audit group [default: all].
     #[arg(long)]
     pub group: Option<GroupId>,
-    /// Events to begin with.
+    /// Number of recent events to show.
     #[arg(long, value_name = "N", default_value_t = 20, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub limit: u32,
     /// Just the event of this receipt.
     #[arg(long, conflicts_with_all = ["limit", "follow"])]
     pub receipt: Option<String>,
-    /// Go on with events as they are recorded, until interrupted.
+    /// Stream new events until interrupted.
     #[arg(long)]
     pub follow: bool,
 }

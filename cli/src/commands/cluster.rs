@@ -14,72 +14,71 @@ use crate::view::cluster::{Membership, Status};
 pub enum Command {
     /// Groups and nodes as one node sees them.
     Status,
-    /// Who votes and who learns, per group.
+    /// List each group's voters and learners.
     Members,
-    /// Take a node into the cluster: it must be running, started to join.
+    /// Add a running node that was started with --join.
     #[command(
         after_help = "Example:\n  portcullis playground add-node 4\n  portcullis cluster add-node 4 127.0.0.1:20010"
     )]
     AddNode {
-        /// The node's number; never used before in this cluster.
+        /// Node ID; must be new to this cluster.
         node: u64,
         /// Its host:port for gRPC.
         address: String,
-        /// It stays a learner: it holds copies and does not vote.
+        /// Keep the node as a learner (non-voting replica).
         #[arg(long)]
         learner: bool,
     },
-    /// Take a node out of the cluster, for good.
+    /// Remove a node permanently.
     RemoveNode {
-        /// The node's number.
+        /// Node ID.
         node: u64,
     },
-    /// Hand the lead of a group to another node.
+    /// Transfer a group's leadership to another node.
     #[command(after_help = "Example:\n  portcullis cluster transfer-leader records-0 --to 2")]
     TransferLeader {
         /// directory, records-N or audit-N.
         group: GroupId,
-        /// The node to lead, a voter of the group.
+        /// New leader; must be a voter in the group.
         #[arg(long, value_name = "NODE")]
         to: u64,
     },
     /// Take a snapshot now and purge the log up to it.
     Snapshot {
-        /// Only of this group; all groups of the asked node if left out.
+        /// Only this group [default: all groups on the contacted node].
         #[arg(long)]
         group: Option<GroupId>,
     },
-    /// The keys that data is sealed under: what each is for, and since when; and which root key wraps them.
+    /// List data encryption keys with their purpose, start date and wrapping root key.
     Keys,
-    /// Replace keys of data, when one may be known to somebody: what stands under it is sealed anew in the background.
+    /// Rotate data encryption keys, for example after a compromise, and re-encrypt in the background.
     #[command(after_help = ROTATE_HELP)]
     RotateKeys {
-        /// Only of this dataset, or of `audit`; all if left out.
+        /// Only this dataset, or `audit` [default: all].
         #[arg(long)]
         set: Option<String>,
     },
-    /// Put a newer root key in force, which every node must have been started with.
+    /// Activate a new root key; every node must have been started with it.
     #[command(after_help = ROOT_HELP)]
     RotateRoot {
-        /// Its number in the key file, as `root-key replace` told it.
+        /// Key number, as printed by `root-key replace`.
         key: u32,
     },
 }
 
 const ROTATE_HELP: &str =
-    "Each month has keys of its own without this command. What was sealed under a replaced key is sealed anew by
-whoever leads a group; portcullis_reseal_pending at /metrics is 1 until all of it is. Events of the audit log stay under
-their keys, since the log commits to them as they were sealed.
+    "Each month gets new keys automatically. After a manual rotation, group leaders re-encrypt existing data;
+portcullis_reseal_pending is 1 until they finish. Audit events keep their keys because the log commits to their
+ciphertext.
 
 Example:
   portcullis cluster rotate-keys --set tecs
   portcullis cluster keys";
 
 const ROOT_HELP: &str =
-    "From then on everything is sealed under the new root key. Keys of data, accounts, passwords and cases of disclosure
-that stand under an earlier one are sealed anew by whoever leads their group. `cluster keys` tells which groups are
-left; until there is none, start nodes with a file that has both. Tokens, the pepper of passwords and the key by which
-the audit log signs go from file to file, and stay.
+    "New data uses the new root key. Group leaders re-encrypt existing data keys, accounts, passwords and disclosure
+cases. Start nodes with a file containing both keys until `cluster keys` shows no groups remaining. Search tokens,
+the password pepper and the audit signing key do not change.
 
 Example:
   portcullis root-key replace cluster.key --out both.key

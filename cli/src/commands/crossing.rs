@@ -35,22 +35,22 @@ pub struct List {
     /// The traveller's whole name, in any order of its words.
     #[arg(long, value_name = "N", requires = "dob")]
     pub name: Option<String>,
-    /// His date of birth, as it was given when he crossed.
+    /// Date of birth, as given at the crossing.
     #[arg(long, value_name = "D", requires = "name")]
     pub dob: Option<String>,
     /// The port.
     #[arg(long, value_name = "PORT")]
     pub port: Option<String>,
-    /// Those who crossed together.
+    /// Only crossings in this encounter.
     #[arg(long, value_name = "ENCOUNTER")]
     pub encounter: Option<String>,
     #[command(flatten)]
     pub period: Period,
-    /// Crossings of one page.
+    /// Crossings per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_SHOWN)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub page_size: u32,
-    /// Where the page before ended.
+    /// Token from the previous page.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
 }

@@ -17,28 +17,28 @@ use crate::view::record::Change;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Who was shown whose record, when and why: one entry for each disclosure.
+    /// List disclosures with recipient, record, time and purpose.
     #[command(after_help = LIST_HELP)]
     List(List),
-    /// How many disclosures there were, by month, agency and component.
+    /// Count disclosures by month, agency and component.
     Report(List),
-    /// What the person concerned may have of the accounting of his record.
+    /// Produce the accounting of disclosures that a data subject may receive.
     #[command(after_help = ACCOUNT_HELP)]
     Account {
-        /// His records: all of them, since each has its own accounting.
+        /// All of the person's record IDs; each record has its own accounting.
         #[arg(required = true, value_name = "RECORD")]
         records: Vec<String>,
         /// CSV, for spreadsheets.
         #[arg(long)]
         csv: bool,
     },
-    /// Enter a disclosure that took place by word or letter.
+    /// Record an oral or written disclosure.
     #[command(after_help = RECORD_HELP)]
     Record(Record),
-    /// Ask for a case: to disclose a record where no agreement opens it.
+    /// Open a case to disclose a record that no agreement covers.
     #[command(after_help = REQUEST_HELP)]
     Request(Request),
-    /// Approve a case, by the condition of the Privacy Act that allows it.
+    /// Approve a case under a Privacy Act condition.
     #[command(after_help = APPROVE_HELP)]
     Approve(Approve),
     /// Refuse a case.
@@ -56,17 +56,17 @@ pub enum Command {
         #[command(flatten)]
         once: Once,
     },
-    /// One case, with what is written in it.
+    /// Show a case.
     Case {
         /// The case.
         case: String,
     },
-    /// All cases.
+    /// List all cases.
     Cases(Paging),
-    /// Show or set for whom the accounting is kept.
+    /// Show or set whose views are recorded as disclosures.
     #[command(after_help = SCOPE_HELP)]
     Scope {
-        /// true: for the department's own people as well; false: for viewers outside it alone.
+        /// true: include the department's own users; false: external viewers only.
         #[arg(long, value_name = "BOOL")]
         everybody: Option<bool>,
         #[command(flatten)]
@@ -75,14 +75,16 @@ pub enum Command {
 }
 
 const HELP: &str = "\
-A view of a person's record from outside the department is entered by itself, with the event of the answer: nobody can forget it, and
-`audit prove` proves it by its receipt. Enter by hand what was told by word or letter. Where no agreement opens a record, ask for a case:
-another must approve it, and it is good once.
+Views of personal records from outside the department are recorded automatically with their audit event; `audit
+prove` proves one from its receipt. Record oral and written disclosures manually. If no agreement covers a record,
+request a case: it needs another person's approval and can be used once.
 
-Functions: disclosure-read reads the accounting and cases; disclosure-case enters and asks; disclosure-approve decides; export uses a case.";
+Functions: disclosure-read reads the accounting and cases; disclosure-case records and requests; disclosure-approve
+decides; export uses a case.";
 
 const LIST_HELP: &str = "\
-Oldest first; --since and --until are about when an entry was made. JSON: one entry a line, with the fields of DHS Form 191, the record,
+Oldest first; --since and --until filter by time of entry. JSON: one entry a line, with the fields of DHS Form 191,
+the record,
 the agreement or condition, and the receipt of its event.
 
 Examples:
@@ -91,9 +93,9 @@ Examples:
   portcullis disclosure report --since 2026-01-01 --component CBP";
 
 const ACCOUNT_HELP: &str = "\
-When, what, why and to which agency; no names of officers who looked it up themselves, and nothing of what the Act excepts: requests of those
-who enforce the law, 552a(b)(7), what the department's own people saw, and records of level 4. Whether he is answered at all is yours to
-decide: an answer says that there is a record.
+Shows the date, nature, purpose and receiving agency. Omits the names of officers who viewed the record directly and
+the Act's exceptions: law enforcement requests under 552a(b)(7), views within the department and level 4 records.
+You decide whether to respond: a response reveals that a record exists.
 
 Example:
   portcullis disclosure account 780b144bb1754392f38d5b867e618dfe";
@@ -105,7 +107,7 @@ Example:
     --condition routine-use --reference G --at 2026-11-30T09:15:00Z";
 
 const REQUEST_HELP: &str = "\
-The recipient states in writing what he needs, for what, and by which authority he may have it. The answer's id is the case.
+The recipient states in writing the information needed, its use and the legal authority. Prints the case ID.
 
 Example:
   portcullis disclosure request 780b144bb1754392f38d5b867e618dfe --to 'Sgt. Dana Reed' --agency 'Alaska State Troopers' \\
@@ -113,20 +115,24 @@ Example:
     --authority 'AS 12.25.030'";
 
 const APPROVE_HELP: &str = "\
-By another than who asked. Conditions: need-to-know, foia, routine-use, census, statistics, archives, law-enforcement, health-or-safety, congress,
-comptroller-general, court-order, debt-collection, consent. A routine use takes its letter in the published notice of the system, which
-you have compared with what is written in the case. Another agency's record is passed on only if somebody of that agency approves.
+Requesters cannot approve their own cases. Conditions: need-to-know, foia, routine-use, census, statistics,
+archives, law-enforcement, health-or-safety, congress,
+comptroller-general, court-order, debt-collection, consent. For routine-use, check the case against the published
+system notice and give the use's letter. Another agency's record needs an approver from that agency.
 
 Example:
   portcullis disclosure approve 0b1c... --condition routine-use --reference G";
 
 const USE_HELP: &str = "\
-By who asked for it, within 30 days of the approval. The entry of the accounting is made first; then the record is shown, to be given to
-the recipient and to nobody else. Exit code 7, `R28 CASE`: the case is not approved, used already, or another's. After an unknown outcome
-repeat it with --request-id: the same request is answered again.";
+Only the requester can use a case, within 30 days of approval. The disclosure is recorded before the record is
+shown; give it only to the recipient.
+
+Exit code 7, `R28 CASE`: the case is unapproved, already used or not yours. If the outcome is unknown, retry with
+--request-id to get the same response.";
 
 const SCOPE_HELP: &str = "\
-The Privacy Act asks for it where a record leaves the department. For everybody it costs an entry for each answer that shows a record.
+The Privacy Act requires an accounting when a record leaves the department. Including internal users adds an entry
+for every response that shows a record.
 
 Example:
   portcullis disclosure scope --everybody true";
@@ -134,13 +140,13 @@ Example:
 /// Which entries.
 #[derive(Debug, Clone, clap::Args)]
 pub struct List {
-    /// Of this record.
+    /// Only disclosures of this record.
     #[arg(long, value_name = "ID", default_value = "", hide_default_value = true)]
     record: String,
     /// To this agency.
     #[arg(long, value_name = "A", default_value = "", hide_default_value = true)]
     agency: String,
-    /// Of the records of this component.
+    /// Only records of this component.
     #[arg(long, value_name = "A", default_value = "", hide_default_value = true)]
     component: String,
     /// Entered at that time or later: YYYY-MM-DD, or RFC 3339.
@@ -157,16 +163,16 @@ pub struct List {
 /// Who is told.
 #[derive(Debug, Clone, clap::Args)]
 pub struct To {
-    /// The person who is told.
+    /// Recipient's name.
     #[arg(long, value_name = "NAME")]
     to: String,
-    /// His agency.
+    /// Recipient's agency.
     #[arg(long, value_name = "A")]
     agency: String,
-    /// His address.
+    /// Recipient's address.
     #[arg(long, value_name = "X")]
     address: String,
-    /// How he asked: written or oral.
+    /// Form of the request: written or oral.
     #[arg(long, value_name = "I")]
     inquiry: String,
 }
@@ -200,19 +206,19 @@ impl By {
 /// Flags of `disclosure record`.
 #[derive(Debug, clap::Args)]
 pub struct Record {
-    /// The record that was told of.
+    /// ID of the disclosed record.
     record: String,
     #[command(flatten)]
     to: To,
-    /// Why.
+    /// Purpose of the disclosure.
     #[arg(long, value_name = "P")]
     purpose: String,
-    /// What was told, in general terms.
+    /// General description of the information disclosed.
     #[arg(long, value_name = "N")]
     nature: String,
     #[command(flatten)]
     by: By,
-    /// When; now if left out.
+    /// Time of the disclosure [default: now].
     #[arg(long, value_name = "TIME", default_value = "", hide_default_value = true)]
     at: String,
     #[command(flatten)]
@@ -222,7 +228,7 @@ pub struct Record {
 /// Flags of `disclosure request`.
 #[derive(Debug, clap::Args)]
 pub struct Request {
-    /// The record that is asked for.
+    /// ID of the requested record.
     record: String,
     #[command(flatten)]
     to: To,
@@ -232,7 +238,7 @@ pub struct Request {
     /// What it is to be used for.
     #[arg(long = "use", value_name = "U")]
     intended_use: String,
-    /// By which authority the recipient may have it.
+    /// Recipient's legal authority.
     #[arg(long, value_name = "X")]
     authority: String,
     #[command(flatten)]

@@ -11,13 +11,13 @@ use crate::view::explanation::Explanation;
 /// Flags of `explain`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// The name, as `--name` (or `--query`) takes it: all words together are one name.
+    /// Name to screen, as an alternative to `--name` (or `--query`); all words form one name.
     #[arg(value_name = "NAME", conflicts_with = "name")]
     pub words: Vec<String>,
     /// The lookout's id, as `screen` and `lookout list` show it.
     #[arg(long, value_name = "ID")]
     pub record: String,
-    /// The flags of `screen`, so that the question is the one that was asked.
+    /// The same query flags as `screen`.
     #[command(flatten)]
     pub question: screen::Args,
 }

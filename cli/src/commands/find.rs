@@ -21,26 +21,26 @@ use crate::view::found::Page;
 pub struct Args {
     #[command(flatten)]
     pub question: screen::Args,
-    /// Only these kinds; all if left out.
+    /// Only these kinds [default: all].
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     #[arg(value_parser = ["lookout", "subject", "travel-document", "crossing", "query"])]
     pub kind: Vec<String>,
     /// Crossings and queries at that time or later: YYYY-MM-DD, or RFC 3339.
     #[arg(long, value_name = "TIME")]
     pub from: Option<String>,
-    /// Where the page before ended; a page has --limit rows.
+    /// Token from the previous page; each page has --limit rows.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
-    /// Ask, and keep the question under this name, in a file of yours alone beside the context file.
+    /// Run the query and save it under this name, in a private file beside the context file.
     #[arg(long, value_name = "NAME")]
     pub save: Option<String>,
-    /// Ask the question that you keep under this name; flags beside it take the place of its own.
+    /// Run a saved query; other flags override its values.
     #[arg(long, value_name = "NAME")]
     pub saved: Option<String>,
-    /// Ask nothing: say which questions you keep.
+    /// List saved queries.
     #[arg(long, conflicts_with_all = ["save", "saved", "forget"])]
     pub list_saved: bool,
-    /// Ask nothing: keep this question no longer.
+    /// Delete a saved query.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["save", "saved"])]
     pub forget: Option<String>,
 }
@@ -60,15 +60,15 @@ JSON: {"found":[{"kind","id","version","name","score","sentence","at","port"}],"
 pub struct LookBack {
     /// The lookout's id.
     pub id: String,
-    /// How far back.
+    /// Number of days to look back.
     #[arg(long, value_name = "N", default_value_t = LOOK_BACK_DAYS)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=i64::from(LOOK_BACK_DAYS_MAX)))]
     pub days: u32,
-    /// Rows of one page.
+    /// Rows per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_SHOWN)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub limit: u32,
-    /// Where the page before ended.
+    /// Token from the previous page.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
 }

@@ -21,17 +21,16 @@ pub enum Command {
         #[arg(long, value_name = "DIR")]
         out: PathBuf,
     },
-    /// Write a day at the border, or several: who is looked for, documents, the calls of the lanes, and the truth about
-    /// them.
+    /// Generate days of border traffic: lookouts, documents, lane requests and ground truth.
     #[command(after_help = BORDER_HELP)]
     Border {
-        /// People who cross on a day; on one of the whole border 1,069,266 did.
+        /// Travellers per day; a reference day for the whole border had 1,069,266.
         #[arg(long, value_name = "N", default_value_t = 100_000)]
         people: usize,
-        /// Days that follow each other.
+        /// Number of consecutive days.
         #[arg(long, value_name = "N", default_value_t = 1)]
         days: usize,
-        /// Everything follows from it: the same seed gives the same bytes.
+        /// Random seed; the same seed gives identical output.
         #[arg(long, value_name = "S", default_value_t = 1)]
         seed: u64,
         /// The directory; it is created.
@@ -50,29 +49,29 @@ Example:
   portcullis generate lists --people 10000 --seed 1 --out lists
   portcullis import --format csv --source synthetic lists/list.csv
   portcullis batch --in lists/travellers.csv --out answers.ndjson
-Row n of truth.csv says whom row n of travellers.csv, and so of the answers, should find. No person in it exists.";
+Row n of truth.csv is the expected match for row n of travellers.csv and of the results. All people are fictional.";
 
 const BORDER_HELP: &str = "\
 Example:
   portcullis generate border --people 1000000 --days 1 --seed 1 --out border
   portcullis replay border
-lookouts.ndjson   who and what 20 agencies look for, for `import --format ndjson`
-documents.ndjson  passports that were reported, and good ones of people who cross every day, for `document import`
-crossings.ndjson  one call of a lane a line, in the order of time:
+lookouts.ndjson   lookouts from 20 agencies, for `import --format ndjson`
+documents.ndjson  reported passports and valid passports of daily commuters, for `document import`
+crossings.ndjson  one lane request per line, in time order:
                   {at, port, lane, direction, mode, travellers, plate, conveyance}
-truth.ndjson      who of them should be stopped, and who only resembles somebody who is looked for:
-                  {crossing, traveller, stop, why, record, who}, with the line of crossings.ndjson and the place in it
+truth.ndjson      true matches and lookalikes:
+                  {crossing, traveller, stop, why, record, who}, with the line in crossings.ndjson and the position
                   from 1; 0 is the vehicle
 border.json       seed and counts, which are printed, too
-No person in it exists.";
+All people are fictional.";
 
 /// Which world.
 #[derive(Debug, Clone, Copy, clap::Args)]
 pub struct World {
-    /// Entries of the list.
+    /// Number of list entries.
     #[arg(long, value_name = "N", default_value_t = 10_000)]
     pub people: usize,
-    /// Everything follows from it: the same seed gives the same bytes.
+    /// Random seed; the same seed gives identical output.
     #[arg(long, value_name = "S", default_value_t = 1)]
     pub seed: u64,
 }

@@ -16,7 +16,7 @@ pub struct Identifying {
     /// Another name (repeatable).
     #[arg(long, value_name = "N")]
     pub alias: Vec<String>,
-    /// Another name of little weight (repeatable).
+    /// Low-quality alias, given less weight (repeatable).
     #[arg(long, value_name = "N")]
     pub weak_alias: Vec<String>,
     /// Country by ISO 3166-1 code or English name (repeatable).

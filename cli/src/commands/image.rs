@@ -32,7 +32,7 @@ pub enum Command {
         #[command(flatten)]
         once: Once,
     },
-    /// Say which images a record has.
+    /// List a record's images.
     List {
         /// The record's id.
         record: String,
@@ -43,7 +43,7 @@ pub enum Command {
         record: String,
         /// The image's id.
         image: String,
-        /// A new file, which you alone can read; `-` for the standard output.
+        /// New file, readable only by you; `-` for standard output.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },

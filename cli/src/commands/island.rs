@@ -15,31 +15,32 @@ use crate::view::island::{Drill, LateHits, Report, Status};
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Let the officers of your port be answered should it be cut off; once a shift, by its supervisor.
+    /// Authorise your port to operate offline if disconnected; run by its supervisor each shift.
     Authorise {
-        /// For so long from now. It cannot be renewed while the port is cut off, so let it outlast the shift.
+        /// Validity in hours. It cannot be renewed offline, so allow more than one shift.
         #[arg(long, default_value_t = 24, value_parser = clap::value_parser!(u64).range(1..=ISLAND_HOURS_MAX))]
         hours: u64,
     },
-    /// Take that back. A node that is cut off already does not hear of it.
+    /// Withdraw the authorisation. Has no effect on a node that is already disconnected.
     Withdraw,
-    /// Whether the asked node could be an island, which ports are authorised, and what came of the last islands.
+    /// Show the node's offline readiness, authorised ports and recent island results.
     Status,
-    /// Whom your port let pass as an island, since it had not heard of a lookout; newest first.
+    /// List hits that your port missed while offline, newest first.
     LateHits {
-        /// So many answers at most.
+        /// Maximum number of results.
         #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
         limit: u32,
-        /// Where the page before ended.
+        /// Token from the previous page.
         #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
         page_token: String,
     },
 }
 
-const HELP: &str = "A node with two spools (portcullis-node --spool-dir) that has had no quorum in reach for a second answers primary
-queries from its own copy, for officers of ports that are authorised. Such answers say ISLAND and how old the copy is, and
-show of a lookout its name and what to do. When the node is back, their events go to the audit log and each is held against
-what the node had missed: owners of the lookouts get a notice, and the port reads `island late-hits`.
+const HELP: &str = "An island is a port operating offline. After one second without a quorum, a node with two spools (portcullis-node
+--spool-dir) answers primary queries for authorised ports from its local replica. Responses are marked ISLAND, give
+the replica's staleness and show only each lookout's name and action. On reconnection, spooled events are uploaded
+to the audit log and checked against missed updates. Lookout owners get a notice, and the port sees the results in
+`island late-hits`.
 
 Example:
   portcullis island authorise --hours 24
@@ -49,7 +50,7 @@ Example:
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = DRILL_HELP)]
 pub enum DrillCommand {
-    /// Cut the nodes of a port or region off from all others, in two seconds.
+    /// Disconnect the nodes of a port or region, starting in two seconds.
     #[command(group = clap::ArgGroup::new("where").required(true))]
     Start {
         /// The nodes that were started with this --port-code.
@@ -58,19 +59,20 @@ pub enum DrillCommand {
         /// The nodes that were started with this --region.
         #[arg(long, group = "where")]
         region: Option<String>,
-        /// For so long, such as 90s, 10m or 2h; 4 hours at most.
+        /// Duration, such as 90s, 10m or 2h; at most 4 hours.
         #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
         seconds: u64,
     },
-    /// End it before its time; ask a node outside it. Restarting a node ends its part as well.
+    /// End the drill early, through a node outside it. Restarting a node also ends its part.
     Stop,
-    /// Time to switch, answers, late hits and hand-over of the newest drill; exit code 1 until all is in and well.
+    /// Report the latest drill's failover time, responses, late hits and spool upload; exits 1 until complete and
+    /// successful.
     Report,
 }
 
 const DRILL_HELP: &str =
-    "The cut is in earnest: no message passes, so the nodes answer primary queries alone and miss what is written
-meanwhile. A drill is refused that would cost a group its quorum, or name a port or node that cannot be an island.";
+    "A drill really disconnects the nodes: they serve only primary queries and receive no writes. It is \
+     refused if a group would lose quorum or if a selected port or node cannot be an island.";
 
 /// Reads a time with its unit.
 fn seconds(text: &str) -> Result<u64, String> {

@@ -25,14 +25,13 @@ pub enum Command {
         #[command(flatten)]
         once: Once,
     },
-    /// Show what a record is linked with, and what that is linked with.
+    /// Show a record's direct and indirect links.
     #[command(after_help = SHOW_HELP)]
     Show(Show),
 }
 
-const HELP: &str = "\
-Lookouts, subject records, travel documents and crossings are linked. Who sees both records sees the link; to anybody
-else there is none.";
+const HELP: &str = "You can link lookouts, subject records, travel documents and crossings. A link is visible only to users who \
+     can see both records.";
 
 /// Flags of `link add`.
 #[derive(Debug, clap::Args)]
@@ -41,13 +40,13 @@ pub struct Add {
     pub from: String,
     /// The other record.
     pub to: String,
-    /// What the first is to the other.
+    /// Relationship of the first record to the second.
     #[arg(long, value_name = "K")]
     pub kind: String,
-    /// By what you know.
+    /// Evidence for the link.
     #[arg(long, value_name = "T")]
     pub evidence: String,
-    /// Since when it holds: YYYY, YYYY-MM or YYYY-MM-DD.
+    /// Start of the relationship: YYYY, YYYY-MM or YYYY-MM-DD.
     #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
     pub since: String,
     #[command(flatten)]
@@ -73,7 +72,7 @@ pub struct Show {
     /// How many links away a record may be.
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = clap::value_parser!(u32).range(1..=LINK_DEPTH_MAX as i64))]
     pub depth: u32,
-    /// Links to show at most.
+    /// Maximum number of links.
     #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=LINKS_SHOWN_MAX as i64))]
     pub limit: u32,
 }

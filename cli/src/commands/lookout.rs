@@ -16,32 +16,32 @@ pub enum Command {
     Get(lookout_read::Get),
     /// Change fields of a lookout, if it still has the version that you saw.
     Update(Box<lookout_change::Update>),
-    /// Take a lookout out of force, which takes two persons; its versions stay readable.
+    /// Remove a lookout; requires two people. Its history stays readable.
     Remove(lookout_change::Remove),
-    /// Do not remove a lookout for which somebody asked that.
+    /// Reject a request to remove a lookout.
     RefuseRemoval(lookout_life::Advance),
     /// Put a draft on primary.
     Submit(lookout_life::Advance),
-    /// Approve a lookout that another wrote: it stays on primary for a year.
+    /// Approve another user's lookout, keeping it on primary for a year.
     #[command(after_help = lookout_life::APPROVE_HELP)]
     Approve(lookout_life::Advance),
     /// Approve it for another year.
     Recertify(lookout_life::Advance),
-    /// Take a lookout off primary; the desk finds its record still.
+    /// Take a lookout off primary; subject queries still find it.
     OffPrimary(lookout_life::Advance),
-    /// Say that what was wanted of its subject was had, so that it may be removed.
+    /// Mark a lookout's purpose as fulfilled, so that it can be removed.
     Satisfy(lookout_life::Advance),
-    /// Keep a lookout from being removed as long as a matter needs it.
+    /// Place or release a legal hold that prevents removal.
     Hold(lookout_life::Hold),
-    /// Whom a lookout would have hit at a lane in the last days, and did not.
+    /// List recent primary queries that would have hit this lookout but did not.
     LookBack(find::LookBack),
-    /// What came of a lookout's referrals, and whether it should stay.
+    /// Review a lookout's referral outcomes and whether to keep it.
     Review(lookout_review::Args),
-    /// Tell the owner of a lookout what differs from what you saw; he reads it by `subject notes`.
+    /// Report a discrepancy to the lookout's owner, who reads it with `subject notes`.
     Note(subject_notes::Make),
     /// List lookouts, all or those of a source.
     List(lookout_read::List),
-    /// Every version of a lookout, newest first.
+    /// List all versions of a lookout, newest first.
     History(lookout_read::History),
 }
 

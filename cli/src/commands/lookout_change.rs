@@ -21,15 +21,15 @@ use crate::view::record::{Change, Removal};
 pub struct Create {
     #[command(flatten)]
     pub fields: Fields,
-    /// Access level: 1, 3 or 4; 1 if left out.
+    /// Access level: 1, 3 or 4 [default: 1].
     #[arg(long, value_name = "L", default_value = "", hide_default_value = true)]
     pub level: String,
-    /// Who may see it (repeatable): at level 3 a class of your agency, `C:CBP/gangs` or `C:agency:CBP` for all its members, who
-    /// alone see it if left out; at level 4 a user beside you, `U:smith`. None at level 1.
+    /// Visibility label (repeatable). Level 3: a class in your agency, such as `C:CBP/gangs`, or the whole agency,
+    /// `C:agency:CBP` (the default). Level 4: a user besides you, such as `U:smith`. Not allowed at level 1.
     #[arg(long, value_name = "LABEL")]
     pub label: Vec<String>,
-    /// Keep it from primary until `lookout submit`; else it is there at once, and provisional until another approves
-    /// it.
+    /// Keep off primary until `lookout submit`. By default a lookout is active immediately, and provisional until
+    /// approved.
     #[arg(long)]
     pub draft: bool,
     #[command(flatten)]
@@ -53,7 +53,7 @@ JSON: {"id","version","change","request_id"} and, where a VIN, IMO number, MMSI 
 pub struct Update {
     /// The lookout's id.
     pub id: String,
-    /// The version that you saw; if another one is there by now, nothing is changed (exit code 7).
+    /// Fail with exit code 7 unless this is the current version.
     #[arg(long, value_name = "V")]
     pub expected_version: u64,
     #[command(flatten)]
@@ -68,10 +68,10 @@ pub struct Update {
 pub struct Remove {
     /// The lookout's id.
     pub id: String,
-    /// The version that you saw; whichever is there if left out.
+    /// Fail unless this is the current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
-    /// Why, for the audit log.
+    /// Reason, recorded in the audit log.
     #[arg(long, value_name = "R", default_value = "", hide_default_value = true)]
     pub reason: String,
     #[command(flatten)]
@@ -86,7 +86,7 @@ Entries of a source list need one person, and come back with its next import."#;
 /// What makes a write happen once.
 #[derive(Debug, Default, clap::Args)]
 pub struct Once {
-    /// Repeats an earlier write whose outcome is unknown: 32 hexadecimal digits.
+    /// Request ID for retrying a write whose outcome is unknown: 32 hexadecimal digits.
     #[arg(long, value_name = "HEX")]
     pub request_id: Option<RequestId>,
 }

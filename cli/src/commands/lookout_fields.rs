@@ -15,27 +15,27 @@ use crate::view::lookout::{Justification, Lookout};
 pub struct Fields {
     #[command(flatten)]
     pub identifying: Identifying,
-    /// Why the subject is looked for.
+    /// Reason for the lookout.
     #[arg(long, value_name = "R")]
     pub reason: Option<String>,
     /// What the officer does: refer, refer-to-customs, refer-to-immigration, refer-to-agriculture, armed-and-dangerous,
     /// verify-visa or information-only.
     #[arg(long, value_name = "A")]
     pub action: Option<String>,
-    /// person, business, vehicle, vessel, aircraft or cargo; person if left out.
+    /// person, business, vehicle, vessel, aircraft or cargo [default: person].
     #[arg(long, value_name = "KIND")]
     pub subject: Option<String>,
     #[command(flatten)]
     pub birth: Birth,
     #[command(flatten)]
     pub grounds: Grounds,
-    /// Anything else that is worth knowing.
+    /// Additional remarks.
     #[arg(long, value_name = "TEXT")]
     pub remarks: Option<String>,
-    /// Whether you are told when another's question meets it: when and where (`portcullis notice`).
+    /// Notify you of the time and place when another user's query matches (`portcullis notice`).
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub notify_on_query: Option<bool>,
-    /// Whether you are told when it comes up at a lane.
+    /// Notify you of hits at an inspection lane.
     #[arg(long, value_name = "BOOL", num_args = 0..=1, require_equals = true, default_missing_value = "true")]
     pub notify_on_encounter: Option<bool>,
     /// The whole content from a JSON file, in the form that `lookout get --output json` shows under "lookout"; flags given

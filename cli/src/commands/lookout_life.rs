@@ -15,10 +15,10 @@ use crate::view::record::Change;
 pub struct Advance {
     /// The lookout's id.
     pub id: String,
-    /// Why, for the audit log.
+    /// Reason, recorded in the audit log.
     #[arg(long, value_name = "R", default_value = "", hide_default_value = true)]
     pub reason: String,
-    /// The version that you saw; whichever is there if left out.
+    /// Fail unless this is the current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
     #[command(flatten)]
@@ -39,10 +39,10 @@ Examples:
 pub struct Hold {
     /// The lookout's id.
     pub id: String,
-    /// A code of the case or proceeding that needs it.
+    /// Code of the case or proceeding that requires the hold.
     #[arg(long, value_name = "M")]
     pub matter: String,
-    /// The matter needs it no longer.
+    /// Release the hold.
     #[arg(long)]
     pub release: bool,
     #[command(flatten)]

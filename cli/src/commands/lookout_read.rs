@@ -17,7 +17,7 @@ use crate::view::record::{Page, Record, Versions};
 pub struct Get {
     /// The lookout's id.
     pub id: String,
-    /// An earlier version; the newest if left out.
+    /// An earlier version [default: the newest].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub version: u64,
 }
@@ -32,25 +32,25 @@ pub struct List {
     /// Only those of this source list.
     #[arg(long, value_name = "S", default_value = "", hide_default_value = true)]
     pub source: String,
-    /// Records of one page.
+    /// Records per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub page_size: u32,
-    /// Where the page before ended.
+    /// Token from the previous page.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
-    /// All pages, streamed: one record a line.
+    /// Stream all pages, one record per line.
     #[arg(long)]
     pub all: bool,
-    /// Also those no longer in force.
+    /// Include removed records.
     #[arg(long)]
     pub removed: bool,
-    /// Only those in this stage of their life: draft, provisional, approved, expired, off or removed.
+    /// Only lookouts in this state: draft, provisional, approved, expired, off or removed.
     #[arg(long, value_name = "STAGE", value_parser = stage)]
     pub state: Option<Stage>,
-    /// Only those whose time on primary ends within so many days, hours or minutes: 7d, 12h, 90m.
+    /// Only lookouts that expire from primary within this period, such as 7d, 12h or 90m.
     #[arg(long, value_name = "SPAN", value_parser = seconds)]
     pub due_within: Option<u64>,
-    /// Only those that may be there for nothing: satisfied, expired, or somebody asked for their removal.
+    /// Only candidates for removal: satisfied, expired or with a pending removal request.
     #[arg(long)]
     pub proposed_removal: bool,
 }
@@ -79,7 +79,7 @@ pub struct History {
     pub id: String,
     #[command(flatten)]
     pub page: VersionPage,
-    /// All pages, streamed: one version a line.
+    /// Stream all pages, one version per line.
     #[arg(long)]
     pub all: bool,
     /// The record as it was at that time, and who changed what since: YYYY-MM-DD, or RFC 3339. JSON:
@@ -91,7 +91,7 @@ pub struct History {
 /// Which versions of a record are shown.
 #[derive(Debug, clap::Args)]
 pub struct VersionPage {
-    /// Versions of one page.
+    /// Versions per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub page_size: u32,
     /// Only versions before this one.

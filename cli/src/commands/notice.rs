@@ -13,9 +13,9 @@ use crate::view::notice::{Notices, Read};
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// The newest notices, yours and those of whom you supervise.
+    /// List the latest notices for you and the users you supervise.
     List(List),
-    /// Say that you have read notices of yours; they are not listed any more.
+    /// Mark your notices as read, hiding them from the list.
     Read(ReadArgs),
     /// Post your notices to a webhook as they come.
     Forward(notice_forward::Args),
@@ -29,10 +29,10 @@ lane meets it: date, time and place, and not who asked."#;
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub struct List {
-    /// Also those of yours that you have read.
+    /// Include notices you have read.
     #[arg(long)]
     pub read: bool,
-    /// So many at most.
+    /// Maximum number of notices.
     #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub limit: u32,
 }

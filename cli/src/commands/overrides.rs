@@ -15,11 +15,11 @@ use crate::view::record::Change;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Record that a person is not the one whom a lookout is about.
+    /// Record that a traveller is a false match for a lookout.
     Record(Record),
     /// End an override before it expires; it stays readable.
     End(End),
-    /// All overrides of a lookout, also those out of force.
+    /// List a lookout's overrides, including inactive ones.
     List(List),
 }
 
@@ -37,23 +37,22 @@ pub struct Record {
     /// The innocent person's name, as written on the document.
     #[arg(long, value_name = "N")]
     pub name: String,
-    /// Number of a document of his (repeatable), without its kind and country; each tells him apart by itself.
+    /// Traveller's document number, without kind or country (repeatable); any one identifies the traveller.
     #[arg(long, value_name = "NO")]
     pub document: Vec<String>,
-    /// His whole date of birth, YYYY-MM-DD; it tells him apart together with his name.
+    /// Full date of birth, YYYY-MM-DD; identifies the traveller together with the name.
     #[arg(long, value_name = "D")]
     pub dob: Option<String>,
-    /// His nationality, by ISO 3166-1 code or English name; who states another one is not he.
+    /// Nationality, as ISO 3166-1 code or English name; the override does not apply if a different one is presented.
     #[arg(long, value_name = "C")]
     pub nationality: Option<String>,
-    /// Why he is not the one looked for.
+    /// Reason this is a false match.
     #[arg(long, value_name = "R")]
     pub reason: String,
     /// When it ends: YYYY-MM-DD (at 00:00 UTC) or a time such as 2027-01-31T12:00:00Z; at most two years (732 days) from now.
     #[arg(long, value_name = "T")]
     pub expires: String,
-    /// The version of the lookout that you compared him with; if another one is there by now, nothing is recorded (exit
-    /// code 7). Whichever is there if left out.
+    /// Fail with exit code 7 unless this is the lookout's current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
     #[command(flatten)]

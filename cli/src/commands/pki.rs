@@ -13,8 +13,8 @@ use crate::pki::{Authority, Issued, Order};
 use crate::system::{SystemClock, SystemEntropy};
 
 pub const HELP: &str = "\
-Whoever has DIR/ca.key may issue to anybody: keep the directory off the machines that run nodes. A site with an authority of
-its own does without this command; its certificates must carry the same names:
+Anyone with DIR/ca.key can issue certificates: keep the directory off the nodes. If you use your own CA instead, its
+certificates must carry these names:
   portcullis://cluster/CLUSTER-ID/node/1          among the alternative names of node 1, with its hosts
   portcullis://cluster/CLUSTER-ID/user/NAME       of a user
   portcullis://cluster/CLUSTER-ID/service/A/S     of system S of agency A
@@ -25,15 +25,15 @@ Examples:
   portcullis pki issue ./pki node --id 1 --host node-1.example --host 10.0.0.1
   portcullis pki issue ./pki user officer-7
   portcullis-node --tls-certificate pki/node-1.pem --tls-key pki/node-1.key --tls-ca pki/ca.pem --tls-crl pki/revoked.pem ...
-  portcullis pki revoke ./pki user/officer-7      nodes that are given the new revoked.pem close his connections in seconds";
+  portcullis pki revoke ./pki user/officer-7      nodes that are given the new revoked.pem close the user's connections in seconds";
 
 /// The commands of the authority.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Make an authority in a directory, for one cluster.
+    /// Create a certificate authority (CA) for one cluster.
     Init {
         dir: PathBuf,
-        /// The cluster's id, 32 hexadecimal digits; a new one if left out.
+        /// The cluster's id, 32 hexadecimal digits [default: a new one].
         #[arg(long)]
         cluster: Option<ClusterId>,
     },
@@ -43,33 +43,33 @@ pub enum Command {
         #[command(subcommand)]
         to: To,
     },
-    /// Issue anew under the same names; the one before stays good to its end.
+    /// Reissue a certificate with the same names; the old one stays valid until it expires.
     Rotate {
         dir: PathBuf,
         #[command(subcommand)]
         to: To,
     },
-    /// Revoke what was issued, by serial number or name (user/officer-7); writes the revocation list anew.
+    /// Revoke a certificate by serial number or name (user/officer-7) and update the revocation list.
     Revoke { dir: PathBuf, what: String },
-    /// What was issued to whom.
+    /// List issued certificates.
     List { dir: PathBuf },
 }
 
 /// Who is issued to.
 #[derive(Debug, clap::Subcommand)]
 pub enum To {
-    /// A node, which answers and asks.
+    /// A node certificate, for server and client use.
     Node {
-        /// The node's number.
+        /// Node ID.
         #[arg(long)]
         id: u64,
-        /// A host name or address under which it is reached; may be given several times.
+        /// Host name or address of the node (repeatable).
         #[arg(long)]
         host: Vec<String>,
         #[arg(long, default_value_t = 30)]
         days: u64,
     },
-    /// A user, by the code that the directory knows him by.
+    /// A user certificate, by account ID.
     User {
         name: String,
         #[arg(long, default_value_t = 365)]

@@ -19,20 +19,20 @@ const LOOK: Duration = Duration::from_millis(300);
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Where the nodes stand, who votes, and what is left of the placement that was applied last.
+    /// Show node locations, voters and remaining placement steps.
     Status,
     /// The steps that `apply` would take with the same flags; nothing changes.
     Plan(Wish),
-    /// Take the steps, one safe step at a time, and wait for the last.
+    /// Apply a placement one safe step at a time and wait for completion.
     Apply {
         #[command(flatten)]
         wish: Wish,
         #[command(flatten)]
         wait: Wait,
     },
-    /// Put a new node in the place of a dead one: `apply --add ADDRESS --remove NODE`.
+    /// Replace a failed node: `apply --add ADDRESS --remove NODE`.
     Replace {
-        /// The dead node's number.
+        /// ID of the failed node.
         node: u64,
         /// HOST:PORT of a node that was started with --join, under a new number.
         #[arg(long, value_name = "ADDRESS")]
@@ -40,15 +40,15 @@ pub enum Command {
         #[command(flatten)]
         wait: Wait,
     },
-    /// Give a region an audit log of its own, with its voters there, so that its answers wait for no other region.
+    /// Add an audit group with voters in one region, to avoid cross-region latency there.
     #[command(after_help = AUDIT_HELP)]
     AddAuditGroup {
-        /// The next one, such as audit-1; one that is there stays as it is.
+        /// Next group name, such as audit-1; an existing group is unchanged.
         group: String,
-        /// As its nodes were started with; several groups of one region share its nodes.
+        /// Region, as in the nodes' --region; groups in the same region share its nodes.
         #[arg(long, value_name = "REGION")]
         region: String,
-        /// Say who would vote, and the key of the log; nothing changes.
+        /// Show the voters and log key without changing anything.
         #[arg(long)]
         dry_run: bool,
         #[command(flatten)]
@@ -57,9 +57,9 @@ pub enum Command {
 }
 
 const AUDIT_HELP: &str = "\
-The nodes of the region give it the events of their answers, and another group while it is lost; every other node keeps a copy. Events of changes
-and of islands stay with audit-0. Nothing of the new log is published before the witnesses know its key: give it to them first. A group is
-never removed, and a region that is lost for good takes a restore.
+The region's nodes log their responses to this group, or to another while it is unavailable. All other nodes
+replicate it. Change and island events stay in audit-0. Give witnesses the new log's key first: nothing is published
+until they have it. Groups cannot be removed, and permanent loss of the region requires a restore.
 
 JSON: {\"group\",\"region\",\"added\",\"key\",\"voters\",\"abroad\"}.
 
@@ -68,10 +68,9 @@ Examples:
   portcullis placement add-audit-group audit-1 --region west";
 
 const HELP: &str =
-    "Every node holds a copy of every group. Voters are chosen among those that answer: in as many regions and zones as
-there are, at a port only where too few others can, and those that vote already where it is all the same. A group gains
-its new voters, caught up, before it loses an old one. The cluster takes the steps by itself, also when this command or
-the node that takes them dies.
+    "Every node replicates every group. Voters are chosen from reachable nodes and spread across regions and zones. Nodes
+at ports are a last resort, and current voters win ties. New voters catch up before old ones are removed. The
+placement continues even if this command or the coordinating node stops.
 
 Examples:
   portcullis placement plan --voters 5 --add 10.2.0.1:7000 --add 10.3.0.1:7000
@@ -80,17 +79,17 @@ Examples:
 /// What is wished.
 #[derive(Debug, Default, clap::Args)]
 pub struct Wish {
-    /// Voters of each group: 1, 3, 5 or 7; as it was applied last if left out, at first 3.
+    /// Voters per group: 1, 3, 5 or 7 [default: last applied value, initially 3].
     #[arg(long, value_name = "N")]
     voters: Option<u32>,
-    /// Keep the voters of audit-0 in this region, so that answers there wait for no other. Without that region every node is an
-    /// island, unless there is another audit group. An empty name spreads them again.
+    /// Keep audit-0's voters in this region to avoid cross-region latency there. If the region fails, every node
+    /// becomes an island unless another audit group exists. An empty name spreads the voters again.
     #[arg(long, value_name = "REGION")]
     audit_region: Option<String>,
-    /// HOST:PORT of a node that was started with --join; may be given several times.
+    /// HOST:PORT of a node that was started with --join (repeatable).
     #[arg(long, value_name = "ADDRESS")]
     add: Vec<String>,
-    /// A node that leaves for good; may be given several times.
+    /// Node to remove permanently (repeatable).
     #[arg(long, value_name = "NODE")]
     remove: Vec<u64>,
 }
@@ -98,7 +97,7 @@ pub struct Wish {
 /// How long it is watched.
 #[derive(Debug, clap::Args)]
 pub struct Wait {
-    /// Watch for so long, and end with exit code 1 if it is not reached by then; 0: not at all. It goes on in any case.
+    /// Time to wait before exiting with code 1; 0 does not wait. The placement continues either way.
     #[arg(long, value_name = "SECONDS", default_value_t = 3_600)]
     wait: u64,
 }

@@ -25,31 +25,31 @@ const RECORDS_GROUPS_MAX: u16 = 64;
 pub struct Args {
     #[command(subcommand)]
     pub command: Option<Command>,
-    /// Nodes of a new cluster; 3 if left out.
+    /// Nodes of a new cluster [default: 3].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..=NODES_MAX))]
     pub nodes: Option<u64>,
-    /// Groups that share the records of a new cluster; 2 if left out.
+    /// Groups that share the records of a new cluster [default: 2].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(RECORDS_GROUPS_MAX)))]
     pub records_groups: Option<u16>,
-    /// Where the cluster lives; a temporary directory, removed at the end, if left out.
+    /// Data directory [default: a temporary directory, deleted on exit].
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
-    /// Written once all groups lead and serve; removed at the end.
+    /// File to create when the cluster is ready; deleted on exit.
     #[arg(long, value_name = "FILE")]
     pub ready_file: Option<PathBuf>,
-    /// Of a new cluster: nodes in plain text, without certificates and so without a gate; for comparisons.
+    /// New cluster only: disable TLS, authentication and authorisation, for comparisons.
     #[arg(long)]
     pub plain_text: bool,
-    /// Each node keeps backups, in DIR/backup-ID, and those of its logs every second.
+    /// Back up each node to DIR/backup-ID, with log backups every second.
     #[arg(long)]
     pub backups: bool,
-    /// Of a new cluster: times the usual rates of users and agencies; 1,000 if left out, since one of its people stands for many.
+    /// New cluster only: multiplier for user and agency rate limits [default: 1000].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=10_000))]
     pub rate_factor: Option<u32>,
-    /// Start a node again by itself when its process ends.
+    /// Restart nodes automatically when they exit.
     #[arg(long)]
     pub restart: bool,
-    /// Longest wait for the cluster to serve.
+    /// Maximum time to wait for the cluster to become ready.
     #[arg(long, value_name = "SECONDS", default_value_t = 120)]
     pub ready_within: u64,
 }
@@ -67,9 +67,9 @@ Examples:
 /// What can be asked of a playground that runs.
 #[derive(Debug, Clone, clap::Subcommand)]
 pub enum Command {
-    /// Start a node again whose process ended; prints {"id","pid"}.
+    /// Restart a stopped node; prints {"id","pid"}.
     RestartNode { id: u64 },
-    /// Start a further node; `cluster add-node` or `placement apply --add` then takes it in.
+    /// Start another node, to be added with `cluster add-node` or `placement apply --add`.
     AddNode {
         id: u64,
         #[command(flatten)]

@@ -14,7 +14,7 @@ use crate::view::primary::{Disposed, Inspection};
 /// The commands of the lane.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Ask about everybody and everything that stands at the lane: refer or not, and why.
+    /// Screen all travellers and the vehicle at a lane; shows whether to refer and why.
     Inspect(Box<Inspect>),
     /// Record what you decided: a crossing for each traveller.
     Dispose(Box<Dispose>),
@@ -26,30 +26,29 @@ pub struct Stands {
     /// The lane, such as 4.
     #[arg(long, value_name = "L")]
     pub lane: String,
-    /// Which way they go.
+    /// Direction of travel.
     #[arg(long, value_parser = ["inbound", "outbound"], default_value = "inbound")]
     pub direction: String,
-    /// By what they cross.
+    /// Mode of transport.
     #[arg(long, value_parser = ["land", "air", "sea"], default_value = "land")]
     pub mode: String,
-    /// A traveller by the machine readable zone of his document (repeatable): a file, `-` for the standard input, or
-    /// the text with its `<`.
+    /// Machine readable zone of a traveller's document (repeatable): a file, `-` for the standard input, or the text
+    /// with its `<`.
     #[arg(long, value_name = "FILE|-|TEXT")]
     pub mrz: Vec<String>,
-    /// A traveller by his name (repeatable), behind those with a zone. The flags below are his, in the same order.
+    /// Traveller's name (repeatable), listed after --mrz travellers. The flags below pair with names in order.
     #[arg(long, value_name = "N")]
     pub name: Vec<String>,
-    /// His date of birth: YYYY-MM-DD, or as much of it as is known.
+    /// Date of birth: YYYY-MM-DD, or as much of it as is known.
     #[arg(long, value_name = "D")]
     pub dob: Vec<String>,
-    /// His nationality, by ISO 3166-1 code or English name.
+    /// Nationality, by ISO 3166-1 code or English name.
     #[arg(long, value_name = "C")]
     pub nationality: Vec<String>,
-    /// His document, as [KIND:]NUMBER[:COUNTRY]; without any --name, each is a traveller.
+    /// Document, as [KIND:]NUMBER[:COUNTRY]; without any --name, each is a traveller.
     #[arg(long, value_name = "NO")]
     pub document: Vec<String>,
-    /// What his document is: passport, visa, residence-permit, enhanced-licence, tribal-card, trusted-traveller or
-    /// other.
+    /// Document type: passport, visa, residence-permit, enhanced-licence, tribal-card, trusted-traveller or other.
     #[arg(long, value_name = "KIND")]
     pub document_kind: Vec<String>,
     /// The country that issued it.
@@ -69,10 +68,10 @@ pub struct Stands {
 pub struct Inspect {
     #[command(flatten)]
     pub stands: Stands,
-    /// The tag that was read of a document or vehicle: kept with the query.
+    /// RFID tag of a document or vehicle; stored with the query.
     #[arg(long, value_name = "TAG")]
     pub rfid: Option<String>,
-    /// What documents were read by: reader, kiosk, rfid, scanner or keyboard.
+    /// Input device: reader, kiosk, rfid, scanner or keyboard.
     #[arg(long, value_name = "DEVICE")]
     pub device: Option<String>,
 }
@@ -106,7 +105,7 @@ pub struct Dispose {
     /// The class of admission, such as B2; as for --disposition.
     #[arg(long, value_name = "CLASS")]
     pub class: Vec<String>,
-    /// To whom he is referred: customs, immigration, agriculture or other; as for --disposition.
+    /// Referral destination: customs, immigration, agriculture or other; as for --disposition.
     #[arg(long, value_name = "WHOM")]
     pub referral: Vec<String>,
     /// A short comment; as for --disposition.

@@ -18,22 +18,22 @@ use crate::view::warn_of_behind;
 /// The commands about primary queries.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Who was asked about at a lane, when, by whom and what came of it, newest first.
+    /// List primary queries with subject, time, officer and outcome, newest first.
     List(List),
-    /// The same as a file to read off line: all of them in CSV, with their totals.
+    /// Export all matching queries as CSV, with totals.
     Report(Report),
 }
 
 /// Which queries.
 #[derive(Debug, clap::Args)]
 pub struct Wanted {
-    /// The number of a document that was asked about.
+    /// Queried document number.
     #[arg(long, value_name = "NO")]
     pub document: Option<String>,
-    /// A plate that was asked about.
+    /// Queried plate.
     #[arg(long, value_name = "P")]
     pub plate: Option<String>,
-    /// A whole name that was asked about, in any order of its words.
+    /// Queried full name, in any word order.
     #[arg(long, value_name = "N")]
     pub name: Option<String>,
     /// The port.
@@ -42,7 +42,7 @@ pub struct Wanted {
     /// The lane, of your own port unless --port names another one.
     #[arg(long, value_name = "L")]
     pub lane: Option<String>,
-    /// Who asked.
+    /// Officer who ran the query.
     #[arg(long, value_name = "USER")]
     pub officer: Option<String>,
     /// A lookout that was hit, by its id.
@@ -58,11 +58,11 @@ pub struct Wanted {
 pub struct List {
     #[command(flatten)]
     pub wanted: Wanted,
-    /// Queries of one page.
+    /// Queries per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_SHOWN)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub page_size: u32,
-    /// Where the page before ended.
+    /// Token from the previous page.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
 }
@@ -83,7 +83,7 @@ JSON: {"queries":[{"encounter","at","port","lane","device","officer","travellers
 pub struct Report {
     #[command(flatten)]
     pub wanted: Wanted,
-    /// The file to write, for you alone to read; it is there when it is whole.
+    /// Output file, readable only by you; appears once complete.
     #[arg(long, value_name = "FILE")]
     pub out: PathBuf,
 }

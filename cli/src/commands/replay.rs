@@ -43,16 +43,16 @@ pub struct Args {
     /// The directory that `generate border` wrote.
     #[arg(value_name = "DIR")]
     pub dir: PathBuf,
-    /// So many times as fast as that day: with 60 an hour takes a minute. As fast as it goes if left out.
+    /// Speed multiplier: 60 replays an hour in a minute [default: as fast as possible].
     #[arg(long, value_name = "X", value_parser = speed)]
     pub speed: Option<f64>,
-    /// Calls on their way at a time.
+    /// Maximum concurrent requests.
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..=256))]
     pub concurrency: u16,
-    /// Bring in nothing: lookouts and documents are there from an earlier replay.
+    /// Skip the import and reuse lookouts and documents from an earlier replay.
     #[arg(long)]
     pub no_load: bool,
-    /// Record what the officer decides, too, who does as each answer says: a crossing for each traveller.
+    /// Also record a crossing for each traveller, with the recommended disposition.
     #[arg(long)]
     pub dispose: bool,
 }

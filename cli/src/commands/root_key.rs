@@ -12,16 +12,15 @@ use crate::files::write_secret;
 use crate::system::SystemEntropy;
 
 pub const HELP: &str = "\
-Every node of a cluster is given the same key file: the root key in it wraps the keys of data, and numbers are found by
-tokens that are made with what the file holds. Keep a copy apart from all backups of data.
+All nodes use the same key file. Its root key wraps the data encryption keys, and the file also holds the secret for
+number search tokens. Keep a copy separate from data backups.
 
-A file holds it in the open, for its owner alone to read; or a key service keeps it, and the file is of no use without the
-service. A service is reached by the socket of the plugin that runs beside the node and speaks the KMS v2 API of Kubernetes;
-there are plugins for the key services of clouds, for Vault, and for PKCS#11 tokens. It is asked once, when a node starts.
+The file is either plaintext, readable only by its owner, or encrypted by a key service and unusable without it. A
+node contacts the service once at startup, through the socket of a local Kubernetes KMS v2 plugin. Plugins exist for
+cloud key services, Vault and PKCS#11 tokens.
 
-To replace the root key, add a newer one to the file, start every node with it, and put it in force by `cluster
-rotate-root`. Once `cluster keys` says that nothing stands under earlier ones any more, leave them out of the file and
-start the nodes with that.
+To rotate the root key, add a new key to the file, restart every node with it and run `cluster rotate-root`. When
+`cluster keys` shows that the old keys are unused, drop them from the file and restart the nodes.
 
 Examples:
   portcullis root-key create --out cluster.key
@@ -34,20 +33,20 @@ Examples:
 /// What is done with it.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Draw a new one.
+    /// Generate a root key.
     Create {
-        /// Where it is written; a file that is there already is left alone.
+        /// Output file; never overwritten.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
-        /// Have it kept by this key service.
+        /// Encrypt the key with this key service.
         #[arg(long, value_name = "SOCKET")]
         key_service: Option<PathBuf>,
     },
-    /// Have a key service keep the key of a file, or keep it under its newest key.
+    /// Encrypt a key file with a key service, or re-encrypt it with the service's latest key.
     Keep {
-        /// A key file, in the open or kept by the same service.
+        /// Key file, in plaintext or encrypted by the same service.
         file: PathBuf,
-        /// Where the kept one is written; a file that is there already is left alone.
+        /// Output file; never overwritten.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
         #[arg(long, value_name = "SOCKET")]
@@ -55,8 +54,7 @@ pub enum Command {
     },
     /// Add a newer root key to those of a file.
     Replace(Change),
-    /// Leave out all root keys of a file but the newest. The file that had them opens what was copied before, so
-    /// destroy it.
+    /// Drop all but the newest root key. Destroy the old file: it can decrypt earlier copies of the data.
     Forget(Change),
 }
 
@@ -65,10 +63,10 @@ pub enum Command {
 pub struct Change {
     /// A key file of the cluster.
     file: PathBuf,
-    /// Where the other one is written; a file that is there already is left alone.
+    /// Output file; never overwritten.
     #[arg(long, value_name = "FILE")]
     out: PathBuf,
-    /// The key service that keeps the file's key, and is to keep the other one's.
+    /// Key service that protects both the input and output files.
     #[arg(long, value_name = "SOCKET")]
     key_service: Option<PathBuf>,
 }

@@ -32,17 +32,17 @@ pub struct Args {
     /// Registration of a vehicle, vessel or aircraft: VIN, IMO number, tail number and so on.
     #[arg(long, value_name = "NO")]
     pub registration: Option<String>,
-    /// Machine readable zone of a passport, card or visa: a file, `-` for the standard input, or the text with its `<`. It
-    /// gives what no other flag does; its check digits and expiry are part of the answer.
+    /// Machine readable zone of a passport, card or visa: a file, `-` for the standard input, or the text with its `<`.
+    /// Other flags override its fields; its check digits and expiry are part of the answer.
     #[arg(long, value_name = "FILE|-|TEXT")]
     pub mrz: Option<String>,
-    /// `local`: the asked node's copy, with its age; `linearizable`: all that was ever acknowledged.
+    /// `local`: read the node's replica and report its staleness; `linearizable`: include every acknowledged write.
     #[arg(long, value_enum, default_value_t)]
     pub freshness: Freshness,
-    /// Hits at most.
+    /// Maximum number of hits.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub limit: u32,
-    /// Return every match from this score on as a hit, 0 to 1. Without it the matching policy decides.
+    /// Minimum score for a hit, 0 to 1 [default: set by the matching policy].
     #[arg(long, value_name = "T")]
     pub threshold: Option<f64>,
 }

@@ -21,13 +21,13 @@ pub struct LoginArgs {
 }
 
 pub const LOGIN_HELP: &str = "\
-Shows the banner and asks for its acknowledgement, then begins a session that all your commands with this context share on
-this machine. It ends after 15 minutes without a command, after 12 hours in any case, and with `portcullis logout`. A context
-with \"acknowledges\" logs on by itself with the banner of that digest.
+Asks you to acknowledge the banner, then starts a session shared by all commands that use this context on this
+machine. It ends after 15 idle minutes, after 12 hours, or on `portcullis logout`. A context with the banner's
+digest in \"acknowledges\" logs on automatically.
 
-Without a certificate of your own, at a station whose machine has one, you log on by password and code: the context then names the
-terminal's certificate. After 5 failures within 15 minutes (3 of the privileged) this way is shut, and `portcullis user unlock` by
-your control officer opens it; a certificate of your own still logs on.
+Without a personal certificate, put the terminal's certificate in the context and log on with a password and
+one-time code. After 5 failures in 15 minutes (3 for privileged accounts), password logon is locked until your
+control officer runs `portcullis user unlock`. A personal certificate still works.
 
 Examples:
   portcullis login
@@ -45,24 +45,24 @@ pub struct LogoutArgs {
 /// The commands about sessions.
 #[derive(Debug, clap::Subcommand)]
 pub enum SessionCommand {
-    /// Your sessions, or somebody's.
+    /// List your sessions or another user's.
     List {
-        /// Whose; needs the function session-end.
+        /// User whose sessions to list; requires the function session-end.
         #[arg(long)]
         user: Option<String>,
     },
-    /// Lock your session, such as when you leave: nothing is answered in it until you unlock it.
+    /// Lock your session; its requests are refused until you unlock it.
     Lock,
-    /// Show again what you logged on with: opens a locked session, and for 5 minutes what gives powers (grant, approve, policies).
+    /// Re-authenticate to unlock your session and allow privileged commands (grant, approve, policies) for 5 minutes.
     #[command(after_help = UNLOCK_HELP)]
     Unlock(FactorArgs),
-    /// End all sessions of somebody at once, on every node.
+    /// End all of a user's sessions immediately on all nodes.
     End { user: String },
 }
 
 const UNLOCK_HELP: &str = "\
-A session that was begun by certificate is opened by the certificate; one that was begun by password by password and code.
-A context with \"acknowledges\" proves itself anew where it must; it does not unlock what you locked.
+Unlock with the credentials you logged on with: a certificate, or a password and one-time code. A context with
+\"acknowledges\" re-authenticates automatically, but does not unlock a session that you locked.
 
 Examples:
   portcullis session lock

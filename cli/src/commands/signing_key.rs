@@ -13,9 +13,10 @@ use crate::signing_key::open;
 use crate::system::SystemEntropy;
 
 pub const HELP: &str = "\
-Whoever approves, grants, reinstates or changes agencies, roles, agreements, memoranda or access policies signs for it, with a key
-that no node has. Make it yourself, name its file as \"signing_key\" in your context, and read the line that is shown to your
-control officer, in person or by telephone: he puts it on record, and a key that he puts there later takes its place.
+Approvals, grants, reinstatements and changes to agencies, roles, agreements, memoranda or access policies are
+signed with a personal key that no node holds. Create the key, set \"signing_key\" in your context to its file, and
+read the printed public key to your control officer in person or by telephone. The officer registers it, replacing
+any earlier key.
 
 Examples:
   portcullis signing-key ~/officer.key
@@ -24,9 +25,9 @@ Examples:
 /// Flags of `signing-key`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// Where the key lies, for you alone; made if there is none.
+    /// Private key file, readable only by you; created if missing.
     pub file: PathBuf,
-    /// The cluster's id; that of your certificate if left out.
+    /// The cluster's id [default: that of your certificate].
     #[arg(long, value_name = "HEX")]
     pub cluster: Option<ClusterId>,
 }

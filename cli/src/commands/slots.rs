@@ -17,42 +17,42 @@ const LOOK: Duration = Duration::from_millis(300);
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// How many slots each group has, which are written most, and how far the last move is.
+    /// Show slots per group, the most written slots and the progress of the last move.
     Status,
     /// Add a records group without slots, with the members and voters of the directory.
     AddGroup {
-        /// The next one, such as records-2; one that is there stays as it is.
+        /// Next group name, such as records-2; an existing group is unchanged.
         group: String,
         #[command(flatten)]
         wait: Wait,
     },
     /// Move slots to a group, a few at a time, and wait for the last.
     Move {
-        /// The group that is given them.
+        /// Destination group.
         #[arg(long, value_name = "GROUP")]
         to: String,
-        /// Such as 0-99,512; left out, those that bring the group to an even share.
+        /// Slots to move, such as 0-99,512 [default: enough to give the group an even share].
         #[arg(long, value_name = "SLOTS")]
         slots: Option<String>,
-        /// Rows that are copied in a second at most; a record has two or more. 2,000 if left out.
+        /// Maximum rows copied per second; a record has two or more [default: 2000].
         #[arg(long, value_name = "ROWS", value_parser = clap::value_parser!(u32).range(1..))]
         rate: Option<u32>,
-        /// Say which would move; nothing changes.
+        /// List the slots without moving them.
         #[arg(long)]
         dry_run: bool,
         #[command(flatten)]
         wait: Wait,
     },
-    /// Call off what is not handed over yet; slots that have moved stay where they are.
+    /// Cancel the remaining transfers; completed transfers are kept.
     Stop {
         #[command(flatten)]
         wait: Wait,
     },
 }
 
-const HELP: &str = "Each record belongs to one of 1,024 slots, and each slot to one records group. A slot is copied while its group goes on taking
-writes; they wait only while it is compared for the last time and handed over. Questions never wait. The cluster moves slots by itself,
-also when this command or the node that carries them dies. To undo a move, move the same slots back.
+const HELP: &str = "Each record belongs to one of 1,024 slots, and each slot to one records group. Writes continue while a slot is
+copied and pause only for the final comparison and transfer. Queries never pause. The move continues even if this
+command or the coordinating node stops. To undo a move, move the same slots back.
 
 Examples:
   portcullis slots add-group records-2
@@ -62,7 +62,7 @@ Examples:
 /// How long it is watched.
 #[derive(Debug, clap::Args)]
 pub struct Wait {
-    /// Watch for so long, and end with exit code 1 if it is not over by then; 0: not at all. It goes on in any case.
+    /// Time to wait before exiting with code 1; 0 does not wait. The move continues either way.
     #[arg(long, value_name = "SECONDS", default_value_t = 86_400)]
     wait: u64,
 }

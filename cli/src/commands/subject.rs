@@ -17,17 +17,17 @@ pub enum Command {
     Show(subject_read::Show),
     /// Change fields of a record, if it still has the version that you saw.
     Update(Box<subject_change::Update>),
-    /// Take a record out of force, or ask for it where that takes two persons.
+    /// Remove a record, or request removal if it requires two people.
     Remove(subject_change::Remove),
     /// List records, all or those that hold a number.
     List(subject_read::List),
-    /// Every version of a record, newest first.
+    /// List all versions of a record, newest first.
     History(lookout_read::History),
-    /// Tell the owner of a record what differs from what you saw.
+    /// Report a discrepancy to a record's owner.
     Note(subject_notes::Make),
     /// The notes on a record, or on all records of your agency.
     Notes(subject_notes::List),
-    /// Say of a note on a record of your agency that it was looked at.
+    /// Mark a note on one of your agency's records as reviewed.
     Settle(subject_notes::Settle),
 }
 

@@ -20,10 +20,10 @@ use crate::view::subject::Subject;
 pub struct Create {
     #[command(flatten)]
     pub fields: SubjectFields,
-    /// Access level: 1, 3 or 4; 1 if left out.
+    /// Access level: 1, 3 or 4 [default: 1].
     #[arg(long, value_name = "L", default_value = "", hide_default_value = true)]
     pub level: String,
-    /// Who may see it (repeatable), as of `lookout create`.
+    /// Visibility label (repeatable); see `lookout create`.
     #[arg(long, value_name = "LABEL")]
     pub label: Vec<String>,
     #[command(flatten)]
@@ -49,7 +49,7 @@ shown; it is applied once."#;
 pub struct Update {
     /// The record's id.
     pub id: String,
-    /// The version that you saw; if another one is there by now, nothing is changed (exit code 7).
+    /// Fail with exit code 7 unless this is the current version.
     #[arg(long, value_name = "V")]
     pub expected_version: u64,
     #[command(flatten)]
@@ -67,12 +67,12 @@ Examples:
 
 /// Flags of `subject remove`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Where a removal takes two persons, the first call asks for it, and the record stays in force \
-                        until another person calls. Its versions stay readable.")]
+#[command(after_help = "If removal requires two people, the record stays active until a second person runs this command. Its history \
+     stays readable.")]
 pub struct Remove {
     /// The record's id.
     pub id: String,
-    /// The version that you saw; whichever is there if left out.
+    /// Fail unless this is the current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
     #[command(flatten)]

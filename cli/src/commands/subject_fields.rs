@@ -13,7 +13,7 @@ use crate::view::subject::{DriverLicence, Narrative, PersonDetails, Subject, Veh
 /// Flags about content.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct SubjectFields {
-    /// person, business, vehicle, vessel, aircraft or cargo; person if left out.
+    /// person, business, vehicle, vessel, aircraft or cargo [default: person].
     #[arg(long, value_name = "KIND")]
     pub subject: Option<String>,
     #[command(flatten)]
@@ -22,7 +22,7 @@ pub struct SubjectFields {
     pub looks: Looks,
     #[command(flatten)]
     pub model: Model,
-    /// Driver's licence (repeatable); it expires in a year, a month or on a day.
+    /// Driver's licence (repeatable); the expiry can be a year, month or date.
     #[arg(long, value_name = "NUMBER[:JURISDICTION[:EXPIRES]]")]
     pub licence: Vec<String>,
     /// Telephone number (repeatable).
@@ -35,14 +35,14 @@ pub struct SubjectFields {
     /// what happened.
     #[arg(long, value_name = "CODE:DATE:PLACE:TEXT")]
     pub violation: Vec<String>,
-    /// Adds what you have to tell, under your name and of today. It stays as you wrote it.
+    /// Append a narrative with your name and today's date; it cannot be edited later.
     #[arg(long, value_name = "TEXT")]
     pub narrative: Option<String>,
-    /// Anything else that is worth knowing.
+    /// Additional remarks.
     #[arg(long, value_name = "TEXT")]
     pub remarks: Option<String>,
-    /// The content from a JSON file, or from stdin (`-`), as `subject show --output json` prints it, whole or what
-    /// stands under "subject"; flags given beside it replace its fields.
+    /// The content from a JSON file, or from stdin (`-`), as `subject show --output json` prints it, whole or only its
+    /// "subject"; flags given beside it replace its fields.
     #[arg(long, value_name = "FILE")]
     pub from: Option<PathBuf>,
 }

@@ -20,10 +20,10 @@ pub struct Make {
     /// The version that you read.
     #[arg(long, value_name = "V")]
     pub version: u64,
-    /// What differs, in your words.
+    /// Field that differs, as free text.
     #[arg(long, value_name = "F")]
     pub field: String,
-    /// What stands on record; left out, the record says nothing of it.
+    /// Value in the record; omit if it has none.
     #[arg(long, value_name = "TEXT", default_value = "", hide_default_value = true)]
     pub on_record: String,
     /// What you saw.

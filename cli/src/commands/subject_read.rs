@@ -16,7 +16,7 @@ use crate::view::subject::SubjectRecord;
 pub struct Show {
     /// The record's id.
     pub id: String,
-    /// An earlier version; the newest if left out.
+    /// An earlier version [default: the newest].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub version: u64,
 }
@@ -28,7 +28,7 @@ pub struct List {
     /// Only those that hold this number: of a document, driver's licence, plate or registration.
     #[arg(long, value_name = "N", default_value = "", hide_default_value = true)]
     pub number: String,
-    /// Also those no longer in force.
+    /// Include removed records.
     #[arg(long, conflicts_with = "number")]
     pub removed: bool,
     #[command(flatten)]

@@ -18,12 +18,12 @@ use crate::view::table::{Table, Tables};
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = help())]
 pub enum Command {
-    /// All tables: how many codes each has, and who put it when.
+    /// List tables with their size and last update.
     List,
     /// What the codes of a table mean.
     #[command(after_help = SHOW_HELP)]
     Show(Show),
-    /// Put a table from a file, as a whole.
+    /// Replace a table from a file.
     #[command(after_help = IMPORT_HELP)]
     Import(Import),
 }
@@ -43,13 +43,13 @@ fn help() -> String {
 pub struct Show {
     /// The table.
     pub table: String,
-    /// A code, or how codes begin; all if left out.
+    /// Code or code prefix [default: all].
     #[arg(default_value = "", hide_default_value = true)]
     pub code: String,
-    /// Only codes in which this stands: in the code, in its text, or in a field.
+    /// Only entries whose code, description or fields contain this text.
     #[arg(long, value_name = "TEXT")]
     pub find: Option<String>,
-    /// An earlier version; the newest if left out.
+    /// An earlier version [default: the newest].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub version: u64,
 }
@@ -67,8 +67,7 @@ pub struct Import {
     pub table: String,
     /// CSV or JSON.
     pub file: PathBuf,
-    /// The version that you changed; if another one is there by now, nothing is put (exit code 7). The one that a JSON
-    /// file names, or else the newest, if left out.
+    /// Fail with exit code 7 unless this is the current version [default: the version in the JSON file, or the latest].
     #[arg(long, value_name = "V")]
     pub expected_version: Option<u64>,
     #[command(flatten)]

@@ -11,17 +11,18 @@ use crate::view::upgrade::Programs;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// The cluster's feature level, the program of each node, and what is to be done next.
+    /// Show the feature level, each node's version and the next step.
     Status,
-    /// Let the cluster use what a level brings. There is no way back to a program below it.
+    /// Raise the feature level. Nodes can then no longer be downgraded below it.
     Raise {
         /// The level, as `upgrade status` names it.
         level: u32,
     },
 }
 
-const HELP: &str = "A new program writes nothing that the old one cannot read until the level is raised. So stop one node (SIGTERM), start
-it with the new program, wait until it is ready, and go on to the next; until the level is raised, each can go back the same way.
+const HELP: &str = "A new version writes only data that the old version can read until you raise the feature level. Upgrade one node at
+a time: stop it (SIGTERM), start the new version and wait until it is ready. You can downgrade the same way until
+the level is raised.
 
 Example:
   portcullis upgrade status

@@ -30,14 +30,14 @@ const KINDS: [&str; 10] =
 /// Flags of `top`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Rates and times are of the last interval, over the nodes of the context; times are the bounds of histograms.
+    after_help = "Rates and latencies cover the last interval on the context's nodes; latencies are histogram bucket bounds.
 Ctrl-C ends it. JSON, a line each interval: {\"time\",\"nodes\":[...],\"silent\":[...],\"groups\":[...],\"calls\":[...]}"
 )]
 pub struct Top {
-    /// Between two pictures.
+    /// Refresh interval.
     #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     every: u64,
-    /// One picture, and end.
+    /// Print once and exit.
     #[arg(long)]
     once: bool,
 }
@@ -45,8 +45,8 @@ pub struct Top {
 /// Flags of `doctor`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "It asks each node of the context twice, and changes nothing. Exit code 1 where it finds a fault, or could not see all; warnings
-alone end with 0.
+    after_help = "Polls each node in the context twice and changes nothing. Exits 1 on a fault or an incomplete check, and 0 if there
+are only warnings.
 
 Examples:
   portcullis doctor
@@ -54,13 +54,13 @@ Examples:
 JSON: {\"findings\":[{\"severity\":\"fault\"|\"warning\",\"code\",\"node\"|null,\"what\",\"remedy\"}],\"unseen\":[...]}"
 )]
 pub struct Doctor {
-    /// Read every row in the directory of a node that does not run, instead; needs no context and no key.
+    /// Check every row in a stopped node's data directory instead; needs no context or key.
     #[arg(long, value_name = "DIR")]
     data_dir: Option<PathBuf>,
-    /// The node that is to start on it.
+    /// ID of the node expected to use the directory.
     #[arg(long, value_name = "ID", requires = "data_dir")]
     node_id: Option<u64>,
-    /// A list that was not imported for so long is stale.
+    /// Days since its last import after which a list is stale.
     #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(..=36_500))]
     list_days: u64,
 }
@@ -68,18 +68,18 @@ pub struct Doctor {
 /// Flags of `events`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Each node keeps its last 1,000 in memory, so those of a node that was restarted or does not answer are in its log alone. They
-are no evidence: what people did to the cluster is in the audit log.
+    after_help = "Each node keeps its last 1,000 events in memory; for a restarted or unreachable node, see its log. For evidence of
+user actions, use the audit log.
 JSON, a line each: {\"time\",\"node\",\"kind\",\"text\",\"times\"}"
 )]
 pub struct Events {
     /// From this time on: YYYY-MM-DD, or RFC 3339.
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
-    /// Of this kind; may be given several times.
+    /// Of this kind (repeatable).
     #[arg(long, value_parser = KINDS)]
     kind: Vec<String>,
-    /// Go on with those that come, until Ctrl-C.
+    /// Stream new events until Ctrl-C.
     #[arg(long, short)]
     follow: bool,
 }

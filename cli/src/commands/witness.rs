@@ -14,15 +14,15 @@ use crate::system::SystemEntropy;
 use crate::witness::{Witness, serve};
 
 pub const HELP: &str = "\
-Run it where the cluster's operators cannot write: at an inspector's, an inspector general's, a partner agency's. It keeps the newest
-checkpoint of each log in DIR and cosigns the next one only where it is shown that the log grew out of it, so a log that was
-rewritten, forked or turned back to an old backup gets no cosignature (C2SP tlog-witness; any log of that format will do).
+Run the witness outside the cluster operators' control, such as at an inspector general's office or partner agency.
+It stores each log's latest checkpoint in DIR and cosigns a new one only with a consistency proof, so a rewritten,
+forked or rolled-back log gets no cosignature. It works with any C2SP tlog-witness log.
 
-The cluster finds it by a line `witness NAME KEY http://HOST:PORT` in the file of `portcullis-node --witnesses`, and auditors by the
-same line in their policy. The log's key is what `portcullis audit checkpoint` shows; it is known in every year of the log. Requests are
-signed by the log and answers by the witness, so HTTP is enough; put what you like before it.
+Add `witness NAME KEY http://HOST:PORT` to the `portcullis-node --witnesses` file and to auditors' policies.
+`portcullis audit checkpoint` shows the log's key, which covers every year of the log. Requests and responses are
+signed, so HTTP is sufficient; a proxy is optional.
 
-JSON, once it listens: {\"name\",\"key\",\"address\",\"logs\"}. Exit codes as of every command.
+JSON, once it listens: {\"name\",\"key\",\"address\",\"logs\"}. Exit codes are listed in `portcullis --help`.
 
 Examples:
   portcullis witness --dir /var/lib/witness --name witness.example.gov --show-key
@@ -32,19 +32,19 @@ Examples:
 /// Flags of `witness`.
 #[derive(Debug, clap::Args)]
 pub struct Args {
-    /// What it keeps: its key, and what it saw last of each log. It is made if it is not there.
+    /// Directory for the witness key and each log's latest checkpoint; created if missing.
     #[arg(long, value_name = "DIR")]
     dir: PathBuf,
-    /// Its name, best a domain of its own without a scheme; for good.
+    /// Permanent witness name, preferably a domain name without a scheme.
     #[arg(long, value_name = "NAME")]
     name: String,
-    /// Where it listens.
+    /// Address to listen on.
     #[arg(long, value_name = "HOST:PORT", required_unless_present = "show_key")]
     listen: Option<String>,
-    /// The key of a log that it watches; may be given several times.
+    /// Public key of a log to witness (repeatable).
     #[arg(long, value_name = "KEY", required_unless_present = "show_key")]
     log: Vec<String>,
-    /// Make its key if there is none yet, show it, and end.
+    /// Print the public key and exit, creating the key if needed.
     #[arg(long, conflicts_with_all = ["listen", "log"])]
     show_key: bool,
 }

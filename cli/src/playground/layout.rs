@@ -84,11 +84,11 @@ pub struct NodeLayout {
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, clap::Args)]
 #[serde(deny_unknown_fields)]
 pub struct Site {
-    /// Its region; `local` if left out.
+    /// Its region [default: `local`].
     #[arg(long)]
     pub region: Option<String>,
-    /// The port of entry that it stands at; it has spools then, and a context of its own, DIR/context-port-CODE.json. The
-    /// playground's people work at 2404.
+    /// Port of entry for the node; adds spools and a context, DIR/context-port-CODE.json. Playground users work at
+    /// 2404.
     #[arg(long, value_name = "CODE")]
     pub port: Option<String>,
 }

@@ -12,15 +12,15 @@ use crate::view::people::powers::Agency;
 /// The commands about agencies.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Make an agency, or change it: flags that are given replace, the others stay.
+    /// Create or update an agency; omitted fields are unchanged.
     #[command(after_help = PUT_HELP)]
     Put(Put),
-    /// One agency.
+    /// Show one agency.
     Show {
         /// The agency.
         agency: String,
     },
-    /// All agencies.
+    /// List all agencies.
     List(Paging),
 }
 
@@ -39,19 +39,19 @@ pub struct Put {
     /// Its name.
     #[arg(long, value_name = "N")]
     pub name: Option<String>,
-    /// Outside the department: its people need an agreement in force.
+    /// Whether the agency is outside the department; its users then need an active agreement.
     #[arg(long, value_name = "BOOL")]
     pub external: Option<bool>,
-    /// A national control officer (repeatable); all of them, those of before go.
+    /// National control officer (repeatable); replaces the current list.
     #[arg(long, value_name = "USER", conflicts_with = "no_national")]
     pub national: Vec<String>,
-    /// No national control officer any more.
+    /// Remove all national control officers.
     #[arg(long)]
     pub no_national: bool,
     /// Its members accepted that what they enter at level 1 is visible to all.
     #[arg(long, value_name = "BOOL")]
     pub accepts_level_one: Option<bool>,
-    /// Whether its people may do anything.
+    /// Whether the agency's users have access.
     #[arg(long, value_name = "BOOL")]
     pub active: Option<bool>,
     #[command(flatten)]

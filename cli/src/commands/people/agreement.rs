@@ -13,24 +13,24 @@ use crate::view::people::agreement::Agreement;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Draft an agreement, or other terms of one: then all of its steps are to be taken again.
+    /// Draft an agreement or revise its terms; a revision needs a new review and approval.
     Draft(Draft),
     /// The privacy officer's review.
     Review(Named),
-    /// Approve what was reviewed; it is in force from then on, within its dates.
+    /// Approve a reviewed agreement, activating it within its dates.
     Approve(Named),
-    /// The review of each year, without which it lapses.
+    /// Record the annual review, without which the agreement lapses.
     AnnualReview(Named),
-    /// End it; all who act under it lose their access at once.
+    /// End an agreement, immediately revoking access under it.
     End(Named),
-    /// One agreement.
+    /// Show one agreement.
     Show {
         /// The agency.
         agency: String,
         /// The agreement.
         agreement: String,
     },
-    /// All agreements of an agency.
+    /// List all agreements of an agency.
     List {
         /// The agency.
         agency: String,
@@ -43,7 +43,7 @@ const HELP: &str = r#"Three persons of the agency that runs the system take the 
 /// An agreement.
 #[derive(Debug, clap::Args)]
 pub struct Named {
-    /// The agency that it is with.
+    /// Partner agency.
     pub agency: String,
     /// The agreement's code.
     pub agreement: String,
@@ -60,28 +60,28 @@ pub struct Draft {
     /// moa, isaa, or isa for links between systems.
     #[arg(long, value_name = "K")]
     pub kind: String,
-    /// A function that it names (repeatable).
+    /// A function covered by the agreement (repeatable).
     #[arg(long, value_name = "F")]
     pub function: Vec<String>,
-    /// A dataset that it names (repeatable): tecs, apis, niis, bci, seacats.
+    /// A dataset covered by the agreement (repeatable): tecs, apis, niis, bci, seacats.
     #[arg(long, value_name = "D")]
     pub dataset: Vec<String>,
-    /// An access level that it names (repeatable): 1, 3, 4.
+    /// An access level covered by the agreement (repeatable): 1, 3, 4.
     #[arg(long, value_name = "L")]
     pub level: Vec<String>,
-    /// What is seen may be passed on.
+    /// Allow redissemination of records.
     #[arg(long)]
     pub redissemination: bool,
     /// The legal authority that the agency names.
     #[arg(long, value_name = "TEXT")]
     pub authority: String,
-    /// SYSTEM=CERTIFICATE: a system that acts under it (repeatable); of an isa alone.
+    /// System covered by the agreement, as SYSTEM=CERTIFICATE (repeatable); isa only.
     #[arg(long, value_name = "S=C")]
     pub system: Vec<String>,
-    /// From when: YYYY-MM-DD or a time.
+    /// Start: YYYY-MM-DD or a time.
     #[arg(long, value_name = "T")]
     pub effective: String,
-    /// Until when, exclusive.
+    /// End, exclusive.
     #[arg(long, value_name = "T")]
     pub expires: String,
 }

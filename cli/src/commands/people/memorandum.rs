@@ -15,18 +15,18 @@ use crate::view::people::agreement::Memorandum;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Draft a memorandum of your own agency. Its id is never given again.
+    /// Draft a memorandum for your agency's records. IDs cannot be reused.
     Draft(Draft),
-    /// Accept it as the custodian; it is in force from then on for a year, within its window. Accept it anew each year.
+    /// Accept a memorandum as custodian, activating it for a year within its dates. Repeat annually.
     Accept(Named),
-    /// End it; who saw records by it sees them no more, at once.
+    /// End a memorandum, immediately revoking access under it.
     End(Named),
-    /// One memorandum.
+    /// Show one memorandum.
     Show {
         /// The memorandum.
         memorandum: String,
     },
-    /// The memoranda that you see: of your agency, for it, for you, or all as a custodian.
+    /// List memoranda from or to your agency, or to you; custodians see all.
     List(Paging),
 }
 
@@ -54,28 +54,28 @@ pub struct Named {
 pub struct Draft {
     /// The memorandum's code.
     pub memorandum: String,
-    /// The agency whose records it opens: your own.
+    /// Agency that owns the records; must be yours.
     #[arg(long, value_name = "A")]
     pub owner: String,
     /// A class of the owner's records of level 3: agency:OWNER, or OWNER/name.
     #[arg(long, value_name = "C", group = "subject")]
     pub class: Option<String>,
-    /// The owner's records of level 4 that name the user beside.
+    /// Share the owner's level 4 records that also name the user.
     #[arg(long, group = "subject")]
     pub level_four: bool,
-    /// The agency that gains.
+    /// Agency to give access to.
     #[arg(long, value_name = "A", group = "grantee")]
     pub to_agency: Option<String>,
-    /// A user who gains (repeatable).
+    /// User to give access to (repeatable).
     #[arg(long, value_name = "USER", group = "grantee")]
     pub to_user: Vec<String>,
-    /// A function by which the records are opened (repeatable), such as record-view.
+    /// Function allowed on the records, such as record-view (repeatable).
     #[arg(long, value_name = "F", required = true)]
     pub verb: Vec<String>,
-    /// From when: YYYY-MM-DD or a time.
+    /// Start: YYYY-MM-DD or a time.
     #[arg(long, value_name = "T")]
     pub from: String,
-    /// Until when, exclusive.
+    /// End, exclusive.
     #[arg(long, value_name = "T")]
     pub to: String,
     #[command(flatten)]

@@ -23,11 +23,10 @@ use crate::view::record::Change;
 /// The version that a change is made from, and what makes it happen once.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct Versioned {
-    /// The version that you saw; if another one is there by now, nothing is changed (exit code 7). The newest is read first if
-    /// left out, which takes the function user-view.
+    /// Fail with exit code 7 unless this is the current version [default: read the latest, which requires user-view].
     #[arg(long, value_name = "V")]
     pub expected_version: Option<u64>,
-    /// Repeats an earlier change whose outcome is unknown, from the version that it was made from.
+    /// Request ID for retrying a change whose outcome is unknown; give the original expected version too.
     #[arg(long, value_name = "HEX", requires = "expected_version")]
     pub request_id: Option<RequestId>,
 }
@@ -81,13 +80,13 @@ fn or_none<T>(read: Result<T, ClientError>, version: impl FnOnce(T) -> u64) -> R
 /// Which part of a list is shown.
 #[derive(Debug, Clone, clap::Args)]
 pub struct Paging {
-    /// Rows of one page.
+    /// Rows per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub page_size: u32,
-    /// Where the page before ended.
+    /// Token from the previous page.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
-    /// All pages, streamed: one row a line.
+    /// Stream all pages, one row per line.
     #[arg(long)]
     pub all: bool,
 }

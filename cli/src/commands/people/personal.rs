@@ -11,40 +11,40 @@ use crate::error::CliError;
 /// What else is on record of an account's holder (F44).
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct HolderFlags {
-    /// How the holder is reached.
+    /// Contact details.
     #[arg(long, value_name = "TEXT")]
     pub contact: Option<String>,
     /// The holder's badge number.
     #[arg(long, value_name = "NO")]
     pub badge: Option<String>,
-    /// The family name by itself.
+    /// Family name.
     #[arg(long, value_name = "N")]
     pub family: Option<String>,
-    /// The given name by itself.
+    /// Given name.
     #[arg(long, value_name = "N")]
     pub given: Option<String>,
     /// The middle name or its initial.
     #[arg(long, value_name = "N")]
     pub middle: Option<String>,
-    /// Where the holder lives.
+    /// Home address.
     #[arg(long, value_name = "TEXT")]
     pub home_address: Option<String>,
-    /// Where the holder works.
+    /// Work address.
     #[arg(long, value_name = "TEXT")]
     pub work_address: Option<String>,
-    /// A telephone of the holder (repeatable).
+    /// Telephone number (repeatable).
     #[arg(long, value_name = "NO")]
     pub telephone: Vec<String>,
-    /// What the holder does.
+    /// Occupation.
     #[arg(long, value_name = "TEXT")]
     pub occupation: Option<String>,
-    /// Up to what the holder is cleared: confidential, secret, top-secret.
+    /// Security clearance: confidential, secret or top-secret.
     #[arg(long, value_name = "C")]
     pub clearance: Option<String>,
-    /// The holder's number of social security; shown by its last four digits.
+    /// Social Security number (SSN); only the last four digits are shown.
     #[arg(long, value_name = "NO")]
     pub ssn: Option<String>,
-    /// By which the government knows the holder, where it is not by that.
+    /// Federal identifier, if the SSN is not used.
     #[arg(long, value_name = "NO")]
     pub federal_id: Option<String>,
 }
@@ -89,14 +89,14 @@ pub fn check(mut personal: v1::Personal) -> Result<(), CliError> {
 /// What tells an account's holder from his namesakes, and who is near him.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct NearFlags {
-    /// The holder's date of birth, which tells him from his namesakes.
+    /// Date of birth, to distinguish the holder from namesakes.
     #[arg(long, value_name = "D")]
     pub dob: Option<String>,
-    /// The number of a document or plate of his (repeatable).
+    /// Holder's document or plate number (repeatable).
     #[arg(long, value_name = "NO")]
     pub number: Vec<String>,
-    /// KIND:NAME[:DOB[:PASSPORT]] of somebody near him (repeatable): spouse, former-spouse, parent, child, sibling, kin, household,
-    /// neighbour, friend.
+    /// KIND:NAME[:DOB[:PASSPORT]] of a relative or associate (repeatable): spouse, former-spouse, parent, child,
+    /// sibling, kin, household, neighbour, friend.
     #[arg(long, value_name = "R")]
     pub relation: Vec<String>,
 }
@@ -132,7 +132,7 @@ fn read_relation(text: &str) -> Result<v1::Relation, CliError> {
 pub struct ChangedPersonal {
     /// The user.
     pub user: String,
-    /// All of the holder's name.
+    /// Full name.
     #[arg(long, value_name = "N")]
     pub name: Option<String>,
     #[command(flatten)]

@@ -12,18 +12,18 @@ use crate::view::people::powers::Role;
 /// The commands about roles.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Make a role, or change it as a whole, for all who hold it.
+    /// Create or replace a role; affects all its holders.
     #[command(after_help = put_help())]
     Put(Put),
-    /// One role.
+    /// Show one role.
     Show {
         /// The role.
         role: String,
-        /// An earlier version; the newest if left out.
+        /// An earlier version [default: the newest].
         #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
         version: u64,
     },
-    /// All roles.
+    /// List all roles.
     List(Paging),
 }
 
@@ -43,7 +43,7 @@ fn put_help() -> String {
 pub struct Put {
     /// The role's code.
     pub role: String,
-    /// A function that it carries (repeatable); all of them, those of before go.
+    /// Function that the role grants (repeatable); replaces the current list.
     #[arg(long, value_name = "F", required = true)]
     pub function: Vec<String>,
     #[command(flatten)]

@@ -17,45 +17,45 @@ use crate::view::people::user::User;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Ask for an account. It can do nothing before somebody else approves it.
+    /// Request an account; it is inactive until another user approves it.
     Request(Request),
-    /// Open an account that somebody else asked for, once its investigation and course are recorded.
+    /// Approve another user's account request, once the investigation and course are recorded.
     Approve(OfUser),
-    /// Record what keeps an account in standing: investigation, course, NCIC certification, OPR hold, nationality.
+    /// Record eligibility: investigation, course, NCIC certification, OPR hold, nationality.
     Standing(Standing),
-    /// Record who stands behind an account and who is near him: of these he asks nothing (`audit findings`).
+    /// Record the holder's personal details and associates, whom they must not query (`audit findings`).
     Personal(ChangedPersonal),
     /// Certify an account for another year.
     Certify(OfUser),
-    /// Suspend an account, at once and on every node.
+    /// Suspend an account immediately on all nodes.
     Suspend(Suspend),
-    /// Agree to lift a suspension: its control officer and one of its supervisors must both.
+    /// Approve lifting a suspension; both the account's control officer and one of its supervisors must approve.
     Reinstate(OfUser),
-    /// Open the log-on by password that failures shut, and an account that nobody used for 35 days.
+    /// Unlock an account after failed password attempts or 35 days of inactivity.
     Unlock(OfUser),
-    /// Issue the one-time secret by which an account's holder sets his password and authenticator.
+    /// Issue a one-time secret for setting a password and authenticator.
     Enrol(Enrol),
-    /// Put the key on record by which an account's holder signs from now on what gives rights.
+    /// Register the public key with which a user signs privileged changes.
     SigningKey(SigningKey),
-    /// Close an account, for ever: what was granted goes, its id is never given again.
+    /// Close an account permanently and revoke its grants; its ID cannot be reused.
     Close(OfUser),
-    /// Set who stands above an account. Another control officer freezes what was granted until he affirms it.
+    /// Set the control officer and supervisors. Grants are frozen until a new control officer affirms them.
     Superiors(Superiors),
     /// Set where an account works.
     Stations(Stations),
     /// Grant a role or a function.
     Grant(Grant),
-    /// Take a role or a function away.
+    /// Revoke a role or function.
     Revoke(Grant),
     /// Grant a function for a temporary assignment.
     OpenTransaction(Window),
     /// End a temporary assignment.
     CloseTransaction(Window),
-    /// Take over, as the new control officer, what was granted before you.
+    /// Affirm existing grants as the account's new control officer.
     Affirm(OfUser),
     /// Set what a control officer may assign: one national control officer proposes, another confirms with the same.
     Assign(Assign),
-    /// One account, with the personal data of its holder; the reading is an event of the audit log.
+    /// Show an account with its holder's personal data; the read is audited.
     Show {
         /// The user.
         user: String,
@@ -79,7 +79,7 @@ From request to work:
 #[derive(Debug, clap::Args)]
 #[command(after_help = REQUEST_HELP)]
 pub struct Request {
-    /// The id of the account, a code that tells nothing of its holder.
+    /// Account ID; should not reveal the holder's identity.
     pub user: String,
     /// The holder's agency.
     #[arg(long, value_name = "A")]
@@ -87,7 +87,7 @@ pub struct Request {
     /// general, supervisor, control-officer, maintenance or security-administrator.
     #[arg(long, value_name = "C")]
     pub category: String,
-    /// The control officer who is to keep the account.
+    /// Control officer responsible for the account.
     #[arg(long, value_name = "USER")]
     pub control_officer: String,
     /// A supervisor (repeatable).
@@ -102,7 +102,7 @@ pub struct Request {
     /// The name of a certificate that log-on accepts (repeatable).
     #[arg(long, value_name = "NAME")]
     pub certificate: Vec<String>,
-    /// All of the holder's name; sealed, as is all that follows.
+    /// Full name; stored encrypted, like the fields below.
     #[arg(long, value_name = "N")]
     pub name: String,
     #[command(flatten)]
@@ -122,9 +122,7 @@ JSON: {"id","version","change","request_id"}. Exit code 5 means that the outcome
 
 /// Flags of `user list`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Example:\n  portcullis user list --agency FBI --all --output json   (one account a line)\n\
-                        JSON: {\"rows\":[...],\"next_page_token\",\"audit\"}; personal data and rights to assign stand in \
-                        `user show` alone.")]
+#[command(after_help = "Example:\n  portcullis user list --agency FBI --all --output json   (one account a line)\nJSON: {\"rows\":[...],\"next_page_token\",\"audit\"}; personal data and assignment rights appear only in `user show`.")]
 pub struct List {
     /// Only those of this agency.
     #[arg(long, value_name = "A", default_value = "", hide_default_value = true)]

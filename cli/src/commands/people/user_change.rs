@@ -32,19 +32,19 @@ pub struct OfUser {
 pub struct Standing {
     /// The user.
     pub user: String,
-    /// A background investigation: anaci (good for 10 years) or bi (for 5).
+    /// A background investigation: anaci (valid for 10 years) or bi (for 5).
     #[arg(long, value_name = "KIND", group = "fact", requires = "completed")]
     pub background: Option<String>,
     /// When the investigation was completed.
     #[arg(long, value_name = "D", requires = "background")]
     pub completed: Option<String>,
-    /// It was adjudicated favourably. Left out: it was not, and the account may do nothing.
+    /// The investigation was adjudicated favourably; without this flag the account has no access.
     #[arg(long, requires = "background")]
     pub adjudicated: bool,
-    /// When the Security and Privacy Awareness course was passed; good for a year.
+    /// When the Security and Privacy Awareness course was passed; valid for a year.
     #[arg(long, value_name = "D", group = "fact")]
     pub course: Option<String>,
-    /// When the NCIC certification was passed; good for two years.
+    /// When the NCIC certification was passed; valid for two years.
     #[arg(long, value_name = "D", group = "fact")]
     pub ncic: Option<String>,
     /// Whether the Office of Professional Responsibility holds the account.
@@ -73,8 +73,7 @@ Examples:
 /// Flags of `user suspend`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis suspend officer --cause opr\nIt takes effect on every node at once; what the account \
-                        was allowed before and has not done yet is refused. Two must lift it: `user reinstate`."
+    after_help = "Example:\n  portcullis suspend officer --cause opr\nTakes effect immediately on all nodes, including for pending requests. Lifting it requires two people: `user reinstate`."
 )]
 pub struct Suspend {
     /// The user.
@@ -89,13 +88,12 @@ pub struct Suspend {
 /// Flags of `user enrol`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis user enrol officer --secret officer.enrolment\nBy the account's control officer. Give the file to its \
-                        holder in person: whoever has it sets the password (`portcullis password --enrolment FILE`)."
+    after_help = "Example:\n  portcullis user enrol officer --secret officer.enrolment\nRun by the account's control officer. Give the file to its holder in person: anyone with it can set the password (`portcullis password --enrolment FILE`)."
 )]
 pub struct Enrol {
     /// The user.
     pub user: String,
-    /// Where the secret is written, for its holder alone.
+    /// File to write the secret to; give it only to the account holder.
     #[arg(long, value_name = "FILE")]
     pub secret: PathBuf,
     #[command(flatten)]
@@ -105,13 +103,14 @@ pub struct Enrol {
 /// Flags of `user signing-key`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "By the account's control officer, or a national one; nobody his own. Take the line from its holder, in person or \
-                  by telephone: `portcullis signing-key` shows it to him, and `user show` to others."
+    after_help = "Run by the account's control officer or a national control officer, never for their own account. Get the \
+         key from its holder in person or by telephone. The holder sees it with `portcullis signing-key`, others \
+         with `user show`."
 )]
 pub struct SigningKey {
     /// The user.
     pub user: String,
-    /// His public key, NAME+ID+KEY. The one of before is good for nothing more.
+    /// User's public key, NAME+ID+KEY; the previous key can no longer sign.
     #[arg(long, value_name = "KEY")]
     pub key: String,
     #[command(flatten)]
@@ -123,10 +122,10 @@ pub struct SigningKey {
 pub struct Superiors {
     /// The user.
     pub user: String,
-    /// The control officer who keeps the account from now on.
+    /// New control officer.
     #[arg(long, value_name = "USER")]
     pub control_officer: String,
-    /// A supervisor (repeatable); all of them, those of before go.
+    /// Supervisor (repeatable); replaces the current list.
     #[arg(long, value_name = "USER")]
     pub supervisor: Vec<String>,
     #[command(flatten)]
@@ -139,10 +138,10 @@ pub struct Superiors {
 pub struct Stations {
     /// The user.
     pub user: String,
-    /// A port or station (repeatable); all of them, those of before go.
+    /// Port or station (repeatable); replaces the current list.
     #[arg(long, value_name = "PORT", group = "where")]
     pub station: Vec<String>,
-    /// Nowhere any more.
+    /// Remove all stations.
     #[arg(long, group = "where")]
     pub none: bool,
     #[command(flatten)]
@@ -173,9 +172,7 @@ Examples:
 /// Flags of `user open-transaction` and `user close-transaction`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis user open-transaction officer --function ncic-query --from 2026-12-01 --to 2027-03-01\n\
-                        It counts from --from on and before --to, at most a year, without anybody ending it. The three flags that \
-                        opened it close it early."
+    after_help = "Example:\n  portcullis user open-transaction officer --function ncic-query --from 2026-12-01 --to 2027-03-01\nThe grant starts at --from and expires at --to, at most a year later. To end it early, pass the same three flags to `user close-transaction`."
 )]
 pub struct Window {
     /// The user.
@@ -183,10 +180,10 @@ pub struct Window {
     /// The function.
     #[arg(long, value_name = "F")]
     pub function: String,
-    /// From when: YYYY-MM-DD or a time such as 2027-01-31T12:00:00Z.
+    /// Start: YYYY-MM-DD or a time such as 2027-01-31T12:00:00Z.
     #[arg(long, value_name = "T")]
     pub from: String,
-    /// Until when, exclusive.
+    /// End, exclusive.
     #[arg(long, value_name = "T")]
     pub to: String,
     #[command(flatten)]
@@ -199,10 +196,10 @@ pub struct Window {
 pub struct Assign {
     /// The control officer.
     pub user: String,
-    /// FUNCTION:AGENCY:DATASET that he may assign (repeatable); all of them, those of before go.
+    /// FUNCTION:AGENCY:DATASET that the officer may assign (repeatable); replaces the current list.
     #[arg(long = "right", value_name = "F:A:D", group = "rights")]
     pub right: Vec<String>,
-    /// Nothing any more.
+    /// Remove all assignment rights.
     #[arg(long, group = "rights")]
     pub none: bool,
     #[command(flatten)]

@@ -63,7 +63,7 @@ impl Metrics {
     /// `searches` is how many questions search at a time.
     pub fn new(searches: usize) -> Result<Self, prometheus::Error> {
         let registry = Registry::default();
-        let seconds = HistogramOpts::new("portcullis_call_seconds", "Time of a call, audit included.");
+        let seconds = HistogramOpts::new("portcullis_call_seconds", "Request duration, including the audit write.");
         let metrics = Self {
             log: LogMetrics::new(&registry)?,
             groups: GroupMetrics::new(&registry)?,
@@ -82,7 +82,7 @@ impl Metrics {
             keys: KeyMetrics::new(&registry)?,
             vitals: Vitals::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
-            looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts that are still to look back.")?,
+            looks_back: IntGauge::new("portcullis_looks_back_waiting", "New lookouts waiting for a look-back search.")?,
             calls: IntCounterVec::new(
                 Opts::new(
                     "portcullis_calls_total",
@@ -93,11 +93,11 @@ impl Metrics {
             seconds: HistogramVec::new(seconds.buckets(SECONDS.to_vec()), &["call"])?,
             overridden: IntCounter::new(
                 "portcullis_hits_overridden_total",
-                "Hits that left with the mark of an override: people who were not stopped again.",
+                "Hits returned as overridden, so that the traveller was not stopped again.",
             )?,
             ready: IntGauge::new("portcullis_ready", "1 while every group has a leader and this node serves.")?,
             info: IntGaugeVec::new(
-                Opts::new("portcullis_node_info", "1, with which node this is and where it stands."),
+                Opts::new("portcullis_node_info", "Always 1; the labels identify the node and its location."),
                 &["node", "version", "region", "zone", "port"],
             )?,
             registry,
@@ -178,11 +178,11 @@ impl SearchMetrics {
         let gauge = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["group"]);
         let indexed = Opts::new("portcullis_index_records_total", "Records written to the search index.");
         let held =
-            Opts::new("portcullis_index_records", "Records that stand in each index: level 4 in one of its own.");
+            Opts::new("portcullis_index_records", "Records per search index; level 4 has a separate index.");
         let metrics = Self {
-            covered: gauge("portcullis_index_covered_index", "Log entry that the search index covers.")?,
+            covered: gauge("portcullis_index_covered_index", "Last log entry included in the search index.")?,
             lag: gauge("portcullis_index_lag_entries", "Log entries applied and not indexed.")?,
-            pending: gauge("portcullis_index_pending_records", "Changes that the last question matched unindexed.")?,
+            pending: gauge("portcullis_index_pending_records", "Unindexed changes scanned by the last query.")?,
             records: IntCounterVec::new(indexed, &["group"])?,
             held: IntGaugeVec::new(held, &["group", "index"])?,
         };

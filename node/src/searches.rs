@@ -23,7 +23,7 @@ pub struct Searches {
 impl Searches {
     /// Places for so many searches at a time.
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
-        let waiting = IntGauge::new("portcullis_searches_waiting", "Searches of a group that wait for a processor.")?;
+        let waiting = IntGauge::new("portcullis_searches_waiting", "Group searches waiting for a CPU.")?;
         registry.register(Box::new(waiting.clone()))?;
         Ok(Self { places: Arc::new(Semaphore::new(places.max(1))), waiting })
     }

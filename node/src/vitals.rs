@@ -41,21 +41,21 @@ impl Vitals {
     /// Registers its metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = |name: &str, help: &str, label: &str| IntGaugeVec::new(Opts::new(name, help), &[label]);
-        let expiry = "When this node's certificate ends; 0 without one.";
+        let expiry = "Expiry time of this node's certificate; 0 without one.";
         let inner = Inner {
             room: Mutex::default(),
             certificate_fault: Mutex::default(),
             accepted: AtomicU64::new(0),
             used: gauge(
                 "portcullis_resource_used",
-                "Bytes of `disk` and `memory`, and `descriptors`, that are taken.",
+                "Resource usage: `disk` and `memory` in bytes, `descriptors` as a count.",
                 "resource",
             )?,
-            limit: gauge("portcullis_resource_limit", "How much of each resource there is.", "resource")?,
-            ailing: gauge("portcullis_node_ailing", "1 for what is wrong with this node's machine.", "ailment")?,
+            limit: gauge("portcullis_resource_limit", "Capacity of each resource.", "resource")?,
+            ailing: gauge("portcullis_node_ailing", "1 for each health condition that degrades this node.", "ailment")?,
             turned_away: IntCounter::new(
                 "portcullis_connections_refused_total",
-                "Connections closed for want of descriptors.",
+                "Connections closed because file descriptors were low.",
             )?,
             certificate: IntGauge::new("portcullis_certificate_expiry_timestamp_seconds", expiry)?,
         };

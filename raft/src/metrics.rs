@@ -155,26 +155,26 @@ impl GroupMetrics {
             snapshots: counter("portcullis_group_snapshots_total", "Snapshots taken.")?,
             unsigned: IntCounter::new(
                 "portcullis_signatures_refused_total",
-                "Entries that give rights and were refused here, since a member proposed them without their giver's signature; must stay 0.",
+                "Privilege-granting entries rejected for lacking the grantor's signature; must stay 0.",
             )?,
             event_entries: IntCounter::new(
                 "portcullis_audit_entries_total",
-                "Log entries that carried events of answers, counted where they were proposed: compare sums over all nodes.",
+                "Log entries carrying response audit events, counted on the proposing node; sum over all nodes.",
             )?,
-            leader: gauge("portcullis_group_leader", "1 where this node leads the group.", &["group"])?,
-            role: gauge("portcullis_group_role", "1 for what this replica is in the group.", &["group", "role"])?,
+            leader: gauge("portcullis_group_leader", "1 if this node leads the group.", &["group"])?,
+            role: gauge("portcullis_group_role", "1 for this replica's role in the group.", &["group", "role"])?,
             age: GaugeVec::new(
                 Opts::new(
                     "portcullis_group_copy_age_seconds",
-                    "How old this copy may be; -1 where it was never fresh.",
+                    "Upper bound on replica staleness; -1 if it has never been up to date.",
                 ),
                 &["group"],
             )?,
-            proposals: gauge("portcullis_group_proposals", "Proposals that wait for their outcome here.", &["group"])?,
-            reads: gauge("portcullis_group_reads", "Linearizable reads that wait for the leader's word.", &["group"])?,
+            proposals: gauge("portcullis_group_proposals", "Proposals pending on this node.", &["group"])?,
+            reads: gauge("portcullis_group_reads", "Linearizable reads waiting for leader confirmation.", &["group"])?,
             outbox: gauge(
                 "portcullis_group_outbox_messages",
-                "Messages that this leader has to deliver, counted up to 10,000.",
+                "Outbox messages pending on this leader, capped at 10,000.",
                 &["group"],
             )?,
             applied: gauge("portcullis_group_applied_index", "Last log entry applied.", &["group"])?,
@@ -186,7 +186,7 @@ impl GroupMetrics {
             )?,
             leader_known: gauge(
                 "portcullis_group_has_leader",
-                "1 where the group's leader is known and was heard within 5 s.",
+                "1 if the group's leader is known and was in contact within 5 s.",
                 &["group"],
             )?,
         };

@@ -104,7 +104,7 @@ impl Diagnosis {
     pub fn of_directory(Directory { node, in_use_by, damage }: Directory, meant_for: Option<u64>) -> Self {
         let mut found = Self::default();
         if let Some(other) = meant_for.filter(|other| *other != node) {
-            let what = format!("the directory is that of node {node}, not of node {other}");
+            let what = format!("the directory belongs to node {node}, not node {other}");
             found.fault(
                 "shared-directory",
                 Some(other),
@@ -113,10 +113,11 @@ impl Diagnosis {
             );
         }
         if let Some(pid) = in_use_by {
-            found.unseen.push(format!("its stores were not read: process {pid} runs on them, and no second node can"));
+            found.unseen.push(format!("stores not checked: process {pid} is using them, so no other node can open them"));
         }
         for (store, reason) in damage {
-            let remedy = "check the device; remove the node and join a new one (`portcullis placement replace`), or restore if no other has it";
+            let remedy = "check the device; remove the node and join a new one (`portcullis placement replace`), or \
+                 restore from backup if no other replica exists";
             found.fault("corrupt-file", Some(node), format!("{store} is damaged: {reason}"), remedy);
         }
         found
@@ -141,20 +142,21 @@ impl Diagnosis {
             let (code, role) = if votes { ("lost-voter", "votes") } else { ("lost-learner", "learns") };
             let (what, remedy) = match own {
                 None => (
-                    "no other reaches it",
-                    "start it, and read its log; if it is gone for good, `portcullis placement replace`",
+                    "no other node can reach it",
+                    "start the node and check its log; if it is permanently lost, run `portcullis placement \
+                     replace`",
                 ),
-                Some(_) => ("it runs, and no other reaches it", "look at its line, the firewall and its certificate"),
+                Some(_) => ("it is running but no other node can reach it", "check its network link, firewall and certificate"),
             };
             self.fault(code, Some(node), format!("it {role} at {address}, and {what}"), remedy);
         }
         if seen.iter().map(|it| (&it.now.status.cluster_id, &it.now.status.epoch)).collect::<BTreeSet<_>>().len() > 1 {
-            let what = "the endpoints are of different clusters, or of before and after a restore".to_string();
+            let what = "the endpoints belong to different clusters, or mix nodes from before and after a restore".to_string();
             self.fault(
                 "two-clusters",
                 None,
                 what,
-                "stop the old nodes and revoke their certificates, and mend the contexts",
+                "stop the old nodes, revoke their certificates and update the context files",
             );
         }
     }
@@ -164,12 +166,13 @@ impl Diagnosis {
         for (best, group) in names.into_iter().filter_map(|name| best_view(seen, name)) {
             let (name, label) = (&group.group, [("group", group.group.as_str())]);
             if seen.iter().all(|it| it.now.samples.sum("group_has_leader", &label) == 0.0) {
-                let what = format!("{name} has no leader that is heard; its voters are {:?}", group.voters);
+                let what = format!("{name} has no reachable leader; its voters are {:?}", group.voters);
                 self.fault(
                     "no-quorum",
                     None,
                     what,
-                    "bring a majority of them back; if they are gone for good, see `portcullis-node restore --help`",
+                    "restart a majority of the voters; if they are permanently lost, see `portcullis-node \
+                     restore --help`",
                 );
                 continue;
             }
@@ -186,25 +189,26 @@ impl Diagnosis {
                     .find(|lag| lag.node == node)
                     .map_or(0, |lag| group.committed.saturating_sub(lag.matched));
                 let what = match age(node) {
-                    _ if lacks >= BEHIND_ENTRIES => format!("it lacks {lacks} entries of {name}"),
-                    Some(age) if !(0.0..COPY_SECONDS).contains(&age) => format!("its copy of {name} is not fresh"),
+                    _ if lacks >= BEHIND_ENTRIES => format!("it is {lacks} entries behind in {name}"),
+                    Some(age) if !(0.0..COPY_SECONDS).contains(&age) => format!("its replica of {name} is stale"),
                     _ => continue,
                 };
                 self.warning(
                     "lagging-replica",
                     Some(node),
                     what,
-                    "wait if it has just come; else look at its line and its disk (`portcullis top`)",
+                    "wait if it has just started; otherwise check its network link and disk (`portcullis top`)",
                 );
             }
             let waiting = [&best.before, &best.now].map(|report| report.samples.sum("group_outbox_messages", &label));
             if waiting.iter().all(|count| *count > 0.0) && best.rose("group_outbox_delivered_total", &label) == 0.0 {
-                let what = format!("{} messages of {name} wait, and none gets through", waiting[1]);
+                let what = format!("{} messages from {name} are queued and none is being delivered", waiting[1]);
                 self.fault(
                     "stuck-outbox",
                     Some(best.node()),
                     what,
-                    "mend the group that has no quorum, or whose log has split; nothing is lost meanwhile",
+                    "repair the group that has lost quorum or whose log has diverged; queued messages are not \
+                     lost",
                 );
             }
         }
@@ -218,23 +222,23 @@ impl Diagnosis {
             |resource| ["resource_used", "resource_limit"].map(|name| samples.sum(name, &[("resource", resource)]));
         let mebibytes = |resource| of(resource).map(|bytes| bytes as u64 >> 20);
         for resource in ["disk", "memory", "descriptors"].into_iter().filter(|resource| of(resource)[1] == 0.0) {
-            self.unseen.push(format!("the {resource} of node {}: its system does not tell", seen.node()));
+            self.unseen.push(format!("the {resource} of node {}: not reported by its operating system", seen.node()));
         }
         if ails("disk-full") {
             let [used, all] = mebibytes("disk");
             let what = format!(
-                "{} MiB are free of its disk, less than its reserve; lists and loads are refused",
+                "{} MiB of disk space is free, below the reserve; imports and loads are refused",
                 all.saturating_sub(used)
             );
-            self.fault("disk-full", node, what, "make room or enlarge the device; delete nothing in its directory");
+            self.fault("disk-full", node, what, "free disk space or enlarge the device; do not delete files in the data directory");
         }
         if ails("disk-slow") {
-            let what = "syncs of its log take more than half a second".to_string();
+            let what = "log syncs take more than 500 ms".to_string();
             self.fault(
                 "disk-slow",
                 node,
                 what,
-                "look at the device and at who else uses it; it leads nothing meanwhile",
+                "check the device and other processes using it; the node avoids leadership meanwhile",
             );
         }
         if ails("memory") {
@@ -242,13 +246,13 @@ impl Diagnosis {
             self.fault(
                 "memory",
                 node,
-                format!("it holds {used} of {all} MiB"),
-                "give it more, or restart it with a lower --storage-memory",
+                format!("it uses {used} of {all} MiB of memory"),
+                "add memory, or restart it with a lower --storage-memory",
             );
         }
         let [used, limit] = of("descriptors");
         if ails("descriptors") || (1.0..DESCRIPTORS_LEAST).contains(&limit) {
-            let what = format!("it may open {limit} files and connections, and has {used}");
+            let what = format!("it uses {used} of {limit} file descriptors");
             self.fault("descriptors", node, what, "raise its hard limit (LimitNOFILE=65536) and restart it");
         }
         // This machine's clock is one among them.
@@ -262,18 +266,18 @@ impl Diagnosis {
                 "wrong-clock",
                 node,
                 format!("its clock is {off:+} ms from the others"),
-                "mend its time service",
+                "fix its time synchronisation",
             );
         }
         let ends = samples.sum("certificate_expiry_timestamp_seconds", &[]) as u64 * 1_000;
         let issue =
-            "issue another (`portcullis pki rotate`) and put it in place of the old one; it is read without a restart";
+            "reissue the certificate (`portcullis pki rotate`) and replace the file; no restart is needed";
         match seen.now.told.certificate_fault.as_str() {
             "" if (1..seen.now.told.now_ms + CERTIFICATE_MS).contains(&ends) => {
                 self.warning(
                     "stale-certificate",
                     node,
-                    format!("its certificate ends at {}", UnixMillis(ends).rfc3339_seconds()),
+                    format!("its certificate expires at {}", UnixMillis(ends).rfc3339_seconds()),
                     issue,
                 );
             }
@@ -293,12 +297,12 @@ impl Diagnosis {
             .map(|group| (group, samples.sum("index_lag_entries", &[("group", group)])))
         {
             if lag as u64 >= BEHIND_ENTRIES {
-                let what = format!("its index of {group} lacks {lag} entries; questions find all, and are slow");
+                let what = format!("its index of {group} is {lag} entries behind; queries are complete but slow");
                 self.warning(
                     "index-behind",
                     node,
                     what,
-                    "wait for the import or move to end, or slow it; else read its log",
+                    "wait for the import or slot move to finish, or throttle it; otherwise check the node's log",
                 );
             }
         }
@@ -306,17 +310,17 @@ impl Diagnosis {
         let diverges =
             ["alone", "split", "turned-back", "disowned"].into_iter().find(|reason| unpublished.contains(*reason));
         if let Some(reason) = diverges.or((samples.sum("audit_split", &[]) > 0.0).then_some("split")) {
-            let what = format!("the audit log is not the same everywhere, and nothing is signed ({reason})");
+            let what = format!("audit log replicas differ, so no checkpoints are signed ({reason})");
             self.fault(
                 "divergent-root",
                 None,
                 what,
-                "keep every node's directory as evidence; `portcullis audit verify` says who differs",
+                "keep every node's directory as evidence; `portcullis audit verify` shows which nodes differ",
             );
         }
         let (away, remedy) = (
             samples.sum("audit_witnesses_away", &[]),
-            "look at the witnesses of --witnesses, and that they have the log's key",
+            "check that the witnesses in --witnesses are running and have the log's key",
         );
         if unpublished.contains("no-witness") {
             self.fault(
@@ -331,22 +335,22 @@ impl Diagnosis {
         let [spooled, bound, alone, ready] =
             ["spooled", "spool_limit", "alone", "ready"].map(|name| samples.sum(&format!("island_{name}"), &[]));
         if bound > 0.0 && spooled * 100.0 >= bound * SPOOL_PERCENT {
-            let what = format!("its spools hold {spooled} of {bound} events; at that the island closes");
-            self.fault("spool-near-bound", node, what, "mend the line, or restart it with a higher --spool-events");
+            let what = format!("its spools hold {spooled} of {bound} events; offline service stops when they are full");
+            self.fault("spool-near-bound", node, what, "restore the network link, or restart it with a higher --spool-events");
         }
         if bound > 0.0 && ready == 0.0 {
             self.warning(
                 "island-not-ready",
                 node,
-                "it could not answer without its line".to_string(),
-                "`portcullis island status` says why",
+                "it is not ready to operate offline".to_string(),
+                "run `portcullis island status` for the reason",
             );
         } else if alone > 0.0 {
             self.warning(
                 "island",
                 node,
-                "it answers as an island".to_string(),
-                "mend its line, and then read `portcullis island late-hits`",
+                "it is operating offline, as an island".to_string(),
+                "restore its network link, then review `portcullis island late-hits`",
             );
         }
     }
@@ -358,27 +362,27 @@ impl Diagnosis {
             (told().map(|it| it.level).max().unwrap_or(0), told().map(|it| it.known_level).max().unwrap_or(0));
         let older: Vec<&Seen> = seen.iter().filter(|it| it.now.told.known_level < newest).collect();
         for it in &older {
-            let what = format!("its program knows feature level {}, and others know {newest}", it.now.told.known_level);
+            let what = format!("its version supports feature level {}, while others support {newest}", it.now.told.known_level);
             self.warning(
                 "feature-level",
                 Some(it.node()),
                 what,
-                "finish the upgrade, or go back on all nodes (`portcullis upgrade status`)",
+                "finish the upgrade, or downgrade all nodes (`portcullis upgrade status`)",
             );
         }
         if older.is_empty() && level < newest {
-            let what = format!("the cluster is at feature level {level}, and its nodes know {newest}");
-            self.warning("feature-level", None, what, "`portcullis upgrade raise`, once the new program is trusted");
+            let what = format!("the cluster is at feature level {level}, but its nodes support {newest}");
+            self.warning("feature-level", None, what, "run `portcullis upgrade raise` once you no longer need to downgrade");
         }
         match placement {
-            None => self.unseen.push("the placement: no node told it".to_string()),
+            None => self.unseen.push("the placement: not reported by any node".to_string()),
             Some(placement) if !placement.waits.is_empty() => {
-                let what = format!("the placement goes no further: {}", placement.waits);
+                let what = format!("the placement is stalled: {}", placement.waits);
                 self.fault(
                     "placement-stuck",
                     None,
                     what,
-                    "bring back whom it waits for, or `portcullis placement apply` anew",
+                    "restart the nodes it is waiting for, or run `portcullis placement apply` again",
                 );
             }
             Some(_) => {}
@@ -391,7 +395,7 @@ impl Diagnosis {
         for v1::ListImport { source, begun_ms, ended_ms } in &latest.lists {
             let what = match ended_ms {
                 0 if age(*begun_ms) >= DAY_MS => format!(
-                    "the import of {source} that began at {} never ended",
+                    "the import of {source} started at {} has not finished",
                     UnixMillis(*begun_ms).rfc3339_seconds()
                 ),
                 1.. if age(*ended_ms) >= list_days * DAY_MS => {
@@ -403,7 +407,7 @@ impl Diagnosis {
                 "stale-list",
                 None,
                 what,
-                "look at what feeds it, and import it again: whoever was added since is not found",
+                "check the feed and import it again: entries added since then are not screened against",
             );
         }
         let kept = || told().filter_map(|it| it.backups.as_ref()).filter(|backups| backups.keeps);
@@ -412,10 +416,10 @@ impl Diagnosis {
                 "unrestorable-backup",
                 None,
                 backups.warning.clone(),
-                "put their keys on record now; after a loss nobody can",
+                "register their signing keys now; this is impossible after the cluster is lost",
             );
         }
-        let remedy = "give a node --backup-dir; `portcullis backup status` says why one fails";
+        let remedy = "start a node with --backup-dir; `portcullis backup status` explains failures";
         match kept().map(|backups| backups.complete_ms).max() {
             None => self.warning("missing-backup", None, "no node that answered keeps backups".to_string(), remedy),
             Some(0) => self.fault("missing-backup", None, "there is no backup yet".to_string(), remedy),
@@ -446,8 +450,8 @@ impl Diagnosis {
         }
         self.unseen.iter().for_each(|unseen| text += &format!("not seen: {unseen}\n"));
         text + match (self.findings.is_empty(), self.unseen.is_empty()) {
-            (true, true) => "Nothing is wrong that these checks can find.",
-            (true, false) => "Nothing is wrong with what was seen; not all was.",
+            (true, true) => "No problems found.",
+            (true, false) => "No problems found, but some checks could not run.",
             (false, _) => "",
         }
     }

@@ -37,57 +37,58 @@ macro_rules! denials {
 
 denials! {
     /// No adjudicated background investigation, or OPR holds the account.
-    "R01" "BI_NONE" => BackgroundMissing: "your background investigation is not recorded as adjudicated, or is held",
+    "R01" "BI_NONE" => BackgroundMissing: "your background investigation is not adjudicated or is on hold: ask your control officer",
     /// The background investigation is too old: ANACI 10 years, BI 5.
     "R02" "BI_STALE" => BackgroundStale: "your background investigation is too old: ask your control officer",
     /// The kind of background investigation does not bear this.
-    "R03" "BI_TYPE" => BackgroundType: "the kind of your background investigation does not bear this",
+    "R03" "BI_TYPE" => BackgroundType: "your type of background investigation does not permit this",
     /// The Security and Privacy Awareness course was not passed within a year.
     "R04" "COURSE" => Course: "your Security and Privacy Awareness course is more than a year old: pass it again",
     /// No national, and no exception for a foreign service national.
-    "R05" "NATION" => Nationality: "your account does not say that you may do this as a national or foreign service national",
+    "R05" "NATION" => Nationality: "your recorded nationality status does not permit this",
     /// The agency has no agreement in force that names this.
-    "R06" "MOA" => Agreement: "no agreement of your agency that is in force names this",
+    "R06" "MOA" => Agreement: "no active agreement with your agency covers this request",
     /// The account was not certified within a year.
     "R07" "CERT" => Certification: "your account was not certified within a year: ask your control officer",
     /// The consent banner in force was not acknowledged at this log-on.
-    "R08" "CONSENT" => Consent: "the banner in force was not acknowledged: log on again",
+    "R08" "CONSENT" => Consent: "you have not acknowledged the current banner: log on again",
     /// Duties that one person must not join.
-    "R09" "DUTY" => Duty: "this is none of the duties of your category of account",
+    "R09" "DUTY" => Duty: "your account category does not permit this function",
     /// The NCIC certification of a holder lapsed.
-    "R10" "NCIC" => Ncic: "your NCIC certification lapsed: all else is shut until you are certified again",
+    "R10" "NCIC" => Ncic: "your NCIC certification has expired: recertify to regain access",
     /// No role carries the function.
-    "R11" "FUNC" => Function: "no role of yours carries this function: ask your control officer",
+    "R11" "FUNC" => Function: "none of your roles grants this function: ask your control officer",
     /// The transaction that carried the function is not open now.
-    "R12" "TXN" => Transaction: "your temporary assignment to this function is not open now",
+    "R12" "TXN" => Transaction: "your temporary assignment to this function is not active",
     /// The function would bear it, the record does not, or the other way round.
-    "R13" "TXN_REC" => TransactionRecord: "the function does not bear this on this record",
+    "R13" "TXN_REC" => TransactionRecord: "this function does not permit the action on this record",
     /// The station is none of the caller's.
     "R14" "STATION" => Station: "this is not your station, or not the one that you signed on at",
     /// Level 2 takes no new records.
     "R16" "LEVEL2" => LevelTwo: "level 2 is no longer used",
     /// No class of the caller is among the record's.
-    "R17" "L3" => LevelThree: "no class of yours is among the record's",
+    "R17" "L3" => LevelThree: "you are not in any of the record's classes",
     /// The caller is not named, nor the creator.
     "R18" "L4" => LevelFour: "the record does not name you",
     /// Tribal cards and enhanced licences are for CBP at primary alone.
-    "R19" "ETC_EDL" => EnhancedDocument: "such documents are for CBP at primary alone",
+    "R19" "ETC_EDL" => EnhancedDocument: "these documents are restricted to CBP primary inspection",
     /// The record is another agency's.
-    "R20" "OWNER" => Owner: "the record is another agency's",
+    "R20" "OWNER" => Owner: "the record belongs to another agency",
     /// An SCO assigns only what he may use and assign, to users of his own.
-    "R21" "DELEG" => Delegation: "a control officer gives only what he holds and may assign, to users of his own",
+    "R21" "DELEG" => Delegation: "control officers can grant only functions that they hold and may assign, and only to their own users",
     /// Approval by somebody who may not approve this.
     "R22" "APPROVE" => Approval: "somebody else must approve this",
     /// The account is suspended.
-    "R23" "SUSPEND" => Suspended: "the account is suspended, closed or not known here",
+    "R23" "SUSPEND" => Suspended: "the account is suspended, closed or unknown: to lift a suspension, its control officer and a supervisor \
+         must each run `portcullis user reinstate USER`",
     /// No authority to pass it on.
-    "R27" "REDISS" => Redissemination: "there is no authority to pass this on",
+    "R27" "REDISS" => Redissemination: "redissemination is not authorised",
     /// No approved case of disclosure.
-    "R28" "CASE" => DisclosureCase: "there is no approved case of disclosure",
+    "R28" "CASE" => DisclosureCase: "an approved disclosure case is required",
     /// The system link has no agreement of its own, or does what it does not name.
-    "R29" "ISA" => SystemLink: "no agreement in force names this system, its certificate and what it does",
+    "R29" "ISA" => SystemLink: "no active agreement covers this system, certificate and function",
     /// The set is closed to this agency.
-    "R30" "CLOSED" => Closed: "this set is closed to you",
+    "R30" "CLOSED" => Closed: "you do not have access to this dataset",
 }
 
 impl std::fmt::Display for Denial {

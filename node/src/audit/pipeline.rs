@@ -97,13 +97,13 @@ impl AuditMetrics {
     /// Registers the metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let options =
-            HistogramOpts::new("portcullis_audit_release_seconds", "Wait of an answer for its durable event.");
+            HistogramOpts::new("portcullis_audit_release_seconds", "Time a response waits for its audit event to become durable.");
         let metrics = Self {
-            queue: IntGauge::new("portcullis_audit_queue", "Events that wait for the audit log.")?,
-            events: IntCounter::new("portcullis_audit_events_total", "Events made durable for answers.")?,
+            queue: IntGauge::new("portcullis_audit_queue", "Events waiting to be appended to the audit log.")?,
+            events: IntCounter::new("portcullis_audit_events_total", "Response audit events made durable.")?,
             diverted: IntCounter::new(
                 "portcullis_audit_diverted_total",
-                "Events that another audit group took than this node's own, which was lost or refused them.",
+                "Events sent to another audit group because this node's group was unavailable or refused them.",
             )?,
             seconds: Histogram::with_opts(options.buckets(SECONDS.to_vec()))?,
         };

@@ -62,11 +62,11 @@ impl PublishMetrics {
             let gauge = IntGaugeVec::new(Opts::new(name, help), labels)?;
             registry.register(Box::new(gauge.clone())).map(|()| gauge)
         };
-        let published = "Leaves of the newest signed checkpoint of the audit log, as this node has it.";
-        let witnessed = "Leaves of the newest checkpoint that a witness cosigned, as this node has it.";
-        let split = "1 once the replicas of the audit log were found to have no common history: it grows no more.";
-        let failed = "Checkpoints that were not signed or not cosigned, by the reason.";
-        let unpublished = "1 for why no checkpoint is published now, where this node leads the audit log.";
+        let published = "Tree size of the latest signed audit checkpoint on this node.";
+        let witnessed = "Tree size of the latest cosigned audit checkpoint on this node.";
+        let split = "1 if audit log replicas have no common history; the log then stops growing.";
+        let failed = "Checkpoints not signed or not cosigned, by reason.";
+        let unpublished = "1 for the reason checkpoint publication is blocked; reported by the audit leader.";
         let away = "Witnesses that did not cosign when this leader last asked.";
         let failed = IntCounterVec::new(Opts::new("portcullis_audit_publish_failures_total", failed), &["reason"])?;
         registry.register(Box::new(failed.clone()))?;

@@ -43,13 +43,13 @@ impl BackupMetrics {
         let metrics = Self {
             begun: Gauge::new(
                 "portcullis_backup_base_timestamp_seconds",
-                "When the newest backup of the states was begun; 0 until the first.",
+                "Start time of the latest state backup; 0 before the first.",
             )?,
             complete: Gauge::new(
                 "portcullis_backup_timestamp_seconds",
-                "All that was acknowledged before is in the backup.",
+                "Time up to which all acknowledged writes are backed up.",
             )?,
-            failures: IntCounter::new("portcullis_backup_failures_total", "Attempts at a backup that failed.")?,
+            failures: IntCounter::new("portcullis_backup_failures_total", "Failed backup attempts.")?,
             written: IntCounter::new("portcullis_backup_written_bytes_total", "Bytes written into backups.")?,
         };
         registry.register(Box::new(metrics.begun.clone()))?;

@@ -76,22 +76,22 @@ impl IslandMetrics {
             registry.register(Box::new(counter.clone())).map(|()| counter)
         };
         Ok(Self {
-            alone: gauge("portcullis_island_alone", "1 while a node with spools has no quorum in reach.")?,
-            ready: gauge("portcullis_island_ready", "1 while spools and copy would let this node be an island.")?,
-            spooled: gauge("portcullis_island_spooled", "Events in the spools that the audit log does not have yet.")?,
+            alone: gauge("portcullis_island_alone", "1 while a node with spools cannot reach a quorum.")?,
+            ready: gauge("portcullis_island_ready", "1 while this node's spools and replica are ready for offline operation.")?,
+            spooled: gauge("portcullis_island_spooled", "Spooled events not yet uploaded to the audit log.")?,
             spool_limit: gauge(
                 "portcullis_island_spool_limit",
-                "Events at which the island closes; 0 without spools.",
+                "Spooled event count at which offline service stops; 0 without spools.",
             )?,
-            queue: gauge("portcullis_island_queue", "Events that wait for the spools; 8,192 at most.")?,
+            queue: gauge("portcullis_island_queue", "Events waiting to be spooled; at most 8,192.")?,
             events: counter("portcullis_island_events_total", "Events that were made durable in the spools.")?,
             incidents: counter(
                 "portcullis_island_incidents_total",
-                "Gaps and forks in what this node handed over: an alarm.",
+                "Gaps and forks in this node's uploaded spools; alert on any increase.",
             )?,
             late_hits: counter(
                 "portcullis_late_hits_total",
-                "Lookouts that islands had missed, as this node found: an alarm.",
+                "Hits missed during offline operation, as detected by this node; alert on any increase.",
             )?,
         })
     }

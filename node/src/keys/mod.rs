@@ -54,12 +54,12 @@ pub struct KeyMetrics {
 impl KeyMetrics {
     /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let under_root = "Events that were sealed under the root key, since their month had no key yet.";
-        let resealed = Opts::new("portcullis_resealed_total", "Bodies that were sealed anew under a newer key.");
-        let pending = "1 while bodies of this group may stand under keys that were replaced; where this node leads it.";
-        let failed = "Bodies under replaced keys that do not open, and so stay as they are: damage.";
+        let under_root = "Events encrypted with the root key because their month had no data key yet.";
+        let resealed = Opts::new("portcullis_resealed_total", "Record bodies re-encrypted with a newer key.");
+        let pending = "1 while the group may hold data encrypted with rotated keys; reported by its leader.";
+        let failed = "Damaged record bodies that could not be decrypted for re-encryption.";
         let metrics = Self {
-            known: IntGauge::new("portcullis_data_keys", "Keys of data that this node has unwrapped.")?,
+            known: IntGauge::new("portcullis_data_keys", "Data encryption keys unwrapped by this node.")?,
             under_root: IntCounter::new("portcullis_events_under_root_key_total", under_root)?,
             resealed: IntCounterVec::new(resealed, &["group"])?,
             pending: IntGaugeVec::new(Opts::new("portcullis_reseal_pending", pending), &["group"])?,

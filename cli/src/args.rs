@@ -12,19 +12,19 @@ use crate::commands::{
 };
 use crate::output::Form;
 
-const ABOUT: &str = "Is anybody looking for this traveller, document, vehicle, vessel or aircraft?";
+const ABOUT: &str = "Screen travellers, documents, vehicles, vessels and aircraft against watchlists.";
 
 const EXAMPLES: &str = r#"Examples:
   Start a cluster of three nodes here, and use it from another terminal:
     portcullis playground --nodes 3 --data-dir /tmp/demo --ready-file /tmp/demo-ready.json
     export PORTCULLIS_CONTEXT=/tmp/demo/context.json
-  Bring in a list and ask:
+  Import a list and screen a traveller:
     portcullis import --format ofac-sdn lists/ofac
     portcullis screen --name "Ivan Petrov" --dob 1970 --nationality RUS
-  Prove that nobody altered the audit log:
+  Verify the audit log:
     portcullis audit verify
 
-Answers go to stdout, everything else to stderr. With --output json an answer is one document on one line."#;
+Results go to stdout and diagnostics to stderr. With --output json, each result is one line of JSON."#;
 
 /// The command line.
 #[derive(Debug, Parser)]

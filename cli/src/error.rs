@@ -24,15 +24,15 @@ pub enum Exit {
 /// The exit codes as `--help` shows them.
 pub const EXIT_CODES: &str = "\
 Exit codes:
-  0  done; for a question: answered, with or without hits
-  1  error: a file, a fault, anything not below
-  2  usage: a flag or a field is wrong
+  0  success, with or without hits
+  1  file, internal or other error
+  2  invalid flag or field
   3  no record available, or no such group
   4  unavailable: no endpoint answered in time; try again
-  5  outcome unknown: the change may have happened; repeat a write with the request id shown, and a change of members
-     once `cluster members` shows how far it came
-  6  verification failed: the audit log is not what it was or not what it says
-  7  refused by a rule as things stand, such as a stale version";
+  5  outcome unknown: the change may have happened; retry a write with the request id shown, or a membership change
+     after checking `cluster members`
+  6  verification failed: the audit log was altered or is inconsistent
+  7  refused by an access rule or the current state, such as a stale version";
 
 /// Why a command failed.
 #[derive(Debug, thiserror::Error)]

@@ -32,8 +32,8 @@ pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
 /// One node of a Portcullis cluster.
 ///
 /// A new cluster: start every first member with the same --cluster-id, --initial-members and --records-groups.
-/// A further node: start it with --join, then run `portcullis cluster add-node ID ADDRESS`.
-/// A restart needs neither: the node remembers who it is.
+/// To add a node: start it with --join, then run `portcullis cluster add-node ID ADDRESS`.
+/// A restart needs neither: the node stores its identity.
 #[derive(Debug, Clone, Parser)]
 #[command(
     name = "portcullis-node",

@@ -70,7 +70,7 @@ const HELP: &str = r#"Examples:
   portcullis crossing list --document L898902C3
   portcullis crossing list --name "Ann Lee" --dob 1970-01-02 --from 2026-11-01
   portcullis crossing list --plate TX:ABC1234 --port 2404
-Given together, all of it must hold. What was shown of enhanced licences and tribal cards is told at primary alone.
+All given filters must match. Enhanced licence and tribal card details are shown only at primary.
 JSON: {"crossings":[{"id","encounter","at","port","lane","direction","mode","officer","name","birth_date","nationality",
 "document","plate","conveyance","disposition","class_of_admission","referral","comment"}],"next_page_token","audit"}."#;
 

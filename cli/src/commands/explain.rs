@@ -27,21 +27,20 @@ pub const HELP: &str = r#"Examples:
   portcullis explain Jon Smyth --record 13697a56838158a73dacce7235b8195b
   portcullis explain --name "Iwan Petrow" --dob 1970 --record 13697a56838158a73dacce7235b8195b --output json
 The first line is the outcome:
-  found            it is a hit, as number so and so of the answer
-  outranked        it scores enough, and as many others as --limit says score more
+  found            it is a hit; its rank is shown
+  outranked        it reaches the threshold, but --limit other records rank higher
   below-threshold  it was compared, and scores less than --threshold
-  no-candidate     its words say too little, whatever else agrees: it is not scored
+  no-candidate     the name evidence is too weak for it to be scored, whatever else matches
   not-in-force     it was removed
-Words are shown as they are written, with how they met (same, spelling, sounds-alike,
-transliteration, typing-error, together-or-apart, cut, initial; missing of the question, extra of
-the record) and what each adds to the evidence of the name or takes from it, in bits: 1 is twice as
-likely. Where no word met another, they show what each would say at most. What the same question
-would score with the record's own date of birth or nationality is shown where it is more.
+Each word is shown with its match type (same, spelling, sounds-alike, transliteration, typing-error,
+together-or-apart, cut, initial; missing for an unmatched query word, extra for an unmatched record word) and its
+evidence in bits: 1 bit doubles the odds. If no words match, each shows its maximum evidence. The score with the
+record's own date of birth or nationality is shown if it is higher.
 JSON: {"record","version","name","outcome","reason","threshold","bound","score","rank",
-"explanation":[as of screen],"sentence","words":[{"asked","found","bits"}],
+"explanation":[as in screen],"sentence","words":[{"asked","found","bits"}],
 "supposed":[{"fields":[{"field","value"}],"score","found"}],"indexed","as_of":{"token","time","mode"},
 "audit":{"receipt","released_by"},"policy_version","overridden"?}; bits are hundredths.
-An explanation stands in the audit log as an event of its own, with the question and the record."#;
+Each explanation is audited with its query and record."#;
 
 /// Asks and prints the explanation.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {

@@ -49,9 +49,9 @@ const HELP: &str = r#"Examples:
   portcullis find --name "Iwan Petrow" --dob 1970-01-02
   portcullis find --plate "TX ABC1234" --kind crossing,subject --from 2026-11-01 --save the-van
   portcullis find --saved the-van --from 2026-12-01
-All that you give is evidence, and the best match comes first, whatever its kind. Lookouts are found as by `screen`.
-Subject records and documents must share a number with the question, or two of: the date of birth, the sound of each
-word of the name. Crossings must share a number or the date of birth; queries that, or the whole name.
+Every field counts as evidence, and results of all kinds are ranked together. Lookouts match as in `screen`. Subject
+records and documents must share a number with the query, or two of: the date of birth and the sound of each name
+word. Crossings must share a number or the date of birth; past queries may also match on the full name.
 JSON: {"found":[{"kind","id","version","name","score","sentence","at","port"}],"unchecked":[],"next_page_token","audit"}."#;
 
 /// Flags of `lookout look-back`.
@@ -73,9 +73,9 @@ pub struct LookBack {
     pub page_token: String,
 }
 
-const LOOK_BACK_HELP: &str = r#"A lookout that you write looks back seven days by itself, and tells you by notices of the kind met-before.
-Compared are those who share a document, a plate, the date of birth or the whole name with it, by the lane's own score.
-JSON: as of `portcullis find`."#;
+const LOOK_BACK_HELP: &str = r#"A new lookout is automatically checked against the last seven days; matches arrive as met-before notices. Candidates
+share a document, plate, date of birth or full name with it, and are scored as at a lane.
+JSON: as in `portcullis find`."#;
 
 /// Asks.
 pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {

@@ -58,7 +58,8 @@ pub enum Command {
     },
 }
 
-const HELP: &str = r#"Who sees a record sees its images, and who may change it attaches and detaches them. A record has 20 at most.
+const HELP: &str = r#"You can view the images of any record you can see, and attach or detach them if you can change it. A record holds at
+most 20 images.
 Examples:
   portcullis image attach ID face.jpg --caption "at the lane, 2026-11-27"
   portcullis image get ID IMAGE --out face.jpg

@@ -77,7 +77,7 @@ pub struct Show {
     pub limit: u32,
 }
 
-const SHOW_HELP: &str = r#"Each record stands below the one that it was met from, with what it is to that one.
+const SHOW_HELP: &str = r#"Each record is listed under the one that links to it, with their relationship.
 JSON: {"nodes":[{"id","kind","version","state","name","distance"}],"edges":[{"id","from","to","kind","since","evidence",
 "owner","created_at","created_by"}],"more","audit"}."#;
 

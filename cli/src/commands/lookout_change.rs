@@ -43,7 +43,7 @@ const CREATE_HELP: &str = r#"Examples:
   portcullis lookout create --name "Anna Eriksson" --document passport:L898902C3:SWE:stolen --action refer --reason "stolen passport"
   portcullis lookout create --name "Ivan Petrov" --action refer --reason "case 17/2025" --level 3 --label C:CBP/gangs
 JSON: {"id","version","change","request_id"} and, where a VIN, IMO number, MMSI or Mode S address looks wrong,
-"warnings":[{"field","text"}]; it is stored all the same. Exit code 5 means that the outcome is unknown: repeat the command with
+"warnings":[{"field","text"}]; it is stored anyway. Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; it is applied once."#;
 
 /// Flags of `lookout update`.
@@ -78,8 +78,8 @@ pub struct Remove {
     pub once: Once,
 }
 
-const REMOVE_HELP: &str = r#"It takes two persons: one asks for the removal, and another who gives the same command completes it. Where the context
-holds several identities, as that of a playground does, the first asks and another completes at once; with --as NAME he alone acts.
+const REMOVE_HELP: &str = r#"Removal requires two people: one requests it and another runs the same command. If the context has several
+identities, as in a playground, both steps run at once; with --as NAME only that user acts.
 JSON: {"id","version","change","request_id","state"}; state is removed, or removal-requested while another must still agree.
 Entries of a source list need one person, and come back with its next import."#;
 

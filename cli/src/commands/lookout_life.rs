@@ -25,8 +25,9 @@ pub struct Advance {
     pub once: Once,
 }
 
-pub const APPROVE_HELP: &str = r#"A new lookout is on primary at once, and provisional: without approval it goes off after 24 hours. Who created it, or
-wrote its content last, approves it as little as anybody who is no supervisor of its agency (exit code 7).
+pub const APPROVE_HELP: &str = r#"A new lookout is on primary immediately but lapses after 24 hours unless approved. The approver must be a supervisor
+in its agency and not its creator or last editor (otherwise exit code 7). The approver must also be able to see it:
+at level 4, name them with `lookout create --label U:NAME`.
 
 Examples:
   portcullis lookout list --state provisional

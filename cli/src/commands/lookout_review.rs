@@ -20,12 +20,12 @@ pub struct Args {
     pub ids: Vec<String>,
 }
 
-const HELP: &str = r#"Looks at the 20 newest primary queries that hit each lookout, and at what officers decided after them. It proposes
-  remove              after the last three referrals everybody was let go (of a namesake, record an override instead)
+const HELP: &str = r#"Checks the outcomes of the last 20 primary queries that hit each lookout and proposes one of:
+  remove              the last three referrals were all released (for a namesake, record an override instead)
   follow-up           a referral has no disposition: ask the port
-  check-if-satisfied  somebody was refused or withdrew: `lookout satisfy`, if that was what it is for
+  check-if-satisfied  somebody was refused or withdrew: `lookout satisfy`, if that fulfils its purpose
   keep                otherwise
-and changes nothing. `lookout list --proposed-removal` lists those that are satisfied or expired.
+Nothing is changed. `lookout list --proposed-removal` lists those that are satisfied or expired.
 JSON, one lookout a line: {"id","referrals","unanswered","fruitless","stopped","proposal"}."#;
 
 #[derive(Debug, Serialize)]

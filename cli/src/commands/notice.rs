@@ -21,9 +21,9 @@ pub enum Command {
     Forward(notice_forward::Args),
 }
 
-const HELP: &str = r#"You are told when somebody else changes a lookout of yours or asks for its removal, when its approval is missing, 30 days
-before its term ends and when it has; and, if you created it with --notify-on-query or --notify-on-encounter, when a question or a
-lane meets it: date, time and place, and not who asked."#;
+const HELP: &str = r#"You are notified when another user changes your lookout or requests its removal, when it lacks approval, 30 days
+before it expires and when it expires. With --notify-on-query or --notify-on-encounter you also get the time and
+place of each match, but not the user."#;
 
 /// Flags of `notice list`.
 #[derive(Debug, clap::Args)]
@@ -38,9 +38,9 @@ pub struct List {
 }
 
 const LIST_HELP: &str = r#"JSON: {"notices":[{"id","owner","kind","at","port","by","record","version","name","read"}],"more","dropped","audit"};
-kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`), expires-soon, approval-missing or expired, or what
-another did, such as updated, approved or
-removal-requested. "dropped" counts yours that went unread, since there were too many."#;
+kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`),
+expires-soon, approval-missing, expired, or another user's action, such as updated, approved or removal-requested.
+"dropped" counts unread notices discarded because there were too many."#;
 
 /// Flags of `notice read`.
 #[derive(Debug, clap::Args)]

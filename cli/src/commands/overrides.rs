@@ -23,10 +23,9 @@ pub enum Command {
     List(List),
 }
 
-const HELP: &str = r#"An innocent person who meets a lookout is stopped again each time he travels. An override says by
-what he is told apart: the number of a document of his, or his name with his whole date of birth. For who comes with that
-the lookout is marked as OVERRIDDEN, with reason and end; for anybody else of the name, and whoever comes without it, it is
-what it was."#;
+const HELP: &str = r#"An override prevents repeated stops of a traveller who falsely matches a lookout. It identifies the traveller by
+document number, or by name and full date of birth. When those details are presented, the hit is marked OVERRIDDEN,
+with the reason and expiry. All other hits are unaffected."#;
 
 /// Flags of `override record`.
 #[derive(Debug, clap::Args)]
@@ -63,8 +62,8 @@ const RECORD_HELP: &str = r#"Examples:
   portcullis override record ID --name "Ivan Petrov" --document BG123456 --nationality BGR \
     --reason "another man: compared by photo" --expires 2027-06-30
   portcullis override record ID --name "Ivan Petrov" --dob 1985-06-07 --reason "born elsewhere" --expires 2027-06-30
-Refused (exit code 2) where the lookout holds the document, or its dates of birth leave the date possible: that would hide
-the one looked for. A year or month of birth, and 1 January, tell nobody apart.
+Refused (exit code 2) if the lookout contains the document or a compatible date of birth, because that could hide
+its real subject. A partial date or 1 January cannot identify a traveller.
 JSON: {"id","version","change","request_id"}. Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; it is applied once."#;
 
@@ -87,8 +86,8 @@ pub struct List {
     pub lookout: String,
 }
 
-const LIST_HELP: &str = r#"States: in-force; ended (by somebody); expired; void (the lookout was changed, and now holds the
-person's document or may mean his date of birth, so that the override applies to nobody).
+const LIST_HELP: &str = r#"States: in-force; ended (manually); expired; void (no longer applies, because the lookout now contains the
+traveller's document or a compatible date of birth).
 JSON: {"overrides":[{"id","state","name","nationality","birth_date","documents","reason","expires","recorded_at",
 "recorded_by","agency","lookout_version","ended_at","ended_by","void_because"}],"audit"}.
 How often overrides were applied: the metric portcullis_hits_overridden_total, and "overridden" in the results of

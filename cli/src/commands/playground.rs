@@ -54,8 +54,8 @@ pub struct Args {
     pub ready_within: u64,
 }
 
-const HELP: &str = r#"Runs until Ctrl-C (or SIGTERM), which stops all nodes in order. A start on the same directory finds everything again. A node
-killed from outside stays down until restart-node, or is started again by itself with --restart; the others go on.
+const HELP: &str = r#"Runs until Ctrl-C or SIGTERM, then stops all nodes cleanly. Start it on the same directory to resume with the same
+data. A killed node stays down until `restart-node`, unless you use --restart; the other nodes keep running.
 
 The ready file: {"context": "path of a context file", "nodes": [{"id","pid","grpc","http"}]}. Each node's log is
 DIR/node-N/log. The node's program is portcullis-node beside this one, or PORTCULLIS_NODE.

@@ -80,15 +80,14 @@ const INSPECT_HELP: &str = r#"Examples:
   portcullis primary inspect --lane 4 --mrz zone.txt --plate TX:ABC1234
   portcullis primary inspect --lane 4 --name "Ann Lee" --dob 1970-01-02 --name "Ben Lee" --dob 2011-05-06
 The first line says what to do:
-  REFER                            somebody is to be looked at more closely; the reason follows
-  GO                               nobody looks for them, and everything was checked
-  NOT FULLY CHECKED: ASK AGAIN     nothing was found, and not all was looked at; this is never clear
+  REFER                            refer for further inspection; the reason follows
+  GO                               no hits, and all checks completed
+  NOT FULLY CHECKED: ASK AGAIN     no hits, but some checks did not complete; this is never clear
 JSON: {"encounter","advice","refer","reason","referral","safety":[],"travellers":[{"who","refer","reason","referral",
 "hits":[],"possible":[],"document":{"state","id","kind","expires","holder_differs"}|null,"document_checks":[]?,"warnings":[]?,
 "crossings":[]}],"vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
-hits as of `screen` and crossings as of `crossing list`. "advice" is refer, ask-again or go. With the encounter
-`primary dispose` says what you decided.
-Who asked about whom stands in the history of queries (`query list`) before you see the answer."#;
+hits as in `screen` and crossings as in `crossing list`. "advice" is refer, ask-again or go. Pass the encounter ID
+to `primary dispose` to record your decision. The query is recorded (`query list`) before the result is shown."#;
 
 /// Flags of `primary dispose`.
 #[derive(Debug, clap::Args)]

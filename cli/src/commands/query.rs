@@ -71,8 +71,8 @@ const HELP: &str = r#"Examples:
   portcullis query list --lane 4
   portcullis query list --document L898902C3 --from 2026-11-01
   portcullis query list --officer smith --port 2404
-Given together, all of it must hold. Lookouts that you may not see are left out, and so is a referral for their sake.
-A page may be short, or empty, while more follows: go on by its token.
+All given filters must match. Lookouts hidden from you, and referrals caused by them, are omitted. A short or empty
+page may not be the last: continue with its token.
 JSON: {"queries":[{"encounter","at","port","lane","device","officer","travellers":[{"mrz","name","birth_date",
 "nationality","document","document_kind","document_country"}],"plate","referred","reason","hits":[ids],"overridden",
 "dispositions":[],"micros"}],"next_page_token","audit"}."#;
@@ -90,7 +90,7 @@ pub struct Report {
 
 const REPORT_HELP: &str = r#"Example:
   portcullis query report --port 2404 --from 2026-11-01 --to 2026-11-02 --out november-1.csv
-Each query counts against your budget of distinct records, as on the screen.
+Each query counts towards your daily record quota, as in `query list`.
 JSON: {"queries","travellers","referred","without_disposition"}."#;
 
 impl From<Wanted> for v1::QueriesRequest {

@@ -60,13 +60,12 @@ pub struct Args {
 const HELP: &str = r#"Example:
   portcullis generate border --people 100000 --seed 1 --out border
   portcullis replay border
-Brings in lookouts and documents as the list and the feed `border`, waits until every node has them, then asks what each
-lane asked that day, all from the port of the context. Who was stopped is held against the truth.
+Imports the lookouts and documents under the source `border`, waits for every node to have them, then replays each
+lane request from the context's port and compares the results with the ground truth.
 JSON: {"people","vehicles","queries","referred","true_hits","missed","false_hits","found_share","errors","seconds",
-"p50_ms","p99_ms"}. `queries` are calls of lanes and `referred` those answered with refer; `true_hits` are people and
-vehicles who were stopped for the record that looks for them, `missed` those who were not, `false_hits` those who were
-stopped though nobody looks for them; `errors` are calls that failed or whose answer was not whole.
-Exit code 1 when there are errors, or when less than 0.995 of those who are looked for were stopped."#;
+"p50_ms","p99_ms"}. `queries` counts lane requests and `referred` those referred. `true_hits` counts people and
+vehicles stopped for the right record, `missed` those not stopped for it, and `false_hits` unlisted ones that were
+stopped. `errors` counts failed or partial responses. Exits 1 on any error or if recall is below 0.995."#;
 
 fn speed(text: &str) -> Result<f64, String> {
     let speed = text.parse::<f64>().ok().filter(|speed| SPEEDS.contains(speed));

@@ -57,17 +57,17 @@ JSON: {"hits":[{"id","source","source_ref","name","score","action","reason","exp
 "agreement","weight","note",
 "words":[{"asked","found","how","edits","bits","swapped"}]}],"version","sentence","overridden"?,"document_state"?}],
 "as_of":{"token","time","mode"},"audit":{"receipt","released_by"},"partial","policy_version",
-"document_checks":[{"field","value","result","note"}]?,"warnings":[{"field","text"}]?}; with a ? only where there is some.
+"document_checks":[{"field","value","result","note"}]?,"warnings":[{"field","text"}]?}; ? marks optional fields.
 "possible" lists weaker matches in the form of hits; they refer nobody. "unchecked" lists fields that were not understood,
 and "document_state" is there if the issuer reports the document lost, stolen or revoked.
-Numbers meet whatever their blanks and signs; from five characters on also what reads alike (O for 0, I for 1, S for 5, B
-for 8, Z for 2, G for 6), and plates with and without their state, at a lower score that the explanation names.
-The lines of a zone may be in small letters, without line breaks, with `«` for two fillers. A flag given beside it is
-asked as given, and a contradiction is a warning. A document that is expired or whose check digits are wrong is a warning,
-found or not; what its issuer reports (lost, stolen, revoked, invalid) stands above the hit.
-"overridden":{"id","reason","recorded_by","agency","expires"} is there where an override says that the one asked for is not
-the one looked for. An answer with "partial":true and no hits means `not fully checked`; it is never clear. Each question and
-its answer stand in the audit log before you see the answer."#;
+Numbers match regardless of spaces and punctuation. Lookalike characters in numbers of five or more characters (O/0,
+I/1, S/5, B/8, Z/2, G/6) and plates with or without their state match at a lower score, noted in the explanation. An
+MRZ may be in lower case, lack line breaks or use `«` for two fillers. Flags override its fields, with a warning if
+they conflict. An expired document or wrong check digits always produce a warning. The issuer's report (lost,
+stolen, revoked, invalid) appears above the hit.
+"overridden":{"id","reason","recorded_by","agency","expires"} is present if an override marks a false match. A
+result with "partial":true and no hits means `not fully checked`, never clear. Every query and result is written to
+the audit log before it is shown."#;
 
 /// How fresh the answer must be.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]

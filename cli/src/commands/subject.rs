@@ -31,9 +31,9 @@ pub enum Command {
     Settle(subject_notes::Settle),
 }
 
-const HELP: &str = r#"A subject record keeps what an agency knows of somebody or something: looks, numbers,
-violations, and what officers wrote. Nobody is looked for by it: for that there are lookouts. Its owner alone changes
-it; whoever reads it and sees something else before him says so with `subject note`."#;
+const HELP: &str = r#"A subject record holds an agency's information about a person or thing: description, numbers, violations and
+narratives. Unlike a lookout, it causes no hits. Only its owner can change it; others report discrepancies with
+`subject note`."#;
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {

@@ -38,9 +38,9 @@ const CREATE_HELP: &str = r#"Examples:
   portcullis subject create --from vessel.json
   {"subject":"vessel","names":[{"kind":"primary","full":"Ever Given"}],"countries":[{"role":"flag","code":"PAN"}],
    "registrations":[{"kind":"imo","number":"9811000"}],"vessel":{"gross_tonnage":220940,"next_port":"NLRTM"}}
-What a class of subject does not have is refused by its name: a height of a vessel, a passport of a vehicle.
+Fields that do not apply to the subject's class, such as a vessel's height, are rejected by name.
 JSON: {"id","version","change","request_id"} and "warnings":[{"field","text"}] where a registration looks wrong; it is
-stored all the same. Exit code 5 means that the outcome is unknown: repeat the command with --request-id and the id
+stored anyway. Exit code 5 means that the outcome is unknown: repeat the command with --request-id and the id
 shown; it is applied once."#;
 
 /// Flags of `subject update`.
@@ -59,7 +59,7 @@ pub struct Update {
 }
 
 const UPDATE_HELP: &str = r#"A flag that is given replaces all values of its field; the others stay. --violation and
---narrative add to what is there: nobody changes or takes back what an officer wrote.
+--narrative append entries, which cannot be edited or withdrawn.
 Examples:
   portcullis subject update ID --expected-version 1 --eyes GRN
   portcullis subject show ID --output json > it.json

@@ -33,8 +33,7 @@ pub struct Make {
     pub once: Once,
 }
 
-const NOTE_HELP: &str = r#"The record stays as it is: its owner reads the note with it, corrects it or not, and
-settles the note.
+const NOTE_HELP: &str = r#"A note does not change the record. The owner reviews it, makes any correction and settles it.
 Example:
   portcullis subject note ID --version 3 --field "date of birth" --on-record 1970-01-02 \
     --seen "1970-02-01 in his passport"
@@ -51,8 +50,7 @@ pub struct List {
     pub paging: Paging,
 }
 
-const NOTES_HELP: &str = r#"Notes that are not settled. The owner of a record is told all of them, others those of
-their own agency.
+const NOTES_HELP: &str = r#"Lists unsettled notes. The record's owner sees all of them; other agencies see their own.
 JSON: {"rows":[{"id","record","version","name","field","on_record","seen","noted_at","noted_by","agency"}],
 "next_page_token","audit"}."#;
 

@@ -38,7 +38,7 @@ pub struct List {
 const LIST_HELP: &str = r#"Examples:
   portcullis subject list --number P1234567
   portcullis subject list --all --output json   (one record a line)
-Blanks and signs in a number do not matter; letters that read alike do. By name: `portcullis find`."#;
+Spaces and punctuation in numbers are ignored; lookalike characters do not match. By name: `portcullis find`."#;
 
 /// Reads one.
 pub async fn show(globals: &Globals, args: Show) -> Result<(), CliError> {

@@ -32,8 +32,8 @@ fn help() -> String {
     let line = |name: &TableName| format!("  {:<21} {}", name.code(), name.about());
     let tables: Vec<String> = TableName::ALL.iter().map(line).collect();
     format!(
-        "Tables:\n{}\nA table that nobody has put has the codes that the program knows: of ports and classes of \
-         admission the best known alone. Every version that was put is kept.",
+        "Tables:\n{}\nUntil imported, a table has built-in codes; for ports and admission classes, only the \
+         most common. Every imported version is kept.",
         tables.join("\n")
     )
 }
@@ -74,12 +74,12 @@ pub struct Import {
     pub once: Once,
 }
 
-const IMPORT_HELP: &str = r#"The file holds the whole table: a code that is not in it is in force no more. Give a code its
-last day instead (`valid_until`), and what was recorded with it can still be read.
+const IMPORT_HELP: &str = r#"The file replaces the whole table, so omitted codes become inactive. To retire a code and keep old records readable,
+set its `valid_until` instead.
 CSV has a header with `code` and `text`; `valid_from` and `valid_until` (YYYY-MM-DD) are known, any other column is a
 field by its name.
 JSON is what `table show TABLE --output json` prints.
-Where rows are wrong nothing is put, and they are named.
+If any rows are invalid, they are listed and nothing is changed.
 Example:
   portcullis table show ports --output json > ports.json
   portcullis table import ports ports.json

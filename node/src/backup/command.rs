@@ -34,7 +34,7 @@ const PLAN_GOOD_MS: u64 = 3 * 24 * 3_600_000;
 
 const EXIT_CODES: &str = "Exit codes: 0 done, 1 failed, 2 wrong usage or refused, 3 a backup or a store is damaged.";
 
-const RESTORE: &str = "A restore makes a new cluster of new nodes; the old one is not touched, and must be stopped.
+const RESTORE: &str = "A restore creates a new cluster with new nodes. Stop the old cluster first; it is not modified.
 
   portcullis-node restore plan --from /backup/1 --key-file cluster.key --scratch /srv/trial \\
       --members 11=10.0.0.1:7000,12=10.0.0.2:7000,13=10.0.0.3:7000 --reason 'the site is lost' > plan.txt

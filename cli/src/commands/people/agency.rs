@@ -24,7 +24,7 @@ pub enum Command {
     List(Paging),
 }
 
-const PUT_HELP: &str = r#"By the agency that runs the system (function agency-administration).
+const PUT_HELP: &str = r#"Restricted to the operating agency (function agency-administration).
 Examples:
   portcullis agency put FBI --name "Federal Bureau of Investigation" --external true
   portcullis agency put FBI --national fbi-sco-1 --national fbi-sco-2

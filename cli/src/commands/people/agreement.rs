@@ -37,8 +37,8 @@ pub enum Command {
     },
 }
 
-const HELP: &str = r#"Three persons of the agency that runs the system take the three steps: draft (function agreement-draft), review
-(agreement-review), approve (agreement-approve). Whoever ends one needs no second person."#;
+const HELP: &str = r#"Three different people in the operating agency draft (function agreement-draft), review (agreement-review) and
+approve (agreement-approve) an agreement. One person can end it."#;
 
 /// An agreement.
 #[derive(Debug, clap::Args)]

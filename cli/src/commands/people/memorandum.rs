@@ -30,10 +30,9 @@ pub enum Command {
     List(Paging),
 }
 
-const HELP: &str = r#"The owner drafts and ends it (function agreement-draft); a custodian, who is neither of the owner nor of those who
-gain, accepts it (function memorandum-accept) and looks at it again each year: what is not accepted anew lapses.
-To an agency outside the department it opens only levels that its agreement names beside (`agreement draft --level`): 3 for a class,
-1 and 3 for agency:OWNER, 4 for level 4."#;
+const HELP: &str = r#"The owning agency drafts and ends a memorandum (function agreement-draft). A custodian independent of both owner and
+grantees accepts it (memorandum-accept); it lapses unless accepted again each year. An external agency's agreement
+must also cover the levels (`agreement draft --level`): 3 for a class, 1 and 3 for agency:OWNER, 4 for level 4."#;
 
 /// A memorandum.
 #[derive(Debug, clap::Args)]

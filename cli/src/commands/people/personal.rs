@@ -143,8 +143,8 @@ pub struct ChangedPersonal {
     pub versioned: Versioned,
 }
 
-const HELP: &str = r#"By who records investigations (function standing-record), and nobody his own. What is not given stays as it is; numbers, telephones and
-relations are given whole. It takes the function user-view, since what stays is read first.
+const HELP: &str = r#"Requires the functions standing-record and user-view; you cannot change your own account. Omitted fields are
+unchanged. Numbers, telephones and relations replace their whole lists.
 Example:
   portcullis user personal officer --dob 1980-03-04 --number P1234567 --relation "spouse:Tom Lee:1979-05-06" \
     --relation "neighbour:Rosa Klein""#;

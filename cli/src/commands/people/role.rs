@@ -30,10 +30,7 @@ pub enum Command {
 fn put_help() -> String {
     let functions: Vec<&str> = Function::ALL.iter().map(|function| function.code()).collect();
     format!(
-        "By the agency that runs the system (function access-policies); nobody widens a role that he holds himself. Every \
-         version is kept. Who loses a function by it loses it at once.\n\
-         Example:\n  portcullis role put lane --function primary-query --function record-view\n\
-         Functions: {}.",
+        "Restricted to the operating agency (function access-policies). You cannot add functions to a role that you hold. Every version is kept. Removed functions are revoked immediately.\nExample:\n  portcullis role put lane --function primary-query --function record-view\nFunctions: {}.",
         functions.join(", ")
     )
 }

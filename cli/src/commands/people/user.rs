@@ -64,9 +64,9 @@ pub enum Command {
     List(List),
 }
 
-const HELP: &str = r#"Who sees an account: its own agency, the agency that runs the system, and whoever stands above it; of them those who
-hold the function user-view. Who changes it: nobody his own; what, says each command and SECURITY R01 to R23.
-From request to work:
+const HELP: &str = r#"An account is visible to holders of user-view in its agency, in the operating agency and among its superiors. You
+cannot change your own account. See each command for the permissions it needs.
+Setting up an account:
   portcullis user request officer --agency CBP --category general --control-officer sco --name "Ann Lee"
   portcullis user standing officer --background bi --completed 2026-05-01 --adjudicated
   portcullis user standing officer --course 2026-06-01
@@ -113,7 +113,7 @@ pub struct Request {
     pub once: crate::commands::lookout_change::Once,
 }
 
-const REQUEST_HELP: &str = r#"By a supervisor of the agency that runs the system, or a national control officer of the holder's agency.
+const REQUEST_HELP: &str = r#"Run by a supervisor in the operating agency, or a national control officer of the holder's agency.
 Example:
   portcullis user request officer-17 --agency CBP --category general --control-officer sco --supervisor boss \
     --station 2404 --certificate officer-17 --name "Ann Lee" --contact "+1 202 555 0117" --badge 4711

@@ -65,7 +65,8 @@ pub enum NationalityFlag {
     None,
 }
 
-const STANDING_HELP: &str = r#"One fact at a time, by who keeps it (function standing-record), and nobody his own. Dates are YYYY-MM-DD (at 00:00 UTC).
+const STANDING_HELP: &str = r#"Records one item at a time. Requires the function standing-record; you cannot change your own account. Dates are
+YYYY-MM-DD (00:00 UTC).
 Examples:
   portcullis user standing officer --background bi --completed 2026-05-01 --adjudicated
   portcullis user standing officer --opr-hold true"#;
@@ -164,7 +165,7 @@ pub struct Grant {
     pub versioned: Versioned,
 }
 
-const GRANT_HELP: &str = r#"By the account's control officer, who grants only what he may both use and assign (R21).
+const GRANT_HELP: &str = r#"Run by the account's control officer, who can grant only functions that they both hold and may assign (R21).
 Examples:
   portcullis grant officer --role lane
   portcullis user revoke officer --function export"#;
@@ -206,7 +207,7 @@ pub struct Assign {
     pub versioned: Versioned,
 }
 
-const ASSIGN_HELP: &str = r#"The first national control officer proposes; it counts once another confirms by the same rights.
+const ASSIGN_HELP: &str = r#"One national control officer proposes the rights; they take effect when another submits the same list.
 Example:
   portcullis user assign sco --right primary-query:CBP:tecs --right record-view:CBP:tecs"#;
 

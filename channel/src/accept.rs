@@ -88,7 +88,7 @@ async fn shake(side: &Side, stream: Box<dyn Stream>, remote: Remote) -> io::Resu
     // The newest files for each handshake.
     let acceptor = TlsAcceptor::from(side.material().server.clone());
     let stream = acceptor.accept(stream).await?;
-    let nobody = || io::Error::new(io::ErrorKind::InvalidData, "the certificate does not read");
+    let nobody = || io::Error::new(io::ErrorKind::InvalidData, "cannot parse the certificate");
     let chain: Vec<CertificateDer<'static>> =
         stream.get_ref().1.peer_certificates().ok_or_else(nobody)?.iter().map(|one| one.clone().into_owned()).collect();
     let certificate = chain.first().and_then(certificate_of).ok_or_else(nobody)?;

@@ -159,7 +159,7 @@ impl Files {
         let mut roots = RootCertStore::empty();
         for authority in authorities {
             let added = roots.add(authority);
-            added.map_err(|error| bad(&self.authorities, format!("is no authority's certificate: {error}")))?;
+            added.map_err(|error| bad(&self.authorities, format!("is not a CA certificate: {error}")))?;
         }
         let (roots, provider) = (Arc::new(roots), Arc::new(aws_lc_rs::default_provider()));
         let setup = |error: &dyn std::fmt::Display| FileError::Setup(error.to_string());
@@ -229,9 +229,9 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, FileError> {
 pub(crate) fn pem<T: PemObject>(path: &Path, bytes: &[u8]) -> Result<Vec<T>, FileError> {
     let all: Result<Vec<T>, _> = T::pem_slice_iter(bytes).collect();
     match all {
-        Ok(all) if all.is_empty() => Err(bad(path, "holds no section of the kind that belongs there".into())),
+        Ok(all) if all.is_empty() => Err(bad(path, "has no PEM section of the expected type".into())),
         Ok(all) => Ok(all),
-        Err(error) => Err(bad(path, format!("is no PEM: {error}"))),
+        Err(error) => Err(bad(path, format!("is not valid PEM: {error}"))),
     }
 }
 

@@ -89,7 +89,7 @@ pub async fn read(path: &Path, service: Option<&Path>) -> Result<RootKeys, RootK
     let opened =
         asked(socket, DEADLINE, async |mut service| Ok(service.decrypt(request.clone()).await?.into_inner())).await?;
     let opened = Zeroizing::new(opened.plaintext);
-    let other = || failed(socket, format!("opened {} bytes, which is no root key", opened.len()));
+    let other = || failed(socket, format!("decrypted {} bytes, the wrong length for a root key", opened.len()));
     let key = Secret::new(<[u8; KEY_BYTES]>::try_from(opened.as_slice()).map_err(|_| other())?);
     let later =
         kept.later.as_ref().map(|later| Ok::<_, RootKeyError>((later.id, bytes(&later.beside)?))).transpose()?;
@@ -141,7 +141,7 @@ pub async fn kept_by(keys: &RootKeys, socket: &Path, within: Duration) -> Result
     });
     let kept = kept.await?;
     if kept.ciphertext.windows(KEY_BYTES).any(|window| window == **key) {
-        return Err(failed(socket, "gave the key back in the open".into()));
+        return Err(failed(socket, "returned the key in plaintext".into()));
     }
     let annotations = kept.annotations.iter().map(|(name, value)| (name.clone(), to_hex(value))).collect();
     let later = beside.map(|beside| Later { id: keys.newest(), beside: to_hex(&beside) });
@@ -174,7 +174,7 @@ async fn asked<T>(
                     return Err(failed(socket, format!("speaks version `{version}`, v2 is needed")));
                 }
                 Ok(status) if status.get_ref().healthz == "ok" => break,
-                Ok(status) => last = format!("is not well: {}", status.get_ref().healthz),
+                Ok(status) => last = format!("is unhealthy: {}", status.get_ref().healthz),
                 Err(error) => last = error.message().to_string(),
             }
             tokio::time::sleep(PAUSE).await;

@@ -41,17 +41,17 @@ impl Side {
             match self.settings.files.read(now) {
                 Ok(material) => {
                     *self.material.write().unwrap_or_else(PoisonError::into_inner) = Arc::new(material);
-                    tracing::info!("certificates and revocation lists were read anew");
+                    tracing::info!("reloaded certificates and revocation lists");
                 }
                 Err(error) => {
-                    tracing::warn!(%error, "certificates or revocation lists do not read; the last good ones stay")
+                    tracing::warn!(%error, "cannot reload certificates or revocation lists; keeping the last valid ones")
                 }
             }
         }
         let material = self.material();
         let closed = self.connections.judge(|shown| material.judge(shown, now).is_ok());
         if closed > 0 {
-            tracing::warn!(closed, "closed connections whose certificates are good no more");
+            tracing::warn!(closed, "closed connections whose certificates are no longer valid");
         }
     }
 }
@@ -134,7 +134,7 @@ async fn keep_up(side: Weak<Side>) {
         tokio::time::sleep(pause).await;
         let Some(side) = side.upgrade() else { return };
         if let Err(error) = tokio::task::spawn_blocking(move || side.look()).await {
-            tracing::error!(%error, "the look at certificates and revocation lists failed");
+            tracing::error!(%error, "checking certificates and revocation lists failed");
         }
     }
 }

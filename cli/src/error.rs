@@ -52,7 +52,7 @@ pub enum CliError {
     #[error("verification failed: {0}")]
     Verification(String),
     /// Whoever read our output is gone, and so is the reason to go on.
-    #[error("nobody reads the output any more")]
+    #[error("the output pipe was closed")]
     BrokenPipe,
 }
 

@@ -92,7 +92,7 @@ impl ClientError {
 
     /// Every node asked for patience that lasts longer than the call.
     pub(crate) fn busy(again: std::time::Duration) -> Self {
-        let text = format!("the cluster is busy; it may be asked again in {} ms", again.as_millis());
+        let text = format!("the cluster is busy; retry after {} ms", again.as_millis());
         Self { code: BUSY.to_string(), ..Self::unavailable(text) }
     }
 

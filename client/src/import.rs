@@ -296,7 +296,7 @@ impl<E: Entry> ImportSession<E> {
     /// Ends the import: what the list no longer names is removed. Every batch must have been acknowledged.
     pub async fn finish(&mut self) -> Result<v1::ImportProgress, ClientError> {
         if !self.waiting.is_empty() {
-            return Err(ClientError::invalid("entries", "batches are still on their way"));
+            return Err(ClientError::invalid("entries", "batches are still in flight"));
         }
         self.send_finish().await;
         self.answer(FINISH_TIMEOUT, true).await
@@ -345,7 +345,7 @@ impl<E: Entry> ImportSession<E> {
             if !retry || Instant::now() + pause >= until {
                 return Err(failure.error);
             }
-            tracing::debug!(code = failure.error.code, "import stream broke and is begun again");
+            tracing::debug!(code = failure.error.code, "the import stream broke; reconnecting");
             tokio::time::sleep(pause).await;
         }
     }

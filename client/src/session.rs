@@ -95,7 +95,7 @@ fn header(handle: Option<String>) -> Option<MetadataValue<Ascii>> {
 }
 
 fn unusable(error: &io::Error) -> ClientError {
-    ClientError::unavailable(format!("the file of the session cannot be used: {error}"))
+    ClientError::unavailable(format!("cannot use the session file: {error}"))
 }
 
 impl Client {
@@ -117,7 +117,7 @@ impl Client {
     ) -> Pin<Box<dyn Future<Output = Result<(), ClientError>> + Send + 'a>> {
         Box::pin(async move {
             let keeper = &self.shared.keeper;
-            let late = || ClientError::unavailable("no session could be begun in time");
+            let late = || ClientError::unavailable("timed out starting a session");
             let _one_at_a_time = tokio::time::timeout_at(until, keeper.logging_on.lock()).await.map_err(|_| late())?;
             if keeper.current() != refused || keeper.reload(refused.as_ref())? {
                 return Ok(());

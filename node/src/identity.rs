@@ -31,9 +31,9 @@ pub enum IdentityError {
     OtherNode { place: String, found: NodeId, expected: NodeId },
     #[error("{place} belongs to cluster {found}, the command line names {expected}; give it its own --data-dir")]
     OtherCluster { place: String, found: ClusterId, expected: ClusterId },
-    #[error("the key file is not the one that the data in {place} was sealed with; nothing was changed")]
+    #[error("the key file is not the one that the data in {place} was encrypted with; nothing was changed")]
     OtherKey { place: String },
-    #[error("{place}/{FILE} does not read: {reason}; restore it, or remove the node and join it again under a new id")]
+    #[error("{place}/{FILE} cannot be read: {reason}; restore it, or remove the node and join it again under a new id")]
     Damaged { place: String, reason: String },
     #[error(
         "{place}/{FILE} is missing, but there are logs or states of a node: restore it, or remove the node, give it an \

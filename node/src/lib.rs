@@ -112,9 +112,9 @@ pub enum NodeError {
     Groups(StartError),
     #[error("cannot listen on {address}: {reason}")]
     Listen { address: String, reason: String },
-    #[error("the member at {address} does not say which cluster it is: {reason}")]
+    #[error("cannot get the cluster ID from the member at {address}: {reason}")]
     Join { address: String, reason: String },
-    #[error("the search index of {group} does not open: {reason}")]
+    #[error("cannot open the search index of {group}: {reason}")]
     Index { group: GroupId, reason: String },
     #[error("metrics: {0}")]
     Metrics(String),
@@ -454,7 +454,7 @@ impl Node {
         self.keepers.close();
         if tokio::time::timeout(LAST_WORDS, self.keepers.wait()).await.is_err() {
             tracing::warn!(
-                "denials, what was beyond a rate or what was shown to whom could not be written down in time"
+                "timed out recording denials, rate-limit events or quota usage"
             );
         }
         self.groups
@@ -548,7 +548,7 @@ async fn join(config: &Config, env: &Env, metrics: &Metrics, address: &str) -> R
     let epoch = <[u8; 16]>::try_from(reply.epoch.as_ref()).map_or(Epoch::FOUNDED, Epoch);
     let cluster = <[u8; 16]>::try_from(reply.cluster.as_ref()).map_err(|_| failed("it names no cluster".into()))?;
     let groups: Option<Vec<GroupId>> = reply.groups.iter().map(|number| GroupId::from_number(*number)).collect();
-    let groups = groups.ok_or_else(|| failed("it has groups that this program does not know".into()))?;
+    let groups = groups.ok_or_else(|| failed("it has groups that this version does not support".into()))?;
     Ok(Identity { format: Level::FIRST, cluster: ClusterId(cluster), epoch, node: config.node, key_check, groups })
 }
 

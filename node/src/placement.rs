@@ -92,7 +92,7 @@ impl Survey {
     pub fn next(&self, applied: &Applied) -> Next {
         match next(&self.cluster, &applied.placement) {
             Next::Take(group, Step::Remove(node)) if self.spooling.contains(&node) => {
-                Next::Wait(group, format!("node {node} has not handed over its spools"))
+                Next::Wait(group, format!("node {node} has not uploaded its spooled events"))
             }
             next => next,
         }

@@ -139,9 +139,9 @@ impl Vitals {
                 }
                 match (std::mem::replace(&mut before, ailments) == ailments, ailments.is_well()) {
                     (true, _) => {}
-                    (false, true) => tracing::info!(event = "ailment", "this node is well again"),
+                    (false, true) => tracing::info!(event = "ailment", "this node has recovered"),
                     (false, false) => {
-                        tracing::error!(event = "ailment", %ailments, "this node ails, and leads only where no other can")
+                        tracing::error!(event = "ailment", %ailments, "this node is degraded and will lead only if no other node can")
                     }
                 }
                 let is_time = !ailments.is_well() && failed.is_none_or(|failed: Instant| failed.elapsed() >= AGAIN);

@@ -17,11 +17,12 @@ pub enum GroupError {
     #[error("{group} is not available: {reason}")]
     Unavailable { group: GroupId, reason: String },
     /// Nothing was proposed; come again.
-    #[error("{group} has too much to do")]
+    #[error("{group} is overloaded; retry later")]
     Busy { group: GroupId },
     /// Nothing was proposed: what is left of a member's disk is kept for what cannot wait.
     #[error(
-        "the disk of node {node} is nearly full: lists, loads, images and moves are refused until there is room, or the node is removed"
+        "the disk of node {node} is nearly full: imports, loads, images and moves are refused until space is \
+         freed or the node is removed"
     )]
     NoRoom { node: NodeId },
     /// The command is not one that may be proposed.

@@ -93,7 +93,7 @@ async fn document(body: Body) -> Result<Bytes, Problem> {
     match tokio::time::timeout(ARRIVAL, Limited::new(body, MESSAGE_BYTES_MAX).collect()).await {
         Ok(Ok(whole)) => Ok(whole.to_bytes()),
         Ok(Err(error)) if error.is::<LengthLimitError>() => Err(too_long()),
-        Ok(Err(error)) => Err(Problem::invalid(None, format!("the body broke off: {error}"))),
+        Ok(Err(error)) => Err(Problem::invalid(None, format!("the request body was interrupted: {error}"))),
         Err(_) => Err(Problem::new(StatusCode::REQUEST_TIMEOUT, "deadline", "the body did not arrive in time".into())),
     }
 }

@@ -77,7 +77,7 @@ fn expect(verb: Method, request: &Request<Body>) -> Result<(), Problem> {
     }
     // Left unread, a filter in the address would give an answer to another question than was meant.
     match request.uri().query() {
-        Some(_) => Err(Problem::invalid(None, "nothing is asked by the address: put it into the body".into())),
+        Some(_) => Err(Problem::invalid(None, "query parameters are not supported: put the fields into the body".into())),
         None => Ok(()),
     }
 }

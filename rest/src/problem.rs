@@ -49,7 +49,7 @@ impl Problem {
 
     /// The path is asked by another verb.
     pub fn only_by(verb: Method) -> Self {
-        let mut problem = Self::new(StatusCode::METHOD_NOT_ALLOWED, "invalid", format!("this is asked by {verb}"));
+        let mut problem = Self::new(StatusCode::METHOD_NOT_ALLOWED, "invalid", format!("this path requires {verb}"));
         problem.hints.allowed = Some(verb);
         problem
     }

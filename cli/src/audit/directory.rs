@@ -138,7 +138,7 @@ pub struct Verified {
 /// Verifies an export: every byte of every file.
 pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Result<Verified, CliError> {
     if !dir.is_dir() {
-        return Err(CliError::flag("--dir", format!("{} is no directory", dir.display())));
+        return Err(CliError::flag("--dir", format!("{} is not a directory", dir.display())));
     }
     let manifest = read(dir, MANIFEST, 1 << 28)?;
     let digest = read(dir, MANIFEST_DIGEST, 1 << 10)?;
@@ -214,7 +214,7 @@ pub fn leaf_hashes(dir: &Path, size: u64) -> Result<Vec<Hash>, CliError> {
 fn missing(path: &Path, error: std::io::Error) -> CliError {
     match error.kind() {
         std::io::ErrorKind::NotFound => {
-            CliError::Verification(format!("{} is missing: no export, or one that broke off", path.display()))
+            CliError::Verification(format!("{} is missing: this is not a complete export", path.display()))
         }
         _ => CliError::path(path, error),
     }
@@ -287,10 +287,10 @@ fn listed_alone(dir: &Path, listed: &[ExportedFile]) -> Result<BTreeMap<String, 
 /// The leaves of a bundle with their payloads, where the first leaf of all has an index.
 fn leaves_of(bundle: &Tile, first: u64, entries: &[u8], payloads: &[u8]) -> Result<Vec<RawLeaf>, CliError> {
     let wrong = |reason: &str| CliError::Verification(format!("{}: {reason}", bundle.path()));
-    let entries = tiles::entries(entries).ok_or_else(|| wrong("a leaf is cut"))?;
+    let entries = tiles::entries(entries).ok_or_else(|| wrong("a leaf is truncated"))?;
     let (mut leaves, mut payloads) = (Vec::new(), payloads);
     for (index, leaf) in (first.saturating_add(bundle.first())..).zip(entries) {
-        let cut = || wrong(&format!("the payload of leaf {index} is cut"));
+        let cut = || wrong(&format!("the payload of leaf {index} is truncated"));
         let (length, rest) = payloads.split_first_chunk::<4>().ok_or_else(cut)?;
         let (payload, rest) = rest.split_at_checked(u32::from_be_bytes(*length) as usize).ok_or_else(cut)?;
         leaves.push(RawLeaf { index, leaf: leaf.to_vec(), payload: payload.to_vec() });

@@ -157,22 +157,22 @@ impl Writer {
     fn go_on(&mut self) -> Result<(), CliError> {
         let other = |reason: &str| CliError::flag("--out", format!("{} {reason}", self.dir.display()));
         if self.dir.join(MANIFEST).exists() {
-            return Err(other("holds the whole answer to a question"));
+            return Err(other("already holds a complete search export"));
         }
         let asked = std::fs::read(self.dir.join(QUESTION)).ok();
         let asked = asked.and_then(|bytes| serde_json::from_slice::<Asked>(&bytes).ok());
         let asked = asked.filter(|asked| asked.is_again(&self.asked));
-        self.asked = asked.ok_or_else(|| other("is not empty, and does not hold the beginning of this answer"))?;
+        self.asked = asked.ok_or_else(|| other("is not empty and does not hold a partial export of this search"))?;
         self.keep(QUESTION)?;
         for year in self.names("checkpoint")? {
-            let year = year.parse().map_err(|_| CliError::Failed(format!("checkpoint/{year} is of no year")))?;
+            let year = year.parse().map_err(|_| CliError::Failed(format!("checkpoint/{year} is not named after a year")))?;
             let note = self.keep(&checkpoint_path(year))?;
             let signed = Signed::read(&note).map_err(CliError::Verification)?;
             self.checkpoints.insert(year, signed);
         }
         let events = self.names("event")?;
         let indexes: Option<Vec<u64>> = events.iter().map(|name| name.parse().ok()).collect();
-        for index in indexes.ok_or_else(|| CliError::Failed("event/ holds what is no event".into()))? {
+        for index in indexes.ok_or_else(|| CliError::Failed("event/ contains a file that is not an event".into()))? {
             // From the first that is not whole, all are written again.
             if self.keep_event(index).is_err() {
                 break;

@@ -105,7 +105,7 @@ pub(super) fn only(groups: &[GroupId]) -> Result<GroupId, CliError> {
         [only] => Ok(*only),
         several => {
             let names = several.iter().map(GroupId::to_string).collect::<Vec<_>>().join(", ");
-            Err(CliError::flag("--group", format!("is missing: this is done for one log at a time, of {names}")))
+            Err(CliError::flag("--group", format!("is missing: choose one of {names}")))
         }
     }
 }

@@ -168,7 +168,7 @@ async fn prove(client: &Client, log: &YearLog, indexes: &[u64], writer: &mut Wri
         left = &left[leaves.len()..];
         for v1::ProvenLeaf { index, place, leaf, payload, path } in leaves {
             let path = path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
-            let path = path.map_err(|_| CliError::Verification(format!("event {index}: its proof is none")))?;
+            let path = path.map_err(|_| CliError::Verification(format!("event {index}: invalid proof")))?;
             writer.push(log.year, &RawLeaf { index, leaf, payload }, place, path)?;
         }
     }

@@ -74,7 +74,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     };
     // A place in the tree counts the events of its year, an index those of all years.
     if !asked_for || proof.index > raw.index {
-        return Err(CliError::Verification("the log gave another event than was asked for".into()));
+        return Err(CliError::Verification("the log returned a different event from the one requested".into()));
     }
     // What is written is what convinces: it is checked as its reader will, as far as the policy is known here.
     let size = match policy::chosen(globals, None)? {
@@ -123,7 +123,7 @@ async fn online(globals: &Globals, args: &Args) -> Result<(RawLeaf, Proof), CliE
     let answer = client.prove_event(message).await?;
     let wrong = |reason: &str| CliError::Verification(format!("the node's proof: {reason}"));
     let path = answer.path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
-    let path = path.map_err(|_| wrong("holds what is no SHA-256"))?;
+    let path = path.map_err(|_| wrong("contains an invalid SHA-256 hash"))?;
     let checkpoint = Note::parse(answer.checkpoint.as_bytes()).map_err(|error| wrong(&error.to_string()))?;
     let raw = RawLeaf { index: answer.index, leaf: answer.leaf, payload: answer.payload };
     Ok((raw, Proof { index: answer.place, path, checkpoint }))

@@ -50,7 +50,7 @@ pub(super) async fn run(
     let group = args.group.unwrap_or(FIRST).to_string();
     let looked = match (&args.dir, &args.node_dir) {
         (Some(dir), _) if evidence::is_one(dir) => {
-            let text = format!("{} holds the answer to a question, and not all events of a year", dir.display());
+            let text = format!("{} holds a search export, not a full year of events", dir.display());
             return Err(CliError::flag("--dir", text));
         }
         (Some(dir), _) => offline(dir, state, trust, Some(&mut sought)).map(|read| vec![read.log()]),
@@ -146,7 +146,7 @@ async fn prove(
     for v1::ProvenLeaf { index, place, leaf, path, .. } in client.prove_events(message).await?.leaves {
         let wrong = |reason: String| CliError::Verification(format!("event {index} of {}: {reason}", log.name()));
         let path = path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
-        let path = path.map_err(|_| wrong("its proof is none".into()))?;
+        let path = path.map_err(|_| wrong("its proof is invalid".into()))?;
         check_inclusion(leaf_hash(&leaf), place, size, &path, root).map_err(|error| wrong(error.to_string()))?;
         stands(&receipt_of(&leaf), place);
     }

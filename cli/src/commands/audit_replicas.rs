@@ -239,7 +239,7 @@ pub(super) async fn checkpoint(
     if answer.size != size {
         return Err(wrong("is of another size than was asked for"));
     }
-    let bytes = |bytes: Vec<u8>| Hash::try_from(bytes).map_err(|_| wrong("holds what is no SHA-256"));
+    let bytes = |bytes: Vec<u8>| Hash::try_from(bytes).map_err(|_| wrong("contains an invalid SHA-256 hash"));
     let root = bytes(answer.root)?;
     if let Some(Checkpoint { size: old, root: old_root }) = earlier {
         let proof = answer.consistency.into_iter().map(bytes).collect::<Result<Vec<Hash>, _>>()?;

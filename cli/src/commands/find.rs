@@ -109,7 +109,7 @@ pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
 
 fn saved_text(all: &BTreeMap<String, Question>) -> String {
     let lines: Vec<String> = all.iter().map(|(name, question)| format!("{name}  {}", question.to_flags())).collect();
-    if lines.is_empty() { "You keep no question.".to_string() } else { lines.join("\n") }
+    if lines.is_empty() { "No saved queries.".to_string() } else { lines.join("\n") }
 }
 
 /// Looks back.

@@ -104,10 +104,10 @@ async fn get(globals: &Globals, message: v1::GetImageRequest, out: &Path) -> Res
     // Before it is asked for: each view is on record, and may be a disclosure.
     let piped = out.as_os_str() == "-";
     if piped && std::io::stdout().is_terminal() {
-        return Err(CliError::flag("--out", "a terminal shows no image: name a file, or pipe it into a viewer"));
+        return Err(CliError::flag("--out", "cannot write an image to a terminal: name a file or pipe it to a viewer"));
     }
     if !piped && out.exists() {
-        return Err(CliError::flag("--out", format!("{} is there already: name a new file", out.display())));
+        return Err(CliError::flag("--out", format!("{} already exists: name a new file", out.display())));
     }
     let v1::GetImageResponse { image, content, audit } =
         globals.client_for(Function::RecordView)?.get_image(message).await?;

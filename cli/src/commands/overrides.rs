@@ -119,7 +119,7 @@ async fn record(globals: &Globals, args: Record) -> Result<(), CliError> {
     // By the rules before anything is sent, so that a wrong flag is named at once.
     client::convert::override_from(&message)?;
     if message.documents.iter().any(|number| number.contains(':')) {
-        let text = "holds `:`; give the number alone, as questions do, without its kind and country";
+        let text = "contains `:`; give the number alone, without its kind and country";
         return Err(Invalid::new("document", text.to_string()).into());
     }
     let client = globals.client_for(Function::OverrideRecord)?;

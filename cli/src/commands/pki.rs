@@ -177,7 +177,7 @@ pub fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Rotate { dir, to } => {
             let (mut authority, order) = (Authority::open(&dir)?, to.order()?);
             if !order.hosts.is_empty() {
-                return Err(CliError::flag("--host", "stays what it was; revoke and issue to change it"));
+                return Err(CliError::flag("--host", "cannot be changed; revoke the certificate and issue a new one"));
             }
             let issued = authority.rotate(order.bearer.clone(), order.days, now, &entropy)?;
             show(globals, &authority, &order.bearer, &issued)

@@ -120,8 +120,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     globals.output.show(&summary, |summary| summary.to_text(&day))?;
     match summary.errors {
         0 if summary.found_share >= FOUND_LEAST => Ok(()),
-        0 => Err(CliError::Failed(format!("{} who are looked for were let go", summary.missed))),
-        errors => Err(CliError::Failed(format!("{errors} calls failed or were not answered as a whole"))),
+        0 => Err(CliError::Failed(format!("{} listed travellers or vehicles were missed", summary.missed))),
+        errors => Err(CliError::Failed(format!("{errors} calls failed or returned partial results"))),
     }
 }
 
@@ -149,7 +149,7 @@ async fn caught_up(client: &Client) {
     for node in client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)) {
         if let Err(error) = node.screen(question.clone()).await {
             // The lanes ask the others.
-            note(format!("{} may lack what was brought in: {error}", node.config().endpoints.join(", ")));
+            note(format!("{} may not have the imported data yet: {error}", node.config().endpoints.join(", ")));
         }
     }
 }

@@ -99,8 +99,8 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         let ids: Vec<String> = ids.iter().map(ToString::to_string).collect();
         let (file, ids) = (out.display(), ids.join(" and "));
         match service {
-            None => format!("{file} holds root key {ids}, the newest in the open: for its owner alone"),
-            Some(_) => format!("{file} holds root key {ids}, and is of use with the key service alone"),
+            None => format!("{file} holds root key {ids}, the newest in plaintext: keep it private"),
+            Some(_) => format!("{file} holds root key {ids} and can be used only with the key service"),
         }
     })
 }

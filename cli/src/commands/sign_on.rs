@@ -170,7 +170,7 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
         Some(digest) if digest == banner.sha256 => digest,
         Some(_) => {
             let text =
-                format!("is not that of the banner in force, {}; read it first:\n{}", banner.sha256, banner.text);
+                format!("does not match the current banner, {}; read it first:\n{}", banner.sha256, banner.text);
             return Err(CliError::flag("--acknowledge", text));
         }
         None => {
@@ -188,7 +188,7 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
 fn acknowledged() -> Result<(), CliError> {
     let stdin = std::io::stdin();
     if !stdin.is_terminal() {
-        return Err(CliError::Usage("nobody is there to acknowledge the banner: give --acknowledge SHA256".into()));
+        return Err(CliError::Usage("cannot prompt to acknowledge the banner: give --acknowledge SHA256".into()));
     }
     note("Type `yes` to acknowledge it and to consent:");
     let mut line = String::new();
@@ -252,7 +252,7 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
             let proved = Proved { user: client.config().user.clone(), state: "live" };
             globals
                 .output
-                .show(&proved, |it| format!("{} is proven anew, for 5 minutes where powers are given", it.user))
+                .show(&proved, |it| format!("{} is re-authenticated; privileged commands are allowed for 5 minutes", it.user))
         }
         SessionCommand::End { user } => {
             let client = globals.client_for(model::access::function::Function::SessionEnd)?;

@@ -101,7 +101,7 @@ async fn watch(
     while wait > 0 && !is_over(&now) {
         if begun.elapsed().as_secs() >= wait {
             return Err(CliError::Failed(format!(
-                "not over after {wait} s; it goes on: see `portcullis slots status`"
+                "not finished after {wait} s; it continues in the background: see `portcullis slots status`"
             )));
         }
         tokio::time::sleep(LOOK).await;

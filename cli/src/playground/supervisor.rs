@@ -259,7 +259,7 @@ impl Supervisor {
 
     fn add(&mut self, id: u64, site: Site) -> Result<Reply, CliError> {
         if id == 0 || self.settings.layout.node(id).is_some() {
-            return Err(CliError::Failed(format!("node {id} exists or is no number of a node; give a new one")));
+            return Err(CliError::Failed(format!("node {id} exists or is not a valid node ID; choose another")));
         }
         for (field, code) in [("region", &site.region), ("port", &site.port)] {
             code.as_ref().map_or(Ok(()), |code| model::ids::check_code(field, code))?;
@@ -289,7 +289,7 @@ impl Supervisor {
             self.write_ready_file();
             // The nodes serve, whether or not anybody reads that they do.
             if let Err(error) = self.settings.output.show(&self.ready(), Ready::to_text) {
-                note(format!("the playground serves, which could not be said: {error}"));
+                note(format!("the playground is ready, but reporting that failed: {error}"));
             }
             return Ok(());
         }

@@ -62,13 +62,13 @@ impl Kept {
 /// Why an event did not become durable; its answer stays here.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum AuditError {
-    #[error("too many events wait for the audit log")]
+    #[error("the audit queue is full; retry later")]
     Full,
     #[error("the audit log is not available: {0}")]
     Unavailable(String),
-    #[error("the audit log did not take the event in time")]
+    #[error("timed out writing the audit event")]
     Late,
-    #[error("the event cannot be sealed: {0}")]
+    #[error("cannot encrypt the audit event: {0}")]
     Seal(String),
     #[error("this node is cut off, and its island is closed: {}", .0.text())]
     Closed(Closed),

@@ -130,20 +130,21 @@ impl Witnesses {
 enum Unpublished {
     #[error(transparent)]
     Group(#[from] GroupError),
-    #[error("too few replicas say what root they have")]
+    #[error("too few replicas reported their root hash")]
     Unknown,
     #[error("the replicas have no common history at {0} leaves")]
     Split(u64),
-    #[error("this replica has another log than the majority")]
+    #[error("this replica's log differs from the majority's")]
     Alone,
     #[error(
         "witness {witness} has seen {seen} leaves and the log has {size}: it was turned back, by a backup or a lost disk"
     )]
     TurnedBack { witness: String, seen: u64, size: u64 },
-    #[error("witness {witness} does not believe that the log only grew: {reason}")]
+    #[error("witness {witness} rejected the consistency proof: {reason}")]
     Disowned { witness: String, reason: WitnessError },
     #[error(
-        "too few witnesses answer; without them nothing is published after a start, nor of a year before the end of the last one is cosigned: {0}"
+        "too few witnesses answer; they must cosign before publication resumes after a restart or in a new \
+         year: {0}"
     )]
     Unwitnessed(String),
 }

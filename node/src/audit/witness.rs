@@ -43,7 +43,7 @@ pub enum Answer {
 pub enum WitnessError {
     #[error("it does not answer: {0}")]
     Away(String),
-    #[error("it answers with what is no cosignature: {0}")]
+    #[error("it returned an invalid cosignature: {0}")]
     Nonsense(String),
     /// The log is another one than it saw before, or it does not know it.
     #[error("it refuses with status {status}: {text}")]
@@ -131,7 +131,7 @@ fn declined(status: u16, media: &str, text: &str) -> Result<Answer, WitnessError
     // A proxy may add a character set.
     if status == 409 && media.split(';').next() == Some(SIZE) {
         let size = text.strip_suffix('\n').and_then(decimal);
-        return size.map(Answer::LastIs).ok_or_else(|| WitnessError::Nonsense("its size is no number".into()));
+        return size.map(Answer::LastIs).ok_or_else(|| WitnessError::Nonsense("it returned an invalid tree size".into()));
     }
     Err(WitnessError::Refused { status, text: text.chars().filter(|c| !c.is_control()).take(200).collect() })
 }

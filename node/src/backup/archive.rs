@@ -77,7 +77,7 @@ impl Archive {
         self.io(name, self.vault.write(name, bytes))?;
         match self.read(name)?.as_deref() == Some(bytes) {
             true => Ok(bytes.len() as u64),
-            false => Err(self.damaged(name, "it does not read as it was just written")),
+            false => Err(self.damaged(name, "read-back verification failed")),
         }
     }
 
@@ -100,7 +100,7 @@ impl Archive {
         let bytes = bytes.ok_or_else(|| self.damaged(backup, format!("its object {digest} is missing")))?;
         let parts = bytes.split_first_chunk().and_then(|(key, rest)| Some((*key, rest.split_first_chunk()?)));
         let Some((key, (nonce, ciphertext))) = parts.filter(|_| Digest::of(&bytes) == digest) else {
-            return Err(self.damaged(&name, "it has not the digest that is its name"));
+            return Err(self.damaged(&name, "its digest does not match its name"));
         };
         let sealed = Sealed {
             algorithm: AES_256_GCM,
@@ -110,7 +110,7 @@ impl Archive {
         };
         self.ring.open(Scope::Backup, &sealed).map_err(|error| match error {
             SealError::UnknownKey(key) => {
-                refused(format!("{backup} is sealed under root key {key}, which the key file does not have"))
+                refused(format!("{backup} is encrypted with root key {key}, which the key file does not have"))
             }
             other => self.damaged(&name, other),
         })
@@ -133,7 +133,7 @@ impl Archive {
         let Some(bytes) = self.read(name)? else { return Ok(None) };
         // Not by `Note::parse`: that of a large state is longer than a checkpoint may be.
         let parts = std::str::from_utf8(&bytes).ok().and_then(|note| note.strip_suffix('\n')?.split_once("\n\n"));
-        let (text, signature) = parts.ok_or_else(|| self.damaged(name, "it is no signed text"))?;
+        let (text, signature) = parts.ok_or_else(|| self.damaged(name, "it is not a signed note"))?;
         let signatures = vec![Signature::parse(signature).map_err(|error| self.damaged(name, error))?];
         let manifest = serde_json::from_str(text).map_err(|error| self.damaged(name, error))?;
         Ok(Some((Digest::of(&bytes), Note { text: format!("{text}\n"), signatures }, manifest)))
@@ -146,7 +146,7 @@ impl Archive {
         let signed = self.signer(manifest.cluster)?.verifier().verify(&note);
         signed.map_err(|_| self.damaged(&name, "it was altered, or the key file is that of another cluster"))?;
         if manifest.format != FORMAT {
-            return Err(refused(format!("{name} has format {}; use a newer program", manifest.format)));
+            return Err(refused(format!("{name} has format {}; use a newer version", manifest.format)));
         }
         Ok(Some((digest, manifest)))
     }

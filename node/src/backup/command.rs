@@ -203,7 +203,7 @@ async fn run(command: Command) -> Result<()> {
             let plan =
                 rehearsed.and_then(|(restoring, plan)| match restoring.read(GroupId::Directory, can_be_approved)? {
                     true => Ok(plan),
-                    false => Err(refused(format!("the backup is whole, and {NO_SIGNERS}"))),
+                    false => Err(refused(format!("the backup is intact, but {NO_SIGNERS}"))),
                 });
             place.clear()?;
             print(serde_json::to_string_pretty(&plan?).map_err(refused)?)
@@ -284,16 +284,16 @@ fn read_plan(path: &Path) -> Result<Note> {
     let text = at(path, std::fs::read_to_string(path))?;
     let note = Note::signed_or_not(text).map_err(refused)?;
     let plan: Plan =
-        serde_json::from_str(&note.text).map_err(|error| refused(format!("{} is no plan: {error}", path.display())))?;
+        serde_json::from_str(&note.text).map_err(|error| refused(format!("{} is not a restore plan: {error}", path.display())))?;
     // The audit log's time goes on from there, and never back.
     if plan.wish.planned > SystemClock.now().after(CLOCK_AHEAD_MAX_MS) {
         return Err(refused(format!(
-            "the plan is of {}, which this machine's clock has not come to",
+            "the plan is dated {}, which is in the future; check this machine's clock",
             plan.wish.planned
         )));
     }
     if SystemClock.now().since(plan.wish.planned) > PLAN_GOOD_MS {
-        return Err(refused(format!("the plan is of {}, and is good for three days: make it anew", plan.wish.planned)));
+        return Err(refused(format!("the plan is dated {} and expired after three days: create a new one", plan.wish.planned)));
     }
     Ok(note)
 }

@@ -154,7 +154,7 @@ impl Keeper {
                     Ok(true) => self.change(|standing| standing.failure = None),
                     Ok(false) => {}
                     Err(error) => {
-                        tracing::error!(%error, "the backup does not get on");
+                        tracing::error!(%error, "the backup is not making progress");
                         self.metrics.failures.inc();
                         self.change(|standing| standing.failure = Some((begun, error.to_string())));
                     }
@@ -305,7 +305,7 @@ impl Keeper {
         let got_on = |written| self.metrics.written.inc_by(written);
         let writer = Writer { archive, name: backup.name.clone(), work: self.work, got_on: &got_on };
         let Some(manifest) = self.logs(&writer, &ends(&backup.last.1.groups)).await? else {
-            tracing::info!(backup = backup.name, "the backup cannot be added to; a new one is begun");
+            tracing::info!(backup = backup.name, "cannot extend the backup; starting a new one");
             *open = None;
             return Ok(());
         };

@@ -23,8 +23,8 @@ use super::{Found, Result, refused};
 use crate::identity::Identity;
 
 /// What an operator is told where [`can_be_approved`] says no.
-pub const NO_SIGNERS: &str = "nobody could approve a restore: it takes two in standing with signing keys on record (`portcullis signing-key`), \
-    one with cluster-administration and another with that or audit-read";
+pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two eligible users with registered signing keys (`portcullis \
+     signing-key`), one with cluster-administration and another with that or audit-read";
 
 /// The backup that each group is restored from.
 pub type Picks = BTreeMap<GroupId, Found>;
@@ -37,7 +37,8 @@ fn refuse_mixed<'a>(found: impl IntoIterator<Item = &'a Found>) -> Result<()> {
     match lasts(found).map(|last| (last.cluster, last.epoch)).collect::<BTreeSet<_>>().len() {
         0 | 1 => Ok(()),
         _ => {
-            Err(refused("these are backups of different clusters, or of before and after a restore: name those of one"))
+            Err(refused("these backups are from different clusters, or from before and after a restore: use backups from \
+                 only one"))
         }
     }
 }
@@ -117,12 +118,12 @@ pub async fn rehearse(
         }
     }
     if let Some(group) = wish.turned_back.keys().find(|group| !group.is_records() || !groups.contains(group)) {
-        return Err(refused(format!("{group} is no records group of this cluster, and only those are turned back")));
+        return Err(refused(format!("{group} is not a records group of this cluster; only records groups can be rolled back")));
     }
     if let Some(old) = nodes.iter().find(|old| wish.members.contains_key(&old.node)) {
         let above = nodes.iter().map(|old| old.node.0).max().unwrap_or(0);
         return Err(refused(format!(
-            "node {} was one of the old cluster: number the new ones above {above}",
+            "node {} belonged to the old cluster: use node IDs above {above}",
             old.node
         )));
     }
@@ -201,17 +202,17 @@ pub async fn carry_out(
     note: &Note,
     begins: &dyn Fn(GroupId, &Found),
 ) -> Result<(Plan, Epoch)> {
-    let plan: Plan = serde_json::from_str(&note.text).map_err(|error| refused(format!("this is no plan: {error}")))?;
+    let plan: Plan = serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
     // The epoch is the digest of the note: one approval is to give one.
     if !note.signatures.is_sorted_by(|one, next| one.name < next.name) {
-        return Err(refused("the signatures of the plan are not in the order of their names, each once"));
+        return Err(refused("the plan's signatures must be unique and sorted by name"));
     }
     if !plan.wish.members.contains_key(&node) {
         return Err(refused(format!("node {node} is not among the members of the plan")));
     }
     let (restoring, again) = rehearse(engine.clone(), &picks_of(found, &plan)?, plan.wish.clone(), begins).await?;
     if again != plan {
-        return Err(refused("the backups do not give what the plan says: make it anew, with this program"));
+        return Err(refused("the backups do not match the plan: create a new plan with this version"));
     }
     let (register, mut ring) = (restoring.read(GroupId::Directory, |state| state.root_register())?, ring.clone());
     register.fault(&ring.root_marks()).map_or(Ok(()), |fault| Err(refused(fault)))?;
@@ -244,7 +245,7 @@ fn approved_by(restoring: &Restoring, plan: &Plan, note: &Note) -> Result<Vec<Pr
     let (mut signers, mut principals) = (Vec::new(), Vec::new());
     for signature in &note.signatures {
         let unknown =
-            || refused(format!("the signature of {} is not by his key on record, or not of this plan", signature.name));
+            || refused(format!("the signature of {} does not match their registered key or this plan", signature.name));
         let Ok(Bearer::User(user)) =
             signature.name.replace("%2B", "+").parse::<CertificateName>().map(|name| name.bearer)
         else {
@@ -261,8 +262,8 @@ fn approved_by(restoring: &Restoring, plan: &Plan, note: &Note) -> Result<Vec<Pr
     }
     if !accounts.is_empty() && !may_approve(&principals, now) {
         return Err(refused(
-            "two persons in standing must sign the plan (`portcullis backup approve`): one with cluster-administration, and another with \
-             that or audit-read",
+            "two eligible users must sign the plan (`portcullis backup approve`): one with \
+             cluster-administration, and another with that or audit-read",
         ));
     }
     Ok(signers)

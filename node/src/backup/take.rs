@@ -26,7 +26,7 @@ pub(super) async fn beside<T: Send + 'static>(
     work: Work,
     step: impl FnOnce() -> Result<T> + Send + 'static,
 ) -> Result<T> {
-    work.run(step).await.unwrap_or_else(|| Err(refused("a step of the backup broke off")))
+    work.run(step).await.unwrap_or_else(|| Err(refused("a backup step was interrupted")))
 }
 
 impl Writer<'_> {
@@ -56,7 +56,7 @@ impl Writer<'_> {
             if <[u8; 32]>::from(hash.finalize()) != file.sha256 {
                 return Err(BackupError::Damaged {
                     place: file.name.clone(),
-                    reason: "it read otherwise a moment ago".into(),
+                    reason: "its content changed between two reads".into(),
                 });
             }
             files.push(File { name: file.name.clone(), length: file.length, sha256: Digest(file.sha256), objects });

@@ -156,7 +156,7 @@ impl Keys {
         match self.ring().open(scope, sealed) {
             Err(SealError::UnknownKey(id)) => {
                 if let Err(error) = self.take_over() {
-                    tracing::error!(%error, key = id, "the keys of data cannot be read");
+                    tracing::error!(%error, key = id, "cannot read the data encryption keys");
                 }
                 self.ring().open(scope, sealed)
             }
@@ -196,7 +196,7 @@ impl Keys {
         next.put_in_force(register.in_force);
         for key in fresh {
             if let Err(error) = next.take_in(key) {
-                tracing::error!(key = key.id, bucket = %key.bucket, %error, "a key of data does not open");
+                tracing::error!(key = key.id, bucket = %key.bucket, %error, "cannot decrypt a data encryption key");
             }
         }
         self.0.metrics.known.set(next.data_keys() as i64);
@@ -222,7 +222,7 @@ impl Keys {
             let stored = directory.read(|state| state.data_keys())?;
             let id = stored.last().map_or(DATA_KEY_FIRST, |last| last.id.saturating_add(1));
             if stored.len() >= DATA_KEYS_MAX {
-                let reason = format!("there are {} keys of data, and no more can be made", stored.len());
+                let reason = format!("cannot create another data encryption key: there are already {}", stored.len());
                 return Err(GroupError::Unavailable { group: directory.id(), reason }.into());
             }
             let mut key = Zeroizing::new([0; 32]);
@@ -250,7 +250,7 @@ impl Keys {
         };
         let replaced = ring.in_use().filter(|(bucket, _)| rotates(bucket)).count();
         if ring.data_keys() + replaced > DATA_KEYS_MAX * 3 / 4 {
-            let reason = format!("there are {} keys of data; these would be too many", ring.data_keys());
+            let reason = format!("there are {} data encryption keys; rotation would exceed the limit", ring.data_keys());
             return Err(Invalid::new("set", reason).into());
         }
         let mut made = Vec::new();

@@ -55,7 +55,7 @@ impl Keys {
                 (done, once) = Default::default();
             }
             let (register, replaced) = self.replaced(directory, group.id()).unwrap_or_else(|error| {
-                tracing::error!(%error, "the keys of data cannot be read");
+                tracing::error!(%error, "cannot read the data encryption keys");
                 Default::default()
             });
             let is_done = |(keys, at): &(BTreeSet<u32>, Instant)| replaced.is_subset(keys) && at.elapsed() < LOOK_AFTER;
@@ -85,7 +85,7 @@ impl Keys {
                     Ok(0) => once = Some((replaced, Instant::now())),
                     Ok(_) => pause = AGAIN,
                     Err(error) => {
-                        tracing::debug!(%error, group = label, "bodies are sealed anew later");
+                        tracing::debug!(%error, group = label, "re-encryption will be retried");
                         pause = AGAIN;
                     }
                 }
@@ -173,7 +173,7 @@ impl Keys {
             Ok(sealed) => Some(Resealed { body: row.body.clone(), from: (key, nonce), sealed }),
             Err(error) => {
                 self.0.metrics.failed.with_label_values(&[&group.id().to_string()]).inc();
-                tracing::error!(%error, body = ?row.body, "a body does not open and stays under its replaced key");
+                tracing::error!(%error, body = ?row.body, "cannot decrypt a record body; it keeps its old key");
                 None
             }
         }

@@ -323,7 +323,7 @@ impl Judge {
 
     /// A question met too much.
     pub fn too_slow(&self) -> ApiError {
-        let reason = "the question met more records than could be looked at in its time".to_string();
+        let reason = "the query matched too many records to check in time; narrow it".to_string();
         raft::error::GroupError::Unavailable { group: self.group, reason }.into()
     }
 

@@ -267,7 +267,7 @@ impl Api {
         group.linearize(admitted.left()?).await?;
         if request.year == 0 && request.old_size > 0 {
             return Err(
-                Invalid::new("year", "is missing: the newest may be another one than `old_size` is of".into()).into()
+                Invalid::new("year", "is missing: it is required with `old_size`".into()).into()
             );
         }
         let shards = group.read(|state| state.shards())?;

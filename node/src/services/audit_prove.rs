@@ -143,7 +143,8 @@ impl Api {
         })?;
         let (path, checkpoint) = proven.ok_or_else(|| {
             let text =
-                format!("leaf {index} is in no signed checkpoint yet; the log is signed every second as it grows");
+                format!("leaf {index} is not in a signed checkpoint yet; retry shortly, as new events are signed \
+                     every second");
             GroupError::Unavailable { group: group.id(), reason: text }
         })?;
         let (payload, path) = (payload_of(&leaf)?, path_of(path));

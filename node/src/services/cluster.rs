@@ -173,7 +173,7 @@ impl Api {
             // What is done is done, whether the log takes this or not: a node that removed itself is heard by nobody.
             let left = admitted.left().unwrap_or_default().min(REFUSAL_DEADLINE);
             if !matches!(tokio::time::timeout(left, self.note(call, admitted, outcome)).await, Ok(Ok(()))) {
-                tracing::warn!(call = call.name, "the audit log did not take in time what came of it");
+                tracing::warn!(call = call.name, "timed out writing the outcome to the audit log");
             }
         }
         done
@@ -236,7 +236,7 @@ impl Api {
                     Err(error) if begun.is_empty() => return Err(error),
                     Err(error) => {
                         let begun = begun.iter().map(GroupId::to_string).collect::<Vec<_>>().join(", ");
-                        let reason = format!("{error}; changed so far: {begun}; give the command again");
+                        let reason = format!("{error}; changed so far: {begun}; run the command again");
                         return Err(GroupError::Unknown { group: group.id(), reason }.into());
                     }
                 }
@@ -283,7 +283,7 @@ impl Api {
         if self.is_member(node) || self.was_removed(node)? {
             return Ok(());
         }
-        Err(Invalid::new(field, format!("node {node} is no member of any group, and never was")).into())
+        Err(Invalid::new(field, format!("node {node} has never been a member of any group")).into())
     }
 
     /// Whoever removes a node stops it next, and with it the hand-over of what it answered as an island.
@@ -332,7 +332,7 @@ impl Api {
         let group = self.0.groups.get(request.group.parse::<GroupId>()?)?;
         let to = node_id("to", request.to)?;
         if !group.status().voters.contains(&to) {
-            return Err(Invalid::new("to", format!("node {to} is no voter of {}", group.id())).into());
+            return Err(Invalid::new("to", format!("node {to} is not a voter of {}", group.id())).into());
         }
         let transfer = async { Ok::<_, ApiError>(group.change(&Step::Transfer(to), admitted.left()?).await?) };
         self.administer(TRANSFER, admitted, transfer).await?;
@@ -434,7 +434,7 @@ impl Api {
 }
 
 fn used_before(field: &str, node: NodeId) -> ApiError {
-    let text = format!("node {node} was a member and was removed; a number is never used again: join under another");
+    let text = format!("node {node} was removed and its ID cannot be reused: join with a new ID");
     Invalid::new(field, text).into()
 }
 

@@ -72,7 +72,7 @@ fn by_hand(document: Option<message::TravelDocument>, at: UnixMillis) -> Result<
     let document = document.ok_or_else(|| Invalid::new("document", "is missing".into()))?;
     let document = travel_document_from(document, at).map_err(|error| error.within("document"))?;
     if document.kind.is_enhanced() {
-        let reason = "comes by the feed of its issuer alone, since it is read at primary alone (R19)".into();
+        let reason = "can be added only by its issuer's feed, because it is restricted to primary inspection (R19)".into();
         return Err(Invalid::new("document.kind", reason).into());
     }
     Ok(document)
@@ -331,7 +331,7 @@ impl Api {
         let (id, record) = (request_id(&request.request_id)?, request.id.parse::<RecordId>()?);
         let expected_version = request.expected_version;
         if expected_version == 0 {
-            return Err(Invalid::new("expected_version", "is missing: the version that you changed".into()).into());
+            return Err(Invalid::new("expected_version", "is missing: give the version that you are changing".into()).into());
         }
         let document = by_hand(request.document, admitted.at)?;
         let newest = self.fresh(admitted, record, |state| state.record(DATASET, record)).await?;
@@ -391,7 +391,7 @@ impl Api {
             }
         }
         if found.len() > PAGE_MAX || bytes > PAGE_BYTES_MAX {
-            let reason = "too many documents have this number to be told of at once: say who issued yours";
+            let reason = "too many documents have this number: specify the issuing country";
             return Err(Invalid::new("country", reason.into()).into());
         }
         let (results, documents) = found.into_iter().unzip();

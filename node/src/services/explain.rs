@@ -125,7 +125,7 @@ impl Api {
         let outranked = rank == 0 && !all.partial && hits.len() >= limit;
         if rank == 0 && !all.partial && !outranked {
             // Asked again, it is one or the other.
-            let reason = "the record changed, or its copy here was older, while it was explained".to_string();
+            let reason = "the record changed during the explanation, or this replica was stale; try again".to_string();
             return Err(GroupError::Unavailable { group: self.routing()?.holder(id.slot())?.id(), reason }.into());
         }
         Ok(Rank { rank, outranked })

@@ -85,7 +85,7 @@ impl Api {
         let place = match request.page_token.as_str() {
             "" => begin(&logs, &request)?,
             token => Place::read(token)
-                .ok_or_else(|| Invalid::new("page_token", "is not one that this search gave".into()))?,
+                .ok_or_else(|| Invalid::new("page_token", "is not a token from this search".into()))?,
         };
         let (mut ends, behind) = (place.end.clone().into_iter(), logs.told_behind());
         let searches = self.0.searches.enter(admitted.left()?).await?;
@@ -175,7 +175,7 @@ fn rules(request: &message::FindingsRequest) -> Result<Rules, ApiError> {
     };
     rules.validate().map_err(|error| error.within("rules"))?;
     let known = |code: &String| {
-        Rule::from_code(code).ok_or_else(|| Invalid::new("only", format!("`{code}` is no rule: {}", codes())))
+        Rule::from_code(code).ok_or_else(|| Invalid::new("only", format!("`{code}` is not a rule: {}", codes())))
     };
     let only: BTreeSet<Rule> = request.only.iter().map(known).collect::<Result<_, _>>()?;
     Ok(if only.is_empty() { rules } else { rules.only(&only) })

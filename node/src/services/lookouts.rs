@@ -174,7 +174,7 @@ impl Api {
         expected_version: u64,
     ) -> Result<(StoredRecord, Option<StoredRecord>), ApiError> {
         if expected_version == 0 {
-            return Err(Invalid::new("expected_version", "is missing: the version that you changed".into()).into());
+            return Err(Invalid::new("expected_version", "is missing: give the version that you are changing".into()).into());
         }
         let seen = self.seen_as_for(admitted, kind, Act::Update, id).await?.into_inner();
         let changed = match expected_version {
@@ -219,8 +219,8 @@ impl Api {
         if level != AccessLevel::One || agency.is_none_or(|agency| agency.accepts_level_one) {
             return Ok(());
         }
-        let reason = "1 is seen by everybody, and your agency has not agreed to that for what it enters: have it recorded \
-                      (`portcullis agency put`), or choose 3 or 4";
+        let reason = "1 is visible to all users, which your agency has not accepted for its records: record its acceptance \
+             (`portcullis agency put`), or choose 3 or 4";
         Err(Invalid::new("level", reason.into()).into())
     }
 

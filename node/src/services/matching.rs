@@ -70,7 +70,7 @@ impl Api {
         let directory = self.0.groups.get(GroupId::Directory)?;
         let reached = directory.linearize(admitted.left()?.min(OWN_COPY_WAIT)).await;
         if let Err(error) = reached {
-            tracing::info!(%error, "policies are in force, and this node does not have them yet");
+            tracing::info!(%error, "this node has not received the active policies yet; try again");
         }
         Ok(released(&policies))
     }

@@ -245,7 +245,7 @@ impl Api {
         admitted.on_island = mode == Mode::Island;
         // It would hold the call for the caller's whole attempt, and a few such nodes in a row for his whole deadline.
         if !WITHOUT_EVENT.contains(&call.name) && self.is_joining() && !admitted.on_island {
-            let reason = "this node is no member of all groups yet; ask another";
+            let reason = "this node has not joined all groups yet; try another node";
             return Err(AuditError::Unavailable(reason.into()).into());
         }
         if let Some(claimed) = &admitted.claimed {
@@ -326,7 +326,7 @@ impl Api {
             let keeping = island.as_ref().map_or(Keeping::Quorum, Keeping::Spools);
             let recorded = tokio::time::timeout(REFUSAL_DEADLINE, pipeline.keep(keeping, header, &payload)).await;
             if !matches!(recorded, Ok(Ok(_))) {
-                tracing::info!(call = call.name, "the audit log did not take in time that a call failed");
+                tracing::info!(call = call.name, "timed out auditing a failed request");
             }
         };
         drop(self.0.keepers.spawn_on(recorded.in_current_span(), &runtime));
@@ -438,7 +438,8 @@ impl Api {
 /// The request id of a write, as the caller made it.
 fn request_id(text: &str) -> Result<RequestId, ApiError> {
     text.parse().map_err(|_| {
-        Invalid::new("request_id", "expected 32 hexadecimal digits: 48 bits of milliseconds, 80 random bits".into())
+        Invalid::new("request_id", "expected 32 hexadecimal digits: 12 for the current Unix time in milliseconds, then 20 random ones \
+             (not a UUID)".into())
             .into()
     })
 }

@@ -133,7 +133,7 @@ impl Api {
         let mut of_group: BTreeMap<GroupId, Vec<u64>> = BTreeMap::new();
         for (at, id) in request.ids.iter().enumerate() {
             let (group, number) = place_of(id).ok_or_else(|| {
-                Invalid::new(format!("ids[{at}]"), "is not one of a notice, such as records-0/7".to_string())
+                Invalid::new(format!("ids[{at}]"), "is not a notice ID, such as records-0/7".to_string())
             })?;
             of_group.entry(group).or_default().push(number);
         }

@@ -245,7 +245,7 @@ impl Api {
             token => {
                 let place = self.0.records.place_of(token).and_then(|place| place.try_into().ok());
                 Some(RecordId(
-                    place.ok_or_else(|| Invalid::new("page_token", "is not one that this list gave".into()))?,
+                    place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?,
                 ))
             }
         };

@@ -41,7 +41,7 @@ impl<'a> Codes<'a> {
 
     /// A code as it is to be stored, whatever the case of its letters.
     pub fn in_force(&mut self, field: &str, name: TableName, code: &str) -> Result<String, ApiError> {
-        let unknown = || Invalid::new(field, format!("is no code in force of the table `{name}`"));
+        let unknown = || Invalid::new(field, format!("is not an active code in the table `{name}`"));
         Ok(self.entry(name, code)?.ok_or_else(unknown)?.code.clone())
     }
 
@@ -114,7 +114,7 @@ impl Api {
         for (at, entry) in entries.iter().enumerate() {
             let Some(code) = entry.fields.get(COUNTRY).filter(|code| !known.contains(&code.as_str())) else { continue };
             if Codes::new(self).entry(TableName::Countries, code)?.is_none() {
-                let text = format!("`{code}` is no code in force of the table {}", TableName::Countries);
+                let text = format!("`{code}` is not an active code in the table {}", TableName::Countries);
                 return Err(Invalid::new(COUNTRY, text).within(&format!("entries[{at}]")).into());
             }
             known.push(code);

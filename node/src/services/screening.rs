@@ -208,7 +208,7 @@ impl Api {
             Some(island) => island.age_of(group),
             None => group.staleness().filter(|age| *age <= LOCAL_AGE_MAX),
         };
-        let reason = || "this replica has heard nothing of what its group has committed lately".into();
+        let reason = || "this replica is stale: it has had no recent updates from its group".into();
         age.ok_or_else(|| GroupError::Unavailable { group: group.id(), reason: reason() })
     }
 

@@ -229,7 +229,7 @@ impl Api {
         let newest = sighted_as(&admitted.cut, kind, newest)?;
         self.readable(admitted, &newest)?;
         let header = &newest.get().header;
-        let missing = || Invalid::new("version", "is missing, or none of the record: the one that you read".into());
+        let missing = || Invalid::new("version", "is missing or not a version of this record: give the version that you read".into());
         let read = sighted_as(&admitted.cut, kind, Some(read.ok_or_else(missing)?))?;
         let name = self.0.records.whom(read.get())?;
         let note = discrepancy_from(&request, id, &name, &admitted.caller.agency)?;
@@ -237,7 +237,7 @@ impl Api {
         if remembered.is_none() && there >= NOTES_MAX {
             // How many there are would tell of those of others.
             let owner = &header.owner;
-            let reason = format!("has {NOTES_MAX} notes that {owner} has not settled; tell it by another way");
+            let reason = format!("has {NOTES_MAX} notes that {owner} has not settled; contact that agency directly");
             return Err(Invalid::new("id", reason).into());
         }
         let heading = Heading::beside(header, RecordId::of_note(id, own), RecordKind::Note);

@@ -85,11 +85,11 @@ impl Api {
 /// Why the cluster must not go to a level now.
 fn hindrance(survey: &Survey, level: Level) -> Option<String> {
     if let Some((group, _)) = survey.cluster.groups.iter().find(|(_, members)| members.leader.is_none()) {
-        return Some(format!("it is not known who the members of {group} are just now; try again"));
+        return Some(format!("the membership of {group} is currently unknown; try again"));
     }
     survey.cluster.nodes.keys().find_map(|node| match survey.programs.get(node) {
         None => Some(format!(
-            "node {node} does not answer, so nobody knows whether it reads level {level}; start it, or remove it"
+            "node {node} does not answer, so its support for level {level} is unknown; start it, or remove it"
         )),
         Some((known, _)) if *known < level => {
             Some(format!("node {node} knows level {known}, not {level}; upgrade it first"))

@@ -50,7 +50,7 @@ pub enum StorageError {
     Broken { what: &'static str, place: String, reason: String, remedy: &'static str },
     #[error("stored value at {place} is damaged: {reason}; {REMEDY_DAMAGED}")]
     Damaged { place: String, reason: String },
-    #[error("stored value at {place} was written by a newer program: {reason}; start this node with that version")]
+    #[error("stored value at {place} was written by a newer version: {reason}; start this node with that version")]
     Newer { place: String, reason: String },
     #[error("the received snapshot is not what was announced: {0}")]
     Snapshot(String),

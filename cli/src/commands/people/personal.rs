@@ -166,7 +166,7 @@ pub async fn change(globals: &Globals, args: ChangedPersonal) -> Result<(), CliE
         client.set_personal(message).await
     };
     let told =
-        |change: &crate::view::record::Change| format!("recorded who is behind {whom}, version {}", change.version);
+        |change: &crate::view::record::Change| format!("recorded personal details of {whom}, version {}", change.version);
     versioned.send(globals, &client, expected_version, send, told).await
 }
 

@@ -220,7 +220,7 @@ pub async fn approve(globals: &Globals, args: OfUser) -> Result<(), CliError> {
 pub async fn standing(globals: &Globals, args: Standing) -> Result<(), CliError> {
     let Standing { user, versioned, .. } = &args;
     let wanted = Wanted::Standing(v1::StandingFact { fact: fact(&args) });
-    change(globals, user.clone(), wanted, versioned, "recorded the standing of").await
+    change(globals, user.clone(), wanted, versioned, "recorded the eligibility of").await
 }
 
 fn fact(args: &Standing) -> Option<Fact> {
@@ -253,13 +253,13 @@ pub async fn suspend(globals: &Globals, args: Suspend) -> Result<(), CliError> {
 
 /// Agrees to lift a suspension.
 pub async fn reinstate(globals: &Globals, args: OfUser) -> Result<(), CliError> {
-    let told = "agreed to reinstate (it takes the control officer and a supervisor; `user show` says who is missing)";
+    let told = "recorded your approval to reinstate";
     change(globals, args.user, Wanted::Reinstate(v1::Nothing {}), &args.versioned, told).await
 }
 
 /// Opens what failures or disuse shut.
 pub async fn unlock(globals: &Globals, args: OfUser) -> Result<(), CliError> {
-    change(globals, args.user, Wanted::Unlock(v1::Nothing {}), &args.versioned, "opened the log-on of").await
+    change(globals, args.user, Wanted::Unlock(v1::Nothing {}), &args.versioned, "unlocked").await
 }
 
 /// Issues a secret of enrolment.
@@ -272,14 +272,15 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     write_secret(&args.secret, &(text.clone() + "\n"))?;
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
     let told =
-        "the secret is for its holder alone, good once and for 3 days: portcullis password --enrolment; issued to";
+        "the secret is single-use, valid for 3 days and only for the account holder (portcullis password \
+         --enrolment); issued to";
     change(globals, args.user, wanted, &args.versioned, told).await
 }
 
 /// Puts a signing key on record.
 pub async fn signing_key(globals: &Globals, args: SigningKey) -> Result<(), CliError> {
     let key = public("--key", &args.user, &args.key)?;
-    change(globals, args.user, Wanted::SigningKey(key.to_vec()), &args.versioned, "put the signing key on record of")
+    change(globals, args.user, Wanted::SigningKey(key.to_vec()), &args.versioned, "registered the signing key of")
         .await
 }
 
@@ -340,7 +341,7 @@ pub async fn affirm(globals: &Globals, args: OfUser) -> Result<(), CliError> {
 pub async fn assign(globals: &Globals, args: Assign) -> Result<(), CliError> {
     let rights = args.right.iter().map(|text| right(text)).collect::<Result<_, _>>()?;
     let wanted = Wanted::Assign(v1::AssignRights { rights });
-    let told = "proposed or confirmed what may be assigned by (it counts once two did; `user show` says)";
+    let told = "recorded your approval (two are required; see `user show`) of the assignment rights of";
     change(globals, args.user, wanted, &args.versioned, told).await
 }
 

@@ -142,7 +142,7 @@ impl Api {
                 };
                 opened += 1;
                 if opened > LIST_LOOKED_AT_MAX {
-                    let reason = "is like too many: add another part of it, a date of birth or a number";
+                    let reason = "matches too many records: add more of the name, a date of birth or a number";
                     return Err(Invalid::new("name", reason.into()).into());
                 }
                 findings.rows.extend(alike(seen.get())?.map(|alike| Row { kind, id, version, alike, stood: None }));

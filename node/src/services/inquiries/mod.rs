@@ -121,7 +121,7 @@ impl Api {
     fn page_of(&self, size: u32, token: &str) -> Result<Page, ApiError> {
         let after = self.0.records.place_of(token).filter(|place| place.len() == PLACE_BYTES);
         if after.is_none() && !token.is_empty() {
-            return Err(Invalid::new("page_token", "is not one that this list gave".into()).into());
+            return Err(Invalid::new("page_token", "is not a token from this list".into()).into());
         }
         Ok(Page { size: page_size(size)?, after })
     }

@@ -35,7 +35,7 @@ impl Api {
         let size = page_size(request.page_size)?;
         let before = match request.page_token.as_str() {
             "" => u64::MAX,
-            token => token.parse().map_err(|_| Invalid::new("page_token", "is not one that this list gave".into()))?,
+            token => token.parse().map_err(|_| Invalid::new("page_token", "is not a token from this list".into()))?,
         };
         self.current(admitted).await?;
         let audit = self.0.groups.get(FIRST)?;

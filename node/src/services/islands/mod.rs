@@ -118,7 +118,7 @@ impl Api {
         if nodes.is_empty() {
             return Err(Invalid::new(
                 field,
-                "no node that answers stands there (`portcullis placement status`)".into(),
+                "no reachable node is located there (`portcullis placement status`)".into(),
             )
             .into());
         }

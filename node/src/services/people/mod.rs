@@ -50,7 +50,7 @@ pub(super) fn result_of(id: RecordId, version: u64) -> ResultRef {
 /// The version that a change was made from.
 fn seen(version: u64) -> Result<u64, ApiError> {
     match version {
-        0 => Err(Invalid::new("expected_version", "is missing: the version that you changed".into()).into()),
+        0 => Err(Invalid::new("expected_version", "is missing: give the version that you are changing".into()).into()),
         version => Ok(version),
     }
 }
@@ -155,6 +155,6 @@ impl Api {
 
 /// Where a list goes on, as its page before said.
 fn page_after<K>(token: &str, new: fn(&str) -> Result<K, Invalid>) -> Result<Option<K>, ApiError> {
-    let bad = |_| Invalid::new("page_token", "is not one that this list gave".into());
+    let bad = |_| Invalid::new("page_token", "is not a token from this list".into());
     Ok(if token.is_empty() { None } else { Some(new(token).map_err(bad)?) })
 }

@@ -62,9 +62,9 @@ fn wanted(request: &message::CrossingsRequest) -> Result<Wanted, Invalid> {
         (Some(name), Some(date)) if Way::person(name, date).is_some() => Some((name.to_string(), date)),
         (Some(_), Some(_)) => return Err(Invalid::new("name", "has neither letters nor digits".into())),
         (Some(_), None) => {
-            return Err(Invalid::new("birth_date", "is missing: a name alone is that of many".into()));
+            return Err(Invalid::new("birth_date", "is missing: a search by name also needs a date of birth".into()));
         }
-        (None, Some(_)) => return Err(Invalid::new("name", "is missing: a date of birth is that of many".into())),
+        (None, Some(_)) => return Err(Invalid::new("name", "is missing: a search by date of birth also needs a name".into())),
         (None, None) => None,
     };
     let encounter = given(&request.encounter).map(encounter_of).transpose()?;
@@ -84,7 +84,7 @@ fn wanted(request: &message::CrossingsRequest) -> Result<Wanted, Invalid> {
 
 /// The encounter of a request.
 pub(super) fn encounter_of(text: &str) -> Result<RequestId, Invalid> {
-    text.parse().map_err(|_| Invalid::new("encounter", "expected 32 hexadecimal digits: those of an inspection".into()))
+    text.parse().map_err(|_| Invalid::new("encounter", "expected 32 hexadecimal digits: the encounter ID of an inspection".into()))
 }
 
 /// Where a list goes on.
@@ -106,7 +106,7 @@ impl Api {
             "" => to.map(before),
             token => {
                 let place = self.0.records.place_of(token).and_then(|place| place_of(&place));
-                Some(place.ok_or_else(|| Invalid::new("page_token", "is not one that this list gave".into()))?)
+                Some(place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
             }
         };
         self.current(admitted).await?;

@@ -64,7 +64,7 @@ impl Api {
             crossings.push(crossing.map_err(|error| within(error, &field_of(place.into())))?);
         }
         if crossings.is_empty() {
-            return Err(Invalid::new("travellers", "is empty: whom was it decided about?".into()).into());
+            return Err(Invalid::new("travellers", "is empty: give at least one traveller".into()).into());
         }
         let caller = &admitted.caller;
         self.may_make(admitted, CROSSINGS, AccessLevel::One, &[])?;

@@ -115,7 +115,7 @@ impl Party {
         Err(match party.all().find_map(|asks| asks.presented.errors.first().cloned()) {
             Some(error) if party.travellers.is_empty() => error,
             Some(error) => error.within(&field_of(0)),
-            None => Invalid::new("travellers", "is empty, and there is no plate: who stands there?".into()),
+            None => Invalid::new("travellers", "is empty: give at least one traveller or a plate".into()),
         })
     }
 

@@ -124,7 +124,7 @@ impl Api {
             "" => None,
             token => {
                 let places = self.0.records.place_of(token).and_then(|bytes| places_of(&bytes));
-                Some(places.ok_or_else(|| Invalid::new("page_token", "is not one that this list gave".into()))?)
+                Some(places.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)
             }
         };
         let logs = self.current_logs(admitted).await?;

@@ -65,6 +65,7 @@ pub enum Command {
     /// Run an interactive inspection lane in this terminal.
     Lane(lane::Args),
     /// Search lookouts, subject records, documents, crossings and queries.
+    #[command(alias = "search")]
     Find(Box<find::Args>),
     /// List border crossings, or load them from another system.
     #[command(subcommand)]

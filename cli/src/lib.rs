@@ -3,6 +3,7 @@
 pub mod args;
 pub mod audit;
 pub mod batch;
+pub mod command_line;
 pub mod commands;
 pub mod context;
 pub mod error;

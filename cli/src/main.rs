@@ -2,14 +2,14 @@
 
 use std::process::ExitCode;
 
-use clap::Parser;
-use portcullis_cli::args::Cli;
-use portcullis_cli::commands;
 use portcullis_cli::error::{CliError, Exit};
 use portcullis_cli::output::note;
+use portcullis_cli::playground::suspension;
+use portcullis_cli::{command_line, commands};
 
 fn main() -> ExitCode {
-    let cli = Cli::parse();
+    let cli = command_line::parse(std::env::args_os()).unwrap_or_else(|error| error.exit());
+    let context = cli.context.clone();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let result = match runtime {
         Ok(runtime) => {
@@ -25,6 +25,9 @@ fn main() -> ExitCode {
         Err(CliError::BrokenPipe) => ExitCode::from(Exit::Ok as u8),
         Err(error) => {
             note(error.line());
+            if let Some(advice) = suspension::advice(context.as_deref(), &error) {
+                note(advice);
+            }
             ExitCode::from(error.exit() as u8)
         }
     }

@@ -389,9 +389,7 @@ pub(crate) fn is_loopback(address: &str) -> bool {
 
 fn collector(text: &str) -> Result<String, &'static str> {
     let is_plain = text.parse::<hyper::Uri>().is_ok_and(|uri| uri.scheme_str() == Some("http"));
-    is_plain
-        .then(|| text.to_string())
-        .ok_or("must be http://HOST:PORT; for TLS, forward through a local collector")
+    is_plain.then(|| text.to_string()).ok_or("must be http://HOST:PORT; for TLS, forward through a local collector")
 }
 
 pub(crate) fn members_of(text: &str) -> Result<BTreeMap<NodeId, String>, String> {

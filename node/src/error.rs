@@ -43,11 +43,13 @@ pub enum ApiError {
     #[error("authentication is disabled on this node (--plain-text)")]
     NoGate,
     /// No session, or one that is over, was begun on another certificate, or is somebody else's.
-    #[error("log on first: the session is missing or has expired (`portcullis login`)")]
+    #[error("log on first: the session is missing or has expired (`portcullis login`, or POST /v1/sessions/log-on)")]
     NoSession,
     /// Locked by its user, who is to show his factor again.
-    #[error("the session is locked: unlock it with the credentials you logged on with the factor that it was begun \
-         with (`portcullis session unlock`)")]
+    #[error(
+        "the session is locked: unlock it with the credentials you logged on with the factor that it was begun \
+         with (`portcullis session unlock`)"
+    )]
     SessionLocked,
     /// What gives powers asks for a factor that was shown within five minutes.
     #[error("re-authenticate to allow privileged commands for 5 minutes (`portcullis session unlock`)")]

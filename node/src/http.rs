@@ -31,6 +31,7 @@ pub async fn serve(listener: Box<dyn Listener>, api: Api, stop: impl Future<Outp
         .route("/audit/{group}/tile/{*path}", get(first_tile))
         .route("/audit/{group}/{year}/checkpoint", get(checkpoint))
         .route("/audit/{group}/{year}/tile/{*path}", get(tile))
+        .fallback(not_found)
         .with_state(api);
     if let Err(error) = axum::serve(listener, router).with_graceful_shutdown(stop).await {
         tracing::error!(%error, "the HTTP server ended");
@@ -64,6 +65,13 @@ impl axum::serve::Listener for Accepting {
 
 async fn metrics_text(State(api): State<Api>) -> Result<String, StatusCode> {
     api.metrics_text().map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
+}
+
+async fn not_found() -> (StatusCode, &'static str) {
+    let text = "Not found. This port serves /metrics, /livez, /readyz and /audit/GROUP/checkpoint.\n\
+                The REST API and /v1/openapi.json are on the gRPC port (--listen), which requires a client \
+                certificate unless the node runs with --plain-text.\n";
+    (StatusCode::NOT_FOUND, text)
 }
 
 async fn livez() -> &'static str {
@@ -147,5 +155,12 @@ mod tests {
     #[test]
     fn dates_are_those_of_http() {
         assert_eq!(date_header(UnixMillis(784_111_777_000)), "Sun, 06 Nov 1994 08:49:37 GMT");
+    }
+
+    #[tokio::test]
+    async fn an_unknown_path_points_to_the_api_port() {
+        let (status, text) = not_found().await;
+        assert_eq!(status, StatusCode::NOT_FOUND);
+        assert!(text.contains("/v1/openapi.json are on the gRPC port"), "{text}");
     }
 }

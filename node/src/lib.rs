@@ -453,9 +453,7 @@ impl Node {
         self.served.cancel();
         self.keepers.close();
         if tokio::time::timeout(LAST_WORDS, self.keepers.wait()).await.is_err() {
-            tracing::warn!(
-                "timed out recording denials, rate-limit events or quota usage"
-            );
+            tracing::warn!("timed out recording denials, rate-limit events or quota usage");
         }
         self.groups
             .stop()

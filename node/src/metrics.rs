@@ -177,8 +177,7 @@ impl SearchMetrics {
     fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["group"]);
         let indexed = Opts::new("portcullis_index_records_total", "Records written to the search index.");
-        let held =
-            Opts::new("portcullis_index_records", "Records per search index; level 4 has a separate index.");
+        let held = Opts::new("portcullis_index_records", "Records per search index; level 4 has a separate index.");
         let metrics = Self {
             covered: gauge("portcullis_index_covered_index", "Last log entry included in the search index.")?,
             lag: gauge("portcullis_index_lag_entries", "Log entries applied and not indexed.")?,

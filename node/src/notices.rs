@@ -45,8 +45,7 @@ pub struct Notices {
 
 /// The metric of what was lost.
 pub fn lost(registry: &Registry) -> Result<IntCounter, prometheus::Error> {
-    let help =
-        "Query notices not delivered to a lookout's creator, and failed look-backs for new lookouts.";
+    let help = "Query notices not delivered to a lookout's creator, and failed look-backs for new lookouts.";
     let lost = IntCounter::new("portcullis_notices_lost_total", help)?;
     registry.register(Box::new(lost.clone()))?;
     Ok(lost)

@@ -42,8 +42,7 @@ pub struct Hashing {
 impl Hashing {
     /// So many at a time.
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
-        let waiting =
-            IntGauge::new("portcullis_passwords_waiting", "Passwords waiting to be hashed.")?;
+        let waiting = IntGauge::new("portcullis_passwords_waiting", "Passwords waiting to be hashed.")?;
         registry.register(Box::new(waiting.clone()))?;
         Ok(Self { places: Arc::new(Semaphore::new(places.max(1))), waiting })
     }

@@ -141,6 +141,10 @@ async fn what_is_no_request_is_refused_by_what_is_wrong_with_it() {
         (post("/v1/screening/screen?name=Ann", JSON), "{}", 400, None, "into the body"),
         (post("/v1/peer/propose", JSON), "{}", 404, None, DESCRIPTION),
         (post("/portcullis.v1.Screening/Screen", "text/plain"), "", 404, None, DESCRIPTION),
+        (post(SCREEN, JSON), r#"{"name": "Ann", "name": "Bo"}"#, 400, None, "duplicate field `name`"),
+        (post(SCREEN, JSON), r#"{"birth_date": "1970", "birthDate": "1980"}"#, 400, None, "duplicate field"),
+        (Request::get("/").version(hyper::Version::HTTP_2), "", 404, None, DESCRIPTION),
+        (Request::get("/v1").version(hyper::Version::HTTP_2), "", 404, None, DESCRIPTION),
         (Request::get(SCREEN), "", 405, None, "POST"),
     ] {
         let (status, _, lines) = ask(request, body.to_string()).await;

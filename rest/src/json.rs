@@ -12,6 +12,7 @@ use tonic::body::Body;
 use tonic::codec::{Codec, DecodeBuf, Decoder, EncodeBuf, Encoder};
 
 use crate::problem::Problem;
+use crate::unique_fields::UniqueFields;
 
 /// Empty fields too: an answer without hits says `"hits": []` and `"partial": false`.
 const WRITTEN: SerializeOptions = SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false);
@@ -20,11 +21,13 @@ const WRITTEN: SerializeOptions = SerializeOptions::new().use_proto_field_name(t
 pub fn read(kind: MessageDescriptor, text: &[u8]) -> Result<DynamicMessage, Problem> {
     let (mut json, mut track) = (serde_json::Deserializer::from_slice(text), serde_path_to_error::Track::new());
     let message = DynamicMessage::deserialize(kind, serde_path_to_error::Deserializer::new(&mut json, &mut track));
-    message.and_then(|message| json.end().map(|()| message)).map_err(|error| {
+    let message = message.and_then(|message| json.end().map(|()| message)).map_err(|error| {
         let path = track.path();
         let field = (error.is_data() && path.iter().next().is_some()).then(|| path.to_string());
         Problem::invalid(field, error.to_string())
-    })
+    })?;
+    serde_json::from_slice::<UniqueFields>(text).map_err(|error| Problem::invalid(None, error.to_string()))?;
+    Ok(message)
 }
 
 /// A message as one line.

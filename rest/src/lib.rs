@@ -9,6 +9,7 @@ mod call_test;
 mod json;
 mod openapi;
 mod problem;
+mod unique_fields;
 
 use std::collections::BTreeMap;
 use std::convert::Infallible;
@@ -77,7 +78,9 @@ fn expect(verb: Method, request: &Request<Body>) -> Result<(), Problem> {
     }
     // Left unread, a filter in the address would give an answer to another question than was meant.
     match request.uri().query() {
-        Some(_) => Err(Problem::invalid(None, "query parameters are not supported: put the fields into the body".into())),
+        Some(_) => {
+            Err(Problem::invalid(None, "query parameters are not supported: put the fields into the body".into()))
+        }
         None => Ok(()),
     }
 }
@@ -109,7 +112,10 @@ impl Service<Request<Body>> for Both {
 
     fn call(&mut self, request: Request<Body>) -> Self::Future {
         // gRPC is HTTP/2 alone: a form that a browser posts to one of its paths is none.
-        if request.version() == Version::HTTP_2 && !request.uri().path().starts_with(PREFIX) {
+        if request.version() == Version::HTTP_2
+            && request.method() == Method::POST
+            && !request.uri().path().starts_with(PREFIX)
+        {
             return Either::Left(self.services.call(request));
         }
         let answer = self.rest.clone().answer(self.services.clone(), request);

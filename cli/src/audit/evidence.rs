@@ -165,7 +165,8 @@ impl Writer {
         self.asked = asked.ok_or_else(|| other("is not empty and does not hold a partial export of this search"))?;
         self.keep(QUESTION)?;
         for year in self.names("checkpoint")? {
-            let year = year.parse().map_err(|_| CliError::Failed(format!("checkpoint/{year} is not named after a year")))?;
+            let year =
+                year.parse().map_err(|_| CliError::Failed(format!("checkpoint/{year} is not named after a year")))?;
             let note = self.keep(&checkpoint_path(year))?;
             let signed = Signed::read(&note).map_err(CliError::Verification)?;
             self.checkpoints.insert(year, signed);

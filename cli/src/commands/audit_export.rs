@@ -81,7 +81,9 @@ pub async fn run(globals: &Globals, (group, year): (Option<GroupId>, Option<u16>
     let stated = Checkpoint::parse(&signed.text).map_err(|error| CliError::Verification(error.to_string()))?;
     let now = checkpoint(&client, &log, stated.size, None).await?;
     if now.root != stated.root {
-        return Err(CliError::Verification("the signed checkpoint's root differs from the one the cluster reports".into()));
+        return Err(CliError::Verification(
+            "the signed checkpoint's root differs from the one the cluster reports".into(),
+        ));
     }
     let (mut writer, mut chain) = (Writer::create(out)?, Chain::default().read_at(SystemClock.now()));
     let mut progress = Progress::new("export", now.size);

@@ -17,7 +17,9 @@ const POLL: Duration = Duration::from_millis(500);
 
 /// Flags of `audit tail`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "JSON: one event per line. Reading the audit log is itself audited; events caused by --follow are not shown.")]
+#[command(
+    after_help = "JSON: one event per line. Reading the audit log is itself audited; events caused by --follow are not shown."
+)]
 pub struct Args {
     /// Only this audit group [default: all].
     #[arg(long)]

@@ -36,7 +36,8 @@ pub enum Command {
     },
 }
 
-const HELP: &str = "An island is a port operating offline. After one second without a quorum, a node with two spools (portcullis-node
+const HELP: &str =
+    "An island is a port operating offline. After one second without a quorum, a node with two spools (portcullis-node
 --spool-dir) answers primary queries for authorised ports from its local replica. Responses are marked ISLAND, give
 the replica's staleness and show only each lookout's name and action. On reconnection, spooled events are uploaded
 to the audit log and checked against missed updates. Lookout owners get a notice, and the port sees the results in
@@ -70,8 +71,7 @@ pub enum DrillCommand {
     Report,
 }
 
-const DRILL_HELP: &str =
-    "A drill really disconnects the nodes: they serve only primary queries and receive no writes. It is \
+const DRILL_HELP: &str = "A drill really disconnects the nodes: they serve only primary queries and receive no writes. It is \
      refused if a group would lose quorum or if a selected port or node cannot be an island.";
 
 /// Reads a time with its unit.

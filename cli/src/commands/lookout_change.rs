@@ -110,9 +110,35 @@ pub async fn create(globals: &Globals, args: Create) -> Result<(), CliError> {
     let client = globals.client_for(Function::LookoutCreate)?;
     let request_id = once.id(&client);
     let (id, lookout) = (request_id.clone(), Some(lookout));
-    let message = v1::CreateLookoutRequest { request_id: id, lookout, level, labels, draft };
+    let message =
+        v1::CreateLookoutRequest { request_id: id, lookout, level: level.clone(), labels: labels.clone(), draft };
     let change = Change::new(client.create_lookout(message).await?, request_id);
-    globals.output.show(&change, Change::to_text)
+    globals.output.show(&change, Change::to_text)?;
+    // The lookout exists by now, so a failure to check its labels must not fail the command.
+    if matches!(level.as_str(), "3" | "4")
+        && let Ok(creator) = client.who_am_i().await
+        && let Some(warning) = visibility_warning(&level, &labels, &creator)
+    {
+        note(warning);
+    }
+    Ok(())
+}
+
+/// Warns if a new lookout's labels hide it from its creator or from every possible approver.
+fn visibility_warning(level: &str, labels: &[String], creator: &v1::WhoAmIResponse) -> Option<&'static str> {
+    let in_class = creator.classes.iter().any(|class| labels.contains(&format!("C:{class}")));
+    let own_label = format!("U:{}", creator.user);
+    match level {
+        "3" if !labels.is_empty() && !in_class => Some(
+            "warning: you are not in any of this lookout's classes, so you may be unable to read or change it; \
+             `portcullis whoami` lists your classes",
+        ),
+        "4" if labels.iter().all(|label| *label == own_label) => Some(
+            "warning: this lookout names only you, so no supervisor can approve it and it will lapse after 24 hours \
+             on primary; create it with --label U:SUPERVISOR instead",
+        ),
+        _ => None,
+    }
 }
 
 /// Reads, changes, writes; the expected version sees to it that nothing came between.
@@ -190,7 +216,13 @@ fn checked(lookout: Lookout) -> Result<v1::Lookout, CliError> {
     let message = v1::Lookout::from(lookout);
     let mut whole = message.clone();
     any_number_for_masked(&mut whole.documents);
-    client::convert::lookout_from(whole)?;
+    client::convert::lookout_from(whole).map_err(|invalid| {
+        if invalid.field == "action" && message.action.is_empty() {
+            CliError::flag("--action", "is required, for example `--action refer`; --help lists all actions")
+        } else {
+            CliError::from(invalid)
+        }
+    })?;
     Ok(message)
 }
 
@@ -235,10 +267,28 @@ mod tests {
             ((|lookout| lookout.action = "shoot".into()) as fn(&mut Lookout), "action: unknown code; use one of refer"),
             (|lookout| lookout.birth_dates.push("1970-13-01".into()), "month 13"),
             (|lookout| lookout.reason = String::new(), "reason: is empty"),
+            (|lookout| lookout.action.clear(), "--action: is required"),
             (|lookout| lookout.names.clear(), "a lookout needs a name"),
         ] {
             let error = wrong(change).expect_err(text);
             assert!(error.contains(text), "{error}");
+        }
+    }
+
+    #[test]
+    fn labels_that_exclude_the_creator_or_all_approvers_cause_a_warning() {
+        let creator =
+            v1::WhoAmIResponse { user: "ann".into(), classes: vec!["agency:CBP".into()], ..Default::default() };
+        for (level, labels, warns) in [
+            ("3", "", false),
+            ("3", "C:CBP/gangs", true),
+            ("3", "C:CBP/gangs C:agency:CBP", false),
+            ("4", "", true),
+            ("4", "U:ann", true),
+            ("4", "U:boss", false),
+        ] {
+            let labels: Vec<String> = labels.split_whitespace().map(String::from).collect();
+            assert_eq!(visibility_warning(level, &labels, &creator).is_some(), warns, "{level} {labels:?}");
         }
     }
 }

@@ -160,7 +160,9 @@ async fn apply(
         }
         tokio::time::sleep(LOOK).await;
     }
-    Err(CliError::Failed(format!("not reached after {wait} s ({left}); it continues in the background: see `portcullis placement status`")))
+    Err(CliError::Failed(format!(
+        "not reached after {wait} s ({left}); it continues in the background: see `portcullis placement status`"
+    )))
 }
 
 /// Adds it, and waits until it has a leader and every node is a member.
@@ -177,9 +179,10 @@ async fn add_audit_group(
     };
     while !plan && wait > 0 && !client.placement_status().await.is_ok_and(is_whole) {
         if begun.elapsed().as_secs() >= wait {
-            let text =
-                format!("{group} does not have all members after {wait} s; it continues in the background: see \
-                     `portcullis placement status`");
+            let text = format!(
+                "{group} does not have all members after {wait} s; it continues in the background: see \
+                     `portcullis placement status`"
+            );
             return Err(CliError::Failed(text));
         }
         tokio::time::sleep(LOOK).await;

@@ -169,8 +169,7 @@ pub async fn login(globals: &Globals, args: LoginArgs) -> Result<(), CliError> {
     let digest = match args.acknowledge {
         Some(digest) if digest == banner.sha256 => digest,
         Some(_) => {
-            let text =
-                format!("does not match the current banner, {}; read it first:\n{}", banner.sha256, banner.text);
+            let text = format!("does not match the current banner, {}; read it first:\n{}", banner.sha256, banner.text);
             return Err(CliError::flag("--acknowledge", text));
         }
         None => {
@@ -250,9 +249,9 @@ pub async fn session(globals: &Globals, command: SessionCommand) -> Result<(), C
             let client = globals.client()?;
             client.prove(factors.read()?).await?;
             let proved = Proved { user: client.config().user.clone(), state: "live" };
-            globals
-                .output
-                .show(&proved, |it| format!("{} is re-authenticated; privileged commands are allowed for 5 minutes", it.user))
+            globals.output.show(&proved, |it| {
+                format!("{} is re-authenticated; privileged commands are allowed for 5 minutes", it.user)
+            })
         }
         SessionCommand::End { user } => {
             let client = globals.client_for(model::access::function::Function::SessionEnd)?;

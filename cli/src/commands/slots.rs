@@ -50,7 +50,8 @@ pub enum Command {
     },
 }
 
-const HELP: &str = "Each record belongs to one of 1,024 slots, and each slot to one records group. Writes continue while a slot is
+const HELP: &str =
+    "Each record belongs to one of 1,024 slots, and each slot to one records group. Writes continue while a slot is
 copied and pause only for the final comparison and transfer. Queries never pause. The move continues even if this
 command or the coordinating node stops. To undo a move, move the same slots back.
 

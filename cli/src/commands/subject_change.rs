@@ -67,8 +67,10 @@ Examples:
 
 /// Flags of `subject remove`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "If removal requires two people, the record stays active until a second person runs this command. Its history \
-     stays readable.")]
+#[command(
+    after_help = "If removal requires two people, the record stays active until a second person runs this command. Its history \
+     stays readable."
+)]
 pub struct Remove {
     /// The record's id.
     pub id: String,

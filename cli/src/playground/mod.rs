@@ -11,3 +11,4 @@ pub mod ports;
 pub mod probe;
 pub mod ready;
 pub mod supervisor;
+pub mod suspension;

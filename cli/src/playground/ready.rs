@@ -44,7 +44,10 @@ impl Ready {
         let mut text = format!("The playground serves {} nodes:\n", self.nodes.len());
         for node in &self.nodes {
             let pid = node.pid.map_or("down".to_string(), |pid| format!("pid {pid}"));
-            text.push_str(&format!("  node {}  {pid:<12} gRPC {}  HTTP {}\n", node.id, node.grpc, node.http));
+            text.push_str(&format!(
+                "  node {}  {pid:<12} API (gRPC, REST) {}  metrics {}\n",
+                node.id, node.grpc, node.http
+            ));
         }
         text.push_str(&format!(
             "In another terminal:\n  export PORTCULLIS_CONTEXT={context}\n  portcullis cluster status\nCtrl-C stops it."
@@ -71,5 +74,6 @@ mod tests {
             crate::output::json(&ready).expect("encodes"),
             r#"{"context":"/c","nodes":[{"id":1,"pid":7,"grpc":"127.0.0.1:1","http":"127.0.0.1:2"}]}"#
         );
+        assert!(ready.to_text().contains("API (gRPC, REST) 127.0.0.1:1  metrics 127.0.0.1:2"));
     }
 }

@@ -113,7 +113,9 @@ impl Diagnosis {
             );
         }
         if let Some(pid) = in_use_by {
-            found.unseen.push(format!("stores not checked: process {pid} is using them, so no other node can open them"));
+            found
+                .unseen
+                .push(format!("stores not checked: process {pid} is using them, so no other node can open them"));
         }
         for (store, reason) in damage {
             let remedy = "check the device; remove the node and join a new one (`portcullis placement replace`), or \
@@ -146,12 +148,15 @@ impl Diagnosis {
                     "start the node and check its log; if it is permanently lost, run `portcullis placement \
                      replace`",
                 ),
-                Some(_) => ("it is running but no other node can reach it", "check its network link, firewall and certificate"),
+                Some(_) => {
+                    ("it is running but no other node can reach it", "check its network link, firewall and certificate")
+                }
             };
             self.fault(code, Some(node), format!("it {role} at {address}, and {what}"), remedy);
         }
         if seen.iter().map(|it| (&it.now.status.cluster_id, &it.now.status.epoch)).collect::<BTreeSet<_>>().len() > 1 {
-            let what = "the endpoints belong to different clusters, or mix nodes from before and after a restore".to_string();
+            let what =
+                "the endpoints belong to different clusters, or mix nodes from before and after a restore".to_string();
             self.fault(
                 "two-clusters",
                 None,
@@ -230,7 +235,12 @@ impl Diagnosis {
                 "{} MiB of disk space is free, below the reserve; imports and loads are refused",
                 all.saturating_sub(used)
             );
-            self.fault("disk-full", node, what, "free disk space or enlarge the device; do not delete files in the data directory");
+            self.fault(
+                "disk-full",
+                node,
+                what,
+                "free disk space or enlarge the device; do not delete files in the data directory",
+            );
         }
         if ails("disk-slow") {
             let what = "log syncs take more than 500 ms".to_string();
@@ -270,8 +280,7 @@ impl Diagnosis {
             );
         }
         let ends = samples.sum("certificate_expiry_timestamp_seconds", &[]) as u64 * 1_000;
-        let issue =
-            "reissue the certificate (`portcullis pki rotate`) and replace the file; no restart is needed";
+        let issue = "reissue the certificate (`portcullis pki rotate`) and replace the file; no restart is needed";
         match seen.now.told.certificate_fault.as_str() {
             "" if (1..seen.now.told.now_ms + CERTIFICATE_MS).contains(&ends) => {
                 self.warning(
@@ -336,7 +345,12 @@ impl Diagnosis {
             ["spooled", "spool_limit", "alone", "ready"].map(|name| samples.sum(&format!("island_{name}"), &[]));
         if bound > 0.0 && spooled * 100.0 >= bound * SPOOL_PERCENT {
             let what = format!("its spools hold {spooled} of {bound} events; offline service stops when they are full");
-            self.fault("spool-near-bound", node, what, "restore the network link, or restart it with a higher --spool-events");
+            self.fault(
+                "spool-near-bound",
+                node,
+                what,
+                "restore the network link, or restart it with a higher --spool-events",
+            );
         }
         if bound > 0.0 && ready == 0.0 {
             self.warning(
@@ -362,7 +376,10 @@ impl Diagnosis {
             (told().map(|it| it.level).max().unwrap_or(0), told().map(|it| it.known_level).max().unwrap_or(0));
         let older: Vec<&Seen> = seen.iter().filter(|it| it.now.told.known_level < newest).collect();
         for it in &older {
-            let what = format!("its version supports feature level {}, while others support {newest}", it.now.told.known_level);
+            let what = format!(
+                "its version supports feature level {}, while others support {newest}",
+                it.now.told.known_level
+            );
             self.warning(
                 "feature-level",
                 Some(it.node()),
@@ -372,7 +389,12 @@ impl Diagnosis {
         }
         if older.is_empty() && level < newest {
             let what = format!("the cluster is at feature level {level}, but its nodes support {newest}");
-            self.warning("feature-level", None, what, "run `portcullis upgrade raise` once you no longer need to downgrade");
+            self.warning(
+                "feature-level",
+                None,
+                what,
+                "run `portcullis upgrade raise` once you no longer need to downgrade",
+            );
         }
         match placement {
             None => self.unseen.push("the placement: not reported by any node".to_string()),

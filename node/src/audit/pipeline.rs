@@ -96,8 +96,10 @@ pub struct AuditMetrics {
 impl AuditMetrics {
     /// Registers the metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let options =
-            HistogramOpts::new("portcullis_audit_release_seconds", "Time a response waits for its audit event to become durable.");
+        let options = HistogramOpts::new(
+            "portcullis_audit_release_seconds",
+            "Time a response waits for its audit event to become durable.",
+        );
         let metrics = Self {
             queue: IntGauge::new("portcullis_audit_queue", "Events waiting to be appended to the audit log.")?,
             events: IntCounter::new("portcullis_audit_events_total", "Response audit events made durable.")?,

@@ -131,7 +131,9 @@ fn declined(status: u16, media: &str, text: &str) -> Result<Answer, WitnessError
     // A proxy may add a character set.
     if status == 409 && media.split(';').next() == Some(SIZE) {
         let size = text.strip_suffix('\n').and_then(decimal);
-        return size.map(Answer::LastIs).ok_or_else(|| WitnessError::Nonsense("it returned an invalid tree size".into()));
+        return size
+            .map(Answer::LastIs)
+            .ok_or_else(|| WitnessError::Nonsense("it returned an invalid tree size".into()));
     }
     Err(WitnessError::Refused { status, text: text.chars().filter(|c| !c.is_control()).take(200).collect() })
 }

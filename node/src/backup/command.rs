@@ -283,8 +283,8 @@ impl Empty {
 fn read_plan(path: &Path) -> Result<Note> {
     let text = at(path, std::fs::read_to_string(path))?;
     let note = Note::signed_or_not(text).map_err(refused)?;
-    let plan: Plan =
-        serde_json::from_str(&note.text).map_err(|error| refused(format!("{} is not a restore plan: {error}", path.display())))?;
+    let plan: Plan = serde_json::from_str(&note.text)
+        .map_err(|error| refused(format!("{} is not a restore plan: {error}", path.display())))?;
     // The audit log's time goes on from there, and never back.
     if plan.wish.planned > SystemClock.now().after(CLOCK_AHEAD_MAX_MS) {
         return Err(refused(format!(
@@ -293,7 +293,10 @@ fn read_plan(path: &Path) -> Result<Note> {
         )));
     }
     if SystemClock.now().since(plan.wish.planned) > PLAN_GOOD_MS {
-        return Err(refused(format!("the plan is dated {} and expired after three days: create a new one", plan.wish.planned)));
+        return Err(refused(format!(
+            "the plan is dated {} and expired after three days: create a new one",
+            plan.wish.planned
+        )));
     }
     Ok(note)
 }

@@ -36,10 +36,10 @@ fn lasts<'a>(found: impl IntoIterator<Item = &'a Found>) -> impl Iterator<Item =
 fn refuse_mixed<'a>(found: impl IntoIterator<Item = &'a Found>) -> Result<()> {
     match lasts(found).map(|last| (last.cluster, last.epoch)).collect::<BTreeSet<_>>().len() {
         0 | 1 => Ok(()),
-        _ => {
-            Err(refused("these backups are from different clusters, or from before and after a restore: use backups from \
-                 only one"))
-        }
+        _ => Err(refused(
+            "these backups are from different clusters, or from before and after a restore: use backups from \
+                 only one",
+        )),
     }
 }
 
@@ -118,14 +118,13 @@ pub async fn rehearse(
         }
     }
     if let Some(group) = wish.turned_back.keys().find(|group| !group.is_records() || !groups.contains(group)) {
-        return Err(refused(format!("{group} is not a records group of this cluster; only records groups can be rolled back")));
+        return Err(refused(format!(
+            "{group} is not a records group of this cluster; only records groups can be rolled back"
+        )));
     }
     if let Some(old) = nodes.iter().find(|old| wish.members.contains_key(&old.node)) {
         let above = nodes.iter().map(|old| old.node.0).max().unwrap_or(0);
-        return Err(refused(format!(
-            "node {} belonged to the old cluster: use node IDs above {above}",
-            old.node
-        )));
+        return Err(refused(format!("node {} belonged to the old cluster: use node IDs above {above}", old.node)));
     }
     refuse_lost_keys(&restoring, &sources)?;
     let losses = restoring.mend()?;
@@ -202,7 +201,8 @@ pub async fn carry_out(
     note: &Note,
     begins: &dyn Fn(GroupId, &Found),
 ) -> Result<(Plan, Epoch)> {
-    let plan: Plan = serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
+    let plan: Plan =
+        serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
     // The epoch is the digest of the note: one approval is to give one.
     if !note.signatures.is_sorted_by(|one, next| one.name < next.name) {
         return Err(refused("the plan's signatures must be unique and sorted by name"));

@@ -86,7 +86,10 @@ impl AdmissionMetrics {
                 "Requests waiting for a concurrency permit; at most 1,024 per priority.",
             )?,
             in_service: by_priority("portcullis_admission_in_service", "Requests holding a concurrency permit.")?,
-            places: IntGauge::new("portcullis_admission_places", "Current concurrency limit for queries, reads and batches.")?,
+            places: IntGauge::new(
+                "portcullis_admission_places",
+                "Current concurrency limit for queries, reads and batches.",
+            )?,
             pause: Gauge::new(
                 "portcullis_admission_pause_seconds",
                 "Delay in seconds between subject queries, reads or batch rows to protect lane latency; at \
@@ -94,7 +97,10 @@ impl AdmissionMetrics {
             )?,
             refused: IntCounterVec::new(refused, &["priority", "why"])?,
             paused: IntGauge::new("portcullis_excess_waiting", "Rate-limit rejections that are briefly delayed.")?,
-            braked: IntCounter::new("portcullis_flood_pauses_total", "Pauses in reading from clients that ignore rate limits.")?,
+            braked: IntCounter::new(
+                "portcullis_flood_pauses_total",
+                "Pauses in reading from clients that ignore rate limits.",
+            )?,
             streams: IntGauge::new(
                 "portcullis_admission_streams",
                 "Open batch and import streams; at most 128, and 8 per user.",

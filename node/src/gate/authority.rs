@@ -163,9 +163,10 @@ impl Authority {
         if decides || self.directory.staleness().is_some_and(|age| age <= FRESH) {
             return Ok(());
         }
-        let reason = "this node is cut off and has had no revocation updates for 2 seconds: it serves only primary queries \
+        let reason =
+            "this node is cut off and has had no revocation updates for 2 seconds: it serves only primary queries \
              for ports in island mode; try another node"
-            .to_string();
+                .to_string();
         Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
     }
 

@@ -130,7 +130,11 @@ impl Gate {
     pub fn admit(&self, metadata: &MetadataMap, remote: Option<&Remote>) -> Result<Admitted, ApiError> {
         let text = |key: &'static str| -> Result<&str, Invalid> {
             let value = metadata.get(key).ok_or_else(|| {
-                Invalid::new(key, "is missing; set user, agency, port and purpose in the request headers (CLI: in the context file)".into())
+                Invalid::new(
+                    key,
+                    "is missing; set user, agency, port and purpose in the request headers (CLI: in the context file)"
+                        .into(),
+                )
             })?;
             value.to_str().map_err(|_| Invalid::new(key, "is not printable ASCII".into()))
         };

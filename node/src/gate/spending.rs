@@ -61,8 +61,7 @@ pub struct SpendingMetrics {
 impl SpendingMetrics {
     /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let spent =
-            "Daily record quotas exhausted on this node; each raises an alarm and an audit event.";
+        let spent = "Daily record quotas exhausted on this node; each raises an alarm and an audit event.";
         let refused = "Responses refused (`desk`), reduced (`lane`) or throttled (`vetting`) because a daily record quota \
              was exhausted.";
         let waiting = "Responses whose quota usage is waiting to be recorded in the directory.";

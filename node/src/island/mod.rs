@@ -77,7 +77,10 @@ impl IslandMetrics {
         };
         Ok(Self {
             alone: gauge("portcullis_island_alone", "1 while a node with spools cannot reach a quorum.")?,
-            ready: gauge("portcullis_island_ready", "1 while this node's spools and replica are ready for offline operation.")?,
+            ready: gauge(
+                "portcullis_island_ready",
+                "1 while this node's spools and replica are ready for offline operation.",
+            )?,
             spooled: gauge("portcullis_island_spooled", "Spooled events not yet uploaded to the audit log.")?,
             spool_limit: gauge(
                 "portcullis_island_spool_limit",

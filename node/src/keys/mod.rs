@@ -250,7 +250,8 @@ impl Keys {
         };
         let replaced = ring.in_use().filter(|(bucket, _)| rotates(bucket)).count();
         if ring.data_keys() + replaced > DATA_KEYS_MAX * 3 / 4 {
-            let reason = format!("there are {} data encryption keys; rotation would exceed the limit", ring.data_keys());
+            let reason =
+                format!("there are {} data encryption keys; rotation would exceed the limit", ring.data_keys());
             return Err(Invalid::new("set", reason).into());
         }
         let mut made = Vec::new();

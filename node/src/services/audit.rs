@@ -266,9 +266,7 @@ impl Api {
         let group = self.audit_group(&request.group)?;
         group.linearize(admitted.left()?).await?;
         if request.year == 0 && request.old_size > 0 {
-            return Err(
-                Invalid::new("year", "is missing: it is required with `old_size`".into()).into()
-            );
+            return Err(Invalid::new("year", "is missing: it is required with `old_size`".into()).into());
         }
         let shards = group.read(|state| state.shards())?;
         let shard = match wanted_year(request.year) {

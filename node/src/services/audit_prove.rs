@@ -142,9 +142,10 @@ impl Api {
             Ok((place, proven.transpose()?))
         })?;
         let (path, checkpoint) = proven.ok_or_else(|| {
-            let text =
-                format!("leaf {index} is not in a signed checkpoint yet; retry shortly, as new events are signed \
-                     every second");
+            let text = format!(
+                "leaf {index} is not in a signed checkpoint yet; retry shortly, as new events are signed \
+                     every second"
+            );
             GroupError::Unavailable { group: group.id(), reason: text }
         })?;
         let (payload, path) = (payload_of(&leaf)?, path_of(path));

@@ -72,7 +72,8 @@ fn by_hand(document: Option<message::TravelDocument>, at: UnixMillis) -> Result<
     let document = document.ok_or_else(|| Invalid::new("document", "is missing".into()))?;
     let document = travel_document_from(document, at).map_err(|error| error.within("document"))?;
     if document.kind.is_enhanced() {
-        let reason = "can be added only by its issuer's feed, because it is restricted to primary inspection (R19)".into();
+        let reason =
+            "can be added only by its issuer's feed, because it is restricted to primary inspection (R19)".into();
         return Err(Invalid::new("document.kind", reason).into());
     }
     Ok(document)
@@ -331,7 +332,9 @@ impl Api {
         let (id, record) = (request_id(&request.request_id)?, request.id.parse::<RecordId>()?);
         let expected_version = request.expected_version;
         if expected_version == 0 {
-            return Err(Invalid::new("expected_version", "is missing: give the version that you are changing".into()).into());
+            return Err(
+                Invalid::new("expected_version", "is missing: give the version that you are changing".into()).into()
+            );
         }
         let document = by_hand(request.document, admitted.at)?;
         let newest = self.fresh(admitted, record, |state| state.record(DATASET, record)).await?;

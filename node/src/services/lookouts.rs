@@ -174,7 +174,9 @@ impl Api {
         expected_version: u64,
     ) -> Result<(StoredRecord, Option<StoredRecord>), ApiError> {
         if expected_version == 0 {
-            return Err(Invalid::new("expected_version", "is missing: give the version that you are changing".into()).into());
+            return Err(
+                Invalid::new("expected_version", "is missing: give the version that you are changing".into()).into()
+            );
         }
         let seen = self.seen_as_for(admitted, kind, Act::Update, id).await?.into_inner();
         let changed = match expected_version {

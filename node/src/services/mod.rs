@@ -438,9 +438,13 @@ impl Api {
 /// The request id of a write, as the caller made it.
 fn request_id(text: &str) -> Result<RequestId, ApiError> {
     text.parse().map_err(|_| {
-        Invalid::new("request_id", "expected 32 hexadecimal digits: 12 for the current Unix time in milliseconds, then 20 random ones \
-             (not a UUID)".into())
-            .into()
+        Invalid::new(
+            "request_id",
+            "expected 32 hexadecimal digits: 12 for the current Unix time in milliseconds, then 20 random ones \
+             (not a UUID)"
+                .into(),
+        )
+        .into()
     })
 }
 

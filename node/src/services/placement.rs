@@ -46,7 +46,9 @@ impl Api {
     ) -> Result<(Applied, Survey, Option<Applied>), ApiError> {
         let message::PlacementRequest { voters, audit_region, add, remove } = request;
         if add.len().max(remove.len()) > CHANGED_MAX {
-            return Err(Invalid::new("add", format!("at most {CHANGED_MAX} nodes can be added or removed at a time")).into());
+            return Err(
+                Invalid::new("add", format!("at most {CHANGED_MAX} nodes can be added or removed at a time")).into()
+            );
         }
         let before = self.directory(admitted, |state| state.placement()).await?;
         // A group that was just added must be placed too.
@@ -152,7 +154,10 @@ fn founded(cluster: &Cluster, group: GroupId, region: String, voters: Option<u32
     let regions: BTreeSet<&str> = nodes.values().filter(|it| it.alive).map(|it| it.site.region.as_str()).collect();
     if !regions.contains(region.as_str()) {
         let regions = Vec::from_iter(regions).join(", ");
-        return Err(Invalid::new("region", format!("no reachable member is in that region; available regions: {regions}")));
+        return Err(Invalid::new(
+            "region",
+            format!("no reachable member is in that region; available regions: {regions}"),
+        ));
     }
     let wish = Wish { voters: voters.unwrap_or(if nodes.len() < 3 { 1 } else { 3 }), audit_region: None };
     let alone =

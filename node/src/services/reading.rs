@@ -244,9 +244,7 @@ impl Api {
             "" => None,
             token => {
                 let place = self.0.records.place_of(token).and_then(|place| place.try_into().ok());
-                Some(RecordId(
-                    place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?,
-                ))
+                Some(RecordId(place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?))
             }
         };
         let (records, next) = walk.after(after, &*self.current(admitted).await?, admitted)?;

@@ -150,7 +150,11 @@ impl Api {
         password.check_new("new_password", user)?;
         let by = match &request.by {
             None => {
-                return Err(Invalid::new("by", "is missing: give the enrolment secret or your current credentials".into()).into());
+                return Err(Invalid::new(
+                    "by",
+                    "is missing: give the enrolment secret or your current credentials".into(),
+                )
+                .into());
             }
             Some(By::Enrolment(secret)) => SetBy::Enrolment(proof(secret.trim().as_bytes())),
             Some(By::Factors(factors)) => SetBy::Factors(self.proven(SET_PASSWORD, admitted, factors).await?),
@@ -216,7 +220,9 @@ impl Api {
             self.0.gate.authority().zip(admitted.session()).filter(|_| admitted.on_island)
         {
             if request.all {
-                return Err(Invalid::new("all", "this node is cut off and can end only the current session".into()).into());
+                return Err(
+                    Invalid::new("all", "this node is cut off and can end only the current session".into()).into()
+                );
             }
             authority.alone().end(session.handle, admitted.at);
             return Ok(Released::logged_off_alone(&self.record_alone(admitted, LOG_OFF, session).await?));

@@ -229,7 +229,9 @@ impl Api {
         let newest = sighted_as(&admitted.cut, kind, newest)?;
         self.readable(admitted, &newest)?;
         let header = &newest.get().header;
-        let missing = || Invalid::new("version", "is missing or not a version of this record: give the version that you read".into());
+        let missing = || {
+            Invalid::new("version", "is missing or not a version of this record: give the version that you read".into())
+        };
         let read = sighted_as(&admitted.cut, kind, Some(read.ok_or_else(missing)?))?;
         let name = self.0.records.whom(read.get())?;
         let note = discrepancy_from(&request, id, &name, &admitted.caller.agency)?;

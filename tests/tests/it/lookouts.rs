@@ -50,7 +50,7 @@ fn a_lookout_is_created_changed_under_its_version_and_removed_and_its_history_st
     assert_eq!(versions, [(4, json!("removed")), (3, json!("active")), (2, json!("active")), (1, json!("active"))]);
     let page = cli.json(&["lookout", "history", id, "--page-size", "2"]);
     assert_eq!((page["versions"].as_array().unwrap().len(), &page["next_before_version"]), (2, &json!(3)));
-    cli.run(&["lookout", "get", &"0".repeat(32)]).fails(3, &["no record available"]);
+    cli.run(&["lookout", "get", &"0".repeat(32)]).fails(3, &["no record available", "user reinstate officer"]);
     let screened = cli.json(&["screen", "--document", "C01X00T47", "--freshness", "linearizable"]);
     assert_eq!(screened["hits"], json!([]), "what is removed is not looked for");
 }

@@ -122,7 +122,9 @@ JSON: {"id","version","change","request_id"}. Exit code 5 means that the outcome
 
 /// Flags of `user list`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Example:\n  portcullis user list --agency FBI --all --output json   (one account a line)\nJSON: {\"rows\":[...],\"next_page_token\",\"audit\"}; personal data and assignment rights appear only in `user show`.")]
+#[command(
+    after_help = "Example:\n  portcullis user list --agency FBI --all --output json   (one account a line)\nJSON: {\"rows\":[...],\"next_page_token\",\"audit\"}; personal data and assignment rights appear only in `user show`."
+)]
 pub struct List {
     /// Only those of this agency.
     #[arg(long, value_name = "A", default_value = "", hide_default_value = true)]

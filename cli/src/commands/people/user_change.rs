@@ -271,8 +271,7 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     // The file first: a secret that was issued and lies nowhere would have to be issued anew.
     write_secret(&args.secret, &(text.clone() + "\n"))?;
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
-    let told =
-        "the secret is single-use, valid for 3 days and only for the account holder (portcullis password \
+    let told = "the secret is single-use, valid for 3 days and only for the account holder (portcullis password \
          --enrolment); issued to";
     change(globals, args.user, wanted, &args.versioned, told).await
 }
@@ -280,8 +279,7 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
 /// Puts a signing key on record.
 pub async fn signing_key(globals: &Globals, args: SigningKey) -> Result<(), CliError> {
     let key = public("--key", &args.user, &args.key)?;
-    change(globals, args.user, Wanted::SigningKey(key.to_vec()), &args.versioned, "registered the signing key of")
-        .await
+    change(globals, args.user, Wanted::SigningKey(key.to_vec()), &args.versioned, "registered the signing key of").await
 }
 
 /// Closes for ever.
@@ -368,12 +366,28 @@ async fn change(
     let client = globals.client_for(function)?;
     let read = async || Ok(client.get_user(v1::GetUserRequest { user: user.clone() }).await?.version);
     let expected_version = versioned.or_read(read).await?;
+    // A caller who gives the version may lack user-view, and a denied read would count towards suspension.
+    let report_status = matches!(wanted, Wanted::Reinstate(_)) && versioned.expected_version.is_none();
     let send = async |request_id| {
         let (user, change) = (user.clone(), Some(wanted));
         client.change_user(v1::ChangeUserRequest { request_id, user, expected_version, change }).await
     };
     let told = |change: &crate::view::record::Change| format!("{told} {user}, version {}", change.version);
-    versioned.send(globals, &client, expected_version, send, told).await
+    versioned.send(globals, &client, expected_version, send, told).await?;
+    if report_status
+        && let Ok(account) = client.get_user(v1::GetUserRequest { user: user.clone() }).await
+        && account.version > expected_version
+    {
+        crate::output::note(reinstatement_status(&user, &account.state));
+    }
+    Ok(())
+}
+
+fn reinstatement_status(user: &str, state: &str) -> String {
+    match state {
+        "suspended" => format!("{user} stays suspended until both the control officer and a supervisor approve"),
+        _ => format!("{user} is now {state}"),
+    }
 }
 
 #[cfg(test)]
@@ -390,5 +404,11 @@ mod tests {
         for text in ["", "primary-query", "primary-query:CBP", "a:b:c:d"] {
             assert!(right(text).expect_err(text).to_string().contains("FUNCTION:AGENCY:DATASET"), "{text}");
         }
+    }
+
+    #[test]
+    fn only_an_incomplete_reinstatement_asks_for_another_approval() {
+        assert!(reinstatement_status("ann", "suspended").starts_with("ann stays suspended until"));
+        assert_eq!(reinstatement_status("ann", "active"), "ann is now active");
     }
 }

@@ -64,7 +64,9 @@ fn wanted(request: &message::CrossingsRequest) -> Result<Wanted, Invalid> {
         (Some(_), None) => {
             return Err(Invalid::new("birth_date", "is missing: a search by name also needs a date of birth".into()));
         }
-        (None, Some(_)) => return Err(Invalid::new("name", "is missing: a search by date of birth also needs a name".into())),
+        (None, Some(_)) => {
+            return Err(Invalid::new("name", "is missing: a search by date of birth also needs a name".into()));
+        }
         (None, None) => None,
     };
     let encounter = given(&request.encounter).map(encounter_of).transpose()?;
@@ -84,7 +86,9 @@ fn wanted(request: &message::CrossingsRequest) -> Result<Wanted, Invalid> {
 
 /// The encounter of a request.
 pub(super) fn encounter_of(text: &str) -> Result<RequestId, Invalid> {
-    text.parse().map_err(|_| Invalid::new("encounter", "expected 32 hexadecimal digits: the encounter ID of an inspection".into()))
+    text.parse().map_err(|_| {
+        Invalid::new("encounter", "expected 32 hexadecimal digits: the encounter ID of an inspection".into())
+    })
 }
 
 /// Where a list goes on.

@@ -302,8 +302,8 @@ fn files_that_do_not_fit_are_told_apart() {
     assert!(why(Files { key: authority.path("two.key"), ..files.clone() }).contains("does not belong to"));
     assert!(why(Files { key: authority.path("none"), ..files.clone() }).contains("none: "));
     assert!(why(Files { key: authority.path("one.pem"), ..files.clone() }).contains("holds no private key"));
-    assert!(why(Files { certificate: authority.path("one.key"), ..files.clone() }).contains("holds no section"));
-    assert!(why(Files { authorities: authority.path("one.key"), ..files }).contains("holds no section"));
+    assert!(why(Files { certificate: authority.path("one.key"), ..files.clone() }).contains("has no PEM section"));
+    assert!(why(Files { authorities: authority.path("one.key"), ..files }).contains("has no PEM section"));
 }
 
 /// Changes some bytes of a file between its armour.

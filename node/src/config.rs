@@ -473,7 +473,7 @@ mod tests {
         let members = members_of("1=a:1,2=b:2").expect("reads");
         assert_eq!(members.get(&NodeId(2)).map(String::as_str), Some("b:2"));
         for (text, part) in
-            [("1", "ID=HOST:PORT"), ("x=a:1", "no node id"), ("1=a", "HOST:PORT"), ("1=a:1,1=b:2", "twice")]
+            [("1", "ID=HOST:PORT"), ("x=a:1", "not a node ID"), ("1=a", "HOST:PORT"), ("1=a:1,1=b:2", "twice")]
         {
             assert!(members_of(text).expect_err(text).contains(part), "{text}");
         }

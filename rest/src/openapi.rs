@@ -10,19 +10,19 @@ use serde_json::{Map, Value, json};
 use crate::problem::PROBLEM;
 use crate::{DEADLINE, JSON, JSON_LINES};
 
-const ABOUT: &str = "Every call of the gRPC API, as JSON. You are whom your certificate names; people log on first \
-    (/v1/sessions/banner, /v1/sessions/log-on). A write carries a request_id, 32 hexadecimal digits: 48 bits of milliseconds since \
-    1970, then 80 random bits. Sent again within 24 hours, it is answered and not applied again.";
+const ABOUT: &str = "Every call of the gRPC API, as JSON. Your certificate identifies you; users must log on first \
+     (/v1/sessions/banner, /v1/sessions/log-on). A write carries a request_id, 32 hexadecimal digits: 48 bits of \
+     milliseconds since 1970, then 80 random bits. Retries with the same ID are idempotent for 24 hours.";
 
 /// The headers of a request: name, whether it is needed, and what it says.
 const HEADERS: [(&str, bool, &str); 7] = [
-    (metadata::USER, true, "Who asks: the user or system that the certificate names."),
+    (metadata::USER, true, "The user or system named in the client certificate."),
     (metadata::AGENCY, true, "For which agency."),
-    (metadata::PORT, true, "From which port or station."),
-    (metadata::PURPOSE, true, "Why, as a code."),
-    (metadata::SESSION, false, "The handle that the log-on gave. Systems have none."),
-    (metadata::SIGNATURE, false, "The caller's signature, where a call gives rights."),
-    (metadata::PRIORITY, false, "`batch` where the caller can wait."),
+    (metadata::PORT, true, "The caller's port or station."),
+    (metadata::PURPOSE, true, "Purpose code of the request."),
+    (metadata::SESSION, false, "Session handle from log-on. Not used by systems."),
+    (metadata::SIGNATURE, false, "The caller's signature, for calls that grant privileges."),
+    (metadata::PRIORITY, false, "`batch` for low-priority requests."),
 ];
 
 /// The document of these calls, by their paths.
@@ -40,7 +40,7 @@ pub fn document(pool: &DescriptorPool, methods: &BTreeMap<String, MethodDescript
         parameters.insert(name.into(), header(name, required, words, json!({"type": "string"})));
     }
     let ms = json!({"type": "integer", "minimum": 1, "maximum": DEADLINE_MAX_MS, "default": DEADLINE_DEFAULT_MS});
-    parameters.insert(DEADLINE.into(), header(DEADLINE, false, "Within how many milliseconds to answer.", ms));
+    parameters.insert(DEADLINE.into(), header(DEADLINE, false, "Request timeout in milliseconds.", ms));
     json!({
         "openapi": "3.1.0",
         "info": {"title": "Portcullis", "version": env!("CARGO_PKG_VERSION"), "description": ABOUT},
@@ -61,9 +61,7 @@ fn header(name: &str, required: bool, words: &str, schema: Value) -> Value {
 
 fn operation(method: &MethodDescriptor) -> Value {
     let (media_type, answer) = match method.is_client_streaming() {
-        true => {
-            (JSON_LINES, "A line for each answer. The last is {\"problem\": Problem} if the call did not end well.")
-        }
+        true => (JSON_LINES, "One line per response. The last is {\"problem\": Problem} if the call failed."),
         false => (JSON, "The answer."),
     };
     let headers = HEADERS.iter().map(|(name, ..)| *name).chain([DEADLINE]);
@@ -142,13 +140,13 @@ fn problem() -> Value {
         "description": "RFC 9457.",
         "required": ["status", "code", "detail"],
         "properties": {
-            "status": field("integer", "The status of HTTP."),
-            "code": field("string", "Stable; the operator guide lists them."),
+            "status": field("integer", "HTTP status code."),
+            "code": field("string", "Stable error code."),
             "detail": field("string", "What is wrong, and what to do."),
             "field": field("string", "The field or header at fault."),
-            "line": field("integer", "Of a stream: the line that could not be read. Those before it were sent, none after it."),
+            "line": field("integer", "For streams, the first unreadable line. Only the lines before it were processed."),
             "outcome": field("string", "`unknown`: the write may have taken place; send it again with the same request_id."),
-            "retry_ms": field("integer", "When to come again."),
+            "retry_ms": field("integer", "Milliseconds to wait before retrying."),
         },
     })
 }

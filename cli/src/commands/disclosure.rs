@@ -84,8 +84,7 @@ decides; export uses a case.";
 
 const LIST_HELP: &str = "\
 Oldest first; --since and --until filter by time of entry. JSON: one entry a line, with the fields of DHS Form 191,
-the record,
-the agreement or condition, and the receipt of its event.
+the record, the agreement or condition, and the receipt of its event.
 
 Examples:
   portcullis disclosure list --record 780b144bb1754392f38d5b867e618dfe
@@ -116,9 +115,9 @@ Example:
 
 const APPROVE_HELP: &str = "\
 Requesters cannot approve their own cases. Conditions: need-to-know, foia, routine-use, census, statistics,
-archives, law-enforcement, health-or-safety, congress,
-comptroller-general, court-order, debt-collection, consent. For routine-use, check the case against the published
-system notice and give the use's letter. Another agency's record needs an approver from that agency.
+archives, law-enforcement, health-or-safety, congress, comptroller-general, court-order, debt-collection, consent.
+For routine-use, check the case against the published system notice and give the use's letter.
+Another agency's record needs an approver from that agency.
 
 Example:
   portcullis disclosure approve 0b1c... --condition routine-use --reference G";

@@ -95,7 +95,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             globals.output.show(&summary, |summary| {
                 let files: Vec<String> = summary.files.iter().map(|file| format!("  {}", file.display())).collect();
                 format!(
-                    "{} entries under {} names, {} travellers of whom {} are on this list:\n{}",
+                    "{} entries under {} names, {} travellers of whom {} are listed:\n{}",
                     summary.entries,
                     summary.names,
                     summary.travellers,

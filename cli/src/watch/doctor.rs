@@ -171,7 +171,7 @@ impl Diagnosis {
         for (best, group) in names.into_iter().filter_map(|name| best_view(seen, name)) {
             let (name, label) = (&group.group, [("group", group.group.as_str())]);
             if seen.iter().all(|it| it.now.samples.sum("group_has_leader", &label) == 0.0) {
-                let what = format!("{name} has no reachable leader; its voters are {:?}", group.voters);
+                let what = format!("{name} has no leader that can be reached; its voters are {:?}", group.voters);
                 self.fault(
                     "no-quorum",
                     None,

@@ -88,11 +88,11 @@ fn lose(cluster: &mut Cluster, node: u64) {
 
 #[test]
 fn a_cluster_that_is_well_is_called_so_only_if_all_of_it_was_seen_whatever_this_machines_clock() {
-    assert_eq!(Diagnosis::of_cluster(&well()).to_text(), "Nothing is wrong that these checks can find.");
+    assert_eq!(Diagnosis::of_cluster(&well()).to_text(), "No problems found.");
     let mut part = well();
     part.seen.pop();
     let text = Diagnosis::of_cluster(&part).to_text();
-    assert!(text.contains("not seen: node 3") && text.ends_with("not all was."), "{text}");
+    assert!(text.contains("not seen: node 3") && text.ends_with("some checks could not run."), "{text}");
 }
 
 #[test]

@@ -23,8 +23,9 @@ use super::{Found, Result, refused};
 use crate::identity::Identity;
 
 /// What an operator is told where [`can_be_approved`] says no.
-pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two eligible users with registered signing keys (`portcullis \
-     signing-key`), one with cluster-administration and another with that or audit-read";
+pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two eligible users with \
+     registered signing keys (`portcullis signing-key`), \
+     one with cluster-administration and another with that or audit-read";
 
 /// The backup that each group is restored from.
 pub type Picks = BTreeMap<GroupId, Found>;

@@ -128,10 +128,10 @@ fn r08_nobody_asks_without_a_session_and_none_begins_without_the_banner() {
     officers.for_each(|entry| std::fs::remove_file(entry.path()).unwrap());
     let screen = ["screen", "--name", "Nobody Inparticular"];
     without.run(&screen).fails(7, &["session-needed", "portcullis login"]);
-    without.run(&["login", "--acknowledge", &"0".repeat(64)]).fails(2, &["is not that of the banner in force"]);
-    without.run(&["login"]).fails(2, &["nobody is there to acknowledge the banner"]);
+    without.run(&["login", "--acknowledge", &"0".repeat(64)]).fails(2, &["does not match the current banner"]);
+    without.run(&["login"]).fails(2, &["cannot prompt to acknowledge the banner"]);
     let shown = without.run(&["login", "--acknowledge", "x"]).stderr;
-    let digest = shown.split("in force, ").nth(1).and_then(|rest| rest.split(';').next()).unwrap().to_string();
+    let digest = shown.split("current banner, ").nth(1).and_then(|rest| rest.split(';').next()).unwrap().to_string();
     without.run(&["login", "--acknowledge", &digest]).ok();
     without.run(&screen).ok();
     assert_eq!(without.json(&["whoami"])["user"], "officer");

@@ -34,7 +34,7 @@ fn f61_the_events_of_a_question_verify_offline_and_no_byte_of_them_changes_unsee
     let last = search(&["--out", &rest, "--from", &next]);
     assert_eq!((&last["events"], &last["next"]), (&json!(2), &Value::Null), "{last}");
     // What is there is not asked for again, and nothing is put beside it.
-    cli.run(&["audit", "search", "--user", "officer", "--out", &out]).fails(2, &["--out", "whole answer"]);
+    cli.run(&["audit", "search", "--user", "officer", "--out", &out]).fails(2, &["--out", "complete search export"]);
 
     // What broke off goes on where it was.
     let whole = files_below(&playground.path("rest"));

@@ -47,7 +47,7 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
         (playground.cli(), playground.cli_as("auditor"), playground.cli_as("privacy-officer"));
     with_west(&playground, &[4, 5]);
     let adding = ["placement", "add-audit-group"];
-    cli.run(&[&adding[..], &["audit-1", "--region", "wset"]].concat()).fails(2, &["some do in local, west"]);
+    cli.run(&[&adding[..], &["audit-1", "--region", "wset"]].concat()).fails(2, &["available regions: local, west"]);
     cli.run(&[&adding[..], &["audit-2", "--region", "west"]].concat()).fails(7, &["the next group is audit-1"]);
     cli.run(&[&adding[..], &["audit-0", "--region", "west"]].concat()).fails(2, &["audit-1 to audit-15"]);
     let plan = cli.json(&[&adding[..], &["audit-1", "--region", "west", "--dry-run"]].concat());

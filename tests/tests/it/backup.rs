@@ -219,21 +219,21 @@ fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_ol
     let addresses = vec![local(), local(), local()];
     let restore = Restore { playground: &playground, name: "plan", from: "--from @data/backup-1", addresses };
     let old_number = "restore plan --from @data/backup-1 --scratch @scratch --members 2=a:1 --reason test";
-    fails(offline(&playground, old_number), 2, "number the new ones above 3");
+    fails(offline(&playground, old_number), 2, "use node IDs above 3");
     let plan = restore.plan("");
     assert_eq!(plan["may_be_lost"].as_array().unwrap().len(), 5, "a line for each group, and sessions: {plan}");
     for signer in ["administrator", "administrator", "officer"] {
-        fails(restore.apply(11), 2, "two persons");
+        fails(restore.apply(11), 2, "two eligible users");
         restore.signed_by(signer);
     }
-    fails(restore.apply(11), 2, "two persons");
+    fails(restore.apply(11), 2, "two eligible users");
     restore.signed_by("auditor");
     let signed = std::fs::read_to_string(playground.path("plan")).unwrap();
     std::fs::write(playground.path("plan"), signed.replace("\"test\"", "\"other\"")).unwrap();
-    fails(restore.apply(11), 2, "not of this plan");
+    fails(restore.apply(11), 2, "does not match their registered key or this plan");
     let lines: Vec<&str> = signed.lines().collect();
     std::fs::write(playground.path("plan"), format!("{signed}{}\n", lines[lines.len() - 1])).unwrap();
-    fails(restore.apply(11), 2, "each once");
+    fails(restore.apply(11), 2, "must be unique");
     restore.plan("");
     let (_nodes, restored) = restore.carried_out();
     fails(restore.apply(11), 2, "is not empty");
@@ -248,7 +248,7 @@ fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_ol
     restored
         .run(&["audit", "verify", "--policy", &playground.text_path("data/audit.policy")])
         .fails(6, &["does not name"]);
-    restored.run(&["cluster", "add-node", "3", &playground.node(3).grpc]).fails(2, &["never used again"]);
+    restored.run(&["cluster", "add-node", "3", &playground.node(3).grpc]).fails(2, &["cannot be reused"]);
     let refusal = as_old_node(&playground, &restore.addresses[0], plan["cluster"].as_str().unwrap());
     assert!(refusal.contains("another epoch"), "{refusal}");
 
@@ -286,7 +286,11 @@ fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_ar
         format!("restore plan --from @data/backup-1 --scratch @scratch --members 11=a:1 --reason test {flags}")
     };
     fails(offline(&playground, &plan("--until 2020-01-01")), 2, "is as old as");
-    fails(offline(&playground, &plan(&format!("--until {until} --group directory"))), 2, "only those are turned back");
+    fails(
+        offline(&playground, &plan(&format!("--until {until} --group directory"))),
+        2,
+        "only records groups can be rolled back",
+    );
     fails(offline(&playground, &plan(&format!("--until {until} --group records-2"))), 2, "no group has the slots 0-9");
     let is_of_first = |id: &&String| of_first.contains(id.parse::<model::ids::RecordId>().unwrap().slot());
     for (name, group, stay) in
@@ -381,12 +385,12 @@ fn a_backup_is_sealed_adds_what_is_new_begins_anew_where_it_was_taken_away_and_n
     let mut bytes = std::fs::read(&largest).unwrap();
     bytes[100] ^= 1;
     std::fs::write(&largest, bytes).unwrap();
-    fails(offline(&playground, "backup verify --from @copy"), 3, "has not the digest");
+    fails(offline(&playground, "backup verify --from @copy"), 3, "digest does not match");
     files_below(&copy.join("objects")).iter().for_each(|file| std::fs::write(file, "rot").unwrap());
     fails(
         offline(&playground, "restore plan --from @copy --scratch @scratch --members 11=a:1 --reason test"),
         3,
-        "has not the digest",
+        "digest does not match",
     );
 }
 

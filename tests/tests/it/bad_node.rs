@@ -192,7 +192,7 @@ fn a_directory_serves_its_own_node_cluster_and_key_only() {
     Start { key_file: other_key, ..own() }.fails(&playground, 2, &["other.key", "No such file"]);
 
     let members = "2=127.0.0.1:1,3=127.0.0.1:2".to_string();
-    Start { members, ..own() }.fails(&playground, 2, &["--initial-members", "node 1 is not among them"]);
+    Start { members, ..own() }.fails(&playground, 2, &["--initial-members", "must include node 1"]);
     let members = "1=nowhere".to_string();
     Start { members, ..own() }.fails(&playground, 2, &["--initial-members", "`nowhere` is not HOST:PORT"]);
     playground.start_again();

@@ -18,7 +18,7 @@ fn whoever_is_looked_for_is_stopped_on_a_small_day() {
     assert!(to_stop > 20, "{manifest}");
 
     // A cluster that was told of nobody stops nobody.
-    let ran = cli.run(&["replay", &border, "--no-load"]).fails(1, &["who are looked for were let go"]);
+    let ran = cli.run(&["replay", &border, "--no-load"]).fails(1, &["listed travellers or vehicles were missed"]);
     let figures = ran.json();
     assert_eq!((count(&figures, "missed"), &figures["found_share"]), (to_stop, &json!(0.0)), "{figures}");
 

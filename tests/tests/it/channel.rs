@@ -74,7 +74,9 @@ async fn a_revoked_user_is_cut_off_within_seconds_and_the_others_are_not() {
 fn who_asks_is_whom_the_certificate_names_and_the_attempt_to_be_another_is_evidence() {
     let playground = Playground::start();
     let supervisor = showing(&playground, "claims", &playground.path("data/pki/user-supervisor.pem"));
-    supervisor.run(&["screen", "--name", "Aurelio Bancroft"]).fails(7, &["other-identity", "not that of officer"]);
+    supervisor
+        .run(&["screen", "--name", "Aurelio Bancroft"])
+        .fails(7, &["other-identity", "does not belong to officer"]);
     let node = showing(&playground, "node", &playground.path("data/pki/node-2.pem"));
     node.run(&["screen", "--name", "Aurelio Bancroft"]).fails(7, &["not-a-user"]);
     let rows = playground.path("rows.csv");

@@ -256,7 +256,7 @@ fn spools_that_fill_and_an_outbox_that_the_audit_log_does_not_take_are_named() {
     create(&inland, "Casimir Oyelaran-Thwaite", &[]);
     let found = finds(&cli, &[], &["stuck-outbox", "no-quorum null"]);
     assert!(
-        found.to_string().contains("audit-0 has no leader") && found.to_string().contains("of records-0 wait"),
+        found.to_string().contains("audit-0 has no leader") && found.to_string().contains("from records-0 are queued"),
         "{found}"
     );
 }

@@ -49,7 +49,7 @@ fn f19_5_an_image_comes_back_from_every_node_is_sealed_on_disk_and_outlives_a_ne
         fetched
     };
     (1..=3).for_each(|node| drop(fetch(&playground.cli_of(node), &format!("from-{node}.png"))));
-    cli.run(&["image", "get", &record, id, "--out", &file]).fails(2, &["is there already"]);
+    cli.run(&["image", "get", &record, id, "--out", &file]).fails(2, &["already exists"]);
     for path in files_below(&playground.node_dir(1)) {
         let bytes = std::fs::read(&path).unwrap_or_default();
         assert!(!bytes.windows(32).any(|part| part == &content[1_000..1_032]), "{}", path.display());

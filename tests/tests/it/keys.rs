@@ -321,7 +321,7 @@ async fn a_key_that_a_service_keeps_is_opened_by_it_alone() {
     let open = dir.path().join("open.sock");
     serve(Service { key: 0, ..WELL }, &open);
     let error = told(kept_by(&some_keys(), &open, DEADLINE).await.expect_err("a service that encrypts nothing"));
-    assert!(error.contains("in the open"), "{error}");
+    assert!(error.contains("in plaintext"), "{error}");
 }
 
 #[tokio::test]
@@ -330,7 +330,7 @@ async fn a_service_that_is_not_well_is_waited_for_and_then_named() {
     let socket = dir.path().join("kms.sock");
     serve(Service { healthz: "token is locked", ..WELL }, &socket);
     let error = kept_by(&some_keys(), &socket, NOT_WELL_FOR).await.expect_err("not well").to_string();
-    assert!(error.contains("is not well: token is locked (within 700ms)"), "{error}");
+    assert!(error.contains("is unhealthy: token is locked (within 700ms)"), "{error}");
     let nobody = dir.path().join("nobody.sock");
     let error = kept_by(&some_keys(), &nobody, NOT_WELL_FOR).await.expect_err("nobody is there").to_string();
     assert!(error.contains("nobody.sock") && error.contains("within 700ms"), "{error}");

@@ -66,7 +66,7 @@ async fn a_fourth_node_is_taken_in_and_one_of_the_first_is_let_go() {
     assert_eq!(again, members, "a node that was removed is removed");
     let (id, address) = (leader.to_string(), playground.node(leader).grpc);
     let ran = playground.cli_of(others[0]).run(&["cluster", "add-node", &id, &address]);
-    ran.fails(2, &["node: ", "never used again"]);
+    ran.fails(2, &["node: ", "cannot be reused"]);
     playground.kill(leader);
     writes_and_finds(&playground, 3, &left).await;
 
@@ -112,10 +112,10 @@ fn the_lead_is_handed_to_the_node_that_was_named() {
             (1..=3).for_each(stands);
         }
     }
-    cli.run(&["cluster", "transfer-leader", "records-0", "--to", "9"]).fails(2, &["to: ", "node 9 is no voter"]);
+    cli.run(&["cluster", "transfer-leader", "records-0", "--to", "9"]).fails(2, &["to: ", "node 9 is not a voter"]);
     cli.run(&["cluster", "transfer-leader", "records-7", "--to", "1"]).fails(3, &["records-7"]);
     let members = cli.json(&["cluster", "members"]);
-    cli.run(&["cluster", "remove-node", "9"]).fails(2, &["node: node 9 is no member"]);
+    cli.run(&["cluster", "remove-node", "9"]).fails(2, &["node: node 9 has never been a member"]);
     assert_eq!(cli.json(&["cluster", "members"])["groups"], members["groups"]);
     cli.run(&["cluster", "add-node", "4", "127.0.0.1:1"]).fails(2, &["address: ", "no node answers", "--join"]);
 }

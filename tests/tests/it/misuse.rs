@@ -61,7 +61,7 @@ fn t01_who_looks_himself_up_is_seen_by_internal_affairs_and_hears_nothing_of_it(
     assert_eq!(findings(&auditor, &["--rules", &rules]), found[1..]);
     std::fs::write(&rules, r#"{"fishing": {"minutes": 0}}"#).unwrap();
     auditor.run(&["audit", "findings", "--rules", &rules]).fails(2, &["fishing.minutes"]);
-    auditor.run(&["audit", "findings", "--rule", "selfie"]).fails(2, &["only", "`selfie` is no rule"]);
+    auditor.run(&["audit", "findings", "--rule", "selfie"]).fails(2, &["only", "`selfie` is not a rule"]);
 }
 
 #[test]

@@ -88,7 +88,7 @@ async fn a_node_that_is_in_no_audit_group_yet_sends_callers_on_and_tells_how_it_
     // So many that the deadline is over before the member's turn if each holds the call for an attempt.
     ask([vec![joining.clone(); 30], vec![playground.node(1).grpc]].concat()).await.unwrap();
     let refused = ask(vec![joining]).await.unwrap_err();
-    assert!(refused.code == "audit-unavailable" && refused.text.contains("no member"), "{refused:?}");
+    assert!(refused.code == "audit-unavailable" && refused.text.contains("has not joined all groups"), "{refused:?}");
     assert_eq!(playground.group_at(4, "audit-0")["role"], "learner");
 }
 

@@ -80,7 +80,7 @@ fn a_file_with_wrong_rows_changes_nothing_and_names_them_all() {
     import("ports", "code,text\n").fails(2, &["entries: are missing"]);
     import("ports", r#"{"entries":[{"code":"1","txt":"x"}]}"#).fails(2, &["unknown field `txt`"]);
     import("plate-jurisdictions", "code,text,country\nTX,Texas,USA\nXX,Nowhere,QQQ\n")
-        .fails(2, &["entries[1].country: `QQQ` is no code in force of the table countries"]);
+        .fails(2, &["entries[1].country: `QQQ` is not an active code in the table countries"]);
     let long = format!("code,text\nA,{}\n", "x".repeat(100_000));
     import("ports", &long).fails(2, &["row 2: text: has 100000 characters, at most 500 are allowed"]);
 

@@ -139,7 +139,7 @@ fn what_would_hide_the_one_looked_for_or_never_end_is_refused_with_its_reason() 
         (vec!["--dob", "1970-02-01"], "birth_date: may be"),
         (vec!["--dob", "1985"], "birth_date: must be a whole date"),
         (vec!["--dob", "1985-01-01"], "birth_date: 1 January"),
-        (vec!["--document", "passport:X1"], "document: holds `:`"),
+        (vec!["--document", "passport:X1"], "document: contains `:`"),
         (vec![], "documents: an override needs"),
     ] {
         refused(2, &lookout, &expires, &flags, &[says]);

@@ -115,7 +115,7 @@ fn r19_f55_an_enhanced_licence_is_known_at_the_lane_and_missing_everywhere_else(
     assert_eq!(told(&id), vec![(json!("no-record-available"), json!("no record available")); 2], "{events:?}");
     assert_eq!(told(&id), told(&missing));
     let by_hand = ["document", "add", "--kind", "tribal-card", "--number", "PY00018", "--country", "USA"];
-    cli.run(&by_hand).fails(2, &["document.kind: comes by the feed of its issuer alone"]);
+    cli.run(&by_hand).fails(2, &["document.kind: can be added only by its issuer's feed"]);
 }
 
 #[test]

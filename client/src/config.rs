@@ -63,7 +63,7 @@ impl Config {
         let code = |field: &'static str, text: &str| {
             check_code(field, text)?;
             text.parse::<MetadataValue<Ascii>>()
-                .map_err(|_| ConfigError::Invalid(Invalid::new(field, "does not fit a header".into())))
+                .map_err(|_| ConfigError::Invalid(Invalid::new(field, "is not a valid header value".into())))
         };
         Ok(Identity {
             user: code("user", &self.user)?,

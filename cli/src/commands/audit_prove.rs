@@ -33,18 +33,18 @@ pub struct Args {
     /// The event's index in the log.
     #[arg(long, value_name = "N")]
     index: Option<u64>,
-    /// Take it from this export, without a cluster.
+    /// Read from this export instead of a cluster.
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
-    /// Where the files are written; the directory is made.
+    /// Output directory; created if missing.
     #[arg(long, value_name = "DIR")]
     out: PathBuf,
 }
 
 const HELP: &str = "\
-Writes event.cbor, the event as the log's tree holds it; event.tlog-proof, its place in the tree with the signed checkpoint (C2SP
-tlog-proof); and payload.sealed, the sealed part that the event commits to by its digest. Whoever has these and the keys of the log
-and its witnesses needs nothing else:
+Writes event.cbor (the Merkle tree leaf), event.tlog-proof (its inclusion proof and signed checkpoint, C2SP
+tlog-proof) and payload.sealed (the encrypted payload whose digest is in the event). Verification needs only these
+files and the public keys of the log and its witnesses:
 
   portcullis audit verify --proof event.tlog-proof --event event.cbor --policy audit.policy
 
@@ -74,7 +74,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     };
     // A place in the tree counts the events of its year, an index those of all years.
     if !asked_for || proof.index > raw.index {
-        return Err(CliError::Verification("the log gave another event than was asked for".into()));
+        return Err(CliError::Verification("the log returned a different event from the one requested".into()));
     }
     // What is written is what convinces: it is checked as its reader will, as far as the policy is known here.
     let size = match policy::chosen(globals, None)? {
@@ -123,7 +123,7 @@ async fn online(globals: &Globals, args: &Args) -> Result<(RawLeaf, Proof), CliE
     let answer = client.prove_event(message).await?;
     let wrong = |reason: &str| CliError::Verification(format!("the node's proof: {reason}"));
     let path = answer.path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
-    let path = path.map_err(|_| wrong("holds what is no SHA-256"))?;
+    let path = path.map_err(|_| wrong("contains an invalid SHA-256 hash"))?;
     let checkpoint = Note::parse(answer.checkpoint.as_bytes()).map_err(|error| wrong(&error.to_string()))?;
     let raw = RawLeaf { index: answer.index, leaf: answer.leaf, payload: answer.payload };
     Ok((raw, Proof { index: answer.place, path, checkpoint }))

@@ -35,22 +35,22 @@ pub struct List {
     /// The traveller's whole name, in any order of its words.
     #[arg(long, value_name = "N", requires = "dob")]
     pub name: Option<String>,
-    /// His date of birth, as it was given when he crossed.
+    /// Date of birth, as given at the crossing.
     #[arg(long, value_name = "D", requires = "name")]
     pub dob: Option<String>,
     /// The port.
     #[arg(long, value_name = "PORT")]
     pub port: Option<String>,
-    /// Those who crossed together.
+    /// Only crossings in this encounter.
     #[arg(long, value_name = "ENCOUNTER")]
     pub encounter: Option<String>,
     #[command(flatten)]
     pub period: Period,
-    /// Crossings of one page.
+    /// Crossings per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_SHOWN)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub page_size: u32,
-    /// Where the page before ended.
+    /// Token from the previous page.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
 }
@@ -70,7 +70,7 @@ const HELP: &str = r#"Examples:
   portcullis crossing list --document L898902C3
   portcullis crossing list --name "Ann Lee" --dob 1970-01-02 --from 2026-11-01
   portcullis crossing list --plate TX:ABC1234 --port 2404
-Given together, all of it must hold. What was shown of enhanced licences and tribal cards is told at primary alone.
+All given filters must match. Enhanced licence and tribal card details are shown only at primary.
 JSON: {"crossings":[{"id","encounter","at","port","lane","direction","mode","officer","name","birth_date","nationality",
 "document","plate","conveyance","disposition","class_of_admission","referral","comment"}],"next_page_token","audit"}."#;
 

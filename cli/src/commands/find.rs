@@ -21,26 +21,26 @@ use crate::view::found::Page;
 pub struct Args {
     #[command(flatten)]
     pub question: screen::Args,
-    /// Only these kinds; all if left out.
+    /// Only these kinds [default: all].
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
     #[arg(value_parser = ["lookout", "subject", "travel-document", "crossing", "query"])]
     pub kind: Vec<String>,
     /// Crossings and queries at that time or later: YYYY-MM-DD, or RFC 3339.
     #[arg(long, value_name = "TIME")]
     pub from: Option<String>,
-    /// Where the page before ended; a page has --limit rows.
+    /// Token from the previous page; each page has --limit rows.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
-    /// Ask, and keep the question under this name, in a file of yours alone beside the context file.
+    /// Run the query and save it under this name, in a private file beside the context file.
     #[arg(long, value_name = "NAME")]
     pub save: Option<String>,
-    /// Ask the question that you keep under this name; flags beside it take the place of its own.
+    /// Run a saved query; other flags override its values.
     #[arg(long, value_name = "NAME")]
     pub saved: Option<String>,
-    /// Ask nothing: say which questions you keep.
+    /// List saved queries.
     #[arg(long, conflicts_with_all = ["save", "saved", "forget"])]
     pub list_saved: bool,
-    /// Ask nothing: keep this question no longer.
+    /// Delete a saved query.
     #[arg(long, value_name = "NAME", conflicts_with_all = ["save", "saved"])]
     pub forget: Option<String>,
 }
@@ -49,9 +49,9 @@ const HELP: &str = r#"Examples:
   portcullis find --name "Iwan Petrow" --dob 1970-01-02
   portcullis find --plate "TX ABC1234" --kind crossing,subject --from 2026-11-01 --save the-van
   portcullis find --saved the-van --from 2026-12-01
-All that you give is evidence, and the best match comes first, whatever its kind. Lookouts are found as by `screen`.
-Subject records and documents must share a number with the question, or two of: the date of birth, the sound of each
-word of the name. Crossings must share a number or the date of birth; queries that, or the whole name.
+Every field counts as evidence, and results of all kinds are ranked together. Lookouts match as in `screen`. Subject
+records and documents must share a number with the query, or two of: the date of birth and the sound of each name
+word. Crossings must share a number or the date of birth; past queries may also match on the full name.
 JSON: {"found":[{"kind","id","version","name","score","sentence","at","port"}],"unchecked":[],"next_page_token","audit"}."#;
 
 /// Flags of `lookout look-back`.
@@ -60,22 +60,22 @@ JSON: {"found":[{"kind","id","version","name","score","sentence","at","port"}],"
 pub struct LookBack {
     /// The lookout's id.
     pub id: String,
-    /// How far back.
+    /// Number of days to look back.
     #[arg(long, value_name = "N", default_value_t = LOOK_BACK_DAYS)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=i64::from(LOOK_BACK_DAYS_MAX)))]
     pub days: u32,
-    /// Rows of one page.
+    /// Rows per page.
     #[arg(long, value_name = "N", default_value_t = PAGE_SHOWN)]
     #[arg(value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub limit: u32,
-    /// Where the page before ended.
+    /// Token from the previous page.
     #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
     pub page_token: String,
 }
 
-const LOOK_BACK_HELP: &str = r#"A lookout that you write looks back seven days by itself, and tells you by notices of the kind met-before.
-Compared are those who share a document, a plate, the date of birth or the whole name with it, by the lane's own score.
-JSON: as of `portcullis find`."#;
+const LOOK_BACK_HELP: &str = r#"A new lookout is automatically checked against the last seven days; matches arrive as met-before notices. Candidates
+share a document, plate, date of birth or full name with it, and are scored as at a lane.
+JSON: as in `portcullis find`."#;
 
 /// Asks.
 pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
@@ -109,7 +109,7 @@ pub async fn run(globals: &Globals, mut args: Args) -> Result<(), CliError> {
 
 fn saved_text(all: &BTreeMap<String, Question>) -> String {
     let lines: Vec<String> = all.iter().map(|(name, question)| format!("{name}  {}", question.to_flags())).collect();
-    if lines.is_empty() { "You keep no question.".to_string() } else { lines.join("\n") }
+    if lines.is_empty() { "No saved queries.".to_string() } else { lines.join("\n") }
 }
 
 /// Looks back.

@@ -32,7 +32,7 @@ pub enum Command {
         #[command(flatten)]
         once: Once,
     },
-    /// Say which images a record has.
+    /// List a record's images.
     List {
         /// The record's id.
         record: String,
@@ -43,7 +43,7 @@ pub enum Command {
         record: String,
         /// The image's id.
         image: String,
-        /// A new file, which you alone can read; `-` for the standard output.
+        /// New file, readable only by you; `-` for standard output.
         #[arg(long, value_name = "FILE")]
         out: PathBuf,
     },
@@ -58,7 +58,8 @@ pub enum Command {
     },
 }
 
-const HELP: &str = r#"Who sees a record sees its images, and who may change it attaches and detaches them. A record has 20 at most.
+const HELP: &str = r#"You can view the images of any record you can see, and attach or detach them if you can change it. A record holds at
+most 20 images.
 Examples:
   portcullis image attach ID face.jpg --caption "at the lane, 2026-11-27"
   portcullis image get ID IMAGE --out face.jpg
@@ -103,10 +104,10 @@ async fn get(globals: &Globals, message: v1::GetImageRequest, out: &Path) -> Res
     // Before it is asked for: each view is on record, and may be a disclosure.
     let piped = out.as_os_str() == "-";
     if piped && std::io::stdout().is_terminal() {
-        return Err(CliError::flag("--out", "a terminal shows no image: name a file, or pipe it into a viewer"));
+        return Err(CliError::flag("--out", "cannot write an image to a terminal: name a file or pipe it to a viewer"));
     }
     if !piped && out.exists() {
-        return Err(CliError::flag("--out", format!("{} is there already: name a new file", out.display())));
+        return Err(CliError::flag("--out", format!("{} already exists: name a new file", out.display())));
     }
     let v1::GetImageResponse { image, content, audit } =
         globals.client_for(Function::RecordView)?.get_image(message).await?;

@@ -21,15 +21,15 @@ use crate::view::record::{Change, Removal};
 pub struct Create {
     #[command(flatten)]
     pub fields: Fields,
-    /// Access level: 1, 3 or 4; 1 if left out.
+    /// Access level: 1, 3 or 4 [default: 1].
     #[arg(long, value_name = "L", default_value = "", hide_default_value = true)]
     pub level: String,
-    /// Who may see it (repeatable): at level 3 a class of your agency, `C:CBP/gangs` or `C:agency:CBP` for all its members, who
-    /// alone see it if left out; at level 4 a user beside you, `U:smith`. None at level 1.
+    /// Visibility label (repeatable). Level 3: a class in your agency, such as `C:CBP/gangs`, or the whole agency,
+    /// `C:agency:CBP` (the default). Level 4: a user besides you, such as `U:smith`. Not allowed at level 1.
     #[arg(long, value_name = "LABEL")]
     pub label: Vec<String>,
-    /// Keep it from primary until `lookout submit`; else it is there at once, and provisional until another approves
-    /// it.
+    /// Keep off primary until `lookout submit`. By default a lookout is active immediately, and provisional until
+    /// approved.
     #[arg(long)]
     pub draft: bool,
     #[command(flatten)]
@@ -43,7 +43,7 @@ const CREATE_HELP: &str = r#"Examples:
   portcullis lookout create --name "Anna Eriksson" --document passport:L898902C3:SWE:stolen --action refer --reason "stolen passport"
   portcullis lookout create --name "Ivan Petrov" --action refer --reason "case 17/2025" --level 3 --label C:CBP/gangs
 JSON: {"id","version","change","request_id"} and, where a VIN, IMO number, MMSI or Mode S address looks wrong,
-"warnings":[{"field","text"}]; it is stored all the same. Exit code 5 means that the outcome is unknown: repeat the command with
+"warnings":[{"field","text"}]; it is stored anyway. Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; it is applied once."#;
 
 /// Flags of `lookout update`.
@@ -53,7 +53,7 @@ JSON: {"id","version","change","request_id"} and, where a VIN, IMO number, MMSI 
 pub struct Update {
     /// The lookout's id.
     pub id: String,
-    /// The version that you saw; if another one is there by now, nothing is changed (exit code 7).
+    /// Fail with exit code 7 unless this is the current version.
     #[arg(long, value_name = "V")]
     pub expected_version: u64,
     #[command(flatten)]
@@ -68,25 +68,25 @@ pub struct Update {
 pub struct Remove {
     /// The lookout's id.
     pub id: String,
-    /// The version that you saw; whichever is there if left out.
+    /// Fail unless this is the current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
-    /// Why, for the audit log.
+    /// Reason, recorded in the audit log.
     #[arg(long, value_name = "R", default_value = "", hide_default_value = true)]
     pub reason: String,
     #[command(flatten)]
     pub once: Once,
 }
 
-const REMOVE_HELP: &str = r#"It takes two persons: one asks for the removal, and another who gives the same command completes it. Where the context
-holds several identities, as that of a playground does, the first asks and another completes at once; with --as NAME he alone acts.
+const REMOVE_HELP: &str = r#"Removal requires two people: one requests it and another runs the same command. If the context has several
+identities, as in a playground, both steps run at once; with --as NAME only that user acts.
 JSON: {"id","version","change","request_id","state"}; state is removed, or removal-requested while another must still agree.
 Entries of a source list need one person, and come back with its next import."#;
 
 /// What makes a write happen once.
 #[derive(Debug, Default, clap::Args)]
 pub struct Once {
-    /// Repeats an earlier write whose outcome is unknown: 32 hexadecimal digits.
+    /// Request ID for retrying a write whose outcome is unknown: 32 hexadecimal digits.
     #[arg(long, value_name = "HEX")]
     pub request_id: Option<RequestId>,
 }
@@ -110,9 +110,35 @@ pub async fn create(globals: &Globals, args: Create) -> Result<(), CliError> {
     let client = globals.client_for(Function::LookoutCreate)?;
     let request_id = once.id(&client);
     let (id, lookout) = (request_id.clone(), Some(lookout));
-    let message = v1::CreateLookoutRequest { request_id: id, lookout, level, labels, draft };
+    let message =
+        v1::CreateLookoutRequest { request_id: id, lookout, level: level.clone(), labels: labels.clone(), draft };
     let change = Change::new(client.create_lookout(message).await?, request_id);
-    globals.output.show(&change, Change::to_text)
+    globals.output.show(&change, Change::to_text)?;
+    // The lookout exists by now, so a failure to check its labels must not fail the command.
+    if matches!(level.as_str(), "3" | "4")
+        && let Ok(creator) = client.who_am_i().await
+        && let Some(warning) = visibility_warning(&level, &labels, &creator)
+    {
+        note(warning);
+    }
+    Ok(())
+}
+
+/// Warns if a new lookout's labels hide it from its creator or from every possible approver.
+fn visibility_warning(level: &str, labels: &[String], creator: &v1::WhoAmIResponse) -> Option<&'static str> {
+    let in_class = creator.classes.iter().any(|class| labels.contains(&format!("C:{class}")));
+    let own_label = format!("U:{}", creator.user);
+    match level {
+        "3" if !labels.is_empty() && !in_class => Some(
+            "warning: you are not in any of this lookout's classes, so you may be unable to read or change it; \
+             `portcullis whoami` lists your classes",
+        ),
+        "4" if labels.iter().all(|label| *label == own_label) => Some(
+            "warning: this lookout names only you, so no supervisor can approve it and it will lapse after 24 hours \
+             on primary; create it with --label U:SUPERVISOR instead",
+        ),
+        _ => None,
+    }
 }
 
 /// Reads, changes, writes; the expected version sees to it that nothing came between.
@@ -190,7 +216,13 @@ fn checked(lookout: Lookout) -> Result<v1::Lookout, CliError> {
     let message = v1::Lookout::from(lookout);
     let mut whole = message.clone();
     any_number_for_masked(&mut whole.documents);
-    client::convert::lookout_from(whole)?;
+    client::convert::lookout_from(whole).map_err(|invalid| {
+        if invalid.field == "action" && message.action.is_empty() {
+            CliError::flag("--action", "is required, for example `--action refer`; --help lists all actions")
+        } else {
+            CliError::from(invalid)
+        }
+    })?;
     Ok(message)
 }
 
@@ -235,10 +267,28 @@ mod tests {
             ((|lookout| lookout.action = "shoot".into()) as fn(&mut Lookout), "action: unknown code; use one of refer"),
             (|lookout| lookout.birth_dates.push("1970-13-01".into()), "month 13"),
             (|lookout| lookout.reason = String::new(), "reason: is empty"),
+            (|lookout| lookout.action.clear(), "--action: is required"),
             (|lookout| lookout.names.clear(), "a lookout needs a name"),
         ] {
             let error = wrong(change).expect_err(text);
             assert!(error.contains(text), "{error}");
+        }
+    }
+
+    #[test]
+    fn labels_that_exclude_the_creator_or_all_approvers_cause_a_warning() {
+        let creator =
+            v1::WhoAmIResponse { user: "ann".into(), classes: vec!["agency:CBP".into()], ..Default::default() };
+        for (level, labels, warns) in [
+            ("3", "", false),
+            ("3", "C:CBP/gangs", true),
+            ("3", "C:CBP/gangs C:agency:CBP", false),
+            ("4", "", true),
+            ("4", "U:ann", true),
+            ("4", "U:boss", false),
+        ] {
+            let labels: Vec<String> = labels.split_whitespace().map(String::from).collect();
+            assert_eq!(visibility_warning(level, &labels, &creator).is_some(), warns, "{level} {labels:?}");
         }
     }
 }

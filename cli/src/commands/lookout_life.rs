@@ -15,18 +15,19 @@ use crate::view::record::Change;
 pub struct Advance {
     /// The lookout's id.
     pub id: String,
-    /// Why, for the audit log.
+    /// Reason, recorded in the audit log.
     #[arg(long, value_name = "R", default_value = "", hide_default_value = true)]
     pub reason: String,
-    /// The version that you saw; whichever is there if left out.
+    /// Fail unless this is the current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
     #[command(flatten)]
     pub once: Once,
 }
 
-pub const APPROVE_HELP: &str = r#"A new lookout is on primary at once, and provisional: without approval it goes off after 24 hours. Who created it, or
-wrote its content last, approves it as little as anybody who is no supervisor of its agency (exit code 7).
+pub const APPROVE_HELP: &str = r#"A new lookout is on primary immediately but lapses after 24 hours unless approved. The approver must be a supervisor
+in its agency and not its creator or last editor (otherwise exit code 7). The approver must also be able to see it:
+at level 4, name them with `lookout create --label U:NAME`.
 
 Examples:
   portcullis lookout list --state provisional
@@ -39,10 +40,10 @@ Examples:
 pub struct Hold {
     /// The lookout's id.
     pub id: String,
-    /// A code of the case or proceeding that needs it.
+    /// Code of the case or proceeding that requires the hold.
     #[arg(long, value_name = "M")]
     pub matter: String,
-    /// The matter needs it no longer.
+    /// Release the hold.
     #[arg(long)]
     pub release: bool,
     #[command(flatten)]

@@ -13,34 +13,34 @@ use crate::view::notice::{Notices, Read};
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// The newest notices, yours and those of whom you supervise.
+    /// List the latest notices for you and the users you supervise.
     List(List),
-    /// Say that you have read notices of yours; they are not listed any more.
+    /// Mark your notices as read, hiding them from the list.
     Read(ReadArgs),
     /// Post your notices to a webhook as they come.
     Forward(notice_forward::Args),
 }
 
-const HELP: &str = r#"You are told when somebody else changes a lookout of yours or asks for its removal, when its approval is missing, 30 days
-before its term ends and when it has; and, if you created it with --notify-on-query or --notify-on-encounter, when a question or a
-lane meets it: date, time and place, and not who asked."#;
+const HELP: &str = r#"You are notified when another user changes your lookout or requests its removal, when it lacks approval, 30 days
+before it expires and when it expires. With --notify-on-query or --notify-on-encounter you also get the time and
+place of each match, but not the user."#;
 
 /// Flags of `notice list`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = LIST_HELP)]
 pub struct List {
-    /// Also those of yours that you have read.
+    /// Include notices you have read.
     #[arg(long)]
     pub read: bool,
-    /// So many at most.
+    /// Maximum number of notices.
     #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
     pub limit: u32,
 }
 
 const LIST_HELP: &str = r#"JSON: {"notices":[{"id","owner","kind","at","port","by","record","version","name","read"}],"more","dropped","audit"};
-kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`), expires-soon, approval-missing or expired, or what
-another did, such as updated, approved or
-removal-requested. "dropped" counts yours that went unread, since there were too many."#;
+kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`),
+expires-soon, approval-missing, expired, or another user's action, such as updated, approved or removal-requested.
+"dropped" counts unread notices discarded because there were too many."#;
 
 /// Flags of `notice read`.
 #[derive(Debug, clap::Args)]

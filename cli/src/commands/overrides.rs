@@ -15,18 +15,17 @@ use crate::view::record::Change;
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Record that a person is not the one whom a lookout is about.
+    /// Record that a traveller is a false match for a lookout.
     Record(Record),
     /// End an override before it expires; it stays readable.
     End(End),
-    /// All overrides of a lookout, also those out of force.
+    /// List a lookout's overrides, including inactive ones.
     List(List),
 }
 
-const HELP: &str = r#"An innocent person who meets a lookout is stopped again each time he travels. An override says by
-what he is told apart: the number of a document of his, or his name with his whole date of birth. For who comes with that
-the lookout is marked as OVERRIDDEN, with reason and end; for anybody else of the name, and whoever comes without it, it is
-what it was."#;
+const HELP: &str = r#"An override prevents repeated stops of a traveller who falsely matches a lookout. It identifies the traveller by
+document number, or by name and full date of birth. When those details are presented, the hit is marked OVERRIDDEN,
+with the reason and expiry. All other hits are unaffected."#;
 
 /// Flags of `override record`.
 #[derive(Debug, clap::Args)]
@@ -37,23 +36,22 @@ pub struct Record {
     /// The innocent person's name, as written on the document.
     #[arg(long, value_name = "N")]
     pub name: String,
-    /// Number of a document of his (repeatable), without its kind and country; each tells him apart by itself.
+    /// Traveller's document number, without kind or country (repeatable); any one identifies the traveller.
     #[arg(long, value_name = "NO")]
     pub document: Vec<String>,
-    /// His whole date of birth, YYYY-MM-DD; it tells him apart together with his name.
+    /// Full date of birth, YYYY-MM-DD; identifies the traveller together with the name.
     #[arg(long, value_name = "D")]
     pub dob: Option<String>,
-    /// His nationality, by ISO 3166-1 code or English name; who states another one is not he.
+    /// Nationality, as ISO 3166-1 code or English name; the override does not apply if a different one is presented.
     #[arg(long, value_name = "C")]
     pub nationality: Option<String>,
-    /// Why he is not the one looked for.
+    /// Reason this is a false match.
     #[arg(long, value_name = "R")]
     pub reason: String,
     /// When it ends: YYYY-MM-DD (at 00:00 UTC) or a time such as 2027-01-31T12:00:00Z; at most two years (732 days) from now.
     #[arg(long, value_name = "T")]
     pub expires: String,
-    /// The version of the lookout that you compared him with; if another one is there by now, nothing is recorded (exit
-    /// code 7). Whichever is there if left out.
+    /// Fail with exit code 7 unless this is the lookout's current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
     #[command(flatten)]
@@ -64,8 +62,8 @@ const RECORD_HELP: &str = r#"Examples:
   portcullis override record ID --name "Ivan Petrov" --document BG123456 --nationality BGR \
     --reason "another man: compared by photo" --expires 2027-06-30
   portcullis override record ID --name "Ivan Petrov" --dob 1985-06-07 --reason "born elsewhere" --expires 2027-06-30
-Refused (exit code 2) where the lookout holds the document, or its dates of birth leave the date possible: that would hide
-the one looked for. A year or month of birth, and 1 January, tell nobody apart.
+Refused (exit code 2) if the lookout contains the document or a compatible date of birth, because that could hide
+its real subject. A partial date or 1 January cannot identify a traveller.
 JSON: {"id","version","change","request_id"}. Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; it is applied once."#;
 
@@ -88,8 +86,8 @@ pub struct List {
     pub lookout: String,
 }
 
-const LIST_HELP: &str = r#"States: in-force; ended (by somebody); expired; void (the lookout was changed, and now holds the
-person's document or may mean his date of birth, so that the override applies to nobody).
+const LIST_HELP: &str = r#"States: in-force; ended (manually); expired; void (no longer applies, because the lookout now contains the
+traveller's document or a compatible date of birth).
 JSON: {"overrides":[{"id","state","name","nationality","birth_date","documents","reason","expires","recorded_at",
 "recorded_by","agency","lookout_version","ended_at","ended_by","void_because"}],"audit"}.
 How often overrides were applied: the metric portcullis_hits_overridden_total, and "overridden" in the results of
@@ -121,7 +119,7 @@ async fn record(globals: &Globals, args: Record) -> Result<(), CliError> {
     // By the rules before anything is sent, so that a wrong flag is named at once.
     client::convert::override_from(&message)?;
     if message.documents.iter().any(|number| number.contains(':')) {
-        let text = "holds `:`; give the number alone, as questions do, without its kind and country";
+        let text = "contains `:`; give the number alone, without its kind and country";
         return Err(Invalid::new("document", text.to_string()).into());
     }
     let client = globals.client_for(Function::OverrideRecord)?;

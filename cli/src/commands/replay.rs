@@ -43,16 +43,16 @@ pub struct Args {
     /// The directory that `generate border` wrote.
     #[arg(value_name = "DIR")]
     pub dir: PathBuf,
-    /// So many times as fast as that day: with 60 an hour takes a minute. As fast as it goes if left out.
+    /// Speed multiplier: 60 replays an hour in a minute [default: as fast as possible].
     #[arg(long, value_name = "X", value_parser = speed)]
     pub speed: Option<f64>,
-    /// Calls on their way at a time.
+    /// Maximum concurrent requests.
     #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..=256))]
     pub concurrency: u16,
-    /// Bring in nothing: lookouts and documents are there from an earlier replay.
+    /// Skip the import and reuse lookouts and documents from an earlier replay.
     #[arg(long)]
     pub no_load: bool,
-    /// Record what the officer decides, too, who does as each answer says: a crossing for each traveller.
+    /// Also record a crossing for each traveller, with the recommended disposition.
     #[arg(long)]
     pub dispose: bool,
 }
@@ -60,13 +60,12 @@ pub struct Args {
 const HELP: &str = r#"Example:
   portcullis generate border --people 100000 --seed 1 --out border
   portcullis replay border
-Brings in lookouts and documents as the list and the feed `border`, waits until every node has them, then asks what each
-lane asked that day, all from the port of the context. Who was stopped is held against the truth.
+Imports the lookouts and documents under the source `border`, waits for every node to have them, then replays each
+lane request from the context's port and compares the results with the ground truth.
 JSON: {"people","vehicles","queries","referred","true_hits","missed","false_hits","found_share","errors","seconds",
-"p50_ms","p99_ms"}. `queries` are calls of lanes and `referred` those answered with refer; `true_hits` are people and
-vehicles who were stopped for the record that looks for them, `missed` those who were not, `false_hits` those who were
-stopped though nobody looks for them; `errors` are calls that failed or whose answer was not whole.
-Exit code 1 when there are errors, or when less than 0.995 of those who are looked for were stopped."#;
+"p50_ms","p99_ms"}. `queries` counts lane requests and `referred` those referred. `true_hits` counts people and
+vehicles stopped for the right record, `missed` those not stopped for it, and `false_hits` unlisted ones that were
+stopped. `errors` counts failed or partial responses. Exits 1 on any error or if recall is below 0.995."#;
 
 fn speed(text: &str) -> Result<f64, String> {
     let speed = text.parse::<f64>().ok().filter(|speed| SPEEDS.contains(speed));
@@ -121,8 +120,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     globals.output.show(&summary, |summary| summary.to_text(&day))?;
     match summary.errors {
         0 if summary.found_share >= FOUND_LEAST => Ok(()),
-        0 => Err(CliError::Failed(format!("{} who are looked for were let go", summary.missed))),
-        errors => Err(CliError::Failed(format!("{errors} calls failed or were not answered as a whole"))),
+        0 => Err(CliError::Failed(format!("{} listed travellers or vehicles were missed", summary.missed))),
+        errors => Err(CliError::Failed(format!("{errors} calls failed or returned partial results"))),
     }
 }
 
@@ -168,7 +167,7 @@ async fn caught_up(client: &Client) {
     for node in client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)) {
         if let Err(error) = node.screen(question.clone()).await {
             // The lanes ask the others.
-            note(format!("{} may lack what was brought in: {error}", node.config().endpoints.join(", ")));
+            note(format!("{} may not have the imported data yet: {error}", node.config().endpoints.join(", ")));
         }
     }
 }

@@ -20,10 +20,10 @@ use crate::view::subject::Subject;
 pub struct Create {
     #[command(flatten)]
     pub fields: SubjectFields,
-    /// Access level: 1, 3 or 4; 1 if left out.
+    /// Access level: 1, 3 or 4 [default: 1].
     #[arg(long, value_name = "L", default_value = "", hide_default_value = true)]
     pub level: String,
-    /// Who may see it (repeatable), as of `lookout create`.
+    /// Visibility label (repeatable); see `lookout create`.
     #[arg(long, value_name = "LABEL")]
     pub label: Vec<String>,
     #[command(flatten)]
@@ -38,9 +38,9 @@ const CREATE_HELP: &str = r#"Examples:
   portcullis subject create --from vessel.json
   {"subject":"vessel","names":[{"kind":"primary","full":"Ever Given"}],"countries":[{"role":"flag","code":"PAN"}],
    "registrations":[{"kind":"imo","number":"9811000"}],"vessel":{"gross_tonnage":220940,"next_port":"NLRTM"}}
-What a class of subject does not have is refused by its name: a height of a vessel, a passport of a vehicle.
+Fields that do not apply to the subject's class, such as a vessel's height, are rejected by name.
 JSON: {"id","version","change","request_id"} and "warnings":[{"field","text"}] where a registration looks wrong; it is
-stored all the same. Exit code 5 means that the outcome is unknown: repeat the command with --request-id and the id
+stored anyway. Exit code 5 means that the outcome is unknown: repeat the command with --request-id and the id
 shown; it is applied once."#;
 
 /// Flags of `subject update`.
@@ -49,7 +49,7 @@ shown; it is applied once."#;
 pub struct Update {
     /// The record's id.
     pub id: String,
-    /// The version that you saw; if another one is there by now, nothing is changed (exit code 7).
+    /// Fail with exit code 7 unless this is the current version.
     #[arg(long, value_name = "V")]
     pub expected_version: u64,
     #[command(flatten)]
@@ -59,7 +59,7 @@ pub struct Update {
 }
 
 const UPDATE_HELP: &str = r#"A flag that is given replaces all values of its field; the others stay. --violation and
---narrative add to what is there: nobody changes or takes back what an officer wrote.
+--narrative append entries, which cannot be edited or withdrawn.
 Examples:
   portcullis subject update ID --expected-version 1 --eyes GRN
   portcullis subject show ID --output json > it.json
@@ -67,12 +67,14 @@ Examples:
 
 /// Flags of `subject remove`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "Where a removal takes two persons, the first call asks for it, and the record stays in force \
-                        until another person calls. Its versions stay readable.")]
+#[command(
+    after_help = "If removal requires two people, the record stays active until a second person runs this command. Its history \
+     stays readable."
+)]
 pub struct Remove {
     /// The record's id.
     pub id: String,
-    /// The version that you saw; whichever is there if left out.
+    /// Fail unless this is the current version [default: any version].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
     #[command(flatten)]

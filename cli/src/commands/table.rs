@@ -18,12 +18,12 @@ use crate::view::table::{Table, Tables};
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = help())]
 pub enum Command {
-    /// All tables: how many codes each has, and who put it when.
+    /// List tables with their size and last update.
     List,
     /// What the codes of a table mean.
     #[command(after_help = SHOW_HELP)]
     Show(Show),
-    /// Put a table from a file, as a whole.
+    /// Replace a table from a file.
     #[command(after_help = IMPORT_HELP)]
     Import(Import),
 }
@@ -32,8 +32,8 @@ fn help() -> String {
     let line = |name: &TableName| format!("  {:<21} {}", name.code(), name.about());
     let tables: Vec<String> = TableName::ALL.iter().map(line).collect();
     format!(
-        "Tables:\n{}\nA table that nobody has put has the codes that the program knows: of ports and classes of \
-         admission the best known alone. Every version that was put is kept.",
+        "Tables:\n{}\nUntil imported, a table has built-in codes; for ports and admission classes, only the \
+         most common. Every imported version is kept.",
         tables.join("\n")
     )
 }
@@ -43,13 +43,13 @@ fn help() -> String {
 pub struct Show {
     /// The table.
     pub table: String,
-    /// A code, or how codes begin; all if left out.
+    /// Code or code prefix [default: all].
     #[arg(default_value = "", hide_default_value = true)]
     pub code: String,
-    /// Only codes in which this stands: in the code, in its text, or in a field.
+    /// Only entries whose code, description or fields contain this text.
     #[arg(long, value_name = "TEXT")]
     pub find: Option<String>,
-    /// An earlier version; the newest if left out.
+    /// An earlier version [default: the newest].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub version: u64,
 }
@@ -67,20 +67,19 @@ pub struct Import {
     pub table: String,
     /// CSV or JSON.
     pub file: PathBuf,
-    /// The version that you changed; if another one is there by now, nothing is put (exit code 7). The one that a JSON
-    /// file names, or else the newest, if left out.
+    /// Fail with exit code 7 unless this is the current version [default: the version in the JSON file, or the latest].
     #[arg(long, value_name = "V")]
     pub expected_version: Option<u64>,
     #[command(flatten)]
     pub once: Once,
 }
 
-const IMPORT_HELP: &str = r#"The file holds the whole table: a code that is not in it is in force no more. Give a code its
-last day instead (`valid_until`), and what was recorded with it can still be read.
+const IMPORT_HELP: &str = r#"The file replaces the whole table, so omitted codes become inactive. To retire a code and keep old records readable,
+set its `valid_until` instead.
 CSV has a header with `code` and `text`; `valid_from` and `valid_until` (YYYY-MM-DD) are known, any other column is a
 field by its name.
 JSON is what `table show TABLE --output json` prints.
-Where rows are wrong nothing is put, and they are named.
+If any rows are invalid, they are listed and nothing is changed.
 Example:
   portcullis table show ports --output json > ports.json
   portcullis table import ports ports.json

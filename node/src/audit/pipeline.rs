@@ -62,13 +62,13 @@ impl Kept {
 /// Why an event did not become durable; its answer stays here.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum AuditError {
-    #[error("too many events wait for the audit log")]
+    #[error("the audit queue is full; retry later")]
     Full,
     #[error("the audit log is not available: {0}")]
     Unavailable(String),
-    #[error("the audit log did not take the event in time")]
+    #[error("timed out writing the audit event")]
     Late,
-    #[error("the event cannot be sealed: {0}")]
+    #[error("cannot encrypt the audit event: {0}")]
     Seal(String),
     #[error("this node is cut off, and its island is closed: {}", .0.text())]
     Closed(Closed),
@@ -96,14 +96,16 @@ pub struct AuditMetrics {
 impl AuditMetrics {
     /// Registers the metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let options =
-            HistogramOpts::new("portcullis_audit_release_seconds", "Wait of an answer for its durable event.");
+        let options = HistogramOpts::new(
+            "portcullis_audit_release_seconds",
+            "Time a response waits for its audit event to become durable.",
+        );
         let metrics = Self {
-            queue: IntGauge::new("portcullis_audit_queue", "Events that wait for the audit log.")?,
-            events: IntCounter::new("portcullis_audit_events_total", "Events made durable for answers.")?,
+            queue: IntGauge::new("portcullis_audit_queue", "Events waiting to be appended to the audit log.")?,
+            events: IntCounter::new("portcullis_audit_events_total", "Response audit events made durable.")?,
             diverted: IntCounter::new(
                 "portcullis_audit_diverted_total",
-                "Events that another audit group took than this node's own, which was lost or refused them.",
+                "Events sent to another audit group because this node's group was unavailable or refused them.",
             )?,
             seconds: Histogram::with_opts(options.buckets(SECONDS.to_vec()))?,
         };

@@ -62,11 +62,11 @@ impl PublishMetrics {
             let gauge = IntGaugeVec::new(Opts::new(name, help), labels)?;
             registry.register(Box::new(gauge.clone())).map(|()| gauge)
         };
-        let published = "Leaves of the newest signed checkpoint of the audit log, as this node has it.";
-        let witnessed = "Leaves of the newest checkpoint that a witness cosigned, as this node has it.";
-        let split = "1 once the replicas of the audit log were found to have no common history: it grows no more.";
-        let failed = "Checkpoints that were not signed or not cosigned, by the reason.";
-        let unpublished = "1 for why no checkpoint is published now, where this node leads the audit log.";
+        let published = "Tree size of the latest signed audit checkpoint on this node.";
+        let witnessed = "Tree size of the latest cosigned audit checkpoint on this node.";
+        let split = "1 if audit log replicas have no common history; the log then stops growing.";
+        let failed = "Checkpoints not signed or not cosigned, by reason.";
+        let unpublished = "1 for the reason checkpoint publication is blocked; reported by the audit leader.";
         let away = "Witnesses that did not cosign when this leader last asked.";
         let failed = IntCounterVec::new(Opts::new("portcullis_audit_publish_failures_total", failed), &["reason"])?;
         registry.register(Box::new(failed.clone()))?;
@@ -130,20 +130,21 @@ impl Witnesses {
 enum Unpublished {
     #[error(transparent)]
     Group(#[from] GroupError),
-    #[error("too few replicas say what root they have")]
+    #[error("too few replicas reported their root hash")]
     Unknown,
     #[error("the replicas have no common history at {0} leaves")]
     Split(u64),
-    #[error("this replica has another log than the majority")]
+    #[error("this replica's log differs from the majority's")]
     Alone,
     #[error(
         "witness {witness} has seen {seen} leaves and the log has {size}: it was turned back, by a backup or a lost disk"
     )]
     TurnedBack { witness: String, seen: u64, size: u64 },
-    #[error("witness {witness} does not believe that the log only grew: {reason}")]
+    #[error("witness {witness} rejected the consistency proof: {reason}")]
     Disowned { witness: String, reason: WitnessError },
     #[error(
-        "too few witnesses answer; without them nothing is published after a start, nor of a year before the end of the last one is cosigned: {0}"
+        "too few witnesses answer; they must cosign before publication resumes after a restart or in a new \
+         year: {0}"
     )]
     Unwitnessed(String),
 }

@@ -85,7 +85,7 @@ impl Api {
         let place = match request.page_token.as_str() {
             "" => begin(&logs, &request)?,
             token => Place::read(token)
-                .ok_or_else(|| Invalid::new("page_token", "is not one that this search gave".into()))?,
+                .ok_or_else(|| Invalid::new("page_token", "is not a token from this search".into()))?,
         };
         let (mut ends, behind) = (place.end.clone().into_iter(), logs.told_behind());
         let searches = self.0.searches.enter(admitted.left()?).await?;
@@ -175,7 +175,7 @@ fn rules(request: &message::FindingsRequest) -> Result<Rules, ApiError> {
     };
     rules.validate().map_err(|error| error.within("rules"))?;
     let known = |code: &String| {
-        Rule::from_code(code).ok_or_else(|| Invalid::new("only", format!("`{code}` is no rule: {}", codes())))
+        Rule::from_code(code).ok_or_else(|| Invalid::new("only", format!("`{code}` is not a rule: {}", codes())))
     };
     let only: BTreeSet<Rule> = request.only.iter().map(known).collect::<Result<_, _>>()?;
     Ok(if only.is_empty() { rules } else { rules.only(&only) })
@@ -387,7 +387,7 @@ mod tests {
             (r#"{"fishing": {"minutes": 0}}"#, &[], "rules.fishing.minutes: is 0, must be 1 to 1440"),
             (r#"{"protected": {"people": [{"names": ["A"], "birth_date": "soon"}]}}"#, &[], "expected YYYY"),
             (r#"{"hours": {"stations": {"2404": {"from": "5", "to": "06:00"}}}}"#, &[], "`5` is no time of day"),
-            ("", &["selfie"], "only: `selfie` is no rule: self, relation"),
+            ("", &["selfie"], "only: `selfie` is not a rule: self, relation"),
         ] {
             let error = asked(rules, only).expect_err(rules);
             assert!(error.contains(part), "{rules}: {error}");

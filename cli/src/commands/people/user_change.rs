@@ -32,19 +32,19 @@ pub struct OfUser {
 pub struct Standing {
     /// The user.
     pub user: String,
-    /// A background investigation: anaci (good for 10 years) or bi (for 5).
+    /// A background investigation: anaci (valid for 10 years) or bi (for 5).
     #[arg(long, value_name = "KIND", group = "fact", requires = "completed")]
     pub background: Option<String>,
     /// When the investigation was completed.
     #[arg(long, value_name = "D", requires = "background")]
     pub completed: Option<String>,
-    /// It was adjudicated favourably. Left out: it was not, and the account may do nothing.
+    /// The investigation was adjudicated favourably; without this flag the account has no access.
     #[arg(long, requires = "background")]
     pub adjudicated: bool,
-    /// When the Security and Privacy Awareness course was passed; good for a year.
+    /// When the Security and Privacy Awareness course was passed; valid for a year.
     #[arg(long, value_name = "D", group = "fact")]
     pub course: Option<String>,
-    /// When the NCIC certification was passed; good for two years.
+    /// When the NCIC certification was passed; valid for two years.
     #[arg(long, value_name = "D", group = "fact")]
     pub ncic: Option<String>,
     /// Whether the Office of Professional Responsibility holds the account.
@@ -65,7 +65,8 @@ pub enum NationalityFlag {
     None,
 }
 
-const STANDING_HELP: &str = r#"One fact at a time, by who keeps it (function standing-record), and nobody his own. Dates are YYYY-MM-DD (at 00:00 UTC).
+const STANDING_HELP: &str = r#"Records one item at a time. Requires the function standing-record; you cannot change your own account. Dates are
+YYYY-MM-DD (00:00 UTC).
 Examples:
   portcullis user standing officer --background bi --completed 2026-05-01 --adjudicated
   portcullis user standing officer --opr-hold true"#;
@@ -73,8 +74,7 @@ Examples:
 /// Flags of `user suspend`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis suspend officer --cause opr\nIt takes effect on every node at once; what the account \
-                        was allowed before and has not done yet is refused. Two must lift it: `user reinstate`."
+    after_help = "Example:\n  portcullis suspend officer --cause opr\nTakes effect immediately on all nodes, including for pending requests. Lifting it requires two people: `user reinstate`."
 )]
 pub struct Suspend {
     /// The user.
@@ -89,13 +89,12 @@ pub struct Suspend {
 /// Flags of `user enrol`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis user enrol officer --secret officer.enrolment\nBy the account's control officer. Give the file to its \
-                        holder in person: whoever has it sets the password (`portcullis password --enrolment FILE`)."
+    after_help = "Example:\n  portcullis user enrol officer --secret officer.enrolment\nRun by the account's control officer. Give the file to its holder in person: anyone with it can set the password (`portcullis password --enrolment FILE`)."
 )]
 pub struct Enrol {
     /// The user.
     pub user: String,
-    /// Where the secret is written, for its holder alone.
+    /// File to write the secret to; give it only to the account holder.
     #[arg(long, value_name = "FILE")]
     pub secret: PathBuf,
     #[command(flatten)]
@@ -105,13 +104,14 @@ pub struct Enrol {
 /// Flags of `user signing-key`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "By the account's control officer, or a national one; nobody his own. Take the line from its holder, in person or \
-                  by telephone: `portcullis signing-key` shows it to him, and `user show` to others."
+    after_help = "Run by the account's control officer or a national control officer, never for their own account. Get the \
+         key from its holder in person or by telephone. The holder sees it with `portcullis signing-key`, others \
+         with `user show`."
 )]
 pub struct SigningKey {
     /// The user.
     pub user: String,
-    /// His public key, NAME+ID+KEY. The one of before is good for nothing more.
+    /// User's public key, NAME+ID+KEY; the previous key can no longer sign.
     #[arg(long, value_name = "KEY")]
     pub key: String,
     #[command(flatten)]
@@ -123,10 +123,10 @@ pub struct SigningKey {
 pub struct Superiors {
     /// The user.
     pub user: String,
-    /// The control officer who keeps the account from now on.
+    /// New control officer.
     #[arg(long, value_name = "USER")]
     pub control_officer: String,
-    /// A supervisor (repeatable); all of them, those of before go.
+    /// Supervisor (repeatable); replaces the current list.
     #[arg(long, value_name = "USER")]
     pub supervisor: Vec<String>,
     #[command(flatten)]
@@ -139,10 +139,10 @@ pub struct Superiors {
 pub struct Stations {
     /// The user.
     pub user: String,
-    /// A port or station (repeatable); all of them, those of before go.
+    /// Port or station (repeatable); replaces the current list.
     #[arg(long, value_name = "PORT", group = "where")]
     pub station: Vec<String>,
-    /// Nowhere any more.
+    /// Remove all stations.
     #[arg(long, group = "where")]
     pub none: bool,
     #[command(flatten)]
@@ -165,7 +165,7 @@ pub struct Grant {
     pub versioned: Versioned,
 }
 
-const GRANT_HELP: &str = r#"By the account's control officer, who grants only what he may both use and assign (R21).
+const GRANT_HELP: &str = r#"Run by the account's control officer, who can grant only functions that they both hold and may assign (R21).
 Examples:
   portcullis grant officer --role lane
   portcullis user revoke officer --function export"#;
@@ -173,9 +173,7 @@ Examples:
 /// Flags of `user open-transaction` and `user close-transaction`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Example:\n  portcullis user open-transaction officer --function ncic-query --from 2026-12-01 --to 2027-03-01\n\
-                        It counts from --from on and before --to, at most a year, without anybody ending it. The three flags that \
-                        opened it close it early."
+    after_help = "Example:\n  portcullis user open-transaction officer --function ncic-query --from 2026-12-01 --to 2027-03-01\nThe grant starts at --from and expires at --to, at most a year later. To end it early, pass the same three flags to `user close-transaction`."
 )]
 pub struct Window {
     /// The user.
@@ -183,10 +181,10 @@ pub struct Window {
     /// The function.
     #[arg(long, value_name = "F")]
     pub function: String,
-    /// From when: YYYY-MM-DD or a time such as 2027-01-31T12:00:00Z.
+    /// Start: YYYY-MM-DD or a time such as 2027-01-31T12:00:00Z.
     #[arg(long, value_name = "T")]
     pub from: String,
-    /// Until when, exclusive.
+    /// End, exclusive.
     #[arg(long, value_name = "T")]
     pub to: String,
     #[command(flatten)]
@@ -199,17 +197,17 @@ pub struct Window {
 pub struct Assign {
     /// The control officer.
     pub user: String,
-    /// FUNCTION:AGENCY:DATASET that he may assign (repeatable); all of them, those of before go.
+    /// FUNCTION:AGENCY:DATASET that the officer may assign (repeatable); replaces the current list.
     #[arg(long = "right", value_name = "F:A:D", group = "rights")]
     pub right: Vec<String>,
-    /// Nothing any more.
+    /// Remove all assignment rights.
     #[arg(long, group = "rights")]
     pub none: bool,
     #[command(flatten)]
     pub versioned: Versioned,
 }
 
-const ASSIGN_HELP: &str = r#"The first national control officer proposes; it counts once another confirms by the same rights.
+const ASSIGN_HELP: &str = r#"One national control officer proposes the rights; they take effect when another submits the same list.
 Example:
   portcullis user assign sco --right primary-query:CBP:tecs --right record-view:CBP:tecs"#;
 
@@ -222,7 +220,7 @@ pub async fn approve(globals: &Globals, args: OfUser) -> Result<(), CliError> {
 pub async fn standing(globals: &Globals, args: Standing) -> Result<(), CliError> {
     let Standing { user, versioned, .. } = &args;
     let wanted = Wanted::Standing(v1::StandingFact { fact: fact(&args) });
-    change(globals, user.clone(), wanted, versioned, "recorded the standing of").await
+    change(globals, user.clone(), wanted, versioned, "recorded the eligibility of").await
 }
 
 fn fact(args: &Standing) -> Option<Fact> {
@@ -255,13 +253,13 @@ pub async fn suspend(globals: &Globals, args: Suspend) -> Result<(), CliError> {
 
 /// Agrees to lift a suspension.
 pub async fn reinstate(globals: &Globals, args: OfUser) -> Result<(), CliError> {
-    let told = "agreed to reinstate (it takes the control officer and a supervisor; `user show` says who is missing)";
+    let told = "recorded your approval to reinstate";
     change(globals, args.user, Wanted::Reinstate(v1::Nothing {}), &args.versioned, told).await
 }
 
 /// Opens what failures or disuse shut.
 pub async fn unlock(globals: &Globals, args: OfUser) -> Result<(), CliError> {
-    change(globals, args.user, Wanted::Unlock(v1::Nothing {}), &args.versioned, "opened the log-on of").await
+    change(globals, args.user, Wanted::Unlock(v1::Nothing {}), &args.versioned, "unlocked").await
 }
 
 /// Issues a secret of enrolment.
@@ -273,16 +271,15 @@ pub async fn enrol(globals: &Globals, args: Enrol) -> Result<(), CliError> {
     // The file first: a secret that was issued and lies nowhere would have to be issued anew.
     write_secret(&args.secret, &(text.clone() + "\n"))?;
     let wanted = Wanted::Enrol(Ceremony::of(text.as_bytes()).digest.to_vec());
-    let told =
-        "the secret is for its holder alone, good once and for 3 days: portcullis password --enrolment; issued to";
+    let told = "the secret is single-use, valid for 3 days and only for the account holder (portcullis password \
+         --enrolment); issued to";
     change(globals, args.user, wanted, &args.versioned, told).await
 }
 
 /// Puts a signing key on record.
 pub async fn signing_key(globals: &Globals, args: SigningKey) -> Result<(), CliError> {
     let key = public("--key", &args.user, &args.key)?;
-    change(globals, args.user, Wanted::SigningKey(key.to_vec()), &args.versioned, "put the signing key on record of")
-        .await
+    change(globals, args.user, Wanted::SigningKey(key.to_vec()), &args.versioned, "registered the signing key of").await
 }
 
 /// Closes for ever.
@@ -342,7 +339,7 @@ pub async fn affirm(globals: &Globals, args: OfUser) -> Result<(), CliError> {
 pub async fn assign(globals: &Globals, args: Assign) -> Result<(), CliError> {
     let rights = args.right.iter().map(|text| right(text)).collect::<Result<_, _>>()?;
     let wanted = Wanted::Assign(v1::AssignRights { rights });
-    let told = "proposed or confirmed what may be assigned by (it counts once two did; `user show` says)";
+    let told = "recorded your approval (two are required; see `user show`) of the assignment rights of";
     change(globals, args.user, wanted, &args.versioned, told).await
 }
 
@@ -369,12 +366,28 @@ async fn change(
     let client = globals.client_for(function)?;
     let read = async || Ok(client.get_user(v1::GetUserRequest { user: user.clone() }).await?.version);
     let expected_version = versioned.or_read(read).await?;
+    // A caller who gives the version may lack user-view, and a denied read would count towards suspension.
+    let report_status = matches!(wanted, Wanted::Reinstate(_)) && versioned.expected_version.is_none();
     let send = async |request_id| {
         let (user, change) = (user.clone(), Some(wanted));
         client.change_user(v1::ChangeUserRequest { request_id, user, expected_version, change }).await
     };
     let told = |change: &crate::view::record::Change| format!("{told} {user}, version {}", change.version);
-    versioned.send(globals, &client, expected_version, send, told).await
+    versioned.send(globals, &client, expected_version, send, told).await?;
+    if report_status
+        && let Ok(account) = client.get_user(v1::GetUserRequest { user: user.clone() }).await
+        && account.version > expected_version
+    {
+        crate::output::note(reinstatement_status(&user, &account.state));
+    }
+    Ok(())
+}
+
+fn reinstatement_status(user: &str, state: &str) -> String {
+    match state {
+        "suspended" => format!("{user} stays suspended until both the control officer and a supervisor approve"),
+        _ => format!("{user} is now {state}"),
+    }
 }
 
 #[cfg(test)]
@@ -391,5 +404,11 @@ mod tests {
         for text in ["", "primary-query", "primary-query:CBP", "a:b:c:d"] {
             assert!(right(text).expect_err(text).to_string().contains("FUNCTION:AGENCY:DATASET"), "{text}");
         }
+    }
+
+    #[test]
+    fn only_an_incomplete_reinstatement_asks_for_another_approval() {
+        assert!(reinstatement_status("ann", "suspended").starts_with("ann stays suspended until"));
+        assert_eq!(reinstatement_status("ann", "active"), "ann is now active");
     }
 }

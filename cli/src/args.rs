@@ -26,11 +26,16 @@ const EXAMPLES: &str = r#"Examples:
 
 Results go to stdout and diagnostics to stderr. With --output json, each result is one line of JSON."#;
 
+/// `cargo install` does not read the checkout's configuration, which names the build.
+static VERSION: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| {
+    format!("{} (build: {})", env!("CARGO_PKG_VERSION"), option_env!("PORTCULLIS_BUILD").unwrap_or("from source"))
+});
+
 /// The command line.
 #[derive(Debug, Parser)]
 #[command(
     name = "portcullis",
-    version = concat!(env!("CARGO_PKG_VERSION"), " (build: ", env!("PORTCULLIS_BUILD"), ")"),
+    version = VERSION.as_str(),
     about = ABOUT,
     after_help = format!("{EXAMPLES}\n\n{}", crate::error::EXIT_CODES),
     after_long_help = format!("{EXAMPLES}\n\n{}\n\n{}", crate::context::CONTEXT_HELP, crate::error::EXIT_CODES),

@@ -428,7 +428,7 @@ pub fn version_asked() -> Option<String> {
     if !arguments.iter().any(|argument| argument == "--version" || argument == "-V") {
         return None;
     }
-    let (version, build) = (env!("CARGO_PKG_VERSION"), env!("PORTCULLIS_BUILD"));
+    let (version, build) = (env!("CARGO_PKG_VERSION"), option_env!("PORTCULLIS_BUILD").unwrap_or("from source"));
     let features = [("rocksdb", cfg!(feature = "rocksdb")), ("known-bugs", model::known_bugs::COMPILED_IN)];
     let features: Vec<&str> = features.iter().filter(|(_, on)| *on).map(|(name, _)| *name).collect();
     let json = arguments.windows(2).any(|pair| pair[0] == "--output" && pair[1] == "json");

@@ -1,0 +1,18 @@
+//! Size limits of tables.
+
+/// Bytes of a file or stream.
+pub const FILE_BYTES_MAX: u64 = 16 << 30;
+/// Bytes of one row.
+pub const ROW_BYTES_MAX: usize = 1 << 20;
+/// Cells of one row, as in a spreadsheet.
+pub const COLUMNS_MAX: usize = 16_384;
+/// Non-empty rows searched for the header.
+pub const HEADER_ROWS_MAX: usize = 50;
+/// Unpacked bytes of a whole workbook.
+pub const WORKBOOK_BYTES_MAX: u64 = 1 << 30;
+/// Unpacked bytes of the parts of a workbook that are held in memory: all but the sheets.
+pub const WORKBOOK_HELD_BYTES_MAX: u64 = 128 << 20;
+/// Files inside a workbook.
+pub const WORKBOOK_PARTS_MAX: usize = 4_096;
+/// Rows of a sheet, with its header.
+pub const SHEET_ROWS_MAX: u64 = 1_048_576;

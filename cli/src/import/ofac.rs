@@ -1,25 +1,22 @@
-//! The OFAC list of Specially Designated Nationals: a directory with sdn.csv (entries), alt.csv (aliases) and add.csv
-//! (addresses), none with a header, `-0-` for null.
+//! OFAC's CSV files: entries, aliases, addresses and continued remarks. They have no header, and `-0-` is null.
 //!
-//! alt.csv and add.csv are small and are held by ent_num; sdn.csv is streamed. Of an address only the country is taken,
-//! since a lookout holds no more than identifies its subject. An alias or address of an entry that sdn.csv lacks means
-//! that the three files do not belong together, or that sdn.csv was cut short. A file that is empty, or lacks the end mark
-//! that another one has, was cut short. An entry never goes in with fewer names than the list gives it: a row of alt.csv
-//! or add.csv that cannot be read rejects its entry.
+//! The main file is streamed; the others are held in memory by ent_num. An alias or address without an entry means that
+//! the main file is cut short or from another day. An unreadable row in another file rejects its entry, so that the
+//! stored entry loses no name or document.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::BufReader;
 use std::path::Path;
 
 use model::lookout::*;
+use table::{Flaw, Record, Records};
 
+use super::published::ofac_files::Files;
+use super::published::party::Party;
+use super::published::tabular;
 use super::reader::Entries;
-use super::rows::{Row, Rows};
 use super::source::{Counted, Opening, Source};
-use super::{Entry, Fault, ImportError, Item, checked, csv, name, ofac_numbers, ofac_remarks, shown};
-
-/// The files of the list.
-pub(super) const FILES: [&str; 3] = ["sdn.csv", "alt.csv", "add.csv"];
+use super::{Entry, Fault, Format, ImportError, Item, csv, name, ofac_numbers, ofac_remarks, shown};
 
 /// The columns of sdn.csv.
 const COLUMNS: [&str; 12] = [
@@ -37,38 +34,58 @@ const COLUMNS: [&str; 12] = [
     "remarks",
 ];
 
-/// alt.csv and add.csv are held in memory; the real ones have 1.5 MB together.
+/// Limit of the files that are held in memory; the real ones have 3 MB together.
 const SIDE_FILES_BYTES_MAX: u64 = 256 * 1024 * 1024;
 
 /// An alias: its kind and text.
 type Alias = (NameKind, String);
 
-/// What alt.csv and add.csv say, by ent_num.
+/// What the other files say about an entry.
+#[derive(Default)]
+struct Details {
+    aliases: Vec<Alias>,
+    countries: BTreeSet<String>,
+    /// A file in which a row of the entry cannot be read.
+    broken: Option<String>,
+}
+
+/// The content of the other files, by ent_num.
 #[derive(Default)]
 struct Sides {
-    aliases: BTreeMap<String, Vec<Alias>>,
-    countries: BTreeMap<String, BTreeSet<String>>,
-    /// Entries of which a row cannot be read, and the file of it.
-    broken: BTreeMap<String, String>,
+    details: BTreeMap<String, Details>,
+    comments: BTreeMap<String, String>,
     rejected: VecDeque<Item>,
 }
 
-/// Reads the OFAC list.
+type Rows = Records<BufReader<Counted>>;
+
+/// Reads an OFAC list.
 pub(super) struct Ofac {
-    rows: Rows<BufReader<Counted>>,
+    file: String,
+    comments_file: String,
+    non_sdn: bool,
+    rows: Rows,
     /// What is not yet taken by its entry; rejected rows are yielded after the entries.
     sides: Sides,
-    /// A row of sdn.csv could not be read at all, so that what belongs to it is left over.
+    /// A row of the main file could not be read at all, so that what belongs to it is left over.
     unread: bool,
+    warnings: Vec<String>,
+}
+
+/// The name of the list in the reason of a lookout.
+pub(super) fn title(non_sdn: bool) -> &'static str {
+    if non_sdn { "OFAC non-SDN" } else { "OFAC SDN" }
 }
 
 impl Ofac {
-    pub(super) fn open(dir: &Path, opening: &mut Opening) -> Result<Self, ImportError> {
-        let [sdn, alt, add] = FILES.map(|file| opening.open(&dir.join(file)));
-        let (sdn, alt, add) = (sdn?, alt?, add?);
-        if alt.length + add.length > SIDE_FILES_BYTES_MAX {
-            let reason = format!("alt.csv and add.csv have more than {SIDE_FILES_BYTES_MAX} bytes");
-            return Err(ImportError::NotThisFormat { file: dir.display().to_string(), reason });
+    pub(super) fn open(path: &Path, opening: &mut Opening) -> Result<Self, ImportError> {
+        let Files { main, aliases, addresses, comments, non_sdn, ignored } = Files::find(path)?;
+        let (sdn, alt, add) = (opening.open(&main)?, opening.open(&aliases)?, opening.open(&addresses)?);
+        let comments_file = comments.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        let comments = comments.exists().then(|| opening.open(&comments)).transpose()?;
+        if alt.length + add.length + comments.as_ref().map_or(0, |file| file.length) > SIDE_FILES_BYTES_MAX {
+            let reason = format!("its alias, address and comment files have more than {SIDE_FILES_BYTES_MAX} bytes");
+            return Err(ImportError::NotThisFormat { file: sdn.name, reason });
         }
         let files = [&sdn, &alt, &add];
         let marked = files.iter().any(|file| file.marked);
@@ -88,93 +105,124 @@ impl Ofac {
                 _ if remarks.to_lowercase().contains("weak") => NameKind::WeakAlias,
                 _ => NameKind::Alias,
             };
-            sides.aliases.entry(entry).or_default().push((kind, name));
+            sides.details.entry(entry).or_default().aliases.push((kind, name));
         })?;
         side(add, ["ent_num", "add_num", "address", "city", "country", "add_remarks"], &mut sides, |sides, cells| {
             let [entry, _, _, _, country, _] = cells;
-            sides.countries.entry(entry).or_default().extend(ofac_remarks::country(&country));
+            sides.details.entry(entry).or_default().countries.extend(ofac_remarks::country(&country));
         })?;
-        let rows = Rows::new(sdn.input).map_err(|source| ImportError::Io { file: sdn.name, source })?;
-        Ok(Self { rows, sides, unread: false })
+        if let Some(comments) = comments {
+            side(comments, ["ent_num", "remarks"], &mut sides, |sides, [entry, text]| {
+                sides.comments.entry(entry).or_default().push_str(&text);
+            })?;
+        }
+        let file = sdn.name;
+        let rows = Rows::new(sdn.input, b',').map_err(|source| ImportError::Io { file: file.clone(), source })?;
+        let warning = |other| format!("{other}: not imported, only {file} was; give its path to import it");
+        let warnings = ignored.iter().map(warning).collect();
+        Ok(Self { file, comments_file, non_sdn, rows, sides, unread: false, warnings })
+    }
+
+    fn entry(&mut self, mut cells: [String; COLUMNS.len()]) -> Result<Entry, Fault> {
+        let [reference, .., remarks] = &mut cells;
+        let details = self.sides.details.remove(reference.as_str()).unwrap_or_default();
+        let continuation = self.sides.comments.remove(reference.as_str());
+        if let Some(file) = &details.broken {
+            let reason = format!("a row of {file} about this entry cannot be read, and it must not lose what it says");
+            return Err(Fault::row(reason).of(reference));
+        }
+        let length = remarks.chars().count();
+        let (cut, stale) = match &continuation {
+            None => ((ofac_remarks::CUT_CHARS..=ofac_remarks::CUT_CHARS + 1).contains(&length), false),
+            Some(_) => (false, remarks.len() < ofac_remarks::CUT_CHARS && remarks.ends_with('.')),
+        };
+        // Remarks are cut anywhere, even inside a number, so only complete ones get a separator.
+        remarks.extend([if stale { "; " } else { "" }, continuation.as_deref().unwrap_or("")]);
+        let mut party = party(&cells, &details, self.non_sdn, cut)?;
+        let file = &self.comments_file;
+        if cut {
+            party.warn(format!(
+                "remarks: cut off, so documents or aliases may be missing; put the {file} of the same day beside this file"
+            ));
+        } else if stale {
+            party.warn(format!("remarks: complete, but {file} continues them; fetch both files again"));
+        }
+        party.finish(Format::OfacSdn, &self.file, self.rows.number(), &mut self.warnings)
+    }
+
+    /// Checks that the other files hold nothing for entries that the main file lacks.
+    fn end(&mut self) -> Result<(), ImportError> {
+        let file = self.file.clone();
+        if let Some(orphan) = self.sides.details.keys().next().filter(|_| !self.unread) {
+            let reason = format!("the other files refer to entry {}, which is not in {file}", shown(orphan, 40));
+            return Err(ImportError::Truncated { file, row: self.rows.number(), reason });
+        }
+        for orphan in std::mem::take(&mut self.sides.comments).keys() {
+            let (comments, orphan) = (&self.comments_file, shown(orphan, 40));
+            self.warnings.push(format!("{comments}: entry {orphan} was not read from {file}; fetch both files again"));
+        }
+        Ok(())
     }
 }
 
 impl Entries<Lookout> for Ofac {
     fn place(&self) -> (String, u64) {
-        (FILES[0].to_string(), self.rows.number())
+        (self.file.clone(), self.rows.number())
     }
 
     fn next_item(&mut self) -> Result<Option<Item>, ImportError> {
-        let Some(row) = next(&mut self.rows, FILES[0], COLUMNS)? else {
-            let Sides { aliases, countries, broken, rejected } = &mut self.sides;
-            let orphan = aliases.keys().chain(countries.keys()).chain(broken.keys()).next();
-            if let Some(orphan) = orphan.filter(|_| !self.unread) {
-                let orphan = shown(orphan, 40);
-                let reason = format!("alt.csv or add.csv speaks of the entry {orphan}, which is not in sdn.csv");
-                return Err(ImportError::Truncated { file: FILES[0].into(), row: self.rows.number(), reason });
-            }
-            return Ok(rejected.pop_front());
+        let Some(row) = next(&mut self.rows, &self.file, COLUMNS)? else {
+            self.end()?;
+            return Ok(self.sides.rejected.pop_front());
         };
         let item = match row {
-            Ok(cells) => self.entry(&cells).map(Item::Entry),
+            Ok(cells) => self.entry(cells).map(Item::Entry),
             Err(fault) => {
                 match &fault.reference {
-                    Some(reference) => drop(self.taken(&reference.clone())),
+                    Some(reference) => drop(self.sides.details.remove(reference)),
                     None => self.unread = true,
                 }
                 Err(fault)
             }
         };
-        Ok(Some(item.unwrap_or_else(|fault| fault.at(FILES[0], self.rows.number()))))
-    }
-}
-
-impl Ofac {
-    /// What the other files say of an entry, and the file of which a row of it cannot be read.
-    fn taken(&mut self, reference: &str) -> (Vec<Alias>, BTreeSet<String>, Option<String>) {
-        let aliases = self.sides.aliases.remove(reference).unwrap_or_default();
-        let countries = self.sides.countries.remove(reference).unwrap_or_default();
-        (aliases, countries, self.sides.broken.remove(reference))
+        Ok(Some(item.unwrap_or_else(|fault| fault.at(&self.file, self.rows.number()))))
     }
 
-    fn entry(&mut self, cells: &[String; COLUMNS.len()]) -> Result<Entry, Fault> {
-        let (aliases, countries, broken) = self.taken(&cells[0]);
-        match broken {
-            Some(file) => {
-                let reason =
-                    format!("a row of {file} about this entry cannot be read, and it must not lose what it says");
-                Err(Fault::row(reason).of(&cells[0]))
-            }
-            None => entry(cells, &aliases, &countries),
-        }
+    fn take_warnings(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.warnings)
     }
 }
 
 /// The next row with its cells trimmed and null made empty; none at the end.
 fn next<const N: usize>(
-    rows: &mut Rows<BufReader<Counted>>,
+    rows: &mut Rows,
     file: &str,
     columns: [&str; N],
 ) -> Result<Option<Result<[String; N], Fault>>, ImportError> {
-    let row = rows.read().map_err(|source| ImportError::Io { file: file.into(), source })?;
-    let cut = |reason: &str| ImportError::Truncated { file: file.into(), row: rows.number(), reason: reason.into() };
+    let row = rows.find(|row| !row.as_ref().is_ok_and(tabular::is_blank)).transpose();
+    let row = row.map_err(|source| ImportError::Io { file: file.into(), source })?;
+    let Some(Record { number, cells, ended, flaw }) = row else { return Ok(None) };
+    let cut = |reason: &str| ImportError::Truncated { file: file.into(), row: number, reason: reason.into() };
     let of = |fault: Fault, cells: &[String]| Err(fault.of(cells.first().map_or("", |cell| cell.trim_matches(' '))));
-    Ok(Some(match row {
-        Row::End => return Ok(None),
-        Row::OpenQuote => return Err(cut("a quote never closes")),
-        Row::TooLong { cells } => of(Fault::row(csv::too_long()), &cells),
-        Row::NotUtf8 { cell, cells } => {
+    Ok(Some(match flaw {
+        Some(Flaw::OpenQuote) => return Err(cut("a quote never closes")),
+        Some(Flaw::TooLong) => of(Fault::row(csv::too_long()), &cells),
+        Some(Flaw::Undecodable { cell }) => {
             let fault = columns.get(cell).map(|column| Fault::new(column, "is not UTF-8"));
             of(fault.unwrap_or_else(|| Fault::row("is not UTF-8")), &cells)
         }
-        Row::Cells { cells, ended } => {
+        None => {
             let count = cells.len();
             if count < N && !ended {
                 return Err(cut("the last row is not whole"));
             }
-            let text =
-                |cell: String| if cell.trim() == "-0-" { String::new() } else { cell.trim_matches(' ').to_string() };
-            let cells: Vec<String> = cells.into_iter().map(text).collect();
+            let text = |(at, cell): (usize, &String)| match cell.trim() {
+                "-0-" => String::new(),
+                // A blank at the cut between remarks and their continuation separates two words.
+                _ if columns.get(at) == Some(&"remarks") => cell.clone(),
+                text => text.replace(char::is_control, " "),
+            };
+            let cells: Vec<String> = cells.iter().enumerate().map(text).collect();
             let fault = || Fault::row(format!("has {count} cells, expected {N}"));
             <[String; N]>::try_from(cells).or_else(|cells| of(fault(), &cells))
         }
@@ -188,7 +236,7 @@ fn side<const N: usize>(
     mut take: impl FnMut(&mut Sides, [String; N]),
 ) -> Result<(), ImportError> {
     let file = source.name;
-    let mut rows = Rows::new(source.input).map_err(|source| ImportError::Io { file: file.clone(), source })?;
+    let mut rows = Rows::new(source.input, b',').map_err(|source| ImportError::Io { file: file.clone(), source })?;
     while let Some(row) = next(&mut rows, &file, columns)? {
         match row {
             Ok(cells) => take(sides, cells),
@@ -197,7 +245,7 @@ fn side<const N: usize>(
                 let Some(reference) = &fault.reference else {
                     return Err(ImportError::Stray { file, row: rows.number(), reason: fault.reason });
                 };
-                sides.broken.insert(reference.clone(), file.clone());
+                sides.details.entry(reference.clone()).or_default().broken = Some(file.clone());
                 sides.rejected.push_back(fault.at(&file, rows.number()));
             }
         }
@@ -205,22 +253,19 @@ fn side<const N: usize>(
     Ok(())
 }
 
-fn entry(cells: &[String; COLUMNS.len()], aliases: &[Alias], countries: &BTreeSet<String>) -> Result<Entry, Fault> {
+fn party(cells: &[String; COLUMNS.len()], details: &Details, non_sdn: bool, cut: bool) -> Result<Party, Fault> {
     let [reference, full, kind, program, title, call_sign, vessel_type, tonnage, grt, flag, owner, remarks] = cells;
-    let subject = match kind.as_str() {
+    let subject = match kind.to_ascii_lowercase().as_str() {
         "individual" => SubjectKind::Person,
         "vessel" => SubjectKind::Vessel,
         "aircraft" => SubjectKind::Aircraft,
         "" => SubjectKind::Business,
         _ => return Err(Fault::new("type", "must be individual, vessel, aircraft or -0-").of(reference)),
     };
-    let programs: Vec<String> =
-        program.split("] [").map(|code| code.trim_matches(['[', ']', ' ']).to_string()).collect();
-    let mut lookout = Lookout::new(subject, Action::Refer, format!("OFAC SDN: {}", programs.join(", ")));
-    lookout.programs = programs.into_iter().filter(|program| !program.is_empty()).collect();
-    add_name(&mut lookout, NameKind::Primary, full);
-    aliases.iter().for_each(|(kind, text)| add_name(&mut lookout, *kind, text));
-    let mut rest = Vec::new();
+    let mut party = Party::new(reference, subject, self::title(non_sdn));
+    program.split("] [").for_each(|code| party.program(code.trim_matches(['[', ']', ' '])));
+    add_name(&mut party.lookout, NameKind::Primary, full);
+    details.aliases.iter().for_each(|(kind, text)| add_name(&mut party.lookout, *kind, text));
     let said = [
         ("Title", title),
         ("Vessel type", vessel_type),
@@ -228,22 +273,19 @@ fn entry(cells: &[String; COLUMNS.len()], aliases: &[Alias], countries: &BTreeSe
         ("Gross registered tonnage", grt),
         ("Owner", owner),
     ];
-    for (what, text) in said {
-        if !text.is_empty() {
-            rest.push(format!("{what}: {text}"));
-        }
-    }
+    said.iter().for_each(|(label, text)| party.note(label, text));
+    let (lookout, mut rest) = (&mut party.lookout, Vec::new());
     if !call_sign.is_empty() {
         lookout.registrations.push(Registration { kind: RegistrationKind::CallSign, number: call_sign.clone() });
     }
     lookout.countries.extend(ofac_remarks::country(flag).map(|code| Country { role: CountryRole::Flag, code }));
-    ofac_remarks::read(remarks, &mut lookout, &mut rest);
+    ofac_remarks::read(remarks, cut, lookout, &mut rest);
     let address = |code: &String| Country { role: CountryRole::Address, code: code.clone() };
-    lookout.countries.extend(countries.iter().map(address));
+    lookout.countries.extend(details.countries.iter().map(address));
     lookout.countries.sort();
     lookout.countries.dedup();
-    lookout.remarks = (!rest.is_empty()).then(|| rest.join("; "));
-    checked(reference, lookout, COLUMNS[0])
+    party.note("", &rest.join("; "));
+    Ok(party)
 }
 
 /// Adds a name; a person's is written `FAMILY, Given`, and an aircraft's is often its registration mark.

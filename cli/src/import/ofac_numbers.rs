@@ -11,6 +11,9 @@ use super::{ofac, prose};
 /// Words that stand between the name of a document and its number.
 const LEAD: [&str; 3] = ["Booklet", "Laissez-Passer", "No."];
 
+/// Bounds the recursion over documents that are joined by `and`.
+const CHAIN_BYTES_MAX: usize = 1_000;
+
 /// Takes a piece that names a number.
 pub(super) fn read(text: &str, lookout: &mut Lookout) -> Taken {
     let after = |before: &str| text.strip_prefix(before).filter(|rest| rest.starts_with([' ', ':']));
@@ -56,7 +59,9 @@ fn unlisted(text: &str) -> Option<(&str, DocumentKind)> {
 
 fn registration(kind: RegistrationKind, number: &str, lookout: &mut Lookout) -> Taken {
     let good = match kind {
-        RegistrationKind::TailNumber => prose::has_digit(number) || ofac::is_mark(number),
+        RegistrationKind::TailNumber | RegistrationKind::CallSign | RegistrationKind::ModeS => {
+            prose::has_digit(number) || ofac::is_mark(number)
+        }
         _ => prose::has_digit(number),
     };
     if !good || number.chars().count() > NUMBER_CHARS_MAX {
@@ -70,6 +75,7 @@ fn registration(kind: RegistrationKind, number: &str, lookout: &mut Lookout) -> 
 fn documents(kind: DocumentKind, rest: &str, lookout: &mut Lookout) -> Taken {
     if let Some((first, second)) = rest.split_once(" and ")
         && prose::has_digit(first)
+        && second.len() <= CHAIN_BYTES_MAX
         && read(second, lookout) != Taken::Nothing
     {
         return document(kind, first, lookout);

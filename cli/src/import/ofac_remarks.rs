@@ -9,7 +9,7 @@ use super::{fields, ofac, ofac_numbers, prose};
 
 /// Remarks of this length were cut by whoever published them, inside a word if need be: the last piece is no identifier.
 /// One blank at the end may have been trimmed.
-const CUT_CHARS: usize = 999;
+pub(super) const CUT_CHARS: usize = 999;
 
 /// What came of a piece.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,10 +22,9 @@ pub(super) enum Taken {
     Nothing,
 }
 
-/// Fills a lookout from remarks; what is not understood goes to `rest`.
-pub(super) fn read(remarks: &str, lookout: &mut Lookout, rest: &mut Vec<String>) {
+/// Fills a lookout from remarks; what is not understood goes to `rest`, as does the last piece if they are `cut`.
+pub(super) fn read(remarks: &str, cut: bool, lookout: &mut Lookout, rest: &mut Vec<String>) {
     let remarks = remarks.trim();
-    let cut = remarks.chars().count() >= CUT_CHARS;
     let remarks = remarks.strip_suffix('.').unwrap_or(remarks);
     let mut parts = remarks.split(';').map(str::trim).filter(|part| !part.is_empty()).peekable();
     while let Some(part) = parts.next() {

@@ -11,7 +11,7 @@ use super::*;
 const NULLS: &str = "-0- ,-0- ,-0- ,-0- ,-0- ,-0- ";
 
 fn write(dir: &Path, sdn: &str, alt: &str, add: &str) {
-    for (file, text) in ofac::FILES.iter().zip([sdn, alt, add]) {
+    for (file, text) in ["sdn.csv", "alt.csv", "add.csv"].iter().zip([sdn, alt, add]) {
         std::fs::write(dir.join(file), format!("{text}\u{1a}")).expect("writes");
     }
 }

@@ -17,6 +17,44 @@ pub(super) fn birth_date(text: &str) -> Option<BirthDate> {
     (to.is_none_or(|to| to >= from)).then_some(BirthDate { from, to, circa })
 }
 
+/// The date that follows `born` or `DOB` in a sentence.
+pub(super) fn mentioned_birth_date(text: &str) -> Option<BirthDate> {
+    let (_, rest) = ["born ", "DOB", "DPOB", "date of birth"].iter().find_map(|word| text.split_once(word))?;
+    let words = rest.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty());
+    let words: Vec<&str> = words.take(6).take_while(|word| kind_of(word).is_none()).collect();
+    let year = words.iter().position(|word| date(word).is_some_and(|date| date.year() >= 1900))?;
+    (0..=year).find_map(|start| birth_date(&words[start..=year].join(" ")))
+}
+
+/// A text with single blanks between its words and no control characters.
+pub(super) fn one_line(text: &str) -> String {
+    let words = text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty());
+    words.collect::<Vec<_>>().join(" ")
+}
+
+/// The items of `(1) one (2) two`, `a) one, b) two`, `one; two` or `one|two`.
+pub(super) fn items(text: &str) -> Vec<String> {
+    let mut items = Vec::new();
+    for part in text.split([';', '|']) {
+        let mut item = String::new();
+        for word in part.split(' ') {
+            match word.trim_start_matches('(').split_once(')') {
+                Some((mark, rest)) if is_enumerator(mark) => {
+                    items.push(std::mem::replace(&mut item, rest.to_string()));
+                }
+                _ => item.push_str(word),
+            }
+            item.push(' ');
+        }
+        items.push(item);
+    }
+    items.iter().map(|item| item.trim_matches([' ', ',', '.']).to_string()).filter(|item| !item.is_empty()).collect()
+}
+
+fn is_enumerator(mark: &str) -> bool {
+    matches!(mark.as_bytes(), [b'1'..=b'9' | b'a'..=b'z'] | [b'1', b'0'..=b'9'])
+}
+
 fn date(text: &str) -> Option<PartialDate> {
     let mut words = text.split_whitespace().rev();
     let year = words.next().filter(|year| year.len() == 4)?.parse().ok()?;
@@ -35,7 +73,7 @@ fn date(text: &str) -> Option<PartialDate> {
 }
 
 /// The number of a month by its name, or the beginning of it.
-fn month(word: &str) -> Option<u8> {
+pub(super) fn month(word: &str) -> Option<u8> {
     const MONTHS: [&str; 12] = [
         "january",
         "february",

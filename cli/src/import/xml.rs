@@ -6,21 +6,46 @@
 use std::io::{self, BufRead, Read};
 
 use model::limits::IMPORT_ENTRY_BYTES_MAX;
-use quick_xml::Reader;
-use quick_xml::events::Event;
+use quick_xml::events::{BytesStart, Event};
+use quick_xml::{Reader, XmlVersion};
 
-/// Elements inside elements inside an entry; the real lists have four.
-const DEPTH_MAX: usize = 16;
+use super::{ImportError, prose, shown};
 
-/// An element with its text and its children.
+/// Levels of elements in a file; the published lists have up to ten.
+const DEPTH_MAX: usize = 32;
+
+/// An element. Names are local: publishers change their namespaces.
 #[derive(Debug, Default)]
 pub(super) struct Node {
     pub(super) name: String,
+    pub(super) attributes: Vec<(String, String)>,
     pub(super) text: String,
     pub(super) children: Vec<Node>,
 }
 
 impl Node {
+    fn new(tag: &BytesStart) -> Result<Self, quick_xml::Error> {
+        let mut node = Self { name: tag.local_name().as_ref().to_string(), ..Self::default() };
+        for attribute in tag.attributes() {
+            let attribute = attribute?;
+            let value = attribute.normalized_value(XmlVersion::Implicit1_0)?;
+            node.attributes.push((attribute.key.local_name().as_ref().to_string(), value.trim().to_string()));
+        }
+        Ok(node)
+    }
+
+    /// The value of an attribute; empty if there is none.
+    pub(super) fn attribute(&self, name: &str) -> &str {
+        self.attributes.iter().find(|(key, _)| key == name).map_or("", |(_, value)| value)
+    }
+
+    /// The descendants at a path of names.
+    pub(super) fn at(&self, path: &[&str]) -> Vec<&Node> {
+        path.iter().fold(vec![self], |nodes, name| {
+            nodes.into_iter().flat_map(|node| &node.children).filter(|child| child.name == *name).collect()
+        })
+    }
+
     /// The children of a name.
     pub(super) fn all<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Node> {
         self.children.iter().filter(move |child| child.name == name)
@@ -33,8 +58,7 @@ impl Node {
 
     /// The text on one line, since real files fold lines inside values; none where it is blank.
     pub(super) fn line(&self) -> Option<String> {
-        let words = self.text.split(|c: char| c.is_whitespace() || c.is_control()).filter(|word| !word.is_empty());
-        Some(words.collect::<Vec<_>>().join(" ")).filter(|text| !text.is_empty())
+        Some(prose::one_line(&self.text)).filter(|text| !text.is_empty())
     }
 }
 
@@ -71,6 +95,7 @@ impl<R: BufRead> BufRead for Guard<R> {
 
 /// Reads the elements of some names as trees; what stands around them is skipped.
 pub(super) struct Trees<R> {
+    file: String,
     reader: Reader<Guard<R>>,
     root: &'static str,
     wanted: &'static [&'static str],
@@ -80,16 +105,43 @@ pub(super) struct Trees<R> {
 }
 
 /// What is wrong, and at which byte.
-pub(super) type Bad = (u64, String);
+type Bad = (u64, String);
+
+/// The name of the root element, given the start of a file.
+pub(super) fn root(head: &[u8]) -> Option<String> {
+    let mut reader = Reader::from_reader(head);
+    loop {
+        match reader.read_event().ok()? {
+            Event::Start(tag) | Event::Empty(tag) => return Some(tag.local_name().as_ref().to_string()),
+            Event::Eof => return None,
+            _ => {}
+        }
+    }
+}
+
+impl<R: BufRead> Iterator for Trees<R> {
+    type Item = Result<Node, ImportError>;
+
+    fn next(&mut self) -> Option<Self::Item> {
+        // The parser quotes element names, which may be of any size.
+        let next = self.read().map_err(|(position, reason)| ImportError::Xml {
+            file: self.file.clone(),
+            position,
+            reason: shown(&reason, 200),
+        });
+        next.transpose()
+    }
+}
 
 impl<R: BufRead> Trees<R> {
-    pub(super) fn new(input: R, root: &'static str, wanted: &'static [&'static str]) -> Self {
-        let reader = Reader::from_reader(Guard { inner: input, left: IMPORT_ENTRY_BYTES_MAX });
-        Self { reader, root, wanted, buffer: Vec::new(), seen_root: false, depth: 0 }
+    pub(super) fn new(file: String, input: R, root: &'static str, wanted: &'static [&'static str]) -> Self {
+        let mut reader = Reader::from_reader(Guard { inner: input, left: IMPORT_ENTRY_BYTES_MAX });
+        reader.config_mut().expand_empty_elements = true;
+        Self { file, reader, root, wanted, buffer: Vec::new(), seen_root: false, depth: 0 }
     }
 
     /// The next wanted element.
-    pub(super) fn next(&mut self) -> Result<Option<Node>, Bad> {
+    fn read(&mut self) -> Result<Option<Node>, Bad> {
         let mut stack: Vec<Node> = Vec::new();
         loop {
             if stack.is_empty() {
@@ -102,16 +154,17 @@ impl<R: BufRead> Trees<R> {
             match event.map_err(|e| (position, e.to_string()))? {
                 Event::Start(tag) => {
                     self.depth += 1;
-                    let name = tag.name().as_ref().to_string();
+                    let name = tag.local_name();
+                    let name: &str = name.as_ref();
                     if !self.seen_root && name != self.root {
                         return bad(format!("the root element must be {}", self.root));
                     }
                     self.seen_root = true;
-                    if stack.len() >= DEPTH_MAX {
+                    if self.depth > DEPTH_MAX {
                         return bad(format!("elements nest deeper than {DEPTH_MAX}"));
                     }
-                    if !stack.is_empty() || self.wanted.contains(&name.as_str()) {
-                        stack.push(Node { name, ..Node::default() });
+                    if !stack.is_empty() || self.wanted.contains(&name) {
+                        stack.push(Node::new(&tag).map_err(|e| (position, e.to_string()))?);
                     }
                 }
                 Event::End(_) => {
@@ -121,16 +174,6 @@ impl<R: BufRead> Trees<R> {
                             Some(parent) => parent.children.push(done),
                             None => return Ok(Some(done)),
                         }
-                    }
-                }
-                Event::Empty(tag) => {
-                    let name = tag.name().as_ref().to_string();
-                    if !self.seen_root && name != self.root {
-                        return bad(format!("the root element must be {}", self.root));
-                    }
-                    self.seen_root = true;
-                    if let Some(parent) = stack.last_mut() {
-                        parent.children.push(Node { name, ..Node::default() });
                     }
                 }
                 Event::Text(text) => {
@@ -166,7 +209,7 @@ impl<R: BufRead> Trees<R> {
                 Event::Eof if self.depth > 0 => return bad("the file ends inside an element, it is cut short".into()),
                 Event::Eof if !self.seen_root => return bad(format!("holds no element {}", self.root)),
                 Event::Eof => return Ok(None),
-                Event::DocType(_) | Event::Comment(_) | Event::Decl(_) | Event::PI(_) => {}
+                Event::Empty(_) | Event::DocType(_) | Event::Comment(_) | Event::Decl(_) | Event::PI(_) => {}
             }
         }
     }

@@ -1,0 +1,52 @@
+//! Turns the parties that a parser yields into entries, rejections and warnings.
+
+use model::lookout::Lookout;
+
+use super::party::Party;
+use crate::import::reader::Entries;
+use crate::import::source::Source;
+use crate::import::xml::{Node, Trees};
+use crate::import::{Fault, Format, ImportError, Item};
+
+/// A row number and what the row holds. In XML the row is the number of the entry.
+pub type Parsed = (u64, Result<Party, Fault>);
+
+/// What a parser yields. It is not polled after an error.
+pub type Parties = Box<dyn Iterator<Item = Result<Parsed, ImportError>> + Send>;
+
+/// The parties of an XML file that has one element for each.
+pub fn from_xml(
+    source: Source,
+    root: &'static str,
+    elements: &'static [&'static str],
+    party: fn(&Node) -> Result<Party, Fault>,
+) -> Parties {
+    let trees = Trees::new(source.name, source.input, root, elements);
+    Box::new(trees.zip(1..).map(move |(node, row)| Ok((row, party(&node?)))))
+}
+
+/// A published list that is being read.
+pub struct List {
+    pub format: Format,
+    pub file: String,
+    pub parties: Parties,
+    pub row: u64,
+    pub warnings: Vec<String>,
+}
+
+impl Entries<Lookout> for List {
+    fn next_item(&mut self) -> Result<Option<Item>, ImportError> {
+        let Some((row, party)) = self.parties.next().transpose()? else { return Ok(None) };
+        self.row = row;
+        let entry = party.and_then(|party| party.finish(self.format, &self.file, row, &mut self.warnings));
+        Ok(Some(entry.map_or_else(|fault| fault.at(&self.file, row), Item::Entry)))
+    }
+
+    fn place(&self) -> (String, u64) {
+        (self.file.clone(), self.row)
+    }
+
+    fn take_warnings(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.warnings)
+    }
+}

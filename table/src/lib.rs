@@ -1,8 +1,41 @@
 //! Reads and writes tables: delimited text and xlsx.
+//!
+//! [`Table`] reads a file as people save it and yields the values of a [`Schema`]'s fields. It reads its [`Input`] twice:
+//! once to settle what depends on a whole column, and once for the rows. [`Records`] is the layer below, for files with a
+//! fixed layout. [`Writer`] writes tables in which text stays text.
 
+mod cell;
+mod columns;
+mod date;
 mod encoding;
+mod error;
+pub mod fields;
+mod grid;
+mod header;
+mod input;
 pub mod limits;
+mod name;
+mod number;
+mod quotes;
 mod records;
+mod report;
+mod row;
+mod schema;
+mod survey;
+mod table;
+mod unused;
+mod workbook;
+mod writer;
 
+pub use cell::keyword;
+pub use date::DateOrder;
 pub use encoding::Encoding;
+pub use error::Error;
+pub use input::Input;
+pub use quotes::Quotes;
 pub use records::{Flaw, Record, Records};
+pub use report::{ColumnReport, Suspicion, UnusedColumn, UsedColumn};
+pub use row::{Problem, ProblemKind, Row, RowFault};
+pub use schema::{Field, Kind, Options, Purpose, Schema};
+pub use table::Table;
+pub use writer::{OutputFormat, Value, Writer};

@@ -10,9 +10,11 @@ pub const COLUMNS_MAX: usize = 16_384;
 pub const HEADER_ROWS_MAX: usize = 50;
 /// Unpacked bytes of a whole workbook.
 pub const WORKBOOK_BYTES_MAX: u64 = 1 << 30;
-/// Unpacked bytes of the parts of a workbook that are held in memory: all but the sheets.
+/// Unpacked bytes of the parts of a workbook that are held in memory: shared strings, styles and indexes.
 pub const WORKBOOK_HELD_BYTES_MAX: u64 = 128 << 20;
 /// Files inside a workbook.
 pub const WORKBOOK_PARTS_MAX: usize = 4_096;
 /// Rows of a sheet, with its header.
 pub const SHEET_ROWS_MAX: u64 = 1_048_576;
+/// Bytes of a pipe, which is copied so that it can be read twice.
+pub const PIPE_BYTES_MAX: u64 = 1 << 30;

@@ -1,0 +1,127 @@
+//! Decides which field each column holds.
+
+use crate::error::{listed, shown};
+use crate::grid::Grid;
+use crate::header::{self, Certainty, Vocabulary, among, filled, selects};
+use crate::{Error, Field, Kind, Options, Record, Schema, cell, date, number, unused};
+
+/// Values of a column that says which kind of document the next column numbers.
+const DOCUMENT_KINDS: &str = "passport|p|pp|visa|v|id|i|id-card|identity-card|national-id|residence-permit|other|\
+                              driver-licence|driving-licence|enhanced-licence|tribal-card|trusted-traveller|seafarer-id";
+
+/// A column of the file, with what the first pass learns about it.
+#[derive(Default)]
+pub(crate) struct Column {
+    /// The header for messages; the position, as `#3`, if there is none.
+    pub(crate) label: String,
+    /// The position of its field in the schema.
+    pub(crate) field: Option<usize>,
+    pub(crate) ignored: bool,
+    /// Rows in which it holds something.
+    pub(crate) filled: u64,
+    pub(crate) dates: date::Evidence,
+    pub(crate) looks: unused::Looks,
+}
+
+impl Column {
+    pub(crate) fn new(at: usize, header: &str, options: &Options) -> Self {
+        let label = if cell::trim(header).is_empty() { format!("#{}", at + 1) } else { shown(header) };
+        let ignored = options.ignored.iter().any(|selector| selects(selector, at, header));
+        Self { label, ignored, looks: unused::Looks::new(header), ..Self::default() }
+    }
+
+    pub(crate) fn field(&self, schema: &Schema) -> Option<&'static Field> {
+        self.field.map(|at| &schema.fields[at])
+    }
+}
+
+/// The columns of a header.
+pub(crate) fn map(grid: &Grid, vocabulary: &Vocabulary, options: &Options) -> Result<Vec<Column>, Error> {
+    let (schema, mut headers) = (&vocabulary.schema, grid.header.cells.clone());
+    if grid.sheet.is_some() {
+        headers.resize(grid.sample.iter().map(|row| row.cells.len()).fold(headers.len(), usize::max), String::new());
+    }
+    let mut columns: Vec<Column> = headers.iter().enumerate().map(|(at, it)| Column::new(at, it, options)).collect();
+    let ignored = options.ignored.iter().filter(|selector| !selector.starts_with('#'));
+    for selector in vocabulary.mapped.iter().map(|(selector, _)| selector).chain(ignored) {
+        if !headers.iter().enumerate().any(|(at, header)| selects(selector, at, header)) {
+            let headers = listed(columns.iter().map(|column| &column.label));
+            return Err(Error::NoSuchColumn { asked: shown(selector), headers });
+        }
+    }
+    let claim = |at: usize| claim(grid, vocabulary, at, &headers[at]).map(|(certainty, field)| (certainty, at, field));
+    let mut claims: Vec<_> = (0..headers.len()).filter(|at| !columns[*at].ignored).filter_map(claim).collect();
+    claims.sort_unstable();
+    let mut taken: Vec<Option<(Certainty, usize)>> = vec![None; schema.fields.len()];
+    for (certainty, at, field) in claims {
+        let Field { name, kind, many, .. } = schema.fields[field];
+        let has_name_parts = schema.fields.iter().zip(&taken).any(|(it, by)| it.kind.is_name_part() && by.is_some());
+        let is_repeat = |first: usize| kind.is_name_part() && header::key(&headers[first]) == header::key(&headers[at]);
+        match taken[field] {
+            _ if certainty == Certainty::Vague && kind == Kind::Name && has_name_parts => continue,
+            None => taken[field] = Some((certainty, at)),
+            Some(_) if certainty == Certainty::Vague => continue,
+            Some((_, first)) if many && (certainty == Certainty::Mapped || !is_repeat(first)) => {}
+            Some((surer, _)) if surer < certainty => continue,
+            Some((_, first)) => return Err(Error::Twice { field: name, first: first + 1, second: at + 1 }),
+        }
+        columns[at].field = Some(field);
+    }
+    check_above(grid, &columns, schema)?;
+    Ok(columns)
+}
+
+/// The field that a column asks for. In `Document,Number` the values show that the first is the kind of the second.
+fn claim(grid: &Grid, vocabulary: &Vocabulary, at: usize, header: &str) -> Option<(Certainty, usize)> {
+    let schema = &vocabulary.schema;
+    let holds_kinds = |at: usize| {
+        let mut values = grid.sample.iter().filter_map(|row| row.cells.get(at));
+        values.clone().any(|value| among(DOCUMENT_KINDS, &cell::keyword(value)))
+            && !values.any(|value| value.contains(char::is_numeric))
+    };
+    match vocabulary.field(at, header) {
+        found @ Some((Certainty::Mapped, _)) => found,
+        Some((_, field))
+            if schema.fields[field].kind == Kind::Document && grid.is_beside_numbers(at) && holds_kinds(at) =>
+        {
+            Some((Certainty::Vague, schema.position(Kind::DocumentKind)?))
+        }
+        None if at > 0 && is_bare_number(header) && holds_kinds(at - 1) => {
+            Some((Certainty::Synonym, schema.position(Kind::Document)?))
+        }
+        found => found,
+    }
+}
+
+fn is_bare_number(header: &str) -> bool {
+    among("no|idno|nummer", &header::key(header))
+}
+
+impl Grid {
+    /// Whether the header of the next column ends in "number".
+    fn is_beside_numbers(&self, at: usize) -> bool {
+        self.header.cells.get(at + 1).is_some_and(|next| is_bare_number(next) || header::key(next).ends_with("no"))
+    }
+}
+
+/// Refuses a table in which data would be lost in the header or above it, as when a sheet was sorted with its header.
+fn check_above(grid: &Grid, columns: &[Column], schema: &Schema) -> Result<(), Error> {
+    let header = grid.header.number;
+    if grid.header.cells.iter().any(|cell| grid.holds_rows(cell)) {
+        return Err(Error::QuoteInHeader { row: header });
+    }
+    let fits = |(column, cell): (&Column, &String)| match column.field(schema) {
+        Some(field) if field.kind.is_date() => date::is_date(cell),
+        Some(field) => field.kind.is_number() && number::is_identifier(cell),
+        None => false,
+    };
+    let width = filled(&grid.header);
+    let is_data = |row: &&Record| {
+        let is_adjacent = row.number + 1 == header;
+        let is_label = row.cells.iter().any(|cell| cell.trim_end().ends_with(':') || cell.starts_with("sep="));
+        let is_typed = columns.iter().zip(&row.cells).any(fits);
+        let is_like_below = is_adjacent && filled(row) == width && (width > 1 || grid.above.len() > 1);
+        !is_label && (is_like_below && width < 4 || is_typed && 2 * filled(row) > width && (is_adjacent || width > 3))
+    };
+    grid.above.iter().find(is_data).map_or(Ok(()), |row| Err(Error::DataAboveHeader { row: row.number, header }))
+}

@@ -1,0 +1,151 @@
+//! Recognises headers, and finds the header row among the first rows of a table.
+
+use std::collections::{BTreeSet, HashMap};
+
+use crate::error::shown;
+use crate::{Error, Options, Record, Schema, cell, date, number};
+
+/// A longer cell is not compared with headers.
+const HEADER_CHARS_MAX: usize = 200;
+/// Words that say whose value a column holds: `Passenger surname` is `surname`.
+const OWNERS: &str = "passenger|passengers|pax|traveller|traveler|holder|person|subject|guest|crew|applicant|s";
+
+/// Whether a word is in a list separated by `|`.
+pub(crate) fn among(list: &str, word: &str) -> bool {
+    list.split('|').any(|known| known == word)
+}
+
+/// The words of a header, in lower case and without accents.
+pub(crate) fn words(header: &str) -> Vec<String> {
+    let (mut text, mut previous) = (String::new(), ' ');
+    for c in header.chars().take(HEADER_CHARS_MAX).map(cell::narrow) {
+        if previous.is_lowercase() && c.is_uppercase() || previous.is_alphabetic() && c.is_ascii_digit() {
+            text.push(' ');
+        }
+        previous = c;
+        match c.to_lowercase().next().unwrap_or(c) {
+            '#' | '№' => text.push_str(" no "),
+            '\u{300}'..='\u{36f}' => {}
+            'à'..='å' => text.push('a'),
+            'è'..='ë' | 'ę' => text.push('e'),
+            'ì'..='ï' => text.push('i'),
+            'ò'..='ö' | '°' | 'º' => text.push('o'),
+            'ù'..='ü' => text.push('u'),
+            c => text.push(if c.is_alphanumeric() { c } else { ' ' }),
+        }
+    }
+    let unified = |word| if among("number|numbers|num|nr|nbr|nos|numero", word) { "no" } else { word };
+    text.split_whitespace().map(unified).map(str::to_string).collect()
+}
+
+/// The form in which headers are compared.
+pub(crate) fn key(header: &str) -> String {
+    words(header).concat().replace("number", "no")
+}
+
+/// Whether the user's name for a column, a header or `#3`, means the column at a position from 0.
+pub(crate) fn selects(selector: &str, at: usize, header: &str) -> bool {
+    match selector.strip_prefix('#').and_then(|digits| digits.parse::<usize>().ok()) {
+        Some(position) => position == at + 1,
+        None => selector.trim() == header.trim() || (!key(selector).is_empty() && key(selector) == key(header)),
+    }
+}
+
+/// How surely a header means a field; the surest is the least.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Certainty {
+    Mapped,
+    Exact,
+    Synonym,
+    Vague,
+}
+
+/// The headers of a schema, with the user's mappings.
+pub(crate) struct Vocabulary {
+    pub(crate) schema: Schema,
+    known: HashMap<String, (Certainty, usize)>,
+    /// Selectors of columns, and their fields.
+    pub(crate) mapped: Vec<(String, usize)>,
+    /// Whether the user gave the row of the header.
+    is_placed: bool,
+}
+
+impl Vocabulary {
+    pub(crate) fn new(schema: Schema, options: &Options) -> Result<Self, Error> {
+        let mut known = HashMap::new();
+        for (at, field) in schema.fields.iter().enumerate() {
+            for (headers, certainty) in [(field.headers, Certainty::Synonym), (field.vague_headers, Certainty::Vague)] {
+                for header in headers.split_terminator('|') {
+                    known.entry(key(header)).or_insert((certainty, at));
+                }
+            }
+            known.insert(key(field.name), (Certainty::Exact, at));
+        }
+        let mut mapped = Vec::new();
+        for (column, field) in &options.columns {
+            let unknown = || Error::NoSuchField { asked: shown(field), fields: schema.names() };
+            mapped.push((column.clone(), known.get(&key(field)).ok_or_else(unknown)?.1));
+        }
+        Ok(Self { schema, known, mapped, is_placed: options.header_row.is_some() })
+    }
+
+    /// The field of the column at a position.
+    pub(crate) fn field(&self, at: usize, header: &str) -> Option<(Certainty, usize)> {
+        let mapped = self.mapped.iter().find(|(selector, _)| selects(selector, at, header));
+        mapped.map(|(_, field)| (Certainty::Mapped, *field)).or_else(|| self.recognise(header))
+    }
+
+    /// The field that a header names by itself.
+    pub(crate) fn recognise(&self, header: &str) -> Option<(Certainty, usize)> {
+        if let Some(found) = self.known.get(&key(header)) {
+            return Some(*found);
+        }
+        // `Passenger DOB (dd/mm/yyyy)` and `Alias 2`, but not `Passport (expiry)`.
+        let (main, remark) = header.split_once(['(', '[']).unwrap_or((header, ""));
+        let plain = "s|es|dd|mm|mmm|yy|yyyy|yyyymmdd|ddmmyyyy|iso|2|3|code|as|in|on|per|passport|optional|required|if|\
+                     any|known|m|f|x|last|first|full|latin|utc";
+        if !words(remark).iter().all(|word| among(plain, word)) {
+            return None;
+        }
+        let mut words = words(main);
+        words.retain(|word| !among(OWNERS, word));
+        let numbered = words.pop_if(|word| word.len() <= 2 && word.parse::<u8>().is_ok()).is_some();
+        let (certainty, field) = *self.known.get(&words.concat())?;
+        // `Surname 1` and `Surname 2` may be two people, whose names must not be joined.
+        let is_second_person = numbered && self.schema.fields[field].kind.is_name_part();
+        (!numbered || self.schema.fields[field].many && !is_second_person)
+            .then_some((certainty.max(Certainty::Synonym), field))
+    }
+
+    /// The number of fields that a row names; 0 if none of them identifies anybody, or if the row may be data.
+    fn score(&self, row: &Record) -> usize {
+        let cells = row.cells.iter().enumerate();
+        let fields: BTreeSet<usize> = cells.filter_map(|(at, cell)| Some(self.field(at, cell)?.1)).collect();
+        if !fields.iter().any(|field| self.schema.fields[*field].kind.identifies()) {
+            return 0;
+        }
+        // A mapping by position fits any row, and the word `Passport` is also a value.
+        let is_mapped = |cell: &str| self.mapped.iter().any(|(selector, _)| key(selector) == key(cell));
+        let named = row.cells.iter().filter(|cell| is_mapped(cell) || self.recognise(cell).is_some()).count();
+        let values = row.cells.iter().filter(|cell| date::is_date(cell) || number::is_identifier(cell)).count();
+        if self.is_placed || named > values { fields.len() } else { 0 }
+    }
+
+    /// The position and score of the header among rows.
+    ///
+    /// The first candidate gives way only to a better one directly below it (it held the names of groups), or to a better
+    /// and wider one if it is itself mostly unrecognised (it was a detail such as `Name:,Morning ferry`).
+    pub(crate) fn find(&self, rows: &[Record]) -> Option<(usize, usize)> {
+        let candidates = rows.iter().map(|row| self.score(row)).enumerate().filter(|(_, score)| *score > 0);
+        candidates.reduce(|(at, score), (later, better)| {
+            let width = filled(&rows[at]);
+            let is_detail = (score == 1 || 2 * score <= width) && filled(&rows[later]) > width;
+            if better > score && (later == at + 1 || is_detail) { (later, better) } else { (at, score) }
+        })
+    }
+}
+
+/// The number of cells that hold something.
+pub(crate) fn filled(row: &Record) -> usize {
+    row.cells.iter().filter(|cell| !cell::trim(cell).is_empty()).count()
+}

@@ -1,0 +1,164 @@
+//! The first pass over a table: settles what depends on whole columns, in constant memory.
+
+use crate::columns::Column;
+use crate::error::listed;
+use crate::grid::Grid;
+use crate::header::{Certainty, Vocabulary, filled};
+use crate::{ColumnReport, Encoding, Error, Kind, Options, Purpose, Record, Schema, UnusedColumn, UsedColumn, cell};
+
+/// What is known about a table before its first row is yielded.
+pub(crate) struct Survey {
+    pub(crate) schema: Schema,
+    pub(crate) options: Options,
+    pub(crate) grid: Grid,
+    pub(crate) columns: Vec<Column>,
+    pub(crate) rows: u64,
+    encoding: Encoding,
+    /// The last row, if it has no line end.
+    unended: Option<u64>,
+}
+
+impl Survey {
+    pub(crate) fn take(grid: Grid, vocabulary: &Vocabulary, options: &Options) -> Result<Self, Error> {
+        let (columns, mut records) = (crate::columns::map(&grid, vocabulary, options)?, grid.body()?);
+        let (schema, options) = (vocabulary.schema, options.clone());
+        let mut survey = Self { schema, options, grid, columns, rows: 0, encoding: Encoding::UTF_8, unended: None };
+        while let Some(record) = records.read()? {
+            if !survey.grid.skips(&record) {
+                if is_header(&record, vocabulary) {
+                    return Err(Error::SecondHeader { row: record.number });
+                }
+                survey.add(&record);
+                survey.hidden_rows(&record).iter().for_each(|hidden| survey.add(hidden));
+            }
+        }
+        survey.encoding = records.encoding();
+        if schema.purpose == Purpose::Storing {
+            survey.refuse_doubt()?;
+        }
+        Ok(survey)
+    }
+
+    fn add(&mut self, record: &Record) {
+        self.rows += 1;
+        self.unended = (!record.ended).then_some(record.number);
+        if !self.has_right_width(record) {
+            return;
+        }
+        self.columns.extend((self.columns.len()..record.cells.len()).map(|at| Column::new(at, "", &self.options)));
+        for (column, text) in self.columns.iter_mut().zip(&record.cells) {
+            column.filled += u64::from(!cell::trim(text).is_empty());
+            match column.field(&self.schema) {
+                Some(field) if field.kind.is_date() => {
+                    for value in cell::values(text, field) {
+                        column.dates.add(record.number, &value, field.kind, &self.options);
+                    }
+                }
+                None if !column.ignored => column.looks.add(cell::trim(text)),
+                _ => {}
+            }
+        }
+    }
+
+    /// In text, any other number of cells may mean that values have moved to the wrong column.
+    pub(crate) fn has_right_width(&self, record: &Record) -> bool {
+        let header = &self.grid.header;
+        let is_spare = |missing: &[String]| missing.iter().all(|cell| header.number > 0 && cell.trim().is_empty());
+        self.grid.sheet.is_some() || header.cells.get(record.cells.len()..).is_some_and(is_spare)
+    }
+
+    /// The rows inside the cells of a row, where they are yielded.
+    pub(crate) fn hidden_rows(&self, record: &Record) -> Vec<Record> {
+        let is_wanted = self.schema.purpose == Purpose::Screening && record.flaw != Some(crate::Flaw::OpenQuote);
+        let host = record.cells.iter().position(|cell| is_wanted && self.grid.holds_rows(cell));
+        host.map(|at| self.grid.swallowed(record, at)).unwrap_or_default()
+    }
+
+    fn refuse_doubt(&self) -> Result<(), Error> {
+        let unknown = self.columns.iter().filter(|it| it.field.is_none() && !it.ignored && it.filled > 0);
+        let headers = listed(unknown.map(|column| &column.label));
+        if !headers.is_empty() {
+            return Err(Error::UnknownColumns { headers, fields: self.schema.names() });
+        }
+        if self.has_half_names() {
+            return Err(Error::HalfNames);
+        }
+        match self.columns.iter().find_map(|column| Some((column, self.ambiguous_row(column)?))) {
+            Some((column, row)) => Err(Error::AmbiguousDates { header: column.label.clone(), row }),
+            None => Ok(()),
+        }
+    }
+
+    fn ambiguous_row(&self, column: &Column) -> Option<u64> {
+        column.dates.ambiguous_row().filter(|_| self.options.date_order.is_none())
+    }
+
+    pub(crate) fn has(&self, kind: Kind) -> bool {
+        self.columns.iter().any(|column| column.field(&self.schema).is_some_and(|field| field.kind == kind))
+    }
+
+    /// Whether the table has given names but no family names, or the reverse.
+    pub(crate) fn has_half_names(&self) -> bool {
+        !self.has(Kind::Name) && self.has(Kind::GivenName) != self.has(Kind::FamilyName)
+    }
+
+    pub(crate) fn report(&self) -> ColumnReport {
+        let mut report = ColumnReport {
+            sheet: self.grid.sheet.clone(),
+            delimiter: self.grid.delimiter(),
+            encoding: self.grid.sheet.is_none().then(|| self.encoding.to_string()),
+            header_row: self.grid.header.number,
+            ..ColumnReport::default()
+        };
+        for (at, column) in self.columns.iter().enumerate() {
+            let header = column.label.clone();
+            match column.field(&self.schema) {
+                Some(field) => {
+                    let date_order = self.options.date_order.or(column.dates.order()).filter(|_| field.kind.is_date());
+                    report.used.push(UsedColumn { header, field: field.name, date_order });
+                }
+                None if column.filled == 0 && header == format!("#{}", at + 1) => {}
+                None => report.unused.push(UnusedColumn { header, looks_like: column.looks.suspicion() }),
+            }
+        }
+        report
+    }
+
+    pub(crate) fn warnings(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !self.grid.other_sheets.is_empty() {
+            let sheets = listed(&self.grid.other_sheets);
+            warnings.push(format!("sheets not read, since no table was recognised on them: {sheets}; see --sheet"));
+        }
+        if let Some(row) = self.unended {
+            warnings.push(format!("row {row}: the last row has no line end, so the file may be cut short"));
+        }
+        for column in &self.columns {
+            let mut warn = |text: &str| warnings.push(format!("column `{}`: {text}", column.label));
+            if let Some(suspicion) = column.looks.suspicion().filter(|_| !column.ignored) {
+                warn(&suspicion.reason());
+            }
+            if self.ambiguous_row(column).is_some() {
+                warn("the order of day and month is ambiguous, so each reading is screened; see --date-order");
+            }
+            if column.dates.has_serials {
+                warn("numbers of five digits are read as spreadsheet dates (25570 is 1970-01-02)");
+            }
+            if column.dates.looks_swapped() {
+                warn("a spreadsheet converted only some dates and may have swapped their day and month; check them");
+            }
+        }
+        warnings
+    }
+}
+
+/// Whether a row below the header consists mostly of headers, one of them for a name.
+fn is_header(record: &Record, vocabulary: &Vocabulary) -> bool {
+    if record.cells.len() < 2 || record.cells.iter().any(|cell| cell.bytes().any(|byte| byte.is_ascii_digit())) {
+        return false;
+    }
+    let found = record.cells.iter().filter_map(|cell| vocabulary.recognise(cell));
+    let kinds: Vec<Kind> =
+        found.filter(|it| it.0 < Certainty::Vague).map(|it| vocabulary.schema.fields[it.1].kind).collect();
+    kinds.len() > 1 && 2 * kinds.len() > filled(record) && kinds.iter().any(|kind| kind.is_name())
+}

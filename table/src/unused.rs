@@ -1,0 +1,113 @@
+//! Judges whether a column that is not used may hold a name, number or birth date.
+
+use crate::header::{among, words};
+use crate::{Kind, Suspicion, cell, date, number};
+
+/// A header with one of these words is about something other than the traveller's identity.
+const OTHER_THINGS: &str = "flight|airline|carrier|airport|port|hotel|city|town|street|address|country|place|pob|\
+    origin|destination|route|seat|cabin|room|gate|deck|phone|telephone|tel|mobile|fax|email|mail|zip|postcode|postal|\
+    expiry|expires|expiration|issue|issued|issuing|issuer|sex|gender|class|meal|fare|price|amount|currency|bag|bags|\
+    baggage|file|matched|matches|voyage|department|agency|agent|officer|employer";
+/// These say the same unless the header also speaks of a name or document: `Ticket no`, but `Name on ticket`.
+const BOOKKEEPING: &str = "ticket|booking|reservation|pnr|locator|order|invoice|ref|reference|row|line|seq|sequence|\
+    case|record|remark|remarks|note|notes|comment|comments|bemerkung|reason|purpose|status|type|kind|category|title|\
+    salutation|rank|role|position|occupation|group|from|to|by|arrival|departure|date|time|age|state|region|residence|\
+    language|nationality|outcome|score|action|explanation|receipt|list|source|checked";
+const NAMES: [&str; 7] = ["name", "alias", "nombre", "apellido", "naam", "namn", "navn"];
+const DOCUMENTS: &str = "passport|document|doc|visa|permit|licence|license|plate|registration|mrz|ssn|identity|card";
+
+/// What the header and values of a column look like.
+#[derive(Default)]
+pub(crate) struct Looks {
+    harmless: bool,
+    /// Whether the header suits a running number. The passports of a family can be consecutive too.
+    may_count: bool,
+    by_header: Option<Suspicion>,
+    values: u64,
+    names: u64,
+    numbers: u64,
+    old_dates: u64,
+    /// Values whose digits are those of the row before plus one, as in a running number.
+    successors: u64,
+    repeats: u64,
+    previous: String,
+}
+
+impl Looks {
+    pub(crate) fn new(header: &str) -> Self {
+        let words = words(header);
+        let has = |list| words.iter().any(|word| among(list, word));
+        let by_header = if words.iter().any(|word| NAMES.iter().any(|name| word.contains(name))) {
+            Some(Suspicion::Name)
+        } else if has("birth|dob|born|birthday") {
+            Some(Suspicion::BirthDate)
+        } else {
+            has(DOCUMENTS).then_some(Suspicion::Number)
+        };
+        // `Passport no and expiry` holds a number, but `Passport expiry` holds none.
+        let harmless = match by_header {
+            Some(Suspicion::Number) => {
+                !has("no|and") && has("type|kind|class|category|status|date|expiry|expires|expiration|issued|until")
+            }
+            Some(Suspicion::BirthDate) => false,
+            Some(Suspicion::Name) => has(OTHER_THINGS) && !has("and|passenger|traveller|traveler|guest|surname"),
+            None if has("and") || (has("id") && has("state|residence|country")) => false,
+            None => has(OTHER_THINGS) || has(BOOKKEEPING),
+        };
+        let may_count = words.last().is_some_and(|word| among("id|key|index", word));
+        Self { harmless, may_count, by_header, ..Self::default() }
+    }
+
+    /// Takes the next cell of the column.
+    pub(crate) fn add(&mut self, text: &str) {
+        if self.harmless || cell::is_placeholder(text, Kind::Name) {
+            return;
+        }
+        let digits = |text: &str| text.replace(|c: char| !c.is_ascii_digit(), "").parse::<u64>().ok();
+        self.values += 1;
+        self.names += u64::from(is_name(text));
+        self.numbers += u64::from(self.fits(Suspicion::Number, text));
+        self.old_dates += u64::from(date::is_last_century(text));
+        self.successors += u64::from(digits(text).zip(digits(&self.previous)).is_some_and(|(a, b)| a.abs_diff(b) == 1));
+        self.repeats += u64::from(text == self.previous);
+        self.previous = text.chars().take(64).collect();
+    }
+
+    /// What the whole column looks like.
+    pub(crate) fn suspicion(&self) -> Option<Suspicion> {
+        let throughout = |count: u64| self.values > 2 && count + 1 == self.values;
+        match self.by_header {
+            _ if self.values == 0 => None,
+            Some(Suspicion::Number) if self.numbers == 0 => None,
+            Some(Suspicion::BirthDate) if self.names == self.values => None,
+            Some(suspicion) => Some(suspicion),
+            None if self.old_dates > 0 => Some(Suspicion::BirthDate),
+            None if 2 * self.names >= self.values => Some(Suspicion::Name),
+            None if (self.may_count && throughout(self.successors)) || throughout(self.repeats) => None,
+            None => (self.numbers > 0).then_some(Suspicion::Number),
+        }
+    }
+
+    /// Whether a cell of a suspicious column holds such a value.
+    pub(crate) fn fits(&self, suspicion: Suspicion, text: &str) -> bool {
+        match suspicion {
+            Suspicion::Name => !cell::is_placeholder(text, Kind::Name),
+            Suspicion::BirthDate => text.contains(char::is_numeric),
+            Suspicion::Number if self.by_header.is_none() => number::is_identifier(text),
+            Suspicion::Number => text.contains("<<") || text.contains(char::is_numeric) && !date::is_date(text),
+        }
+    }
+}
+
+/// A few words of letters, of which the last is not in lower case. Short codes such as `LHR` are not names.
+fn is_name(text: &str) -> bool {
+    let words: Vec<&str> = text.split([' ', ',', '/']).filter(|word| !word.is_empty()).take(8).collect();
+    let is_code = text.len() <= 3 && text.bytes().all(|byte| byte.is_ascii_uppercase());
+    words.len() < 8
+        && words.last().is_some_and(|word| {
+            word.starts_with(|c: char| c == char::REPLACEMENT_CHARACTER || (c.is_alphabetic() && !c.is_lowercase()))
+        })
+        && text.chars().all(|c| c.is_alphabetic() || !c.is_ascii() || " ,/.'-".contains(c))
+        && !is_code
+        && !among("yes|no|true|false|male|female|adult|child|infant|mr|mrs|ms|passport", &text.to_lowercase())
+}

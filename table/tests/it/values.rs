@@ -1,0 +1,82 @@
+//! Dates, numbers and placeholders in cells.
+
+use super::*;
+
+fn text(field: &str, cells: &[&str]) -> String {
+    cells.iter().fold(format!("name\t{field}\n"), |text, cell| text + "Al\t" + cell + "\n")
+}
+
+fn read(field: &str, cells: &[&str]) -> Vec<String> {
+    column(screening(text(field, cells)), field)
+}
+
+#[test]
+fn the_usual_spellings_of_dates() {
+    let spellings = "1985-11-23|1985/11/23|19851123|23111985|23.11.1985|11/23/1985|23/11/85|23 Nov 1985|23-NOV-85|\
+                     23NOV1985|November 23rd, 1985|Sat, 23 Nov 1985|23 de noviembre de 1985|1985年11月23日|31374|\
+                     1985-11-23 00:00:00|1985-11-23T00:00:00.000Z|11/23/1985 12:00:00 AM|851123|19851123.0";
+    for spelling in spellings.split('|') {
+        assert_eq!(read("dob", &[spelling]), ["1985-11-23"], "{spelling}");
+    }
+    let partial = ["1962-00-00", "00/00/1962", "März 1962", "03/1962", "c. 1962", "1962-1965", "1962/1965"];
+    assert_eq!(read("dob", &partial), ["1962", "1962", "1962-03", "1962-03", "circa 1962", "1962/1965", "1962/1965"]);
+    let unread = ["1970-13-01", "31/02/1970", "spring", "before 1970", "1970-01/1971-02"];
+    assert_eq!(read("dob", &unread), unread);
+}
+
+#[test]
+fn the_order_of_day_and_month_comes_from_the_column_or_the_flag() {
+    let both = "1970-01-02+1970-02-01";
+    assert_eq!(read("dob", &["02/01/1970", "23/11/1985"])[0], "1970-01-02");
+    assert_eq!(read("dob", &["02/01/1970", "11/23/1985"])[0], "1970-02-01");
+    assert_eq!(read("dob", &["02/01/1970", "03/03/1970"]), [both, "1970-03-03"]);
+    let mixed = ["02/01/1970", "11/23/1985", "23/11/1985"];
+    assert_eq!(read("dob", &mixed), [both, "1985-11-23", "1985-11-23"]);
+    assert!(refusal(text("dob", &mixed)).contains("row 2"));
+    assert_eq!(read("dob", &["1970-01-02", "23/11/1985"])[0], both, "half converted by a spreadsheet");
+
+    let flag = Options { date_order: Some(DateOrder::Mdy), ..options() };
+    let rows: Vec<Row> = open(text("dob", &mixed), Purpose::Storing, &flag).unwrap().map(Result::unwrap).collect();
+    assert_eq!(rows[0].values("dob"), ["1970-02-01"]);
+    assert_eq!(rows[2].problems[0].kind, ProblemKind::Unreadable);
+}
+
+#[test]
+fn a_time_needs_its_offset() {
+    let cells = ["2024-03-01T08:14:00.5+01:00", "31.01.2024 8:14 pm", "2024-03-01"];
+    assert_eq!(read("at", &cells), [cells[0], "", cells[2]]);
+    let flag = Options { utc_offset: Some("-05:00".into()), ..options() };
+    let times = column(open(text("at", &cells), Purpose::Storing, &flag).unwrap(), "at");
+    assert_eq!(times, [cells[0], "2024-01-31T20:14:00-05:00", cells[2]]);
+}
+
+#[test]
+fn numbers_are_split_and_their_damage_is_reported() {
+    for (cell, values, problem) in [
+        ("C01X00T47, C01X00T48", "C01X00T47+C01X00T48", None),
+        ("A1;N/A;B2", "A1+B2", None),
+        ("533,401,372", "533,401,372", None),
+        ("passport:X12345:Korea, North", "passport:X12345:Korea, North", None),
+        ("12E45678", "12E45678", None),
+        ("=\"0077\"", "0077", None),
+        ("8812345.0", "8812345", Some(ProblemKind::Repaired)),
+        ("533401000000", "533401000000", Some(ProblemKind::Doubtful)),
+        ("5,33401E+11", "", Some(ProblemKind::Destroyed)),
+        ("passport:5.33e11:GBR", "", Some(ProblemKind::Destroyed)),
+        ("#REF!", "", Some(ProblemKind::Unreadable)),
+    ] {
+        let row = screening(text("document", &[cell])).read().unwrap().unwrap();
+        assert_eq!(
+            (row.values("document").join("+").as_str(), row.problems.first().map(|it| it.kind)),
+            (values, problem)
+        );
+    }
+}
+
+#[test]
+fn placeholders_depend_on_the_field() {
+    assert_eq!(read("document", &["-", "N/A", "none", "Unknown", "NA", "#N/A"]), [""; 6]);
+    assert_eq!(read("nationality", &["NA", "n/a"]), ["NA", ""]);
+    assert_eq!(read("aliases", &["Nan", "none"]), ["Nan", ""]);
+    assert_eq!(read("status", &["Unknown", " Ｓtolen. ", "-"]), ["unknown", "stolen", ""]);
+}

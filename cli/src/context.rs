@@ -85,7 +85,7 @@ pub struct PlaygroundContext {
 impl Context {
     /// Reads a context file; what it does not know is refused by name.
     pub fn read(path: &Path) -> Result<Self, CliError> {
-        let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+        let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
         let mut context =
             Self::parse(&text).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())))?;
         if let Some(dir) = path.parent() {

@@ -126,7 +126,7 @@ impl Founding {
 
     /// Reads the file.
     pub fn read(path: &std::path::Path) -> Result<Self, CliError> {
-        let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+        let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
         serde_json::from_str(&text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
     }
 }

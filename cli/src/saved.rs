@@ -105,7 +105,7 @@ impl Saved {
 
     /// All of them by their names.
     pub fn all(&self) -> Result<BTreeMap<String, Question>, CliError> {
-        match std::fs::read(&self.0) {
+        match crate::files::read_up_to(&self.0, crate::files::LEDGER_BYTES_MAX) {
             Ok(text) => serde_json::from_slice(&text)
                 .map_err(|error| CliError::Usage(format!("{}: {error}; mend or delete it", self.0.display()))),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(BTreeMap::new()),

@@ -14,7 +14,7 @@ use crate::files::write_secret;
 
 /// The key of a file.
 pub fn read(path: &Path) -> Result<SignerKey, CliError> {
-    let text = std::fs::read_to_string(path).map(Zeroizing::new).map_err(|error| CliError::path(path, error))?;
+    let text = crate::files::read_text(path).map(Zeroizing::new).map_err(|error| CliError::path(path, error))?;
     SignerKey::parse(text.trim()).map_err(|error| CliError::Failed(format!("{}: {error}", path.display())))
 }
 

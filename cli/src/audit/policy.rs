@@ -10,7 +10,7 @@ use crate::error::CliError;
 
 /// The policy of a file.
 pub fn read(path: &Path) -> Result<Trust, CliError> {
-    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
     Trust::parse(&text).map_err(|error| CliError::flag("--policy", format!("{}: {error}", path.display())))
 }
 

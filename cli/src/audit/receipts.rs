@@ -162,7 +162,8 @@ impl Sought {
     }
 
     fn take(&mut self, path: &Path) -> Result<(), CliError> {
-        let bytes = std::fs::read(path).map_err(|error| CliError::path(path, error))?;
+        let bytes = crate::files::read_up_to(path, crate::files::LEDGER_BYTES_MAX)
+            .map_err(|error| CliError::path(path, error))?;
         for line in String::from_utf8_lossy(&bytes).lines().filter(|line| !line.trim().is_empty()) {
             match Kept::read(line) {
                 Some((receipt, kept)) => drop(self.left.insert(receipt, kept)),

@@ -74,7 +74,7 @@ impl Remembered {
     /// Reads the file, or a signed checkpoint; a missing one remembers nothing, a damaged one is an error and never "nothing".
     pub fn read(path: &Path) -> Result<Self, CliError> {
         let path = path.to_path_buf();
-        let bytes = match std::fs::read(&path) {
+        let bytes = match crate::files::read_up_to(&path, crate::files::LEDGER_BYTES_MAX) {
             Ok(bytes) => bytes,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => {
                 return Ok(Self { path: Some(path), logs: BTreeMap::new() });

@@ -1,40 +1,18 @@
 //! A reader that keeps hostile CSV small: a row beyond the bound is cut and marked, and is a row of its own still.
 //!
-//! It follows the rules of the `csv` crate, which reads what comes out of it: two readers that disagree on where a row ends
-//! would lose rows.
+//! For callers that parse the text themselves. `table::Records` bounds and parses rows in one step.
 
 use std::io::{self, Read};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::limits::IMPORT_ENTRY_BYTES_MAX;
+use table::Quotes;
 
 /// Ends a row that was cut. It is a control character, so that no row that holds one by itself is a valid question.
 pub const CUT: u8 = 0;
 
 const BYTE_ORDER_MARK: &[u8] = b"\xef\xbb\xbf";
-
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum State {
-    CellStart,
-    Plain,
-    Quoted,
-    /// After a quote inside quotes: either the end of the quotes or the first of a doubled quote.
-    QuoteInQuoted,
-}
-
-impl State {
-    /// The state after a byte; none when it ends the row.
-    fn after(self, byte: u8) -> Option<Self> {
-        Some(match (self, byte) {
-            (Self::Quoted, b'"') => Self::QuoteInQuoted,
-            (Self::Quoted, _) | (Self::CellStart | Self::QuoteInQuoted, b'"') => Self::Quoted,
-            (_, b'\r' | b'\n') => return None,
-            (_, b',') => Self::CellStart,
-            _ => Self::Plain,
-        })
-    }
-}
 
 /// Cuts rows at the bound.
 pub struct Bounded<R> {
@@ -45,7 +23,7 @@ pub struct Bounded<R> {
     max: usize,
     /// What may still come of a byte order mark, which is skipped and so comes before the first cell.
     mark: &'static [u8],
-    state: State,
+    quotes: Quotes,
     /// Bytes of the row so far.
     row: usize,
     cut: bool,
@@ -67,7 +45,7 @@ impl<R: Read> Bounded<R> {
             filled: 0,
             max,
             mark: BYTE_ORDER_MARK,
-            state: State::CellStart,
+            quotes: Quotes::default(),
             row: 0,
             cut: false,
             open_quote: Arc::default(),
@@ -89,15 +67,15 @@ impl<R: Read> Bounded<R> {
     /// What the next byte of the input becomes; what does not fit waits in `pending`.
     fn pass(&mut self, byte: u8) -> Option<u8> {
         if self.ends_mark(byte) {
-            self.state = State::CellStart;
+            self.quotes = Quotes::default();
             return Some(byte);
         }
-        let before = self.state;
-        let Some(after) = before.after(byte) else {
-            (self.state, self.row, self.cut) = (State::CellStart, 0, false);
+        let was_quoted = self.quotes.is_open();
+        self.quotes.push(byte);
+        if !was_quoted && matches!(byte, b'\r' | b'\n') {
+            (self.row, self.cut) = (0, false);
             return Some(byte);
-        };
-        self.state = after;
+        }
         self.row += 1;
         if self.row <= self.max {
             return Some(byte);
@@ -107,7 +85,7 @@ impl<R: Read> Bounded<R> {
         }
         self.cut = true;
         // Quotes that were passed on open are closed at the cut.
-        self.pending = (before == State::Quoted).then_some(b'"');
+        self.pending = was_quoted.then_some(b'"');
         Some(CUT)
     }
 }
@@ -132,7 +110,7 @@ impl<R: Read> Read for Bounded<R> {
                     Err(_) => return Ok(written),
                 };
                 if self.filled == 0 {
-                    self.open_quote.store(self.state == State::Quoted, Ordering::Relaxed);
+                    self.open_quote.store(self.quotes.is_open(), Ordering::Relaxed);
                     return Ok(written);
                 }
             }

@@ -1,23 +1,15 @@
-//! The rows of a batch: columns by header, a question or the reason why it is none.
+//! The rows of a table of travellers, for callers that send one query per row.
 
-use std::borrow::Cow;
 use std::io::Read;
-use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
+use std::marker::PhantomData;
 
 use client::v1;
-use csv::ByteRecord;
+use table::Input;
 
-use super::bounded::{Bounded, CUT};
-use crate::commands::question::{Manner, Question};
+use super::travellers::{Traveller, Travellers, refusal};
+use crate::commands::question::Manner;
 use crate::error::CliError;
-
-/// The columns that count; others are ignored.
-const COLUMNS: [&str; 5] = ["name", "dob", "nationality", "document", "mrz"];
-/// What sharpens a question and is not needed for it.
-const OPTIONAL: [&str; 2] = ["dob", "nationality"];
-
-const OPEN_QUOTE: &str = "a quote is not closed: the file is cut short, or what follows the quote was read as one row";
+use crate::import::TableOptions;
 
 /// Row numbers are those of the data, from 1; the header is not counted.
 pub struct Row {
@@ -36,112 +28,33 @@ pub struct Asked {
 
 /// Reads rows.
 pub struct Rows<R> {
-    reader: csv::Reader<Bounded<R>>,
-    open_quote: Arc<AtomicBool>,
-    at: [Option<usize>; COLUMNS.len()],
-    width: usize,
-    manner: Manner,
-    number: u64,
-    record: ByteRecord,
-    /// The row after it, read ahead: only the last row can be an end mark or cut short.
-    ahead: Option<ByteRecord>,
+    travellers: Travellers,
+    input: PhantomData<R>,
 }
 
 impl<R: Read> Rows<R> {
-    /// Reads the header.
+    /// Copies the input and finds its header.
     pub fn new(input: R, manner: Manner) -> Result<Self, CliError> {
-        let bounded = Bounded::new(input);
-        let open_quote = bounded.open_quote();
-        let mut reader = csv::ReaderBuilder::new().flexible(true).from_reader(bounded);
-        let header = reader.byte_headers().map_err(failed)?.clone();
-        let at = COLUMNS.map(|column| header.iter().position(|cell| is(cell, column)));
-        if at[0].is_none() && at[3].is_none() && at[4].is_none() {
-            return Err(CliError::flag(
-                "--in",
-                format!("the header names none of `name`, `document` and `mrz`; columns are {}", COLUMNS.join(", ")),
-            ));
-        }
-        for column in COLUMNS {
-            if header.iter().filter(|cell| is(cell, column)).count() > 1 {
-                return Err(CliError::flag("--in", format!("the header names `{column}` twice")));
-            }
-        }
-        let (width, record) = (header.len(), ByteRecord::new());
-        let mut rows = Self { reader, open_quote, at, width, manner, number: 0, record, ahead: None };
-        rows.read_ahead()?;
-        Ok(rows)
+        let opened = Input::from_reader(input).and_then(|it| Travellers::open(&it, &TableOptions::default(), manner));
+        Ok(Self { travellers: opened.map_err(|error| refusal("--in", error))?, input: PhantomData })
     }
 
-    /// The next row; none at the end. An input that ends inside quotes is an error after its last row: what that row holds
-    /// may be rows that nobody asked for.
+    /// The next row; none at the end. An input that ends inside quotes is an error after its last row.
     pub fn next_row(&mut self) -> Result<Option<Row>, CliError> {
-        let Some(record) = self.ahead.take() else {
-            return match self.ends_in_quotes() {
-                true => Err(CliError::Failed(format!("--in: row {}: {OPEN_QUOTE}", self.number))),
-                false => Ok(None),
-            };
+        let Some(traveller) = self.travellers.read().map_err(|error| refusal("--in", error))? else {
+            return self.travellers.check_end().map(|()| None);
         };
-        self.record = record;
-        self.read_ahead()?;
-        // Old systems end a file with this byte; it is no row.
-        if self.is_last() && self.record.len() == 1 && &self.record[0] == b"\x1a" {
-            return Ok(None);
+        let Traveller { number, queries, gaps, mut notes, .. } = traveller;
+        if queries.len() > 1 {
+            notes.push("only the first value of each field is in the query".into());
         }
-        self.number += 1;
-        Ok(Some(Row { number: self.number, question: self.question() }))
+        notes.extend(gaps);
+        let question = match queries.into_iter().next() {
+            Some(message) => Ok(Asked { message, note: (!notes.is_empty()).then(|| notes.join("; ")) }),
+            None => Err(notes.join("; ")),
+        };
+        Ok(Some(Row { number, question }))
     }
-
-    fn read_ahead(&mut self) -> Result<(), CliError> {
-        let mut record = ByteRecord::new();
-        if self.reader.read_byte_record(&mut record).map_err(failed)? {
-            self.ahead = Some(record);
-        }
-        Ok(())
-    }
-
-    fn is_last(&self) -> bool {
-        self.ahead.is_none()
-    }
-
-    fn ends_in_quotes(&self) -> bool {
-        self.is_last() && self.open_quote.load(Ordering::Relaxed)
-    }
-
-    fn question(&self) -> Result<Asked, String> {
-        if self.record.iter().next_back().is_some_and(|cell| cell.last() == Some(&CUT)) {
-            return Err("the row is too long".to_string());
-        }
-        if self.ends_in_quotes() {
-            return Err(OPEN_QUOTE.to_string());
-        }
-        if self.record.len() != self.width {
-            return Err(format!("the row has {} cells, the header {}", self.record.len(), self.width));
-        }
-        let mut cells = [const { None }; COLUMNS.len()];
-        for ((cell, at), column) in cells.iter_mut().zip(self.at).zip(COLUMNS) {
-            let bytes = at.and_then(|at| self.record.get(at)).unwrap_or_default();
-            let text = String::from_utf8_lossy(bytes);
-            if matches!(text, Cow::Owned(_)) && !OPTIONAL.contains(&column) {
-                return Err(format!("{column}: is not UTF-8"));
-            }
-            *cell = Some(text.into_owned());
-        }
-        let [name, dob, nationality, document, mrz] = cells;
-        let (question, left_out) = Question { name, dob, nationality, document, mrz, ..Question::default() }.usable();
-        let message = question.to_lenient_message(self.manner).map_err(|error| error.to_string())?;
-        let notes: Vec<String> = left_out.iter().map(|invalid| format!("asked without {invalid}")).collect();
-        Ok(Asked { message, note: (!notes.is_empty()).then(|| notes.join("; ")) })
-    }
-}
-
-fn is(cell: &[u8], column: &str) -> bool {
-    // Spreadsheets put a byte order mark before the first column.
-    let cell = cell.strip_prefix(b"\xef\xbb\xbf").unwrap_or(cell);
-    cell.trim_ascii().eq_ignore_ascii_case(column.as_bytes())
-}
-
-fn failed(error: csv::Error) -> CliError {
-    CliError::Failed(format!("--in: {error}"))
 }
 
 #[cfg(test)]
@@ -180,7 +93,7 @@ mod tests {
     #[test]
     fn a_bad_row_says_why_and_the_rest_goes_on() {
         let long = "x".repeat(100_000);
-        let text = format!("name,dob\nAl,1970-13-01\nBo\né,\n{long},\nCy,\n,\nDi,\"1970");
+        let text = format!("name,dob\nAl,1970-13-01\nBo\né,\n{long},\nCy,\n,1970\nDi,\"1970");
         let mut bytes = text.into_bytes();
         let at = bytes.windows(2).position(|pair| pair == [0xc3, 0xa9]).expect("there");
         bytes.splice(at..at + 2, [0xff]);
@@ -195,7 +108,7 @@ mod tests {
     #[test]
     fn what_cannot_be_used_and_is_not_needed_leaves_nobody_unasked() {
         let all =
-            all(b"name,dob,nationality\nAl,00/00/1970,Atlantis\nBo,1970-00-00,RU\nCy,\xff,\xff\nDi,1970-13-01,RU\n");
+            all(b"name,dob,nationality\nAl,spring 1970,Atlantis\nBo,1970-00-00,RU\nCy,\xff,\xff\nDi,1970-13-01,RU\n");
         let notes: Vec<String> = all.iter().map(|(_, row)| row.clone().unwrap_or_else(|error| error)).collect();
         let (form, country) = ("asked without dob: expected YYYY", "asked without nationality: is no country");
         assert!(

@@ -18,6 +18,9 @@ use crate::view::answer::{DocumentCheck, Hit};
 /// Bytes of a line: an answer is one message, and its JSON is not eight times as long.
 const LINE_BYTES_MAX: u64 = 8 * MESSAGE_BYTES_MAX as u64;
 
+const OTHER_INPUT: &str = "holds the answers of another input, of other flags or of an older version; nobody was \
+                           screened. Delete it, or choose another name";
+
 /// The answer to a row.
 #[derive(Debug, Clone, Default, PartialEq, Serialize)]
 pub struct Line {
@@ -55,6 +58,7 @@ pub struct Line {
 #[derive(Deserialize)]
 struct Done {
     row: u64,
+    input: Option<String>,
 }
 
 /// The file of answers.
@@ -69,12 +73,23 @@ pub struct Sink {
 impl Sink {
     /// Opens the file, counts the complete lines and cuts off a torn last one. Whatever cannot come of a batch stays.
     pub fn open(path: &Path) -> Result<Self, CliError> {
+        Self::resume(path, None)
+    }
+
+    /// The same, but refuses a file unless each of its lines names this digest as its `input`.
+    pub(crate) fn bound_to(path: &Path, input: &str) -> Result<Self, CliError> {
+        Self::resume(path, Some(input))
+    }
+
+    fn resume(path: &Path, input: Option<&str>) -> Result<Self, CliError> {
+        let refused = |reason: &str| CliError::flag("--out", format!("{}: {reason}", path.display()));
+        if path.exists() && !path.is_file() {
+            return Err(refused("is not a regular file; choose another name"));
+        }
         let io = |error| CliError::path(path, error);
         let mut file = OpenOptions::new().read(true).write(true).create(true).truncate(false).open(path).map_err(io)?;
         let lock = lock(&file).map_err(|error| match error.kind() {
-            io::ErrorKind::AddrInUse => {
-                CliError::flag("--out", format!("{}: another batch is writing it", path.display()))
-            }
+            io::ErrorKind::AddrInUse => refused("another batch is writing it"),
             _ => io(error),
         })?;
         let mut reader = BufReader::new(&file);
@@ -86,7 +101,10 @@ impl Sink {
                 break;
             }
             let (expected, ended) = (done + 1, line.ends_with(b"\n"));
-            if ended && serde_json::from_slice::<Done>(&line).is_ok_and(|line| line.row == expected) {
+            if let Some(answer) = serde_json::from_slice::<Done>(&line).ok().filter(|it| ended && it.row == expected) {
+                if input.is_some() && answer.input.as_deref() != input {
+                    return Err(refused(OTHER_INPUT));
+                }
                 done += 1;
                 complete += line.len() as u64;
                 continue;
@@ -96,7 +114,7 @@ impl Sink {
             }
             let text =
                 format!("line {expected} is not the answer to row {expected}; it is the output of something else");
-            return Err(CliError::flag("--out", format!("{}: {text}", path.display())));
+            return Err(refused(&text));
         }
         drop(reader);
         file.set_len(complete).map_err(io)?;
@@ -111,7 +129,19 @@ impl Sink {
 
     /// Writes the answer to the next row, in one write, so that a torn line can only be the last.
     pub fn push(&mut self, line: &Line) -> Result<(), CliError> {
-        let text = crate::output::json(line)? + "\n";
+        self.push_json(&crate::output::json(line)?)
+    }
+
+    /// Passes on each line of the file.
+    pub(crate) fn replay(&self, mut take: impl FnMut(&str) -> Result<(), CliError>) -> Result<(), CliError> {
+        let io = |error| CliError::path(&self.path, error);
+        (&self.file).rewind().map_err(io)?;
+        BufReader::new(&self.file).lines().try_for_each(|line| take(&line.map_err(io)?))
+    }
+
+    /// As `push`, for a line that is already encoded.
+    pub(crate) fn push_json(&mut self, json: &str) -> Result<(), CliError> {
+        let text = format!("{json}\n");
         self.file.write_all(text.as_bytes()).map_err(|error| CliError::path(&self.path, error))?;
         self.done += 1;
         Ok(())

@@ -118,7 +118,7 @@ const FORMAT: u32 = 1;
 impl Ended {
     /// Reads the file; one that is not there is the beginning of the log, a damaged one is an error.
     fn read(path: &Path, group: GroupId) -> Result<Vec<u64>, CliError> {
-        let text = match std::fs::read_to_string(path) {
+        let text = match crate::files::read_text(path) {
             Ok(text) => text,
             Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(vec![0]),
             Err(error) => return Err(CliError::path(path, error)),
@@ -189,7 +189,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 
 /// The text of a file of rules, checked before anything is sent.
 fn read_rules(path: &Path) -> Result<String, CliError> {
-    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
     let wrong = |reason: String| CliError::flag("--rules", format!("{}: {reason}", path.display()));
     let rules: Rules = serde_json::from_str(&text).map_err(|error| wrong(error.to_string()))?;
     rules.validate().map_err(|error| wrong(error.to_string()))?;

@@ -283,7 +283,7 @@ fn one_event(globals: &Globals, proof: &Path, event: &Path, trust: Option<&Trust
             "is missing: a proof is worth what its signatures are, and only a policy says whose count",
         )
     })?;
-    let read = |path: &Path| std::fs::read(path).map_err(|error| CliError::path(path, error));
+    let read = |path: &Path| crate::files::read(path).map_err(|error| CliError::path(path, error));
     let (proof, leaf) = (read(proof)?, read(event)?);
     let checked = Proof::parse(&proof).and_then(|proof| proof.verify(&leaf, trust));
     let shown = checked.map_err(|error| error.to_string()).and_then(|believed| {

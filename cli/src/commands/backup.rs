@@ -108,7 +108,7 @@ async fn now(client: &Client, wait: u64) -> Result<Backups, CliError> {
 }
 
 fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliError> {
-    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    let text = crate::files::read_ledger(path).map_err(|error| CliError::path(path, error))?;
     let mut note =
         Note::signed_or_not(text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
     let plan: Plan = serde_json::from_str(&note.text)

@@ -1,39 +1,44 @@
-//! `batch`: a question for each row of a CSV file.
+//! `batch`: screens every row of a table.
 
-use model::access::function::Function;
-use std::path::PathBuf;
-use std::time::{Duration, Instant};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
 
-use client::{Client, ErrorKind, v1};
+use clap::builder::{OsStringValueParser, TypedValueParser};
 use futures_util::StreamExt;
-use serde::Serialize;
+use model::access::function::Function;
+use sha2::{Digest, Sha256};
+use table::{Input, OutputFormat};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::batch::rows::{Asked, Row, Rows};
-use crate::batch::sink::{Line, Sink};
-use crate::commands::question::Manner;
+use crate::batch::report::Report;
+use crate::batch::results::{Results, Summary};
+use crate::batch::screening::screen;
+use crate::batch::sink::Sink;
+use crate::batch::travellers::{Travellers, refusal};
+use crate::commands::question::{Manner, Question};
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::progress::Progress;
-use crate::view::answer::Answer;
+use crate::files::is_same_file;
+use crate::import::TableOptions;
+use crate::output::note;
 
 /// Rows that a node screens at a time for one stream, rows sent over one, and streams of one batch.
 const STREAM_CONCURRENCY: usize = 8;
 const STREAM_ROWS: usize = 64;
 const STREAMS_MAX: usize = model::limits::USER_STREAMS_MAX / 2;
-/// A partial answer is asked again so often before it is written down as one.
-const PARTIAL_ATTEMPTS: u32 = 3;
 
 /// Flags of `batch`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// CSV with a header; columns name, dob, nationality, document, mrz; others are ignored.
-    #[arg(long = "in", value_name = "CSV")]
+    /// The travellers: xlsx or CSV with a header. Up to 16 GiB; 1 GiB for a pipe or an unpacked workbook.
+    #[arg(long = "in", value_name = "FILE")]
     pub input: PathBuf,
-    /// Answers: one JSON object a line, in the order of the rows.
-    #[arg(long, value_name = "NDJSON")]
+    /// Write the answers as one JSON object per line; an interrupted run resumes from this file.
+    #[arg(long, value_name = "NDJSON", default_value = "", hide_default_value = true)]
+    #[arg(value_parser = OsStringValueParser::new().map(PathBuf::from))]
     pub out: PathBuf,
     /// Rows screened at a time, at most; more than 32 has no effect.
     #[arg(long, value_name = "N", default_value_t = 8, value_parser = clap::value_parser!(u16).range(1..=256))]
@@ -41,160 +46,125 @@ pub struct Args {
     /// Return every match from this score on as a hit, 0 to 1. Without it the matching policy decides.
     #[arg(long, value_name = "T")]
     pub threshold: Option<f64>,
-    /// Hits of one answer at most.
+    /// Maximum hits per query.
     #[arg(long, value_name = "N", default_value_t = 10)]
     pub limit: u32,
+    #[command(flatten)]
+    pub options: Options,
+}
+
+// The flags that `batch` shares with `vet`.
+#[derive(Debug, Clone, Default, clap::Args)]
+#[group(id = "batch-options")]
+pub struct Options {
+    /// Write a spreadsheet (.xlsx or .csv) with your columns and the outcome of each row.
+    #[arg(long, value_name = "FILE")]
+    pub report: Option<PathBuf>,
+    /// Exit with code 1 if any row was not fully checked [default: only if no row could be checked]
+    #[arg(long)]
+    pub strict: bool,
+    #[command(flatten)]
+    pub table: TableOptions,
 }
 
 const HELP: &str = "\
-Each line of NDJSON: {\"row\",\"error\":null|text,\"hits\":[...]}; rows count from 1, the header not counted; hits are those of
-`screen`. A bad row gets a line with its error, and the rest goes on. A nationality or birth date that cannot be read is
-left out of the question, and the line's \"note\" says so. A row with a machine readable zone (`mrz`, in one line or in
-quotes with its line breaks) has \"document_checks\", and \"warnings\" where there are some, as in `screen`. If the
-command ends early, the same command goes on after the complete lines of NDJSON. Each row is a question with its own audit event.
-A line also has \"possible\" and \"document_state\" as in `screen`. The command needs the function batch-vetting, and
-finds only records that you may see.
+Give --report, --out or both. The fields are name (or given_name, middle_name and family_name), aliases, dob, nationality,
+document, national_id, visa_number, mrz, plate and registration. Usual headers such as `Surname` or `Passport No` are
+recognised. If an unused column looks like a name, number or birth date, its rows are not fully checked.
 
-Example:
+The report's outcome is hit, possible, clear or not checked. Each line of --out is {\"row\",\"error\":null|text,\"hits\":[...]}
+with the other fields of `screen`; rows count from 1, without the header and empty rows. A bad row gets an error and the
+rest continue. The same command resumes an interrupted run; an --out file from another input is refused.
+
+Each query is audited. The command needs the function batch-vetting, and finds only records that you may see.
+
+Examples:
+  portcullis batch --in travellers.xlsx --report results.xlsx
   portcullis batch --in travellers.csv --out answers.ndjson --concurrency 16";
 
-#[derive(Debug, Default, Serialize)]
-struct Summary {
-    rows: u64,
-    resumed: u64,
-    with_hits: u64,
-    with_possible: u64,
-    reported_documents: u64,
-    errors: u64,
-    noted: u64,
-    seconds: f64,
+/// Fails if the input or the report path is unusable, and removes an earlier report. A pipe is left unread.
+pub fn check(input: &Path, options: &Options) -> Result<(), CliError> {
+    prepare_outputs(input, None, options.report.as_deref())?;
+    let metadata = std::fs::metadata(input).map_err(|error| CliError::path(input, error))?;
+    if metadata.is_file() || metadata.is_dir() {
+        let (travellers, _) = open(input, &options.table, Manner { linearizable: false, limit: 1, threshold: None })?;
+        options.report.as_ref().map(|path| Report::create(path, &travellers.table)).transpose()?;
+    }
+    Ok(())
 }
 
-/// Asks for every row that has no answer yet.
+/// Screens every row that has no answer yet.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
-    let Args { input, out, concurrency, threshold, limit } = args;
+    let Args { input, out, concurrency, threshold, limit, options } = args;
     let started = Instant::now();
+    let out = Some(out.as_path()).filter(|out| !out.as_os_str().is_empty());
+    if out.is_none() && options.report.is_none() {
+        return Err(CliError::Usage("give --report FILE for a spreadsheet, --out FILE for JSON lines, or both".into()));
+    }
+    prepare_outputs(&input, out, options.report.as_deref())?;
     let manner = Manner { linearizable: false, limit, threshold };
     // A wrong flag would otherwise be the error of each row.
-    let probe = crate::commands::question::Question { name: Some("probe".into()), ..Default::default() };
-    probe.to_message(manner)?;
-    let file = std::fs::File::open(&input).map_err(|error| CliError::path(&input, error))?;
-    let mut rows = Rows::new(file, manner)?;
-    // Whoever stands at a lane comes first.
+    Question { name: Some("probe".into()), ..Question::default() }.to_message(manner)?;
+    let (mut travellers, binding) = open(&input, &options.table, manner)?;
+    // Inspection lanes take priority.
     let client = globals.client_for(Function::BatchVetting)?.giving_way();
-    let mut sink = Sink::open(&out)?;
-    let mut summary = Summary { resumed: sink.done(), ..Summary::default() };
-    let mut progress = Progress::new("batch", 0);
-    if summary.resumed > 0 {
-        progress.note(&format!("{} rows are answered already; going on after them", summary.resumed));
+    let report = options.report.as_ref().map(|path| Report::create(path, &travellers.table)).transpose()?;
+    let sink = out.map(|out| Sink::bound_to(out, &binding)).transpose()?;
+    if out.is_some_and(|out| OutputFormat::of(out).is_some()) {
+        note("warning: --out writes JSON lines whatever the file is called; use --report for a spreadsheet");
     }
+    let mut results = Results::start(&mut travellers, binding, sink, report)?;
+
     let (sender, receiver) = mpsc::channel(STREAM_ROWS);
-    let skip = summary.resumed;
     let reading = tokio::task::spawn_blocking(move || {
-        let mut read = 0;
-        while let Some(row) = rows.next_row()? {
-            read = row.number;
-            // When nobody receives any more, the batch has failed already and says why.
-            if row.number > skip && sender.blocking_send(row).is_err() {
-                break;
-            }
-        }
-        Ok::<u64, CliError>(read)
+        // If nobody receives, the batch has already failed and says why.
+        while travellers.read()?.is_some_and(|traveller| sender.blocking_send(traveller).is_ok()) {}
+        Ok(travellers)
     });
     let (chunk, streams) = match usize::from(concurrency) {
         few @ ..STREAM_CONCURRENCY => (few, 1),
         many => (STREAM_ROWS, (many / STREAM_CONCURRENCY).min(STREAMS_MAX)),
     };
-    let answers = ReceiverStream::new(receiver).ready_chunks(chunk).map(|rows| answer(&client, rows));
+    let answers = ReceiverStream::new(receiver).ready_chunks(chunk).map(|rows| screen(&client, rows));
     let mut answers = std::pin::pin!(answers.buffered(streams).flat_map(futures_util::stream::iter));
-    while let Some(line) = answers.next().await {
-        let line = match line {
-            Ok(line) => line,
-            Err(error) => {
-                sink.sync()?;
-                progress.note(&format!("{} rows are answered; the same command goes on after them", sink.done()));
-                return Err(error);
-            }
-        };
-        summary.with_hits += u64::from(!line.hits.is_empty());
-        summary.with_possible += u64::from(!line.possible.is_empty());
-        summary.reported_documents += u64::from(line.document_state.is_some());
-        summary.errors += u64::from(line.error.is_some());
-        summary.noted += u64::from(line.note.is_some());
-        sink.push(&line)?;
-        progress.set(sink.done(), || format!("{} rows", sink.done()));
-    }
-    sink.sync()?;
-    drop(progress);
-    summary.rows = reading.await.map_err(|error| CliError::Failed(format!("reader stopped: {error}")))??;
-    if summary.rows < summary.resumed {
-        let text = format!("has {} answers, the input has only {} rows", summary.resumed, summary.rows);
-        return Err(CliError::flag("--out", text));
-    }
-    summary.seconds = (started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
-    globals.output.show(&summary, |summary| {
-        let Summary { rows, resumed, with_hits, with_possible, reported_documents, errors, noted, seconds } = summary;
-        let others = [(reported_documents, "a reported document"), (with_possible, "possible matches"), (noted, "a note")];
-        let others = others.iter().filter(|(count, _)| **count > 0);
-        let noted: String = others.map(|(count, what)| format!(", {count} with {what}")).collect();
-        format!(
-            "{rows} rows ({resumed} answered before); of this run {with_hits} with hits, {errors} errors{noted}, {seconds:.1} s"
-        )
-    })
-}
-
-/// The lines of some rows. An error stops the batch, since the next row would meet it too.
-async fn answer(client: &Client, rows: Vec<Row>) -> Vec<Result<Line, CliError>> {
-    let queries = rows.iter().flat_map(|row| &row.question).map(|asked| asked.message.clone()).collect();
-    let (mut answers, mut lines) = (vet(client, queries).await.into_iter(), Vec::new());
-    for Row { number, question } in rows {
-        let failed = |error: String| Line { row: number, error: Some(error), ..Line::default() };
-        let Asked { message, note } = match question {
-            Ok(asked) => asked,
-            Err(error) => {
-                lines.push(Ok(failed(error)));
-                continue;
-            }
-        };
-        let mut answer = answers.next();
-        for _ in 1..PARTIAL_ATTEMPTS {
-            if matches!(&answer, Some(Ok(answer)) if answer.partial) {
-                tokio::time::sleep(Duration::from_millis(200)).await;
-                answer = vet(client, vec![message.clone()]).await.pop();
-            }
+    while let Some(screened) = answers.next().await {
+        if let Err(error) = screened.and_then(|screened| results.push(screened)) {
+            return results.interrupt().and(Err(error));
         }
-        lines.push(match answer {
-            Some(Ok(answer)) => Ok(line_of(number, note, answer.into())),
-            Some(Err(error)) if error.kind == ErrorKind::Invalid => Ok(failed(error.to_string())),
-            Some(Err(error)) => Err(error.into()),
-            None => Err(CliError::Failed(format!("row {number} got no answer"))),
-        });
     }
-    lines
+    let travellers = reading.await.map_err(|error| CliError::Failed(format!("reader stopped: {error}")))?;
+    let travellers = travellers.map_err(|error| refusal(input.display(), error))?;
+    let summary = results.finish(started, options.report.as_deref())?;
+    let shown = globals.output.show(&summary, Summary::to_text);
+    travellers.check_end().and(summary.check(options.strict)).and(shown)
 }
 
-/// The answers in order. If the stream fails, its error is the last.
-async fn vet(client: &Client, queries: Vec<v1::ScreenRequest>) -> Vec<Result<v1::ScreenResponse, client::ClientError>> {
-    let mut answers = Vec::new();
-    let ended = client.batch(queries, |answer| answers.push(answer)).await;
-    answers.extend(ended.err().map(Err));
-    answers
+/// Refuses outputs that would overwrite the input or each other, and removes an earlier report.
+fn prepare_outputs(input: &Path, out: Option<&Path>, report: Option<&Path>) -> Result<(), CliError> {
+    let pairs = [
+        ("--out", out, "the input", Some(input)),
+        ("--report", report, "the input", Some(input)),
+        ("--report", report, "--out", out),
+    ];
+    for (flag, path, name, other) in pairs {
+        if path.zip(other).is_some_and(|(path, other)| is_same_file(path, other)) {
+            return Err(CliError::flag(flag, format!("is the same file as {name}; choose another name")));
+        }
+    }
+    report.map_or(Ok(()), Report::clear)
 }
 
-fn line_of(row: u64, note: Option<String>, answer: Answer) -> Line {
-    let error = answer.is_not_fully_checked().then(|| format!("not fully checked: {}", answer.gaps()));
-    Line {
-        row,
-        error,
-        note,
-        hits: answer.hits,
-        more_hits: answer.more_hits,
-        possible: answer.possible,
-        more_possible: answer.more_possible,
-        unchecked: answer.unchecked,
-        document_state: answer.document_state,
-        partial: answer.partial,
-        document_checks: answer.document_checks,
-        warnings: answer.warnings,
-    }
+/// Opens the input. Also returns the digest that binds answers to its content and to the flags that affect them.
+fn open(path: &Path, options: &TableOptions, manner: Manner) -> Result<(Travellers, String), CliError> {
+    let read = || -> Result<_, table::Error> {
+        let mut input = Input::open(path)?;
+        let travellers = Travellers::open(&input, options, manner)?;
+        let flags = serde_json::json!([options.fingerprint(), manner.limit, manner.threshold]);
+        let (mut hash, mut block) = (Sha256::new_with_prefix(flags.to_string()), vec![0; 64 << 10]);
+        while let length @ 1.. = input.read(&mut block)? {
+            hash.update(&block[..length]);
+        }
+        Ok((travellers, hash.finalize().iter().take(16).map(|byte| format!("{byte:02x}")).collect()))
+    };
+    read().map_err(|error| refusal(path.display(), error))
 }

@@ -131,7 +131,7 @@ fn asked(prompt: &str, flag: &str) -> Result<String, CliError> {
 }
 
 fn first_line(path: &Path) -> Result<String, CliError> {
-    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
     Ok(text.lines().next().unwrap_or_default().to_string())
 }
 

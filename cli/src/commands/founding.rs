@@ -64,7 +64,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         }
         Command::Hold { secret, founders } => {
             let founding = Founding::read(&founders)?;
-            let shown = std::fs::read_to_string(&secret).map_err(|error| CliError::path(&secret, error))?;
+            let shown = crate::files::read_text(&secret).map_err(|error| CliError::path(&secret, error))?;
             globals.client()?.found(founding.to_message()?, shown.trim().as_bytes()).await?;
             let held = Held {
                 agency: founding.agency.id,

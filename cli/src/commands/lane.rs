@@ -7,7 +7,7 @@ use client::{Client, v1};
 use model::access::function::Function;
 use model::error::Warning;
 use model::ids::check_code;
-use model::limits::MRZ_CHARS_MAX;
+use model::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
 
 use crate::context::Globals;
 use crate::error::CliError;
@@ -42,15 +42,23 @@ const KEYS: [(&str, &str); 5] =
 /// Characters of a line of a zone, and of all of them (ICAO 9303: TD1, TD2, TD3).
 const ZONES: [(usize, usize); 3] = [(30, 90), (36, 72), (44, 88)];
 
+/// Bytes of a line, and lines of one party. No person or document reader types more, so more ends the command.
+const LINE_BYTES_MAX: usize = 256 * MRZ_CHARS_MAX;
+const PARTY_LINES_MAX: usize = 16 * TRAVELLERS_MAX;
+
 /// Serves one encounter after the other until the input ends. What goes wrong with one is said, and the lane stays open.
 pub async fn run(globals: &Globals, Args { lane, direction, mode }: Args) -> Result<(), CliError> {
     check_code("lane", &lane)?;
     let (asks, records) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
     note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
     let nobody = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
-    let mut stands = nobody.clone();
+    let (mut stands, mut lines) = (nobody.clone(), 0);
     note("\nNext:");
     while let Some(line) = next_line().await? {
+        lines = if line.is_empty() { 0 } else { lines + 1 };
+        if lines > PARTY_LINES_MAX {
+            return Err(too_much(&format!("a party has more than {PARTY_LINES_MAX} lines")));
+        }
         if !line.is_empty() {
             take(&mut stands, &line);
         } else if stands != nobody {
@@ -67,13 +75,20 @@ pub async fn run(globals: &Globals, Args { lane, direction, mode }: Args) -> Res
     Ok(())
 }
 
+fn too_much(reason: &str) -> CliError {
+    CliError::Failed(format!("NOT CHECKED: {reason}; to screen a file, use `portcullis batch`"))
+}
+
 async fn next_line() -> Result<Option<String>, CliError> {
     let read = tokio::task::spawn_blocking(|| {
         let mut line = Vec::new();
-        std::io::stdin().lock().take(4 * MRZ_CHARS_MAX as u64).read_until(b'\n', &mut line).map(|_| line)
+        std::io::stdin().lock().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line).map(|_| line)
     });
     let line = read.await.unwrap_or_else(|error| Err(error.into()));
     let line = line.map_err(|source| CliError::Io { what: "standard input".into(), source })?;
+    if line.len() > LINE_BYTES_MAX {
+        return Err(too_much(&format!("a line is larger than the limit of {} KiB", LINE_BYTES_MAX >> 10)));
+    }
     Ok((!line.is_empty()).then(|| String::from_utf8_lossy(&line).trim().to_string()))
 }
 

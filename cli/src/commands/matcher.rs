@@ -115,7 +115,7 @@ async fn of_version(client: &Client, version: u64) -> Result<Policies, CliError>
 }
 
 fn read(path: &Path) -> Result<Policies, CliError> {
-    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
     serde_json::from_str(&text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
 }
 

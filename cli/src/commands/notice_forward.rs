@@ -131,7 +131,7 @@ async fn forward(
 }
 
 fn secret(path: &Path) -> Result<Hmac<Sha256>, CliError> {
-    let text = Zeroizing::new(std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?);
+    let text = Zeroizing::new(crate::files::read_text(path).map_err(|error| CliError::path(path, error))?);
     let wrong = || CliError::Usage(format!("{}: expected {SECRET_BYTES_MIN} bytes or more in base64", path.display()));
     key_of(&text).ok_or_else(wrong)
 }

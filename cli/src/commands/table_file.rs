@@ -33,7 +33,7 @@ pub fn read(path: &Path, table: TableName) -> Result<File, CliError> {
     if std::fs::metadata(path).map_err(failed)?.len() > MESSAGE_BYTES_MAX as u64 {
         return Err(CliError::Usage(format!("{}: is larger than any table may be", path.display())));
     }
-    let text = std::fs::read_to_string(path).map_err(failed)?;
+    let text = crate::files::read_text(path).map_err(failed)?;
     parse(&text, table).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())))
 }
 

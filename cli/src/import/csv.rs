@@ -1,100 +1,157 @@
-//! Lists in CSV: a header of the names of columns, then one entry a row.
+//! Lists in tables, as delimited text or xlsx: one entry per row.
 //!
-//! UTF-8 with or without a byte order mark, cells quoted where needed (RFC 4180), `;` between several values of a cell.
-//! An unknown column ends the import at once, since a column silently left out is an identifier silently lost.
+//! An unknown column that holds data refuses the file, since it may hold an identifier.
 
-use std::io::BufReader;
-use std::path::Path;
+use table::{Problem, ProblemKind, Purpose, Row, RowFault, Schema, Table};
 
-use super::fields::{self, Fields, Listed};
+use super::fields::{Fields, Listed};
 use super::reader::Entries;
-use super::rows::{Row, Rows};
-use super::source::{Counted, Opening};
-use super::{Column, Fault, ImportError, Item, shown};
+use super::references::Derived;
+use super::source::{Progress, Source};
+use super::{Entry, Fault, Findings, ImportError, Item, ReadOptions};
 
-/// Reads a CSV list.
+/// Columns in which an empty cell means the harmless default.
+const DECISIVE: [&str; 2] = ["status", "action"];
+
+/// Reads a list from a table.
 pub(super) struct Csv {
     file: String,
-    rows: Rows<BufReader<Counted>>,
-    /// The column of each cell.
-    header: Vec<usize>,
+    table: Table,
+    derived: Option<Derived>,
+    /// The number and the values of the row read last.
+    row: u64,
+    fields: Fields,
+    rows_read: u64,
+    length: u64,
+    progress: Progress,
+    warnings: Vec<String>,
+    incomplete: Option<String>,
 }
 
 impl Csv {
-    /// Opens a list with these columns.
-    pub(super) fn open(path: &Path, opening: &mut Opening, columns: &[Column]) -> Result<Self, ImportError> {
-        let source = opening.open(path)?;
-        let file = source.name;
-        let io = |source| ImportError::Io { file: file.clone(), source };
-        let mut rows = Rows::new(source.input).map_err(io)?;
-        let not = |reason: String| ImportError::NotThisFormat { file: file.clone(), reason };
-        let header = match rows.read().map_err(io)? {
-            Row::Cells { cells, .. } => header(&cells, columns).map_err(not)?,
-            Row::End => return Err(not("is empty, expected a header".into())),
-            Row::TooLong { .. } | Row::NotUtf8 { .. } | Row::OpenQuote => {
-                return Err(not("has no header, is it CSV?".into()));
+    pub(super) fn open<C: Listed>(source: Source, options: &ReadOptions) -> Result<Self, ImportError> {
+        let (file, length) = (source.name, source.length);
+        let (handle, progress) = source.input.into_inner().into_parts();
+        let reading = table::Options { utc_offset: options.utc_offset.clone(), ..options.table.for_reader() };
+        let schema = Schema { fields: C::FIELDS, purpose: Purpose::Storing };
+        let table = table::Input::from_file(handle, length).and_then(|input| Table::open(&input, schema, &reading));
+        let table = table.map_err(|error| refusal(&file, error))?;
+        if !table.has("ref") && !options.derive_refs {
+            let reason = "lacks the column `ref`; give --derive-refs to make references, or --column 'HEADER=ref'";
+            return Err(ImportError::NotThisFormat { file, reason: reason.into() });
+        }
+        let warnings = table.warnings().iter().map(|warning| format!("{file}: {warning}")).collect();
+        let (derived, fields) = (options.derive_refs.then(Derived::default), Fields::new(C::COLUMNS));
+        Ok(Self { file, table, derived, row: 0, fields, rows_read: 0, length, progress, warnings, incomplete: None })
+    }
+
+    /// Fails if the file ends in the middle of this row, and notes if it may.
+    fn check_end(&mut self, row: &Row) -> Result<(), ImportError> {
+        let ends_empty = !row.ended && row.cells.last().is_some_and(|cell| cell.trim().is_empty());
+        let reason = match (row.fault, self.table.last_column().filter(|_| ends_empty)) {
+            (Some(fault @ RowFault::OpenQuote), _) => fault.to_string(),
+            (Some(RowFault::Width { cells, header }), _) if !row.ended && cells < header => {
+                "the last row is not whole".to_string()
             }
+            (_, Some((column, 1))) if DECISIVE.contains(&column) => {
+                format!("the file ends before the `{column}` of its last row (if that is empty, add a line end)")
+            }
+            (_, Some((column, empty))) if DECISIVE.contains(&column) || (empty == 1 && self.rows_read > 1) => {
+                self.doubt(&format!("the file may be cut short: it ends before the `{column}` of its last row"));
+                return Ok(());
+            }
+            _ => return Ok(()),
         };
-        Ok(Self { file, rows, header })
+        Err(ImportError::Truncated { file: self.file.clone(), row: row.number, reason })
+    }
+
+    fn doubt(&mut self, reason: &str) {
+        self.incomplete.get_or_insert_with(|| format!("{}:{}: {reason}", self.file, self.row));
+    }
+
+    fn entry<C: Listed>(&mut self, row: &Row) -> Result<Entry<C>, Fault> {
+        self.fields = Fields::of_row(C::COLUMNS, row);
+        let merged = C::merge(row, &mut self.fields);
+        let mut fault = row.fault.map(|fault| Fault::row(fault.to_string()));
+        for problem in &row.problems {
+            let holds_rows = matches!(problem.kind, ProblemKind::HoldsRows { .. });
+            if holds_rows {
+                self.doubt(&problem.to_string());
+            }
+            if rejects::<C>(problem, row) {
+                fault.get_or_insert_with(|| Fault::new(&problem.column, &problem.reason));
+            }
+            if holds_rows || fault.is_none() {
+                self.warnings.push(format!("{}:{}: {problem}", self.file, self.row));
+            }
+        }
+        fault.map_or(merged, Err)?;
+        if let Some(derived) = self.derived.as_mut().filter(|_| self.fields.first("ref").is_none()) {
+            let reference = derived.next(&self.fields, C::IDENTITY);
+            self.fields.add(0, &reference);
+        }
+        self.fields.entry()
+    }
+}
+
+fn rejects<C: Listed>(problem: &Problem, row: &Row) -> bool {
+    match problem.kind {
+        ProblemKind::Unreadable => true,
+        ProblemKind::Destroyed => !C::STANDS_BY_NAME || row.values("name").is_empty() || problem.column == "ref",
+        // Remarks may really hold such text, and at the end of the row they leave the other cells intact.
+        ProblemKind::HoldsRows { is_last } => !is_last || !C::STANDS_BY_NAME || problem.column != "remarks",
+        ProblemKind::Doubtful | ProblemKind::Repaired => false,
     }
 }
 
 impl<C: Listed> Entries<C> for Csv {
     fn place(&self) -> (String, u64) {
-        (self.file.clone(), self.rows.number())
+        (self.file.clone(), self.row)
     }
 
     fn next_item(&mut self) -> Result<Option<Item<C>>, ImportError> {
-        let row = self.rows.read().map_err(|source| ImportError::Io { file: self.file.clone(), source })?;
-        let number = self.rows.number();
-        let cut = |reason: &str| ImportError::Truncated { file: self.file.clone(), row: number, reason: reason.into() };
-        let (cells, fault) = match row {
-            Row::End => return Ok(None),
-            Row::OpenQuote => return Err(cut("a quote never closes")),
-            Row::TooLong { cells } => (cells, Fault::row(too_long())),
-            Row::NotUtf8 { cell, cells } => match self.header.get(cell) {
-                Some(column) => (cells, Fault::new(C::COLUMNS[*column].name, "is not UTF-8")),
-                None => (cells, Fault::row("is not UTF-8")),
-            },
-            Row::Cells { cells, ended } if cells.len() != self.header.len() => {
-                if !ended && cells.len() < self.header.len() {
-                    return Err(cut("the last row is not whole"));
+        let Some(row) = self.table.read().map_err(|error| refusal(&self.file, error))? else { return Ok(None) };
+        (self.row, self.rows_read) = (row.number, self.rows_read + 1);
+        self.progress.set(self.length.saturating_mul(self.rows_read) / self.table.row_count().max(1));
+        self.check_end(&row)?;
+        Ok(Some(match self.entry(&row) {
+            Ok(entry) => Item::Entry(entry),
+            Err(fault) => {
+                if !row.ended {
+                    self.doubt("the file may be cut short: its last row is rejected and has no line end");
                 }
-                let reason = format!("has {} cells, the header has {}", cells.len(), self.header.len());
-                (cells, Fault::row(reason))
+                fault.of(self.fields.first("ref").unwrap_or_default()).at(&self.file, row.number)
             }
-            Row::Cells { cells, .. } => {
-                let mut fields = Fields::new(C::COLUMNS);
-                self.header.iter().zip(&cells).for_each(|(column, text)| fields.add_text(*column, text));
-                match fields.entry() {
-                    Ok(entry) => return Ok(Some(Item::Entry(entry))),
-                    Err(fault) => (cells, fault),
-                }
-            }
-        };
-        let reference = self.header.iter().zip(&cells).find(|(column, _)| **column == 0).map(|(_, text)| text.as_str());
-        Ok(Some(fault.of(reference.unwrap_or("").trim_matches(' ')).at(&self.file, number)))
+        }))
+    }
+
+    fn take_warnings(&mut self) -> Vec<String> {
+        std::mem::take(&mut self.warnings)
+    }
+
+    fn was_given(&self, column: &str) -> bool {
+        self.fields.first(column).is_some()
+    }
+
+    fn describe(&self, findings: &mut Findings) {
+        let has = |name: &&str| self.table.has(name) || (*name == "document" && self.table.has("national_id"));
+        findings.columns = Some(self.table.columns());
+        findings.fields = C::COLUMNS.iter().map(|column| column.name).filter(has).map(str::to_string).collect();
+        findings.incomplete = findings.incomplete.take().or_else(|| self.incomplete.clone());
     }
 }
+
+/// The error for a table that cannot be read.
+pub(super) fn refusal(file: &str, error: table::Error) -> ImportError {
+    match error {
+        table::Error::Io(source) => ImportError::Io { file: file.to_string(), source },
+        error => ImportError::NotThisFormat { file: file.to_string(), reason: error.to_string() },
+    }
+}
+
+const _: () = assert!(table::limits::ROW_BYTES_MAX == model::limits::IMPORT_ENTRY_BYTES_MAX);
 
 /// Why an entry beyond the bound is refused.
 pub(super) fn too_long() -> String {
-    format!("is larger than {} bytes", model::limits::IMPORT_ENTRY_BYTES_MAX)
-}
-
-fn header(cells: &[String], known: &[Column]) -> Result<Vec<usize>, String> {
-    let mut columns = Vec::with_capacity(cells.len());
-    for cell in cells {
-        let name = cell.trim().to_ascii_lowercase();
-        let unknown = || format!("`{}` is no known column; known are {}", shown(&name, 40), fields::names(known));
-        let column = fields::position(known, &name).ok_or_else(unknown)?;
-        if columns.contains(&column) {
-            return Err(format!("has the column `{name}` twice"));
-        }
-        columns.push(column);
-    }
-    match columns.contains(&0) {
-        true => Ok(columns),
-        false => Err("lacks the column `ref`".into()),
-    }
+    RowFault::TooLong.to_string()
 }

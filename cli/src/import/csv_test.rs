@@ -87,7 +87,10 @@ fn a_huge_line_and_bytes_that_are_no_text() {
     let (items, error) = read(Format::Csv, text);
     assert!(error.is_none(), "{error:?}");
     assert_eq!(rejection(&items[0]), (2, "", "is larger than 1048576 bytes"));
-    assert_eq!(rejection(&items[1]), (3, "name", "is not UTF-8"));
+    assert_eq!(
+        rejection(&items[1]),
+        (3, "name", "is not UTF-8; save the file as UTF-8 or give its encoding with --encoding")
+    );
     for (item, reference) in items.iter().zip(["1", "2"]) {
         assert!(matches!(item, Item::Rejected(r) if r.reference.as_deref() == Some(reference)), "{item:?}");
     }
@@ -128,7 +131,7 @@ fn what_is_no_such_list_says_so() {
     for (text, part) in [
         ("", "empty"),
         ("name\nx\n", "lacks the column `ref`"),
-        ("ref,alias\n", "`alias` is no known column"),
+        ("ref,colour,size\n1,red,2\n", "unknown columns: `colour`, `size`"),
         ("ref,ref\n", "twice"),
     ] {
         std::fs::write(&path, text).expect("writes");

@@ -8,7 +8,7 @@ use model::time::Clock;
 use model::travel_document::TravelDocument;
 
 use super::fields::{Fields, Listed, many, one};
-use super::{Column, Content, Entry, Fault};
+use super::{Column, Content, Entry, Fault, schemas};
 use crate::system::SystemClock;
 
 /// Every column. `ref`, `number` and `country` must hold something.
@@ -35,6 +35,8 @@ pub const COLUMNS: [Column; 15] = [
 
 impl Listed for TravelDocument {
     const COLUMNS: &'static [Column] = &COLUMNS;
+    const FIELDS: &'static [table::Field] = schemas::DOCUMENTS;
+    const IDENTITY: &'static [&'static str] = &["kind", "number", "country"];
 
     fn entry(reference: &str, fields: &Fields) -> Result<Entry<Self>, Fault> {
         check_code("ref", reference).map_err(|error| Fault::new("ref", error.reason))?;

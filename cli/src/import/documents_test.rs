@@ -1,7 +1,5 @@
 //! Tests of what issuers report of travel documents.
 
-use std::path::Path;
-
 use model::travel_document::{DocumentStatus, TravelDocument, TravelDocumentKind, VisaEntries};
 
 use super::*;
@@ -65,7 +63,11 @@ fn a_bad_row_is_named_by_its_column_and_the_rest_goes_in() {
 }
 
 #[test]
-fn what_is_neither_csv_nor_ndjson_is_refused_by_its_name() {
-    let error = open_documents(Path::new("feed.xml")).err().expect("refused").to_string();
-    assert_eq!(error, "feed.xml: must end in .csv or .ndjson");
+fn the_format_is_recognised_by_content() {
+    let table = read("FEED.TXT", "ref,number,country\n1,A1,SWE\n");
+    assert_eq!(table, read("feed", r#"{"ref":"1","number":"A1","country":"SWE"}"#));
+    let file = tempfile::NamedTempFile::new().expect("a file");
+    std::fs::write(&file, "<feed/>").expect("writes");
+    let error = open_documents(file.path()).err().expect("refused").to_string();
+    assert!(error.contains("is XML or HTML") && error.contains("save it as xlsx or CSV"), "{error}");
 }

@@ -4,7 +4,7 @@ use model::country::code_of;
 use model::lookout::*;
 use model::written;
 
-use super::{Entry, Fault, checked, name};
+use super::{Entry, Fault, checked, name, schemas};
 
 /// A column of a CSV list, or a field of an NDJSON one.
 #[derive(Debug, Clone, Copy)]
@@ -75,6 +75,17 @@ pub(super) fn names(columns: &[Column]) -> String {
 pub(super) trait Listed: Sized {
     /// Its columns; the first is the reference.
     const COLUMNS: &'static [Column];
+    /// The same as the table reader needs them.
+    const FIELDS: &'static [table::Field];
+    /// The columns that a derived reference depends on. Changing them changes the references of stored records.
+    const IDENTITY: &'static [&'static str];
+    /// Whether an entry with a name is better kept with a damaged cell than rejected.
+    const STANDS_BY_NAME: bool = false;
+
+    /// Merges what only tables have into the documented columns.
+    fn merge(_row: &table::Row, _fields: &mut Fields) -> Result<(), Fault> {
+        Ok(())
+    }
 
     /// The entry of a reference, with what the values of its row say.
     fn entry(reference: &str, fields: &Fields) -> Result<Entry<Self>, Fault>;
@@ -82,6 +93,29 @@ pub(super) trait Listed: Sized {
 
 impl Listed for Lookout {
     const COLUMNS: &'static [Column] = &COLUMNS;
+    const FIELDS: &'static [table::Field] = schemas::LIST;
+    const IDENTITY: &'static [&'static str] = &["name", "dob", "document", "plate", "registration"];
+    const STANDS_BY_NAME: bool = true;
+
+    fn merge(row: &table::Row, fields: &mut Fields) -> Result<(), Fault> {
+        let kind = row.values("document_kind").first().map_or("passport", |kind| match kind.as_str() {
+            "p" | "pp" => "passport",
+            "v" => "visa",
+            "i" | "id" | "id-card" | "identity-card" => "national-id",
+            "driving-licence" => "driver-licence",
+            kind => kind,
+        });
+        let country = row.values("document_country").first().map_or("", String::as_str);
+        let is_plain = kind == "passport" && country.is_empty();
+        let documents = row.values("document").iter().map(|number| match is_plain || number.contains(':') {
+            true => number.clone(),
+            false => format!("{kind}:{number}:{country}"),
+        });
+        let cards = row.values("national_id").iter().map(|number| format!("national-id:{number}"));
+        fields.set("document", documents.chain(cards).collect());
+        fields.set("aliases", row.values("name").iter().skip(1).chain(row.values("aliases")).cloned().collect());
+        Ok(())
+    }
 
     fn entry(reference: &str, fields: &Fields) -> Result<Entry, Fault> {
         let lookout = fields.lookout().map_err(|fault| fault.of(reference))?;
@@ -102,11 +136,14 @@ impl Fields {
         Self { columns, values: vec![Vec::new(); columns.len()] }
     }
 
-    /// Adds a value of a column; in a column of several values, `;` separates them.
-    pub(super) fn add_text(&mut self, column: usize, text: &str) {
-        match self.columns[column].many {
-            true => text.split(';').for_each(|value| self.add(column, value)),
-            false => self.add(column, text),
+    /// The values that a row of a table has in these columns.
+    pub(super) fn of_row(columns: &'static [Column], row: &table::Row) -> Self {
+        Self { columns, values: columns.iter().map(|column| row.values(column.name).to_vec()).collect() }
+    }
+
+    fn set(&mut self, name: &str, values: Vec<String>) {
+        if let Some(at) = position(self.columns, name) {
+            self.values[at] = values;
         }
     }
 
@@ -141,12 +178,13 @@ impl Fields {
             Some("F" | "f") => Ok(Some(Sex::Female)),
             Some("M" | "m") => Ok(Some(Sex::Male)),
             Some("X" | "x") => Ok(Some(Sex::Unspecified)),
+            Some("u" | "?" | "na" | "none" | "unknown" | "not-known") => Ok(None),
             _ => self.code("sex", Sex::from_code, Sex::ALL, Sex::code),
         }
     }
 
     pub(super) fn lookout(&self) -> Result<Lookout, Fault> {
-        let subject = self.code("type", SubjectKind::from_code, SubjectKind::ALL, SubjectKind::code)?;
+        let subject = self.code("type", subject_kind, SubjectKind::ALL, SubjectKind::code)?;
         let subject = subject.unwrap_or(SubjectKind::Person);
         let action = self.code("action", Action::from_code, Action::ALL, Action::code)?.unwrap_or(Action::Refer);
         let mut lookout = Lookout::new(subject, action, self.first("reason").unwrap_or(REASON_DEFAULT));
@@ -206,6 +244,15 @@ impl Fields {
     ) -> Result<Option<T>, Fault> {
         let Some(text) = self.first(column) else { return Ok(None) };
         read(text).map(Some).ok_or_else(|| Fault::new(column, format!("must be one of {}", codes(all, code))))
+    }
+}
+
+fn subject_kind(text: &str) -> Option<SubjectKind> {
+    match text {
+        "individual" => Some(SubjectKind::Person),
+        "entity" | "company" | "organisation" | "organization" => Some(SubjectKind::Business),
+        "ship" => Some(SubjectKind::Vessel),
+        _ => SubjectKind::from_code(text),
     }
 }
 

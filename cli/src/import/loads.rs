@@ -4,9 +4,10 @@
 use client::{convert, v1};
 use model::error::Warning;
 use model::ids::check_code;
+use model::lookout::Lookout;
 
 use super::fields::{COLUMNS, Fields, Listed, one};
-use super::{Column, Content, Entry, Fault};
+use super::{Column, Content, Entry, Fault, schemas};
 
 /// Every column of crossings. `ref`, `at`, `port`, `lane`, `disposition` and one of `mrz`, `name` and `document` must
 /// hold something.
@@ -40,6 +41,12 @@ fn entry<C>(reference: &str, content: C) -> Result<Entry<C>, Fault> {
 /// The columns of a list of lookouts, without what says to look for anybody.
 impl Listed for v1::Subject {
     const COLUMNS: &'static [Column] = &COLUMNS;
+    const FIELDS: &'static [table::Field] = Lookout::FIELDS;
+    const IDENTITY: &'static [&'static str] = Lookout::IDENTITY;
+
+    fn merge(row: &table::Row, fields: &mut Fields) -> Result<(), Fault> {
+        <Lookout as Listed>::merge(row, fields)
+    }
 
     fn entry(reference: &str, fields: &Fields) -> Result<Entry<Self>, Fault> {
         if let Some(column) = ["action", "reason"].into_iter().find(|column| fields.first(column).is_some()) {
@@ -73,6 +80,18 @@ impl Content for v1::Subject {
 
 impl Listed for v1::PastCrossing {
     const COLUMNS: &'static [Column] = &OF_CROSSINGS;
+    const FIELDS: &'static [table::Field] = schemas::CROSSINGS;
+    const IDENTITY: &'static [&'static str] = &["at", "port", "lane", "mrz", "name", "birth_date", "document"];
+
+    fn merge(row: &table::Row, _fields: &mut Fields) -> Result<(), Fault> {
+        match row.values("name").len() {
+            0 | 1 => Ok(()),
+            _ => Err(Fault::new(
+                "name",
+                "differs from its parts in other columns; leave either out with --ignore-column",
+            )),
+        }
+    }
 
     fn entry(reference: &str, fields: &Fields) -> Result<Entry<Self>, Fault> {
         let text = |column: &str| fields.first(column).unwrap_or_default().to_string();

@@ -10,6 +10,8 @@ pub mod batches;
 pub mod csv;
 mod documents;
 mod fields;
+mod findings;
+mod format;
 mod lines;
 pub mod loads;
 mod name;
@@ -18,9 +20,12 @@ pub mod ofac;
 mod ofac_numbers;
 mod ofac_remarks;
 mod ofac_terms;
+mod options;
 mod prose;
+mod published;
 mod reader;
-mod rows;
+mod references;
+mod schemas;
 mod source;
 pub mod un;
 mod un_document;
@@ -36,6 +41,8 @@ mod ndjson_test;
 #[cfg(test)]
 mod ofac_test;
 #[cfg(test)]
+mod tables_test;
+#[cfg(test)]
 mod un_test;
 
 use client::{convert, v1};
@@ -45,32 +52,14 @@ use model::lookout::{DocumentKind, Lookout};
 use model::ssn::{self, Ssn};
 
 pub use fields::{COLUMNS, Column};
-pub use reader::{Reader, open, open_crossings, open_documents, open_subjects};
-
-/// The format of a list; the codes are those of `--format`.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum)]
-pub enum Format {
-    /// A directory with sdn.csv, alt.csv and add.csv of the OFAC list of Specially Designated Nationals.
-    OfacSdn,
-    /// The consolidated list of the United Nations Security Council, XML.
-    UnXml,
-    /// Comma-separated values with documented columns.
-    Csv,
-    /// One JSON object a line with the same fields.
-    Ndjson,
-}
-
-impl Format {
-    /// The source list that entries belong to when the caller names none.
-    pub fn default_source(self) -> &'static str {
-        match self {
-            Self::OfacSdn => "ofac-sdn",
-            Self::UnXml => "un-sc",
-            Self::Csv => "csv",
-            Self::Ndjson => "ndjson",
-        }
-    }
-}
+pub use findings::Findings;
+pub use format::{Format, detect};
+pub use options::{ReadOptions, TableOptions};
+pub use reader::{
+    Reader, open, open_crossings, open_crossings_with, open_documents, open_documents_with, open_subjects,
+    open_subjects_with, open_with,
+};
+pub use table::ColumnReport;
 
 /// An entry of a list.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -4,14 +4,13 @@
 //! unknown field rejects its line, since a field silently left out is an identifier silently lost.
 
 use std::io::BufReader;
-use std::path::Path;
 
 use serde_json::Value;
 
 use super::fields::{self, Fields, Listed};
 use super::lines::{self, Line};
 use super::reader::Entries;
-use super::source::{Counted, Opening};
+use super::source::{Counted, Source};
 use super::{Column, Fault, ImportError, Item, csv, shown};
 
 /// Reads an NDJSON list.
@@ -20,18 +19,23 @@ pub(super) struct Ndjson {
     input: BufReader<Counted>,
     line: u64,
     buffer: Vec<u8>,
+    /// The values of the line read last.
+    fields: Fields,
 }
 
 impl Ndjson {
-    pub(super) fn open(path: &Path, opening: &mut Opening) -> Result<Self, ImportError> {
-        let source = opening.open(path)?;
-        Ok(Self { file: source.name, input: source.input, line: 0, buffer: Vec::new() })
+    pub(super) fn new(source: Source) -> Self {
+        Self { file: source.name, input: source.input, line: 0, buffer: Vec::new(), fields: Fields::new(&[]) }
     }
 }
 
 impl<C: Listed> Entries<C> for Ndjson {
     fn place(&self) -> (String, u64) {
         (self.file.clone(), self.line)
+    }
+
+    fn was_given(&self, column: &str) -> bool {
+        self.fields.first(column).is_some()
     }
 
     fn next_item(&mut self) -> Result<Option<Item<C>>, ImportError> {
@@ -46,7 +50,7 @@ impl<C: Listed> Entries<C> for Ndjson {
                     if text.iter().all(u8::is_ascii_whitespace) {
                         continue;
                     }
-                    match entry(text) {
+                    match entry(text, &mut self.fields) {
                         Ok(entry) => return Ok(Some(Item::Entry(entry))),
                         Err(Bad::Cut) if !ended => {
                             let (file, reason) = (self.file.clone(), "the last line is not whole".into());
@@ -73,15 +77,15 @@ impl From<Fault> for Bad {
     }
 }
 
-fn entry<C: Listed>(line: &[u8]) -> Result<super::Entry<C>, Bad> {
+fn entry<C: Listed>(line: &[u8], values: &mut Fields) -> Result<super::Entry<C>, Bad> {
     let value: Value = serde_json::from_slice(line).map_err(|e| match e.classify() {
         serde_json::error::Category::Eof => Bad::Cut,
         // The parser's own text may quote the line, which holds names.
         _ => Fault::row(format!("is not JSON, at column {}", e.column())).into(),
     })?;
     let Value::Object(object) = value else { return Err(Fault::row("is not a JSON object").into()) };
-    let mut values = Fields::new(C::COLUMNS);
-    let read = object.iter().try_for_each(|(key, value)| field(&mut values, C::COLUMNS, key, value));
+    *values = Fields::new(C::COLUMNS);
+    let read = object.iter().try_for_each(|(key, value)| field(values, C::COLUMNS, key, value));
     let entry = read.and_then(|()| values.entry());
     Ok(entry.map_err(|fault| match object.get(C::COLUMNS[0].name).map(text) {
         Some(Some(reference)) => fault.of(reference.trim_matches(' ')),

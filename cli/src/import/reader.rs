@@ -1,6 +1,7 @@
 //! One reader over all formats: opens, yields items, refuses a reference that comes twice, tells how far it is.
 
 use std::collections::HashSet;
+use std::io::BufRead;
 use std::path::Path;
 
 use client::v1;
@@ -11,10 +12,8 @@ use model::travel_document::TravelDocument;
 use super::csv::Csv;
 use super::fields::Listed;
 use super::ndjson::Ndjson;
-use super::ofac::Ofac;
 use super::source::Opening;
-use super::un::Un;
-use super::{Fault, Format, ImportError, Item};
+use super::{Fault, Findings, Format, ImportError, Item, ReadOptions, TableOptions, detect, published};
 
 /// A list of one format, item by item.
 pub(super) trait Entries<C> {
@@ -22,6 +21,16 @@ pub(super) trait Entries<C> {
     fn next_item(&mut self) -> Result<Option<Item<C>>, ImportError>;
     /// File and row of the item yielded last.
     fn place(&self) -> (String, u64);
+    /// The warnings since the last call, each with its file and row.
+    fn take_warnings(&mut self) -> Vec<String> {
+        Vec::new()
+    }
+    /// Whether the entry yielded last had a value in a column. A format without optional columns gives them all.
+    fn was_given(&self, _column: &str) -> bool {
+        true
+    }
+    /// Adds what is known about the file as a whole.
+    fn describe(&self, _findings: &mut Findings) {}
 }
 
 /// A list that is being read. An error ends it; what was yielded before stands.
@@ -33,53 +42,92 @@ pub struct Reader<C = Lookout> {
     done: bool,
     /// Hashes of the references so far; only asked whether they hold one, so their order does not matter.
     seen: HashSet<RecordId>,
+    findings: Findings,
 }
 
 /// Opens the list at a path.
 pub fn open(format: Format, path: &Path) -> Result<Reader, ImportError> {
-    let mut opening = Opening::default();
-    let entries: Box<dyn Entries<Lookout> + Send> = match format {
-        Format::OfacSdn => Box::new(Ofac::open(path, &mut opening)?),
-        Format::UnXml => Box::new(Un::open(path, &mut opening)?),
-        Format::Csv => Box::new(Csv::open(path, &mut opening, Lookout::COLUMNS)?),
-        Format::Ndjson => Box::new(Ndjson::open(path, &mut opening)?),
-    };
-    Ok(Reader { format, entries, opening, read: 0, done: false, seen: HashSet::new() })
+    open_with(format, path, &ReadOptions::default())
 }
 
-/// Opens what an issuer reports of travel documents, whose format its name tells.
+/// As [`open`], with flags for tables.
+pub fn open_with(format: Format, path: &Path, options: &ReadOptions) -> Result<Reader, ImportError> {
+    let format = if format == Format::Auto { detect(path)? } else { format };
+    if matches!(format, Format::Csv | Format::Ndjson) {
+        return open_listed(format, path, options);
+    }
+    let mut opening = Opening::default();
+    let entries = published::open(format, path, &mut opening)?;
+    Ok(Reader::new(format, entries, opening, options))
+}
+
+/// Opens an issuer's feed of travel documents: a table or JSON lines.
 pub fn open_documents(path: &Path) -> Result<Reader<TravelDocument>, ImportError> {
-    by_ending(path)
+    open_documents_with(path, &ReadOptions::default())
 }
 
-/// The same of subject records.
+/// As [`open_documents`], with flags for tables.
+pub fn open_documents_with(path: &Path, options: &ReadOptions) -> Result<Reader<TravelDocument>, ImportError> {
+    open_listed(Format::Auto, path, options)
+}
+
+/// Opens a file of subject records.
 pub fn open_subjects(path: &Path) -> Result<Reader<v1::Subject>, ImportError> {
-    by_ending(path)
+    open_subjects_with(path, &ReadOptions::default())
 }
 
-/// The same of crossings.
+/// As [`open_subjects`], with flags for tables.
+pub fn open_subjects_with(path: &Path, options: &ReadOptions) -> Result<Reader<v1::Subject>, ImportError> {
+    open_listed(Format::Auto, path, options)
+}
+
+/// Opens a file of crossings.
 pub fn open_crossings(path: &Path) -> Result<Reader<v1::PastCrossing>, ImportError> {
-    by_ending(path)
+    open_crossings_with(path, &ReadOptions::default())
 }
 
-fn by_ending<C: Listed>(path: &Path) -> Result<Reader<C>, ImportError> {
-    let format = match path.extension().and_then(|ending| ending.to_str()) {
-        Some("csv") => Format::Csv,
-        Some("ndjson") => Format::Ndjson,
-        _ => {
-            let (file, reason) = (path.display().to_string(), "must end in .csv or .ndjson".to_string());
-            return Err(ImportError::NotThisFormat { file, reason });
-        }
-    };
+/// As [`open_crossings`], with flags for tables.
+pub fn open_crossings_with(path: &Path, options: &ReadOptions) -> Result<Reader<v1::PastCrossing>, ImportError> {
+    open_listed(Format::Auto, path, options)
+}
+
+/// Opens a table or JSON lines with the documented columns.
+fn open_listed<C: Listed>(format: Format, path: &Path, options: &ReadOptions) -> Result<Reader<C>, ImportError> {
     let mut opening = Opening::default();
-    let entries: Box<dyn Entries<C> + Send> = match format {
-        Format::Csv => Box::new(Csv::open(path, &mut opening, C::COLUMNS)?),
-        _ => Box::new(Ndjson::open(path, &mut opening)?),
-    };
-    Ok(Reader { format, entries, opening, read: 0, done: false, seen: HashSet::new() })
+    let mut source = opening.open(path)?;
+    let head =
+        source.input.fill_buf().map_err(|source| ImportError::Io { file: path.display().to_string(), source })?;
+    let is_json = head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(head).trim_ascii_start().starts_with(b"{")
+        || path.extension().is_some_and(|extension| extension.eq_ignore_ascii_case("ndjson"));
+    if format == Format::Ndjson || (format == Format::Auto && is_json) {
+        return Ok(Reader::new(Format::Ndjson, Box::new(Ndjson::new(source)), opening, options));
+    }
+    opening.add_flags(&options.fingerprint());
+    Ok(Reader::new(Format::Csv, Box::new(Csv::open::<C>(source, options)?), opening, options))
 }
 
 impl<C> Reader<C> {
+    fn new(format: Format, mut entries: Box<dyn Entries<C> + Send>, opening: Opening, options: &ReadOptions) -> Self {
+        let mut findings = Findings::default();
+        findings.warn(entries.take_warnings());
+        if format != Format::Csv && options.table != TableOptions::default() {
+            findings.warn(vec![format!("{}: the flags for tables do not apply to this format", entries.place().0)]);
+        }
+        Self { format, entries, opening, read: 0, done: false, seen: HashSet::new(), findings }
+    }
+
+    /// What was noticed besides the entries; final once the iterator has ended.
+    pub fn findings(&self) -> Findings {
+        let mut findings = self.findings.clone();
+        self.entries.describe(&mut findings);
+        findings
+    }
+
+    /// Whether the entry yielded last had a value in a column, as opposed to its default.
+    pub fn was_given(&self, column: &str) -> bool {
+        self.entries.was_given(column)
+    }
+
     /// The format that is read.
     pub fn format(&self) -> Format {
         self.format
@@ -120,11 +168,7 @@ impl<C> Reader<C> {
         if self.seen.insert(RecordId::of_source("", &entry.reference)) {
             return item;
         }
-        let column = match self.format {
-            Format::OfacSdn => "ent_num",
-            Format::UnXml => "REFERENCE_NUMBER",
-            Format::Csv | Format::Ndjson => "ref",
-        };
+        let column = self.format.reference_column();
         let fault = Fault::new(column, "stands in the list a second time").of(&entry.reference);
         let (file, row) = self.place();
         fault.at(&file, row)
@@ -138,7 +182,9 @@ impl<C> Iterator for Reader<C> {
         if self.done {
             return None;
         }
-        match self.entries.next_item() {
+        let next = self.entries.next_item();
+        self.findings.warn(self.entries.take_warnings());
+        match next {
             Ok(Some(item)) => {
                 // A rejected row of alt.csv or add.csv is no entry.
                 let (main, _) = self.place();
@@ -152,6 +198,7 @@ impl<C> Iterator for Reader<C> {
             }
             Err(error) => {
                 self.done = true;
+                self.findings.incomplete = Some(error.to_string());
                 Some(Err(error))
             }
         }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use sha2::{Digest, Sha256};
+use table::limits::FILE_BYTES_MAX;
 
 use super::ImportError;
 
@@ -21,6 +22,10 @@ impl Progress {
     pub(super) fn get(&self) -> u64 {
         self.0.load(Ordering::Relaxed)
     }
+
+    pub(super) fn set(&self, bytes: u64) {
+        self.0.store(bytes, Ordering::Relaxed);
+    }
 }
 
 /// A file that counts what is read of it, up to its end mark.
@@ -31,6 +36,13 @@ pub(super) struct Counted {
     left: u64,
     size: u64,
     progress: Progress,
+}
+
+impl Counted {
+    /// For a reader that reads the file more than once and reports its own progress.
+    pub(super) fn into_parts(self) -> (File, Progress) {
+        (self.file, self.progress)
+    }
 }
 
 impl Read for Counted {
@@ -81,6 +93,10 @@ impl Opening {
         }
         let mut file = File::open(path).map_err(fail)?;
         let size = file.metadata().map_err(fail)?.len();
+        if size > FILE_BYTES_MAX {
+            let reason = format!("is larger than {} GiB; split it into several sources", FILE_BYTES_MAX >> 30);
+            return Err(fail(io::Error::new(io::ErrorKind::FileTooLarge, reason)));
+        }
         let length = unmarked(&mut file, size).map_err(fail)?;
         let mut counted = Counted { file, left: length, size, progress: Progress::default() };
         self.hash.update(length.to_be_bytes());
@@ -91,6 +107,11 @@ impl Opening {
         let counted = Counted { file, left: length, size, progress: self.progress.clone() };
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         Ok(Source { name, input: BufReader::with_capacity(64 * 1024, counted), length, marked: length < size })
+    }
+
+    /// Adds to the digest the flags that change what the content means.
+    pub(super) fn add_flags(&mut self, fingerprint: &str) {
+        self.hash.update(fingerprint);
     }
 
     /// The SHA-256 digest of the content: each file's length and digest, in the order in which they were opened.

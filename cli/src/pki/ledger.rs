@@ -45,7 +45,7 @@ impl Ledger {
 
     /// Reads a ledger.
     pub fn read(path: &Path) -> Result<Self, CliError> {
-        let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+        let text = crate::files::read_ledger(path).map_err(|error| CliError::path(path, error))?;
         let bad = |reason: String| CliError::Failed(format!("{}: {reason}", path.display()));
         let ledger: Self = serde_json::from_str(&text).map_err(|error| bad(error.to_string()))?;
         if ledger.format != FORMAT {

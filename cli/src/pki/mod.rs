@@ -97,7 +97,7 @@ impl Authority {
     pub fn open(dir: &Path) -> Result<Self, CliError> {
         let read = |name: &str| {
             let path = dir.join(name);
-            std::fs::read_to_string(&path).map_err(|error| CliError::path(&path, error))
+            crate::files::read_text(&path).map_err(|error| CliError::path(&path, error))
         };
         let ledger = Ledger::read(&dir.join("issued.json"))?;
         let bad = |name: &str, error: rcgen::Error| CliError::Failed(format!("{}: {error}", dir.join(name).display()));

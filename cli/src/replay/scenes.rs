@@ -1,7 +1,7 @@
 //! The calls of a generated border with the truth about each, read from its files one after the other.
 
 use std::fs::File;
-use std::io::{BufRead, BufReader};
+use std::io::BufReader;
 use std::iter;
 use std::path::Path;
 
@@ -46,7 +46,9 @@ pub fn scenes(dir: &Path) -> Result<impl Iterator<Item = Result<Scene, CliError>
 fn values<T: DeserializeOwned>(path: &Path) -> Result<impl Iterator<Item = Result<T, CliError>> + use<T>, CliError> {
     let file = File::open(path).map_err(|error| CliError::path(path, error))?;
     let path = path.to_path_buf();
-    Ok((1..).zip(BufReader::new(file).lines()).map(move |(row, line): (u64, _)| {
+    let mut input = BufReader::new(file);
+    let lines = iter::from_fn(move || crate::files::read_line(&mut input).transpose());
+    Ok((1..).zip(lines).map(move |(row, line): (u64, _)| {
         let line = line.map_err(|error| CliError::path(&path, error))?;
         serde_json::from_str(&line).map_err(|error| CliError::Failed(format!("{}:{row}: {error}", path.display())))
     }))

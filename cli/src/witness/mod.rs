@@ -110,7 +110,8 @@ fn read_latest(dir: &Path, key: &VerifierKey) -> Result<BTreeMap<String, Checkpo
         let damaged = |reason: String| {
             CliError::Failed(format!("{}: {reason}; without what it saw last a witness is none", path.display()))
         };
-        let bytes = std::fs::read(&path).map_err(|error| CliError::path(&path, error))?;
+        let bytes = crate::files::read_up_to(&path, crate::files::LEDGER_BYTES_MAX)
+            .map_err(|error| CliError::path(&path, error))?;
         let note = Note::parse(&bytes).map_err(|error| damaged(error.to_string()))?;
         key.verify(&note).map_err(|error| damaged(error.to_string()))?;
         let seen = Checkpoint::parse(&note.text).map_err(|error| damaged(error.to_string()))?;

@@ -31,6 +31,7 @@ mod guards;
 mod guide;
 mod images;
 mod import;
+mod input_limits;
 mod inquiries;
 mod inspector;
 mod islands;

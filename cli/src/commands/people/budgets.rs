@@ -41,7 +41,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         let found = InForce::from(client.budgets(v1::GetBudgetsRequest {}).await?);
         return globals.output.show(&found, InForce::to_text);
     };
-    let budgets = std::fs::read_to_string(&path).map_err(|error| CliError::path(&path, error))?;
+    let budgets = crate::files::read_text(&path).map_err(|error| CliError::path(&path, error))?;
     let wrong = |error: serde_json::Error| CliError::Usage(format!("{}: {error}", path.display()));
     serde_json::from_str::<Budgets>(&budgets).map_err(wrong)?.validate()?;
     let in_force = async || Ok(client.budgets(v1::GetBudgetsRequest {}).await?.version);

@@ -102,7 +102,7 @@ async fn show(globals: &Globals, version: u64, proposed: bool) -> Result<(), Cli
 }
 
 fn read(path: &Path) -> Result<String, CliError> {
-    let text = std::fs::read_to_string(path).map_err(|error| CliError::path(path, error))?;
+    let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
     check_reviewable("text", &text)?;
     Ok(text)
 }

@@ -8,7 +8,7 @@ use crate::import::lines::{self, Line};
 use crate::import::{Fault, ImportError, csv, prose};
 
 /// Yields the number and the object of each line that is not blank.
-pub struct JsonLines<R> {
+pub(super) struct JsonLines<R> {
     file: String,
     input: R,
     buffer: Vec<u8>,

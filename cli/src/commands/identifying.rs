@@ -31,7 +31,7 @@ pub struct Identifying {
     #[arg(long, value_name = "NUMBER[:JURISDICTION]")]
     pub plate: Vec<String>,
     /// Registration (repeatable). Kinds: vin, imo, mmsi, call-sign, tail-number, serial-number, hull-number, mode-s,
-    /// official-number, rfid-tag.
+    /// official-number, rfid-tag, container-number, bill-of-lading.
     #[arg(long, value_name = "KIND:NUMBER")]
     pub registration: Vec<String>,
 }

@@ -40,7 +40,7 @@ pub struct Args {
     pub options: ReadOptions,
 }
 
-/// Flags of imports that replace a source.
+// Flags of imports that replace a source.
 #[derive(Debug, Clone, Copy, Default, clap::Args)]
 pub struct Guards {
     /// Show what would change, and change nothing.
@@ -53,7 +53,7 @@ pub struct Guards {
     pub checks: Checks,
 }
 
-/// Flags of all imports and loads.
+// Flags of all imports and loads.
 #[derive(Debug, Clone, Copy, Default, clap::Args)]
 pub struct Checks {
     /// Exit with 1 if any row is rejected, not only if all are.

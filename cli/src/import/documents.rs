@@ -71,6 +71,12 @@ impl Content for TravelDocument {
         Vec::new()
     }
 
+    fn clear_defaults(sent: &mut v1::DocumentEntry, was_given: &dyn Fn(&str) -> bool) {
+        if let Some(document) = sent.document.as_mut().filter(|_| !was_given("status")) {
+            document.status.clear();
+        }
+    }
+
     fn sent(row: u64, entry: Entry<Self>) -> v1::DocumentEntry {
         let document = Some(travel_document_to(&entry.content));
         v1::DocumentEntry { row, source_ref: entry.reference, document }

@@ -54,6 +54,7 @@ use model::ssn::{self, Ssn};
 pub use fields::{COLUMNS, Column};
 pub use findings::Findings;
 pub use format::{Format, detect};
+pub(crate) use options::mapping;
 pub use options::{ReadOptions, TableOptions};
 pub use reader::{
     Reader, open, open_crossings, open_crossings_with, open_documents, open_documents_with, open_subjects,
@@ -79,6 +80,8 @@ pub trait Content: Sized + Send + 'static {
     fn looks_wrong(&self) -> Vec<Warning>;
     /// The message of an entry in a row.
     fn sent(row: u64, entry: Entry<Self>) -> Self::Sent;
+    /// Empties the fields that hold only a default, where the cluster must know that the file left them out.
+    fn clear_defaults(_sent: &mut Self::Sent, _was_given: &dyn Fn(&str) -> bool) {}
 }
 
 impl Content for Lookout {

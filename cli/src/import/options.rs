@@ -43,7 +43,7 @@ pub struct ReadOptions {
     pub utc_offset: Option<String>,
 }
 
-fn mapping(text: &str) -> Result<(String, String), &'static str> {
+pub(crate) fn mapping(text: &str) -> Result<(String, String), &'static str> {
     let (header, field) = text.rsplit_once('=').ok_or("expected HEADER=FIELD, such as 'Reisepass=document'")?;
     Ok((header.trim().to_string(), field.trim().to_string()))
 }

@@ -64,6 +64,7 @@ mod sign_on;
 mod signed;
 mod slots;
 mod snapshot;
+mod sources;
 mod subjects;
 mod tidy;
 mod travel_documents;

@@ -108,5 +108,19 @@ async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_ar
         assert_eq!(cli.json(&["primary", "inspect", "--lane", "1", "--plate", plate])["advice"], "refer");
     }
     assert_eq!(cli.json(&["upgrade", "raise", "5"])["level"], 5);
+
+    // A source from before level 6 is listed, and its next import can be undone.
+    let import = |name| {
+        let list =
+            portcullis_tests::CsvList::default().row("A", name, "1970", "K1000001").write(&playground.path("list.csv"));
+        cli.run(&["import", &list]).ok()
+    };
+    import("Odalys Brightwater");
+    import("Percival Nkemelu").says(&["large change"]);
+    assert_eq!(cli.json(&["source"])["sources"][0]["entries"], 1);
+    cli.run(&["source", "undo", "csv"]).fails(2, &["no import to undo"]);
+    cli.json(&["upgrade", "raise", "6"]);
+    import("Quilla Vasterling");
+    assert_eq!(cli.json(&["source", "undo", "csv"])["reverted"], 1);
     cli.json(&["audit", "verify"]);
 }

@@ -22,14 +22,15 @@ use crate::system::{SystemClock, SystemEntropy};
 pub const CONTEXT_HELP: &str = r#"Context file (JSON; --context FILE or PORTCULLIS_CONTEXT; `portcullis playground` writes one):
   {"endpoints": ["127.0.0.1:20001", "127.0.0.1:20003"], "user": "officer", "agency": "CBP", "port": "2404",
    "purpose": "primary"}
-  All endpoints of the cluster belong in it: a command goes on to the next when one does not answer.
-  "tls": {"ca": "pki/ca.pem", "certificate": "pki/user-officer.pem", "key": "pki/user-officer.key"}: who is believed and what is
-  shown; paths are looked for from the context file on. Without it nothing is encrypted (nodes with --plain-text).
-  "acknowledges": "SHA-256 of the banner": you have read it and log on with it by yourself; without it, `portcullis login`.
-  "identities": [{"user", "purpose", "tls", "duties": ["audit-read"]}]: a command takes the first whose duty it is, and says so.
-  Sessions lie in "sessions" beside the context file, receipts of answers in FILE.receipts (`portcullis audit verify --receipts`).
-  "signing_key": "officer.key": by which you sign what gives rights (`portcullis signing-key`); each identity has its own.
-  Optional: "audit_policy": "file" that says whose signatures under the audit log are believed, "deadline_ms" of a call (10000), "playground": {"control": "path of a unix socket"}."#;
+  List every endpoint of the cluster: if one does not answer, the command tries the next.
+  "tls": {"ca": "pki/ca.pem", "certificate": "pki/user-officer.pem", "key": "pki/user-officer.key"}: the trusted CAs and your
+  credentials; paths are relative to the context file. Without it nothing is encrypted (nodes with --plain-text).
+  "acknowledges": "SHA-256 of the banner": confirms that you read it and logs you in automatically; otherwise run `portcullis login`.
+  "identities": [{"user", "purpose", "tls", "duties": ["audit-read"]}]: a command uses, and names, the first with the required duty.
+  Sessions are stored in "sessions" beside the context file, receipts in FILE.receipts (`portcullis audit verify --receipts`).
+  "signing_key": "officer.key": signs changes that grant privileges (`portcullis signing-key`); each identity has its own.
+  Optional: "audit_policy": "file" of trusted audit log signers, "deadline_ms" per call (10000),
+  "playground": {"control": "path of a unix socket"}."#;
 
 /// Between two looks at the files of a client that runs for long.
 const LOOK_EVERY: Duration = Duration::from_secs(60);
@@ -206,7 +207,7 @@ impl Globals {
         let named = context.identities.iter().find(|identity| identity.user == *user);
         let identity = named.ok_or_else(|| {
             let there: Vec<&str> = context.identities.iter().map(|identity| &*identity.user).collect();
-            CliError::flag("--as", format!("{user} is none of the context's identities ({})", there.join(", ")))
+            CliError::flag("--as", format!("{user} is not one of the context's identities ({})", there.join(", ")))
         })?;
         Ok(context.taken_as(identity))
     }

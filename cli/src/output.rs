@@ -9,10 +9,10 @@ use crate::error::CliError;
 /// The form of answers on stdout.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
 pub enum Form {
-    /// To be read by people.
+    /// Human-readable text.
     #[default]
     Text,
-    /// One document on one line, or one a line where answers are streamed.
+    /// One JSON document on one line; streamed results have one per line.
     Json,
 }
 
@@ -122,7 +122,7 @@ fn gone(error: io::Error) -> CliError {
 
 /// A value as JSON on one line.
 pub fn json<T: Serialize>(value: &T) -> Result<String, CliError> {
-    serde_json::to_string(value).map_err(|error| CliError::Failed(format!("answer does not encode: {error}")))
+    serde_json::to_string(value).map_err(|error| CliError::Failed(format!("cannot encode the response: {error}")))
 }
 
 /// Asks before a risky change, if somebody is at a terminal. An error if the answer is not yes.

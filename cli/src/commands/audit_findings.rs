@@ -18,7 +18,7 @@ use crate::view::{optional, place_of, warn_of_behind};
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// This audit group alone; all of them, as one log, if left out.
+    /// Search only this audit group [default: all, as one log].
     #[arg(long)]
     group: Option<GroupId>,
     /// Recorded at that time or later: YYYY-MM-DD, or RFC 3339.
@@ -27,39 +27,39 @@ pub struct Args {
     /// Recorded before that time.
     #[arg(long, value_name = "TIME")]
     until: Option<String>,
-    /// About this user alone.
+    /// Only findings about this user.
     #[arg(long, value_name = "USER")]
     user: Option<String>,
-    /// By this rule alone, such as self or fishing; may be given several times.
+    /// Apply only this rule, such as self or fishing (repeatable).
     #[arg(long, value_name = "RULE")]
     rule: Vec<String>,
-    /// A file of rules instead of those that are built in.
+    /// Rules file to use instead of the built-in rules.
     #[arg(long, value_name = "FILE")]
     rules: Option<PathBuf>,
-    /// Go on where the search ended whose end this file holds, and write down where this one ends. A file that is not there yet begins
-    /// with the log.
+    /// Resume from the position in this file and save the new one. If the file does not exist, start at the beginning
+    /// of the log.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["since", "until"])]
     resume: Option<PathBuf>,
-    /// Print the rules that are built in, as a file to begin with, and ask nobody.
+    /// Print the built-in rules as a template, without contacting the cluster.
     #[arg(long, conflicts_with_all = ["since", "until", "user", "rule", "rules", "resume"])]
     show_rules: bool,
 }
 
-const HELP: &str = r#"For internal affairs: it takes the function findings-read, which security administrators alone use. A finding is a reason to look
-and no proof. You are told nothing about yourself. What is found is computed from the log each time and stored nowhere; that somebody
-searched is an event, and what came of it is in none.
+const HELP: &str = r#"For internal affairs: requires the function findings-read, which only security administrators use. A finding is a lead,
+not proof. Findings about you are hidden from you. Findings are computed from the log each time and never stored; the
+search is audited, but its results are not.
 
-The rules look for who
-  self        asks about himself           fishing    asks about many in a short time
-  relation    about his kin or neighbours  sequence   asks for one number after the other
-  colleague   about who works with him     hours      works when his station is closed
-  protected   about who is protected       station    works at two stations at once, or tries one that is not his
-  address     about who lives with him     returning  comes back and back to a lookout that another made
-To open or write somebody's record is to ask about him.
-Relations are those of `portcullis user show`. Who is protected, and when stations are open, a file of rules says:
+The rules detect users who
+  self        query themselves               fishing    query many people in a short time
+  relation    query relatives or neighbours  sequence   query consecutive numbers
+  colleague   query colleagues               hours      work while their station is closed
+  protected   query protected people         station    work at two stations at once, or try one that is not theirs
+  address     query people they live with    returning  keep returning to another user's lookout
+Reading or writing a person's record counts as a query.
+Relations come from `portcullis user show`. Protected people and station hours are set in a rules file:
   {"protected": {"people": [{"names": ["Vera Star"], "birth_date": "1970-01-02", "numbers": [], "may_ask": ["officer-17"]}]},
    "hours": {"stations": {"2404": {"from": "05:00", "to": "23:30", "utc_offset_minutes": -300}}}, "station": null}
-A rule that it leaves out is as built in, null turns one off. Try a file over the past before you work by it.
+A rule that is omitted keeps its default; null disables it. Test a file on past events before relying on it.
 
 JSON: one finding a line: {"rule","user","index","receipt","recorded_at","kind","port","why"}. `audit tail --receipt` shows its event,
 `audit prove --receipt` proves it.
@@ -126,7 +126,7 @@ impl Ended {
         let ended =
             serde_json::from_str::<Self>(&text).ok().filter(|ended| ended.format == FORMAT && ended.group == group);
         let bad =
-            || CliError::Failed(format!("{}: says nothing of a search of {group}; name another file", path.display()));
+            || CliError::Failed(format!("{}: holds no search position for {group}; name another file", path.display()));
         ended.map(|ended| [vec![ended.next], ended.next_added].concat()).ok_or_else(bad)
     }
 }
@@ -209,7 +209,7 @@ mod tests {
             read_rules(&path).map_err(|error| error.to_string())
         };
         let example =
-            HELP.split_once("rules says:\n").and_then(|(_, rest)| rest.split_once("\nA rule")).expect("there").0;
+            HELP.split_once("rules file:\n").and_then(|(_, rest)| rest.split_once("\nA rule")).expect("there").0;
         assert!(read(example).is_ok(), "{example}");
         assert!(read(r#"{"fishing": {"minutes": 0}}"#).expect_err("wrong").contains("fishing.minutes: is 0"));
         assert!(read("{").expect_err("wrong").starts_with("--rules: "));

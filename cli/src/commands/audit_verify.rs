@@ -32,34 +32,34 @@ use crate::output::note;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// This audit group alone; all of them if left out.
+    /// Verify only this audit group [default: all].
     #[arg(long, conflicts_with = "dir")]
     pub group: Option<GroupId>,
-    /// The year, which is a log of its own; the newest if left out.
+    /// Year to verify; each year is a separate log [default: newest].
     #[arg(long, conflicts_with_all = ["dir", "proof"])]
     pub year: Option<u16>,
     /// Verify this export, or these events of `audit search --out`, offline, without a cluster.
     #[arg(long, value_name = "DIR")]
     pub dir: Option<PathBuf>,
-    /// Verify the log in the directory of a node that does not run, or in a copy of one.
+    /// Verify the log in a stopped node's directory, or in a copy of it.
     #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "proof"])]
     pub node_dir: Option<PathBuf>,
     /// Check the proof of one event, without cluster or export.
     #[arg(long, value_name = "FILE", requires = "event", conflicts_with_all = ["dir", "group"])]
     pub proof: Option<PathBuf>,
-    /// The event that the proof is of.
+    /// The event that the proof covers.
     #[arg(long, value_name = "FILE", requires = "proof")]
     pub event: Option<PathBuf>,
-    /// Look for the receipts that came with answers instead: those that were kept beside the context file, or those of this file.
+    /// Verify response receipts instead: those in FILE, or by default those stored beside the context file.
     #[arg(long, value_name = "FILE", conflicts_with = "proof")]
     pub receipts: Option<Option<PathBuf>>,
-    /// Whose signatures are believed: the log's and of how many witnesses (C2SP tlog-policy); that of the context if left out.
+    /// Trust policy: the log's key and the required witnesses (C2SP tlog-policy) [default: from the context].
     #[arg(long, value_name = "FILE")]
     pub policy: Option<PathBuf>,
-    /// Where checkpoints are remembered; beside the context file (FILE.checkpoints) if left out.
+    /// File of saved checkpoints [default: FILE.checkpoints beside the context file].
     #[arg(long, value_name = "FILE")]
     pub state: Option<PathBuf>,
-    /// A signed checkpoint that you kept: the log must have grown out of it. One that is shorter does not verify.
+    /// A signed checkpoint that the log must extend. A shorter log fails verification.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["state", "proof", "receipts"])]
     pub since_checkpoint: Option<PathBuf>,
 }
@@ -70,22 +70,24 @@ const ASK_AGAIN: Duration = Duration::from_millis(200);
 
 const HELP: &str = "\
 Reads every stored leaf from every endpoint of the context, recomputes its hash, its payload's digest and the tree, and
-compares the roots of the replicas. An endpoint that does not answer is reported, and is no failure where another verifies.
-The checkpoint is remembered; next time the log is proven to have grown out of it, so that nobody can have altered or cut
-it in between. Keep the file of checkpoints where the cluster's operators cannot write.
+compares the roots of the replicas. An endpoint that does not answer is reported, but is not a failure if another verifies.
+The checkpoint is saved, and the next run proves that the log extends it, so was neither altered nor truncated
+in between. Keep the file of checkpoints where the cluster's operators cannot write.
 
-Each audit group keeps a log of its own, and is told of by itself, in JSON on a line. So is each year, whose first event says how the year before ended. What is remembered of that one is proven to lie within it,
-so whoever verifies the newest year goes on from what he saw in the old one; --year reads another year again.
+Each audit group has its own log and is reported separately (one line each in JSON). Each year is also a separate log,
+whose first event records how the previous year ended. The previous year's saved checkpoint is proven against that end,
+so verification continues across years; --year rereads another year.
 
-With a policy the newest checkpoint must be signed by the log and cosigned by the witnesses that the policy asks for, and lie on the
-log that was read: then nobody was shown another one. Without a policy signatures are not looked at, and that is said.
+With a policy, the newest checkpoint must be signed by the log, cosigned by the required witnesses and consistent with
+the log that was read, which proves that nobody was shown a different log. Without one, signatures are not checked, and
+the output says so.
 
-An answer whose append was repeated stands in the log twice, and is counted (\"repeated\"); two different answers to one request are a
-fault. So is a payload that is missing, but for those whose term of 25 years is over, which are counted (\"payloads_destroyed\").
+A response whose append was retried appears twice and is counted (\"repeated\"); two different responses to one request
+are a failure. So is a missing payload, unless its 25-year retention has ended; those are counted (\"payloads_destroyed\").
 
-With --receipts nothing is read but what proves that each answer has its event: online by proofs under the newest checkpoint of each year,
-with --dir and --node-dir among the leaves of that year. Receipts are kept in FILE.receipts beside the context file, whoever acted; hand
-the file to whoever may read the log. Where an event is missing the exit code is 1.
+--receipts checks only that each response has its event: online with proofs under each year's newest checkpoint, with
+--dir or --node-dir among that year's leaves. Receipts of all identities are stored in FILE.receipts beside the context
+file; give it to a user who may read the log. If an event is missing, the exit code is 1.
 
 JSON: {\"ok\",\"group\",\"size\",\"root\",\"follows\":{\"year\",\"size\",\"root\"}|null,\"signed\":{\"size\",\"witnesses\"}|null,
 \"consistent_with\":{\"size\",\"root\"}|null,\"older_than_remembered\",\"payloads_destroyed\",\"repeated\",\"replicas\":[{\"endpoint\",\"ok\",\"error\"}]}; exit
@@ -123,6 +125,13 @@ pub(super) struct Verified {
     replicas: Vec<Replica>,
     #[serde(skip)]
     memory: Memory,
+}
+
+/// Where the log is read from.
+enum Source<'a> {
+    Export(&'a Path),
+    StoppedNode(&'a Path),
+    Cluster(Box<Client>),
 }
 
 /// What is remembered of the log.
@@ -173,7 +182,10 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if let Some(kept) = &args.since_checkpoint {
         std::fs::metadata(kept).map_err(|error| CliError::path(kept, error))?;
         if args.dir.as_deref().is_some_and(evidence::is_one) {
-            return Err(CliError::flag("--since-checkpoint", "takes a whole log, and these are single events"));
+            return Err(CliError::flag(
+                "--since-checkpoint",
+                "needs a whole log, but the directory holds single events",
+            ));
         }
     }
     let state = args.since_checkpoint.clone().or(args.state.clone()).or_else(|| globals.context.as_deref().map(beside));
@@ -184,7 +196,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         return audit_evidence::verify(globals, dir, trust.as_ref());
     }
     let (state, trust) = (state.as_deref(), trust.as_ref());
-    let all = match chosen(globals, &args, state).await {
+    let source = match (args.dir.as_deref(), args.node_dir.as_deref()) {
+        (Some(dir), _) => Source::Export(dir),
+        (None, Some(dir)) => Source::StoppedNode(dir),
+        (None, None) => Source::Cluster(Box::new(globals.client_for(Function::AuditRead)?)),
+    };
+    let all = match chosen(&source, &args, state).await {
         Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
         all => all?,
     };
@@ -194,10 +211,10 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let mut failed = Vec::new();
     for group in all.iter().map(GroupId::to_string) {
         let mut replicas = Vec::new();
-        let verified = match (&args.dir, &args.node_dir) {
-            (Some(dir), _) => offline(dir, state, trust, None),
-            (None, Some(dir)) => stopped_node(dir, (&group, args.year), state, trust, None),
-            (None, None) => online(globals, (&group, args.year), state, trust, &mut replicas).await,
+        let verified = match &source {
+            Source::Export(dir) => offline(dir, state, trust, None),
+            Source::StoppedNode(dir) => stopped_node(dir, (&group, args.year), state, trust, None),
+            Source::Cluster(client) => online(client, (&group, args.year), state, trust, &mut replicas).await,
         };
         let told = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
         {
@@ -218,16 +235,20 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 }
 
 /// The audit groups that are verified; an export is of one, whichever that is.
-async fn chosen(globals: &Globals, args: &Args, state: Option<&Path>) -> Result<Vec<GroupId>, CliError> {
-    if args.group.is_some() || args.dir.is_some() {
-        return Ok(vec![args.group.unwrap_or(FIRST)]);
+async fn chosen(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Result<Vec<GroupId>, CliError> {
+    if let Some(group) = args.group {
+        return Ok(vec![group]);
     }
-    if let Some(dir) = &args.node_dir {
-        let is_there = |group: &GroupId| *group == FIRST || dir.join("groups").join(group.to_string()).is_dir();
-        return Ok((0..AUDIT_GROUPS_MAX).map(GroupId::Audit).filter(is_there).collect());
-    }
-    let (remembered, client) = (state.map(Remembered::read).transpose()?, globals.client_for(Function::AuditRead)?);
-    let all = groups(&client, None).await?;
+    let client: &Client = match source {
+        Source::Cluster(client) => client,
+        Source::Export(_) => return Ok(vec![FIRST]),
+        Source::StoppedNode(dir) => {
+            let is_there = |group: &GroupId| *group == FIRST || dir.join("groups").join(group.to_string()).is_dir();
+            return Ok((0..AUDIT_GROUPS_MAX).map(GroupId::Audit).filter(is_there).collect());
+        }
+    };
+    let remembered = state.map(Remembered::read).transpose()?;
+    let all = groups(client, None).await?;
     for (cluster, group) in remembered.iter().flat_map(Remembered::groups).filter(|(_, group)| !all.contains(group)) {
         if cluster == client.status().await?.cluster_id {
             return Err(CliError::Verification(format!(
@@ -238,7 +259,7 @@ async fn chosen(globals: &Globals, args: &Args, state: Option<&Path>) -> Result<
     let mut of_the_year = Vec::new();
     for group in all {
         let has = async |year| {
-            Ok::<_, CliError>(YearLog::all(&client, &group.to_string()).await?.iter().any(|log| log.year == year))
+            Ok::<_, CliError>(YearLog::all(client, &group.to_string()).await?.iter().any(|log| log.year == year))
         };
         match args.year.filter(|_| group != FIRST) {
             Some(year) if !has(year).await? => note(format!("{group} has no events of {year}")),
@@ -278,10 +299,7 @@ struct Event {
 /// Checks one event by its proof.
 fn one_event(globals: &Globals, proof: &Path, event: &Path, trust: Option<&Trust>) -> Result<(), CliError> {
     let trust = trust.ok_or_else(|| {
-        CliError::flag(
-            "--policy",
-            "is missing: a proof is worth what its signatures are, and only a policy says whose count",
-        )
+        CliError::flag("--policy", "is missing: a proof can only be verified against a policy of trusted signers")
     })?;
     let read = |path: &Path| crate::files::read(path).map_err(|error| CliError::path(path, error));
     let (proof, leaf) = (read(proof)?, read(event)?);
@@ -337,17 +355,16 @@ impl Signed {
 }
 
 async fn online(
-    globals: &Globals,
+    client: &Client,
     (group, year): (&str, Option<u16>),
     state: Option<&Path>,
     trust: Option<&Trust>,
     found: &mut Vec<Replica>,
 ) -> Result<Verified, CliError> {
     let mut remembered = state.map(Remembered::read).transpose()?;
-    let client = globals.client_for(Function::AuditRead)?;
-    let log = YearLog::find(&client, group, year).await?;
+    let log = YearLog::find(client, group, year).await?;
     let name = log.name();
-    let replicas = Replicas::reach(&client, log.clone()).await?;
+    let replicas = Replicas::reach(client, log.clone()).await?;
     let earlier = remembered.as_ref().and_then(|remembered| remembered.get(replicas.cluster(), &name));
     let cluster = replicas.cluster().to_string();
     let (each, now) = replicas.verify(earlier).await;
@@ -355,13 +372,13 @@ async fn online(
     let (now, summary) = now?;
     // After the leaves were read, so that what is signed lies within them or a second beyond.
     let signed = match trust {
-        Some(trust) => Some(published(&client, &log, trust, now).await?),
+        Some(trust) => Some(published(client, &log, trust, now).await?),
         None => None,
     };
     let mut memory = Memory::None;
     if let Some(remembered) = &mut remembered {
         if let Some(end) = &summary.follows {
-            year_before(&client, &cluster, &log, end, remembered).await?;
+            year_before(client, &cluster, &log, end, remembered).await?;
         }
         remembered.put(&cluster, &name, now)?;
         memory = Memory::FromNowOn;
@@ -382,7 +399,7 @@ async fn year_before(
     if seen.is_some_and(|seen| seen != now) {
         let before = YearLog::find(client, &log.group, Some(end.year)).await?;
         if checkpoint(client, &before, end.size, seen).await? != now {
-            let text = format!("{} ended otherwise than {} says", before.name(), log.name());
+            let text = format!("{} does not end as recorded in {}", before.name(), log.name());
             return Err(CliError::Verification(text));
         }
     }
@@ -419,7 +436,7 @@ pub(super) async fn published(
     let proven = checkpoint(client, log, larger.size, Some(smaller)).await?;
     if proven.root != larger.root {
         return Err(CliError::Verification(
-            "the signed checkpoint is of another log than the one that was read".into(),
+            "the signed checkpoint belongs to a different log than the one that was read".into(),
         ));
     }
     Ok(Signed::of(&believed))
@@ -499,7 +516,7 @@ pub(super) fn stopped_node(
         let stated = model::audit::checkpoint::Checkpoint::parse(&note.text);
         let stated = stated.map_err(|error| CliError::Verification(error.to_string()))?;
         if chain.root_at(stated.size) != Some(stated.root) {
-            let text = format!("the checkpoint of {} leaves beside the log is of another log", stated.size);
+            let text = format!("the checkpoint of {} leaves beside the log belongs to a different log", stated.size);
             return Err(CliError::Verification(text));
         }
         // The cosigned one is first: a newer one may have been signed by the log alone when the node stopped.
@@ -550,10 +567,10 @@ impl Verified {
         match (&self.consistent_with, &self.memory) {
             (Some(_), _) => Ok(self),
             (None, Memory::Later(kept)) => Err(CliError::Verification(format!(
-                "{group} has {size} leaves, and the checkpoint {kept}: it was cut, or is an older state"
+                "{group} has {size} leaves, and the checkpoint {kept}: the log was truncated or is an older state"
             ))),
             (None, _) => {
-                Err(CliError::Verification(format!("the checkpoint is of another cluster or year than {group}")))
+                Err(CliError::Verification(format!("the checkpoint belongs to another cluster or year than {group}")))
             }
         }
     }

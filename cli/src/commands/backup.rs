@@ -26,26 +26,26 @@ const REACH_MAX: Duration = Duration::from_secs(5);
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Of each node of the context: its newest backup, and up to when that is complete.
+    /// Show the newest backup of each node in the context, and the time up to which it is complete.
     Status,
-    /// Have each node that keeps backups take a new one, and wait for them.
+    /// Start a backup on every node that keeps backups, and wait for completion.
     Now {
-        /// Wait for so long, and end with exit code 1 if one is not done by then. It goes on in any case.
+        /// Seconds to wait before exiting with code 1. Unfinished backups continue.
         #[arg(long, value_name = "SECONDS", default_value_t = 86_400)]
         wait: u64,
     },
-    /// Sign the plan of a restore with your signing key, once you have read what may be lost. It needs no cluster.
+    /// Review a restore plan's possible data loss and sign it with your signing key. Needs no cluster.
     Approve {
-        /// As `portcullis-node restore plan` printed it; the signature is added to the file.
+        /// Output of `portcullis-node restore plan`; the signature is added to this file.
         plan: PathBuf,
-        /// Sign it. Without this it is shown alone.
+        /// Sign the plan. Without this flag it is only shown.
         #[arg(long)]
         accept_the_loss: bool,
     },
 }
 
-const HELP: &str = "A node that was started with --backup-dir backs up by itself: all states once a day, and the logs every few seconds.
-`portcullis-node backup --help` checks backups, and `portcullis-node restore --help` makes a new cluster of them.
+const HELP: &str = "A node started with --backup-dir backs up automatically: all state once a day, and the logs every few seconds.
+`portcullis-node backup --help` checks backups, and `portcullis-node restore --help` restores them to a new cluster.
 
 Examples:
   portcullis backup status
@@ -85,7 +85,7 @@ async fn now(client: &Client, wait: u64) -> Result<Backups, CliError> {
         waiting.push((node, node.take_backup().await?.now_ms));
     }
     if waiting.is_empty() {
-        return Err(CliError::Failed("no node that answers keeps backups: start one with --backup-dir".to_string()));
+        return Err(CliError::Failed("no reachable node keeps backups: start one with --backup-dir".to_string()));
     }
     let (begun, mut progress) = (Instant::now(), Progress::new("backup", waiting.len() as u64));
     for (done, (node, asked)) in (0..).zip(waiting) {
@@ -112,7 +112,7 @@ fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliE
     let mut note =
         Note::signed_or_not(text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
     let plan: Plan = serde_json::from_str(&note.text)
-        .map_err(|error| CliError::Usage(format!("{} is no plan of a restore: {error}", path.display())))?;
+        .map_err(|error| CliError::Usage(format!("{} is not a restore plan: {error}", path.display())))?;
     if is_accepted {
         let missing = || CliError::Usage("the context names no signing key (`portcullis signing-key`)".to_string());
         let signature = signing_key::read(&globals.acting()?.signing_key.ok_or_else(missing)?)?.sign(&note.text, 0);

@@ -28,23 +28,23 @@ pub enum Command {
     Add(Box<Add>),
     /// Read a document, the newest version or an earlier one.
     Show(Show),
-    /// The documents of a number.
+    /// Find documents by number.
     Find(Find),
-    /// Record what is reported of a document: that it is lost, stolen, revoked, or valid again.
+    /// Report a document as lost, stolen, revoked or valid again.
     Status(Status),
     /// Every version of a document, newest first.
     History(History),
-    /// How a document stands that somebody shows.
+    /// Check the status of a presented document.
     Check(Check),
-    /// Bring in what an issuer reports.
+    /// Import an issuer's document feed.
     Import(Import),
-    /// Tell the owner of a document's record what differs from what you saw; he reads it by `subject notes`.
+    /// Report a discrepancy to the record's owner, who reads it with `subject notes`.
     Note(super::subject_notes::Make),
 }
 
 const HELP: &str = "\
-Enhanced licences and tribal cards come by their issuers' feeds alone. Officers of CBP hear at primary how one stands;
-everywhere else it reads as one that nobody knows.";
+Enhanced licences and tribal cards come only from their issuers' feeds. CBP officers see their status at primary;
+everywhere else they are reported as unknown.";
 
 /// Flags of `document add`.
 #[derive(Debug, clap::Args)]
@@ -53,10 +53,10 @@ pub struct Add {
     /// passport, visa, residence-permit, trusted-traveller or other.
     #[arg(long, value_name = "KIND", default_value = "passport")]
     pub kind: String,
-    /// Its number.
+    /// Document number.
     #[arg(long, value_name = "NO")]
     pub number: String,
-    /// Who issued it, by ISO 3166-1 code or English name.
+    /// Issuing country, as ISO 3166-1 code or English name.
     #[arg(long, value_name = "C")]
     pub country: String,
     /// The holder's name, given name first (repeatable, where the document writes it in several ways).
@@ -71,10 +71,10 @@ pub struct Add {
     /// female, male or unspecified.
     #[arg(long, value_name = "S", default_value = "", hide_default_value = true)]
     pub sex: String,
-    /// When it was issued.
+    /// Date of issue.
     #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
     pub issued: String,
-    /// Its last day.
+    /// Expiry date (the last valid day).
     #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
     pub expires: String,
     /// valid, lost, stolen or revoked.
@@ -82,10 +82,10 @@ pub struct Add {
     pub status: String,
     #[command(flatten)]
     pub report: Report,
-    /// Of a visa, such as B1/B2.
+    /// Visa class, such as B1/B2.
     #[arg(long, value_name = "CLASS", default_value = "", hide_default_value = true)]
     pub visa_class: String,
-    /// Of a visa: one, two or multiple.
+    /// Entries the visa allows: one, two or multiple.
     #[arg(long, value_name = "N", default_value = "", hide_default_value = true)]
     pub visa_entries: String,
     #[command(flatten)]
@@ -101,7 +101,7 @@ JSON: {"id","version","change","request_id"}. Exit code 5 means that the outcome
 /// Who reported it, and since when it is so.
 #[derive(Debug, clap::Args)]
 pub struct Report {
-    /// Since when the status holds.
+    /// Date the status took effect.
     #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
     pub since: String,
     /// Who reported it.
@@ -114,7 +114,7 @@ pub struct Report {
 pub struct Show {
     /// The document's id.
     pub id: String,
-    /// An earlier version; the newest if left out.
+    /// Version to show [default: newest].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub version: u64,
 }
@@ -122,12 +122,12 @@ pub struct Show {
 /// Flags of `document find`.
 #[derive(Debug, clap::Args)]
 #[command(
-    after_help = "Blanks and signs of a number do not matter.\nJSON: {\"documents\":[as of `document show`],\"audit\"}"
+    after_help = "Spaces and punctuation in the number are ignored.\nJSON: {\"documents\":[as for `document show`],\"audit\"}"
 )]
 pub struct Find {
     /// The number.
     pub number: String,
-    /// Who issued it; anybody if left out.
+    /// Issuing country [default: any].
     #[arg(long, value_name = "C", default_value = "", hide_default_value = true)]
     pub country: String,
 }
@@ -142,8 +142,7 @@ pub struct Status {
     pub status: String,
     #[command(flatten)]
     pub report: Report,
-    /// The version that you saw; if another one is there by now, nothing is changed (exit code 7). The newest if left
-    /// out.
+    /// Change nothing (exit code 7) unless this is the current version [default: newest].
     #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
     pub expected_version: u64,
     #[command(flatten)]
@@ -152,21 +151,22 @@ pub struct Status {
 
 const STATUS_HELP: &str = r#"Example:
   portcullis document status ID stolen --since 2026-11-03 --by holder
-Only the owner's agency changes a document. One that came by a feed is as the next feed says.
+Only the owning agency can change a document. The next feed overwrites an imported document, but lifts a stored report
+only with the status `valid`.
 JSON: {"id","version","change","request_id"}"#;
 
 /// Flags of `document check`.
 #[derive(Debug, clap::Args)]
 #[command(after_help = CHECK_HELP)]
 pub struct Check {
-    /// Machine readable zone: a file, `-` for the standard input, or the text with its `<`. It gives what no other flag
-    /// does.
+    /// Machine readable zone: a file, `-` for standard input, or the text including its `<`. Supplies the fields that
+    /// no other flag sets.
     #[arg(long, value_name = "FILE|-|TEXT")]
     pub mrz: Option<String>,
     /// The number.
     #[arg(long, value_name = "NO", required_unless_present = "mrz")]
     pub number: Option<String>,
-    /// Who issued it. Of several documents of a number, the one of this state is meant, and none of another.
+    /// Issuing country. Documents with the same number from other countries are ignored.
     #[arg(long, value_name = "C", default_value = "", hide_default_value = true)]
     pub country: String,
     /// passport, visa, residence-permit, enhanced-licence, tribal-card, trusted-traveller or other.
@@ -178,7 +178,7 @@ pub struct Check {
     /// The holder's date of birth.
     #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
     pub dob: String,
-    /// Its last day, as it is printed.
+    /// Expiry date, as printed.
     #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
     pub expires: String,
 }
@@ -187,9 +187,9 @@ const CHECK_HELP: &str = r#"Examples:
   portcullis document check --number L898902C3 --country SWE --name "Anna Eriksson"
   reader | portcullis document check --mrz -
 JSON: {"state","id","kind","expires","holder_differs","document_checks":[{"field","value","result","note"}]?,
-"warnings":[{"field","text"}]?,"audit"}; with a ? only where there is some. `state` is valid, lost, stolen, revoked,
-expired, or unknown: no issuer told of it, which says nothing for it. Asked for the purpose `primary` it is a question
-at the lane, else one at the desk."#;
+"warnings":[{"field","text"}]?,"audit"}; ? marks fields omitted when empty. `state` is valid, lost, stolen, revoked,
+expired, or unknown: no issuer has reported it, which does not imply that it is valid. With the purpose `primary` this is
+a primary query, otherwise a subject query."#;
 
 /// Flags of `document import`.
 #[derive(Debug, clap::Args)]
@@ -198,10 +198,10 @@ pub struct Import {
     /// Name of the feed.
     #[arg(long, value_name = "NAME")]
     pub source: String,
-    /// The file names what changed alone: nothing is removed.
+    /// The file contains only changes: remove nothing.
     #[arg(long, conflicts_with = "remove_missing")]
     pub partial: bool,
-    /// Remove what the feed no longer names even though rows of it were rejected; what they name by reference stays.
+    /// Remove documents missing from the feed even if rows were rejected; those that a rejected row references stay.
     #[arg(long)]
     pub remove_missing: bool,
     /// The feed: a table (CSV or xlsx) or JSON lines.
@@ -217,9 +217,13 @@ const IMPORT_HELP: &str = r#"Examples:
   portcullis document import --source dos-passports --partial stolen-today.ndjson
 Columns, or fields of each JSON object: ref (the issuer's own reference), kind, number, country, name (several),
 nationality, dob, sex, issued, expires, status, status_since, reported_by, visa_class, visa_entries. `ref`, `number` and
-`country` must hold something. Each row is the whole document, also where its status alone changed.
-JSON and rules are those of `portcullis import`: what goes wrong is named by row and column, the same file again changes
-nothing, and what a whole feed no longer names is removed, so that nobody knows it any more."#;
+`country` are required; for tables, --derive-refs generates missing references. Each row is the whole document, even if
+only its status changed. If the status is empty or has no column, a stored report stays (only `valid` lifts it) and other
+documents are valid.
+JSON and rules are as for `portcullis import`: errors give row and column, and importing the same file again changes
+nothing. Documents missing from the file are removed: they check as unknown but stay in the history. Nothing is removed
+with --partial, if the file is cut short, or if rows are rejected (see --remove-missing). A change above the source's
+limit is held until approved (exit code 7)."#;
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {

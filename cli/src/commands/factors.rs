@@ -19,14 +19,14 @@ use crate::system::SystemClock;
 /// By which factors somebody proves who he is; none: by his certificate.
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct FactorArgs {
-    /// Prove yourself by password and code, which are asked for.
+    /// Authenticate with a password and one-time code, entered at a prompt.
     #[arg(long)]
     pub password: bool,
-    /// The password is the first line of this file; for scripts, which keep it from others.
+    /// Read the password from the first line of this file; for scripts. Keep the file private.
     #[arg(long, value_name = "FILE")]
     pub password_file: Option<PathBuf>,
-    /// Codes are made of the authenticator in this file (otpauth://..., or its secret); for scripts. The two files together are
-    /// both factors: keep them apart.
+    /// Generate codes from the authenticator in this file (otpauth://..., or its secret); for scripts. Store it apart
+    /// from the password file: together they hold both factors.
     #[arg(long, value_name = "FILE")]
     pub totp_file: Option<PathBuf>,
 }
@@ -52,14 +52,14 @@ impl FactorArgs {
 /// Flags of `password`.
 #[derive(Debug, clap::Args)]
 pub struct PasswordArgs {
-    /// The one-time secret that your control officer issued (`portcullis user enrol`): sets your first password and your
-    /// authenticator. Else you show the password and a code of before.
+    /// One-time secret from your control officer (`portcullis user enrol`); sets your first password and authenticator.
+    /// Without it, give your current password and a code.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["password", "password_file", "totp_file"])]
     pub enrolment: Option<PathBuf>,
-    /// The new password is the first line of this file; asked for if left out.
+    /// Read the new password from the first line of this file [default: prompt].
     #[arg(long, value_name = "FILE")]
     pub new_password_file: Option<PathBuf>,
-    /// Where a new authenticator is written, which else is printed.
+    /// Write the new authenticator to this file instead of printing it.
     #[arg(long, value_name = "FILE", requires = "enrolment")]
     pub authenticator: Option<PathBuf>,
     #[command(flatten)]
@@ -67,12 +67,12 @@ pub struct PasswordArgs {
 }
 
 pub const PASSWORD_HELP: &str = "\
-A password has 12 characters at least; there are no rules of signs and digits, but what everybody tries first is refused. Several words
-that do not belong together are easy to keep. Your sessions by the password of before end.
+A password needs at least 12 characters. Symbols and digits are not required, but common passwords are refused. Several
+unrelated words are easy to remember. Sessions opened with the old password end.
 
 Examples:
-  portcullis password --enrolment officer.enrolment      then take what is printed into your authenticator
-  portcullis password                                    with the password and a code of before
+  portcullis password --enrolment officer.enrolment      then add the output to your authenticator
+  portcullis password                                    with your current password and a code
   portcullis login --password";
 
 #[derive(Serialize)]
@@ -97,7 +97,7 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
         None => {
             let new = asked("New password: ", "--new-password-file")?;
             if asked("The same again: ", "--new-password-file")? != new {
-                return Err(CliError::Failed("these are two passwords: nothing is changed".into()));
+                return Err(CliError::Failed("the passwords do not match; nothing was changed".into()));
             }
             new
         }
@@ -124,7 +124,7 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
 
 fn asked(prompt: &str, flag: &str) -> Result<String, CliError> {
     if !std::io::stdin().is_terminal() {
-        return Err(CliError::Usage(format!("nobody is there to type: give {flag}")));
+        return Err(CliError::Usage(format!("cannot prompt without a terminal: give {flag}")));
     }
     note(prompt.trim_end());
     rpassword::read_password().map_err(|error| CliError::io("terminal", error))
@@ -139,7 +139,7 @@ fn first_line(path: &Path) -> Result<String, CliError> {
 fn code_of(path: &Path) -> Result<String, CliError> {
     let secret = secret_in(&first_line(path)?);
     let secret =
-        secret.ok_or_else(|| CliError::Usage(format!("{}: holds no authenticator of ours", path.display())))?;
+        secret.ok_or_else(|| CliError::Usage(format!("{}: contains no valid authenticator", path.display())))?;
     Ok(secret.code(step_of(SystemClock.now())))
 }
 

@@ -14,9 +14,8 @@ use crate::founding::{FORM, Founding};
 use crate::system::SystemEntropy;
 
 pub const HELP: &str = "\
-A new cluster has no account, and nobody can make the first one but who has its one-time secret: whoever starts the nodes
-gives them only a digest of it, and whoever holds the ceremony signs it by the secret, which never leaves him. The ceremony is an
-event of the audit log.
+A new cluster has no accounts, and creating the first ones requires its one-time secret. The nodes get only a digest of
+the secret. `founding hold` signs the bootstrap request with the secret and never sends it. The bootstrap is audited.
 
 Examples:
   portcullis founding secret --secret founding.secret --digest founding.digest
@@ -26,21 +25,21 @@ Examples:
 /// The steps.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// Make the one-time secret, and the digest of it that the nodes are started with.
+    /// Generate the one-time secret and the digest to start the nodes with.
     Secret {
-        /// Where the secret is written, for its holder alone.
+        /// Output file for the secret, readable only by its owner.
         #[arg(long, value_name = "FILE")]
         secret: PathBuf,
-        /// Where the digest is written, for --founding-file of the nodes.
+        /// Output file for the digest, for the nodes' --founding-file.
         #[arg(long, value_name = "FILE")]
         digest: PathBuf,
     },
-    /// Hold the ceremony: make the agency that runs the system, its roles and its first accounts.
+    /// Bootstrap the cluster: create the operating agency, its roles and its first accounts.
     #[command(after_help = FORM)]
     Hold {
         #[arg(long, value_name = "FILE")]
         secret: PathBuf,
-        /// Who is to have the first accounts (JSON; see below).
+        /// The first accounts (JSON; see below).
         #[arg(long, value_name = "FILE")]
         founders: PathBuf,
     },

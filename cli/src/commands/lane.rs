@@ -18,13 +18,13 @@ use crate::view::primary::{Disposed, Inspection};
 #[derive(Debug, clap::Args)]
 #[command(after_help = format!("{WHO}\n\n{DECIDE}"))]
 pub struct Args {
-    /// The code of the lane; the port is that of your session.
+    /// Lane code; the port comes from your session.
     #[arg(value_name = "LANE")]
     pub lane: String,
-    /// Which way they cross.
+    /// Direction of travel.
     #[arg(long, value_parser = ["inbound", "outbound"], default_value = "inbound")]
     pub direction: String,
-    /// By what they cross.
+    /// Mode of travel.
     #[arg(long, value_parser = ["land", "air", "sea"], default_value = "land")]
     pub mode: String,
 }
@@ -70,7 +70,9 @@ pub async fn run(globals: &Globals, Args { lane, direction, mode }: Args) -> Res
         }
     }
     if stands != nobody {
-        return Err(CliError::Failed("NOT CHECKED: the input ended before the empty line that asks".into()));
+        return Err(CliError::Failed(
+            "NOT CHECKED: the input ended before the empty line that submits the query".into(),
+        ));
     }
     Ok(())
 }

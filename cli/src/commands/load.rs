@@ -16,7 +16,7 @@ use crate::import::{Content, ImportError, ReadOptions, Reader};
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// Name of the system that they come from; references are its own.
+    /// Name of the source system; references are unique within it.
     #[arg(long, value_name = "NAME")]
     pub source: String,
     /// A table (CSV or xlsx) or JSON lines.
@@ -30,13 +30,15 @@ pub struct Args {
 const HELP: &str = r#"Examples:
   portcullis subject load --source legacy persons.csv
   portcullis crossing load --source legacy crossings-2025.ndjson
-Subject records have the columns of `portcullis import`, without action and reason. Crossings have ref, at, port, lane,
+Subject records have the columns of `portcullis import`, without action and reason. Crossings need ref, at, port, lane,
 disposition and one of mrz, name and document; and may have direction, mode, birth_date, nationality, document_kind,
-document_country, plate, conveyance, class_of_admission, referral and comment. All are your agency's, of level 1.
+document_country, plate, conveyance, class_of_admission, referral and comment. All records belong to your agency and have
+access level 1. A crossing's time needs an offset from UTC, in the cell or from --utc-offset.
 
-A load only adds. One that broke off is run again: what is there counts as unchanged, and a reference that now says
-something else is rejected. A row that cannot go in is reported with row, column and reason, and the rest goes in.
-JSON: as of `portcullis import`."#;
+A load only adds records and cannot be undone. If it is interrupted, run it again: existing records count as unchanged,
+and a reference whose content differs is rejected. Rejected rows are reported with row, column and reason; the rest are
+loaded. An unknown column that holds data refuses the file: use --column or --ignore-column.
+JSON: as for `portcullis import`."#;
 
 /// Loads what a reader makes of the file.
 pub async fn run<C: Content<Sent = v1::LoadEntry>>(

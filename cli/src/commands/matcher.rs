@@ -24,19 +24,19 @@ const LIMIT: u32 = 100;
 /// The commands about matching.
 #[derive(Debug, clap::Subcommand)]
 pub enum Command {
-    /// The policies in force: for which list and purpose a record is a hit from which score on.
+    /// Show the active matching policies: the hit threshold for each list and purpose.
     Policies {
-        /// Those of an earlier version.
+        /// Show an earlier version.
         #[arg(long, value_name = "N")]
         version: Option<u64>,
     },
-    /// Put the next version of the policies in force, from a JSON file.
+    /// Activate a new version of the policies from a JSON file.
     #[command(after_help = SET_HELP)]
     Set {
         /// The policies.
         file: PathBuf,
     },
-    /// Ask the questions of a CSV file by two sets of policies, and show what the second finds otherwise.
+    /// Run the queries in a CSV file under two policy sets and show the differences.
     #[command(after_help = COMPARE_HELP)]
     Compare(CompareArgs),
 }
@@ -44,35 +44,35 @@ pub enum Command {
 /// Flags of `matcher compare`.
 #[derive(Debug, clap::Args)]
 pub struct CompareArgs {
-    /// Twice: the first set and the second. `in-force`, the number of a version, or a file as for `matcher set`.
+    /// Policy set; give exactly two. Each is `in-force`, a version number, or a file as for `matcher set`.
     #[arg(long = "policy", value_name = "P", num_args = 1, required = true)]
     policies: Vec<String>,
     /// CSV with a header as for `batch`: columns name, dob, nationality, document.
     #[arg(long, value_name = "CSV")]
     queries: PathBuf,
-    /// The purpose that the questions are judged by; that of the context if left out.
+    /// Purpose to evaluate the queries for [default: from the context].
     #[arg(long, value_name = "CODE")]
     purpose: Option<String>,
 }
 
-const SET_HELP: &str = r#"The file holds what `matcher policies --output json` prints, changed:
+const SET_HELP: &str = r#"The file has the format of `matcher policies --output json`:
   {"version":3,"policies":[
     {"name":"visa","lists":["ofac-sdn"],"purposes":["visa"],"threshold":0.6},
     {"name":"no-weak","lists":["un"],"threshold":0.8,"weak_aliases":false,"birth_date":true,"nationality":true}]}
-In this order the first that is for a record's list and the question's purpose holds; no lists or no purposes named means
-all. Where none is, the threshold is 0.7 and everything is weighed. `version` is that of the policies which were changed: if
-others were put in force since, the command is refused. Every version is kept, and each answer and its event name theirs.
+The first policy that matches the record's list and the query's purpose applies; omitted lists or purposes mean all.
+If none matches, the default policy applies: it uses all evidence and grades matches as hits or possible matches rather
+than applying a plain threshold. `version` is the version you edited: the command is refused if it is no longer current.
+Every version is kept, and each response and its audit event name the version used.
 
 Example:
   portcullis matcher policies --output json > policies.json
   portcullis matcher compare --policy in-force --policy policies.json --queries last-week.csv
   portcullis matcher set policies.json"#;
 
-const COMPARE_HELP: &str = r#"Both sets are asked of the same records at the same moment; nothing is put in force. Each question is an event of the
-audit log. Hits that the second set adds are marked +, those that it loses -, those with another score ~.
+const COMPARE_HELP: &str = r#"Both sets run against the same records at the same moment; neither is activated. Each query is audited.
+Hits that the second set adds are marked +, lost hits -, and hits with a different score ~.
 JSON: a line for each row that differs, {"row","asked","added":[{"id","name","source","first","second"}],"lost","rescored"},
-{"row","error"} for one that
-could not be asked, and at the end {"rows","differing","added","lost","rescored","errors"}.
+{"row","error"} for a row that failed, and at the end {"rows","differing","added","lost","rescored","errors"}.
 
 Example:
   portcullis matcher compare --policy in-force --policy stricter.json --queries travellers.csv --purpose primary"#;

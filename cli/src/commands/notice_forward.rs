@@ -31,19 +31,19 @@ const STOPS_THE_PAGE: [u16; 3] = [408, GONE, 429];
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// https://HOST[:PORT]/PATH; http:// on loopback alone.
+    /// https://HOST[:PORT]/PATH; http:// only on loopback.
     #[arg(long, value_name = "URL")]
     pub to: String,
-    /// Holds the secret that posts are signed with: 24 bytes or more in base64, with or without `whsec_` before it.
+    /// File with the signing secret: at least 24 bytes in base64, optionally prefixed with `whsec_`.
     #[arg(long, value_name = "FILE")]
     pub secret_file: PathBuf,
-    /// The authorities of the server's certificate, in PEM.
+    /// CA certificates to trust for the server, in PEM.
     #[arg(long, value_name = "FILE", default_value = "/etc/ssl/certs/ca-certificates.crt")]
     pub authorities: PathBuf,
-    /// Between two looks, each of which is an event of the audit log.
+    /// Polling interval in seconds. Each poll is audited.
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=600))]
     pub every: u64,
-    /// Post what is there and end; exit code 1 if something was not taken.
+    /// Post pending notices and exit; exit code 1 if any was not accepted.
     #[arg(long)]
     pub once: bool,
 }
@@ -52,10 +52,10 @@ const HELP: &str = r#"Example:
   openssl rand -base64 32 > hook.secret
   portcullis notice forward --to https://cases.example.org/portcullis --secret-file hook.secret
 Each unread notice of yours is posted as {"type":"lookout.KIND","timestamp","data":{"id","owner","record","version",
-"port","by"}}: never the name of who is looked for. The headers webhook-id, webhook-timestamp and webhook-signature are
+"port","by"}}: never the name of the lookout's subject. The headers webhook-id, webhook-timestamp and webhook-signature are
 those of Standard Webhooks. After a status of 2xx the notice counts as read; until then it is posted again, under the
-same webhook-id, by which a receiver drops what it has. After 429 or a server error the rest waits, for as long as Retry-After
-says; 410 ends the command. JSON: what was posted, one a line."#;
+same webhook-id, so the receiver can drop duplicates. After 429 or a server error the remaining notices wait as long as
+Retry-After says; 410 ends the command. JSON: each posted notice, one per line."#;
 
 /// Forwards until it is stopped, or refused by the cluster.
 pub async fn run(globals: &Globals, client: &Client, args: Args) -> Result<(), CliError> {

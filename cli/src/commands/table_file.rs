@@ -31,7 +31,7 @@ type Row = (u64, Result<Entry, Invalid>);
 pub fn read(path: &Path, table: TableName) -> Result<File, CliError> {
     let failed = |error| CliError::path(path, error);
     if std::fs::metadata(path).map_err(failed)?.len() > MESSAGE_BYTES_MAX as u64 {
-        return Err(CliError::Usage(format!("{}: is larger than any table may be", path.display())));
+        return Err(CliError::Usage(format!("{}: exceeds the maximum table size", path.display())));
     }
     let text = crate::files::read_text(path).map_err(failed)?;
     parse(&text, table).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())))
@@ -51,7 +51,8 @@ fn of_json(text: &str, table: TableName) -> Result<(Option<u64>, Vec<Row>), Stri
     let file: Table = serde_json::from_str(text).map_err(|error| error.to_string())?;
     if file.part {
         return Err(
-            "holds a part of a table; what is put is the whole: `table show` without a code and without --find".into(),
+            "contains only a part of a table; export all of it with `table show` without a code and without --find"
+                .into(),
         );
     }
     if let Some(other) = file.table.filter(|name| TableName::from_code(name) != Some(table)) {
@@ -66,7 +67,7 @@ fn of_csv(text: &str) -> Result<Vec<Row>, String> {
     let header = reader.headers().map_err(|error| error.to_string())?;
     let header: Vec<String> = header.iter().map(|cell| cell.trim().to_ascii_lowercase()).collect();
     if let Some(missing) = COLUMNS[..2].iter().find(|column| !header.iter().any(|cell| cell == *column)) {
-        return Err(format!("the header names no column `{missing}`"));
+        return Err(format!("the header has no column `{missing}`"));
     }
     if let Some((_, twice)) = header.iter().enumerate().find(|(at, cell)| header[..*at].contains(cell)) {
         return Err(format!("the header names `{twice}` twice"));

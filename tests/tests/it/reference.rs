@@ -76,7 +76,7 @@ fn a_file_with_wrong_rows_changes_nothing_and_names_them_all() {
         ],
     );
     import("port", "code,text\n1,x\n").fails(2, &["table: unknown code; use one of countries, ports"]);
-    import("ports", "colour\nred\n").fails(2, &["the header names no column `code`"]);
+    import("ports", "colour\nred\n").fails(2, &["the header has no column `code`"]);
     import("ports", "code,text\n").fails(2, &["entries: are missing"]);
     import("ports", r#"{"entries":[{"code":"1","txt":"x"}]}"#).fails(2, &["unknown field `txt`"]);
     import("plate-jurisdictions", "code,text,country\nTX,Texas,USA\nXX,Nowhere,QQQ\n")

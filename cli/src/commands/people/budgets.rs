@@ -15,18 +15,18 @@ use crate::view::people::budgets::InForce;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// Put these in force instead: a JSON file with what `.budgets` of the output holds.
+    /// Set the daily quotas from a JSON file in the format of `.budgets` in the output.
     #[arg(long, value_name = "FILE")]
     pub set: Option<PathBuf>,
     #[command(flatten)]
     pub versioned: Versioned,
 }
 
-const HELP: &str = r#"Records count once a day, whichever nodes show them and however often. `desk` is for one account: who has spent it is refused
-there (`budget-spent`). `lane` never stops anybody: beyond it a hit shows what every lane sees. `vetting` is for files and for
-systems, which go on slowly. `agency` and `agency_outside` are for all accounts of an agency together, at the desk; while they are
-spent, each account still has `sparing`. `roles` and `agencies` name those with budgets of their own. What a file leaves out is
-as it is built in. A spent budget is an event of kind budget-spent.
+const HELP: &str = r#"Each record counts once a day, however often and on whichever nodes it is shown. `desk` limits one account's subject
+queries, which are then refused (`budget-spent`). `lane` never blocks: above it, a hit shows only what every lane sees.
+`vetting` applies to files and systems, which are then throttled. `agency` and `agency_outside` limit the subject queries
+of all of an agency's accounts together; once they are used up, each account still has `sparing`. `roles` and `agencies`
+set overrides. Omitted fields take their built-in defaults. Reaching a quota is audited as budget-spent.
 
 Example:
   portcullis policy budgets --output json | jq '.budgets | .roles.steward = 20000' > budgets.json

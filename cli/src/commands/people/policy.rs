@@ -19,29 +19,29 @@ use crate::view::people::policy::{Checked, Policies};
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// The policies in force, and those that are proposed.
+    /// Show the active and proposed access policies.
     Show {
-        /// Those of an earlier version.
+        /// Show an earlier version.
         #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
         version: u64,
-        /// The text alone, as a file to change: of what is proposed.
+        /// Print only the text of the proposal, to save as a file.
         #[arg(long)]
         proposed: bool,
     },
-    /// Check a file here, without a cluster: whether it parses, goes with the schema and decides every case of the corpus.
+    /// Check a file offline: its syntax, its conformance to the schema, and every test case in the corpus.
     Check {
         /// Policies in Cedar.
         file: PathBuf,
     },
     /// Propose the next version; another person must approve it.
     Propose(Propose),
-    /// Put what somebody else proposed in force.
+    /// Approve and activate another user's proposal.
     Approve(Approve),
-    /// Show or put how many distinct records somebody may be shown within a day.
+    /// Show or set the daily quotas of distinct records a user may see.
     Budgets(budgets::Args),
 }
 
-const HELP: &str = r#"Every version is kept, so that any decision can be made again. Both persons need the function access-policies.
+const HELP: &str = r#"Every version is kept, so that any decision can be reproduced. Both users need the function access-policies.
   portcullis policy show --output json | jq -r .policies.text > policies.cedar
   portcullis policy check policies.cedar
   portcullis policy propose policies.cedar
@@ -59,7 +59,7 @@ pub struct Propose {
 
 /// Flags of `policy approve`.
 #[derive(Debug, clap::Args)]
-#[command(after_help = "What is approved is what you read: another proposal that came since is refused (exit code 7).",
+#[command(after_help = "You approve exactly the text you read: if the proposal has changed since, the command is refused (exit code 7).",
     group(clap::ArgGroup::new("read").required(true)))]
 pub struct Approve {
     /// The text that you read.
@@ -68,7 +68,7 @@ pub struct Approve {
     /// The SHA-256 of the text that you read, as `policy show` gives it.
     #[arg(long, value_name = "HEX", group = "read")]
     pub sha256: Option<String>,
-    /// The version that it is to be; that of the proposal if left out.
+    /// Version to approve [default: the proposal's].
     #[arg(long, value_name = "V")]
     pub version: Option<u64>,
     #[command(flatten)]
@@ -130,7 +130,7 @@ fn check(globals: &Globals, path: &Path) -> Result<(), CliError> {
     globals.output.show(&checked, Checked::to_text)?;
     match checked.faults.len() {
         0 => Ok(()),
-        count => Err(CliError::Failed(format!("{}: {count} of what is asked of policies fails", path.display()))),
+        count => Err(CliError::Failed(format!("{}: {count} of the policy checks failed", path.display()))),
     }
 }
 

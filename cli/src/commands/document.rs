@@ -9,7 +9,7 @@ use model::access::function::Function;
 use model::time::Clock;
 use model::travel_document::source_of;
 
-use crate::commands::import::{Guards, Job, Manner, Report};
+use crate::commands::import::{Guards, Job, Manner, Report as ImportReport};
 use crate::commands::lookout_change::Once;
 use crate::commands::lookout_read::{History, show_versions};
 use crate::commands::zone;
@@ -320,7 +320,7 @@ async fn check(globals: &Globals, args: Check) -> Result<(), CliError> {
     globals.output.show(&checked, Checked::to_text)
 }
 
-pub(crate) async fn import(globals: &Globals, args: Import) -> Result<Report, CliError> {
+pub(crate) async fn import(globals: &Globals, args: Import) -> Result<ImportReport, CliError> {
     let Import { source, partial, remove_missing, path, guards, options } = args;
     source_of(&source)?;
     let manner = Manner { what: "document import", source, remove_missing, partial, started: Instant::now() };

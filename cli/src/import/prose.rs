@@ -35,7 +35,7 @@ pub(super) fn one_line(text: &str) -> String {
 /// The items of `(1) one (2) two`, `a) one, b) two`, `one; two` or `one|two`.
 pub(super) fn items(text: &str) -> Vec<String> {
     let mut items = Vec::new();
-    for part in text.split([';', '|']) {
+    for part in text.replace(")(", ") (").split([';', '|']) {
         let mut item = String::new();
         for word in part.split(' ') {
             match word.trim_start_matches('(').split_once(')') {
@@ -51,8 +51,9 @@ pub(super) fn items(text: &str) -> Vec<String> {
     items.iter().map(|item| item.trim_matches([' ', ',', '.']).to_string()).filter(|item| !item.is_empty()).collect()
 }
 
-fn is_enumerator(mark: &str) -> bool {
-    matches!(mark.as_bytes(), [b'1'..=b'9' | b'a'..=b'z'] | [b'1', b'0'..=b'9'])
+/// Whether a text numbers an item. Later capitals are left out, since `(N)` occurs inside identity numbers.
+pub(super) fn is_enumerator(mark: &str) -> bool {
+    matches!(mark.as_bytes(), [b'1'..=b'9' | b'a'..=b'z' | b'A'..=b'D'] | [b'1', b'0'..=b'9'])
 }
 
 fn date(text: &str) -> Option<PartialDate> {

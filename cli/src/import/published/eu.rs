@@ -94,6 +94,7 @@ fn birth(party: &mut Party, record: &Record) {
     for text in [date, &record.join(&["yearrangefrom", "yearrangeto"], " to ")] {
         party.birth_date(text, dates::day_first(&format!("{circa}{text}")));
     }
+    party.birth_date("", dates::month_first(&format!("{circa}{date}")));
     party.birth_place(&record.join(&["place", "city", "region"], ", "));
     party.country(CountryRole::Birth, country(record));
 }

@@ -118,6 +118,15 @@ fn un_prose_gives_names_dates_and_passports() {
     assert_facts(&list.entries[0], "passport 400500600|passport B0100200|passport 700800900|born 1948|born 1958-02-22");
 }
 
+#[test]
+fn altered_values_are_not_taken_at_face_value() {
+    let altered = |format, name, from, to| read_text(format, &fixture(name).replace(from, to));
+    assert_facts(&altered(UsCslCsv, "us-csl.csv", "04-03", "04-01").entries[0], "born 1970-04-01|born 1970-04");
+    assert_facts(&altered(EuCsv, "eu.csv", "1970-04-03", "4/3/1970").entries[0], "born 1970-04-03|born 1970-03-04");
+    assert!(altered(UkOfsiCsv, "ofsi.csv", "4005006", "4.01E+06").warnings[0].contains("spreadsheet"));
+    assert_eq!(altered(FtmJsonl, "ftm.jsonl", "Vessel", "VESSEL").rejections[0].column.as_deref(), Some("schema"));
+}
+
 fn copy_ofac(dir: &Path, names: &[&str]) {
     for (from, to) in OFAC_FILES.iter().zip(names) {
         std::fs::write(dir.join(to), fixture(&format!("ofac/{from}"))).expect("writes");

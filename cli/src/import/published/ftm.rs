@@ -105,8 +105,11 @@ impl Index {
     /// The party of a line; none if the line is something else, or a further fragment.
     fn party(&mut self, entity: &Value) -> Result<Option<Party>, Fault> {
         let (id, schema) = (text(&entity["id"]), text(&entity["schema"]));
-        if schema.is_empty() {
-            return Err(Fault::new("schema", "is missing; every FollowTheMoney entity needs one").of(&code_for(&id)));
+        // A misspelt `Person` must not be skipped like a relationship.
+        let well_formed = matches!(schema.as_bytes(), [b'A'..=b'Z', b'a'..=b'z', ..])
+            && schema.bytes().all(|byte| byte.is_ascii_alphabetic());
+        if !well_formed {
+            return Err(Fault::new("schema", "must name a FollowTheMoney schema, such as Person").of(&code_for(&id)));
         }
         let Some(subject) = subject(&schema) else { return Ok(None) };
         if !self.parties.remove(&hashed(&id)) && !id.is_empty() {

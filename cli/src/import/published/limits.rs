@@ -46,6 +46,9 @@ pub fn shortened(text: String, max: usize) -> String {
 /// Weak aliases are given up first.
 fn names(party: &mut Party) {
     let valid = |names: &[Name]| Identifiers { names, ..NONE }.validate().is_ok();
+    if valid(&party.lookout.names) {
+        return;
+    }
     party.lookout.names.sort_by_key(|name| (name.kind != NameKind::Primary, name.kind == NameKind::WeakAlias));
     keep(party, "Name", NAMES_MAX, |l| &mut l.names, |name| valid(from_ref(name)), |name| name.full.clone());
     let names = &mut party.lookout.names;
@@ -63,7 +66,9 @@ fn names(party: &mut Party) {
 /// Passports are given up last.
 fn documents(party: &mut Party) {
     let mut documents = take(&mut party.lookout.documents);
-    documents.sort_by_key(|document| document.kind != DocumentKind::Passport);
+    if documents.len() > IDENTIFIERS_MAX {
+        documents.sort_by_key(|document| document.kind != DocumentKind::Passport);
+    }
     for Document { kind, number, country, .. } in &mut documents {
         if *kind == DocumentKind::SocialSecurity && Ssn::read(number).is_none() && !ssn::is_masked(number) {
             *kind = DocumentKind::NationalId;

@@ -18,7 +18,7 @@ const LABELS: [&str; 10] = ["INN", "TIN", "OGRN", "KPP", "OKPO", "CNIC", "DPRK",
 pub fn listed(kind: DocumentKind, text: &str) -> Vec<Document> {
     let mut documents = Vec::new();
     for item in prose::items(text) {
-        if is_bare(&item) {
+        if is_bare(&item) || has_thousands_commas(&item) {
             documents.push(Document { kind, number: item, country: None, state: None });
             continue;
         }
@@ -54,7 +54,8 @@ fn is_bare(text: &str) -> bool {
         let letters = bare(word);
         let long = letters.chars().count() > 2 && !is_number_part(letters);
         let aside = word.starts_with('(') && word.len() > 3;
-        long || aside || is_marker(word) || LABELS.contains(&word) || matches!(word, "or" | "/" | "&" | "ID")
+        let glued = has_digit(word) && letters != word;
+        long || aside || glued || is_marker(word) || LABELS.contains(&word) || matches!(word, "or" | "/" | "&" | "ID")
     };
     let long_words = text.split(' ').filter(|word| has_digit(word) && word.len() > 6).count();
     has_digit(text)
@@ -64,13 +65,33 @@ fn is_bare(text: &str) -> bool {
         && !text.split(' ').any(is_prose)
 }
 
+fn is_digits(text: &str) -> bool {
+    !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit())
+}
+
+fn has_thousands_commas(text: &str) -> bool {
+    text.split(',').all(|group| group.len() <= 3 && is_digits(group))
+}
+
+/// Whether a spreadsheet has rewritten a number, as in `5.33E+11` or `4005006.0`.
+pub fn is_damaged(text: &str) -> bool {
+    let scientific = text.contains(['.', '+']) && text.contains(['E', 'e']);
+    (scientific || text.ends_with(".0")) && text.replace(',', ".").parse::<f64>().is_ok()
+}
+
 fn words(text: &str) -> Vec<&str> {
-    text.split_whitespace().flat_map(|word| word.split_inclusive([':', ',', ';'])).collect()
+    let mut words: Vec<&str> = text.split_whitespace().flat_map(|word| word.split_inclusive([':', ',', ';'])).collect();
+    // In `4511 No. 100200` the series and the number belong together.
+    let is_series = |word: &str| word.len() <= 4 && is_digits(word) && !("1900".."2100").contains(&word);
+    words.dedup_by(|word, previous| is_series(previous) && is_marker(word));
+    words
 }
 
 /// A word without the punctuation around it. The check character of `K357514(4)` stays.
 fn bare(word: &str) -> &str {
-    let word = without_marker(word.trim_start_matches(['(', '[', '"'])).trim_end_matches([',', ';', ':', '.']);
+    let word = word.trim_start_matches(['(', '[', '"']);
+    let enumerated = word.split_once(')').filter(|(mark, _)| prose::is_enumerator(mark));
+    let word = without_marker(enumerated.map_or(word, |(_, rest)| rest)).trim_end_matches([',', ';', ':', '.']);
     match word.split_once('(') {
         Some((number, rest)) if !has_digit(rest) && rest.len() > 2 => number,
         Some(_) => word,
@@ -104,7 +125,8 @@ fn runs<'a>(words: &'a [&'a str]) -> Vec<Run<'a>> {
     let is_part = |word: &str| is_number_part(bare(word)) && !is_date(bare(word)) && !LABELS.contains(&bare(word));
     let continues = |left: &&str, right: &&str| {
         let apart = left.ends_with([',', ';', ':', '.', ')']) || right.starts_with('(');
-        !apart && is_part(left) && is_part(right) && (bare(left).len() <= 6 || bare(right).len() <= 6)
+        let new_series = bare(left).len() > 6 && bare(right).len() > 1 && !has_digit(right);
+        !apart && !new_series && is_part(left) && is_part(right) && (bare(left).len() <= 6 || bare(right).len() <= 6)
     };
     let mut runs = Vec::new();
     let mut end: usize = 0;
@@ -152,6 +174,11 @@ mod tests {
             ("A1002003,B4005006 C7008009", "A1002003|B4005006|C7008009"),
             ("INN 1002003004", "1002003004"),
             ("4411 (Afghan)", "4411"),
+            ("no. (A)100200300 (B)400500600", "100200300|400500600"),
+            ("100200300 PS 400500600", "100200300|PS 400500600"),
+            ("Passport number 4511 No. 100200", "4511 100200"),
+            ("OA 100200(Afghan)", "OA 100200"),
+            ("4,005,006", "4,005,006"),
             ("3 May 2007", ""),
         ] {
             assert_eq!(numbers(listed(DocumentKind::Passport, text)), expected, "{text}");

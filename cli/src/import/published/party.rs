@@ -197,6 +197,9 @@ impl Party {
         if is_placeholder(text) {
             return;
         }
+        if numbers::is_damaged(text) {
+            self.warn("document: a spreadsheet has changed a number, which may not match; use the file as published");
+        }
         let found = numbers::listed(kind, text);
         match found.as_slice() {
             [] => self.set_aside("Document", text, "has no recognisable number"),

@@ -53,7 +53,7 @@ fn read(party: &mut Party, row: &Record) {
     // The short name of the list, as in `Entity List (EL) - Bureau of Industry and Security`.
     party.program(row.get("source").split(['(', ')']).nth(1).unwrap_or(""));
     each("programs").for_each(|program| party.program(program));
-    each("datesofbirth").for_each(|date| party.born(date));
+    each("datesofbirth").for_each(|date| birth_date(party, date));
     each("placesofbirth").for_each(|place| party.birth_place(place));
     each("nationalities").for_each(|country| party.country(CountryRole::Nationality, country));
     each("citizenships").for_each(|country| party.country(CountryRole::Citizenship, country));
@@ -76,6 +76,14 @@ fn read(party: &mut Party, row: &Record) {
     }
     party.prose(row.get("remarks"));
     each("ids").for_each(|text| identifier(party, text));
+}
+
+/// The list writes a month without a day as its first day, so the whole month is added too.
+fn birth_date(party: &mut Party, text: &str) {
+    party.born(text);
+    if let Some(month) = text.strip_suffix("-01").filter(|month| month.len() == 7) {
+        party.born(month);
+    }
 }
 
 /// Reads `Passport, A123, KE, 2020-01-31`. Older files have the parts in reverse order.

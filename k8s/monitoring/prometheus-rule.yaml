@@ -24,7 +24,7 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations:
-            summary: "{{ $value | humanizePercentage }} of the last hour's questions failed; 0.01 % may."
+            summary: "{{ $value | humanizePercentage }} of queries in the last hour failed; the objective is at most 0.01 %."
             runbook: docs/runbooks.md#portcullisquestionsfail
         - alert: PortcullisQuestionsFail
           expr: |
@@ -33,7 +33,7 @@ spec:
           for: 15m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $value | humanizePercentage }} of six hours' questions failed; 0.01 % may."
+            summary: "{{ $value | humanizePercentage }} of queries in the last six hours failed; the objective is at most 0.01 %."
             runbook: docs/runbooks.md#portcullisquestionsfail
         - alert: PortcullisQuestionsSlow
           expr: |
@@ -42,7 +42,7 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations:
-            summary: "{{ $value | humanizePercentage }} of the last hour's questions were slow; 1 % may be."
+            summary: "{{ $value | humanizePercentage }} of queries in the last hour were slow; the objective is at most 1 %."
             runbook: docs/runbooks.md#portcullisquestionsslow
         - alert: PortcullisQuestionsSlow
           expr: |
@@ -51,14 +51,14 @@ spec:
           for: 15m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $value | humanizePercentage }} of six hours' questions were slow; 1 % may be."
+            summary: "{{ $value | humanizePercentage }} of queries in the last six hours were slow; the objective is at most 1 %."
             runbook: docs/runbooks.md#portcullisquestionsslow
         - alert: PortcullisCopyOld
           expr: max by (job, instance) (portcullis_group_copy_age_seconds > 60 or portcullis_group_copy_age_seconds < 0)
           for: 2m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.instance }} may lack lookouts that are older than a minute."
+            summary: "{{ $labels.instance }} has a replica that may be more than a minute stale."
             runbook: docs/runbooks.md#portculliscopyold
     - name: portcullis-cluster
       rules:
@@ -88,27 +88,27 @@ spec:
           for: 10m
           labels: {severity: warning}
           annotations:
-            summary: "There are fewer nodes than within the last day."
+            summary: "The node count is below its peak in the last day."
             runbook: docs/runbooks.md#portcullisnodemissing
         - alert: PortcullisNodeNotReady
           expr: portcullis_ready == 0
           for: 1m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.instance }} runs and is not ready."
+            summary: "{{ $labels.instance }} is running but not ready."
             runbook: docs/runbooks.md#portcullisnodenotready
         - alert: PortcullisLeadersChange
           expr: sum by (job, group) (changes(portcullis_group_leader[15m])) > 12
           labels: {severity: warning}
           annotations:
-            summary: "The lead of {{ $labels.group }} changes again and again."
+            summary: "{{ $labels.group }} is changing leader frequently."
             runbook: docs/runbooks.md#portcullisleaderschange
         - alert: PortcullisOutboxStuck
           expr: portcullis_group_outbox_messages > 0 unless rate(portcullis_group_outbox_delivered_total[5m]) > 0
           for: 5m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.group }} delivers nothing to other groups."
+            summary: "{{ $labels.group }} is not delivering messages to other groups."
             runbook: docs/runbooks.md#portcullisoutboxstuck
         - alert: PortcullisIndexBehind
           expr: portcullis_index_lag_entries > 1000
@@ -122,7 +122,7 @@ spec:
           for: 2m
           labels: {severity: critical}
           annotations:
-            summary: "{{ $labels.instance }} has no place for questions at primary."
+            summary: "{{ $labels.instance }} is overloaded and rejecting primary queries."
             runbook: docs/runbooks.md#portcullislanesrefused
     - name: portcullis-machines
       rules:
@@ -131,7 +131,7 @@ spec:
           for: 2m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.instance }} ails: {{ $labels.ailment }}."
+            summary: "{{ $labels.instance }} is degraded: {{ $labels.ailment }}."
             runbook: docs/runbooks.md#portcullisnodeailing
         - alert: PortcullisResourceLow
           expr: portcullis_resource_used / (portcullis_resource_limit > 0) > 0.85
@@ -144,26 +144,26 @@ spec:
           expr: (portcullis_certificate_expiry_timestamp_seconds > 0) - time() < 10 * 86400
           labels: {severity: warning}
           annotations:
-            summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+            summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
             runbook: docs/runbooks.md#portculliscertificateends
         - alert: PortcullisCertificateEnds
           expr: (portcullis_certificate_expiry_timestamp_seconds > 0) - time() < 2 * 86400
           labels: {severity: critical}
           annotations:
-            summary: "The certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}."
+            summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
             runbook: docs/runbooks.md#portculliscertificateends
         - alert: PortcullisDataDamaged
           expr: portcullis_reseal_failed_total > 0
           labels: {severity: critical}
           annotations:
-            summary: "Records of {{ $labels.group }} do not open on {{ $labels.instance }}."
+            summary: "Records of {{ $labels.group }} cannot be decrypted on {{ $labels.instance }}."
             runbook: docs/runbooks.md#portcullisdatadamaged
         - alert: PortcullisNoBackup
           expr: count by (job) (portcullis_ready) unless on (job) time() - portcullis_backup_timestamp_seconds < 3600
           for: 30m
           labels: {severity: critical}
           annotations:
-            summary: "No node has a backup of the last hour."
+            summary: "No node has a backup from the last hour."
             runbook: docs/runbooks.md#portcullisnobackup
         - alert: PortcullisBackupBehind
           expr: time() - portcullis_backup_timestamp_seconds > 600 or time() - portcullis_backup_base_timestamp_seconds > 26 * 3600
@@ -179,19 +179,39 @@ spec:
           annotations:
             summary: "{{ $labels.instance }} fails to write its backup."
             runbook: docs/runbooks.md#portcullisbackupfails
+    - name: portcullis-sources
+      rules:
+        - alert: PortcullisSourceStale
+          expr: max by (job) (portcullis_sources{state="stale"}) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: "A list or feed is older than its maximum age."
+            runbook: docs/runbooks.md#portcullissourcestale
+        - alert: PortcullisImportHeld
+          expr: max by (job) (portcullis_sources{state="held"}) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: "An import is held for approval."
+            runbook: docs/runbooks.md#portcullisimportheld
+        - alert: PortcullisLargeSourceChange
+          expr: max by (job) (portcullis_sources{state="large-change"}) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: "An import removed, replaced or weakened many entries, or lifted a report."
+            runbook: docs/runbooks.md#portcullislargesourcechange
     - name: portcullis-audit
       rules:
         - alert: PortcullisAuditSplit
           expr: max by (job) (portcullis_audit_split) == 1
           labels: {severity: critical}
           annotations:
-            summary: "The replicas of the audit log have no common log."
+            summary: "Audit log replicas have diverged."
             runbook: docs/runbooks.md#portcullisauditsplit
         - alert: PortcullisAuditDisputed
           expr: portcullis_audit_publish_failures_total{reason=~"turned-back|disowned|alone"} > 0
           labels: {severity: critical}
           annotations:
-            summary: "The audit log is not the one that others have seen: {{ $labels.reason }}."
+            summary: "The audit log conflicts with what others have seen: {{ $labels.reason }}."
             runbook: docs/runbooks.md#portcullisauditdisputed
         - alert: PortcullisAuditNotWitnessed
           expr: sum by (job, reason) (rate(portcullis_audit_publish_failures_total{reason=~"silent-replicas|group|no-witness|witness-away"}[10m])) > 0
@@ -205,7 +225,7 @@ spec:
           for: 1m
           labels: {severity: critical}
           annotations:
-            summary: "{{ $value }} events wait for the audit log on {{ $labels.instance }}."
+            summary: "{{ $value }} events are waiting for the audit log on {{ $labels.instance }}."
             runbook: docs/runbooks.md#portcullisauditqueuelong
     - name: portcullis-islands
       rules:
@@ -214,33 +234,33 @@ spec:
           for: 1m
           labels: {severity: critical}
           annotations:
-            summary: "{{ $labels.instance }} is cut off."
+            summary: "{{ $labels.instance }} is disconnected from the quorum."
             runbook: docs/runbooks.md#portcullisisland
         - alert: PortcullisIslandNotReady
           expr: portcullis_island_ready == 0 and portcullis_island_spool_limit > 0
           for: 10m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.instance }} would not answer if it were cut off."
+            summary: "{{ $labels.instance }} is not ready to operate offline."
             runbook: docs/runbooks.md#portcullisislandnotready
         - alert: PortcullisSpoolsStuck
           expr: portcullis_island_spooled > 0 and portcullis_island_alone == 0 and delta(portcullis_island_spooled[5m]) >= 0
           for: 10m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.instance }} has its line back and does not hand its events over."
+            summary: "{{ $labels.instance }} has reconnected but is not uploading spooled events."
             runbook: docs/runbooks.md#portcullisspoolsstuck
         - alert: PortcullisLateHit
           expr: increase(portcullis_late_hits_total[15m]) > 0
           labels: {severity: critical}
           annotations:
-            summary: "{{ $labels.instance }} let somebody pass who was looked for."
+            summary: "{{ $labels.instance }} reported a lookout hit missed during offline operation."
             runbook: docs/runbooks.md#portcullislatehit
         - alert: PortcullisIslandIncident
           expr: increase(portcullis_island_incidents_total[15m]) > 0 or (portcullis_island_incidents_total > 0 unless portcullis_island_incidents_total offset 15m)
           labels: {severity: critical}
           annotations:
-            summary: "What {{ $labels.instance }} handed over has a gap or a fork."
+            summary: "Events uploaded by {{ $labels.instance }} have a gap or a fork."
             runbook: docs/runbooks.md#portcullisislandincident
     - name: portcullis-gate
       rules:
@@ -248,7 +268,7 @@ spec:
           expr: portcullis_signatures_refused_total > 0
           labels: {severity: critical}
           annotations:
-            summary: "{{ $labels.instance }} refused an entry that gave rights without a signature."
+            summary: "{{ $labels.instance }} rejected an unsigned privilege grant."
             runbook: docs/runbooks.md#portcullisunsignedgrant
         - alert: PortcullisPolicyFault
           expr: increase(portcullis_policy_errors_total[15m]) > 0 or increase(portcullis_second_looks_differ_total[15m]) > 0
@@ -262,5 +282,5 @@ spec:
             or (portcullis_budgets_spent_total > 0 unless portcullis_budgets_spent_total offset 15m)
           labels: {severity: warning}
           annotations:
-            summary: "Somebody was shown as many records as a day allows ({{ $labels.way }})."
+            summary: "A user or agency reached the daily record quota ({{ $labels.way }})."
             runbook: docs/runbooks.md#portcullisbudgetspent

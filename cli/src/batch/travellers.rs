@@ -83,7 +83,10 @@ impl Travellers {
         let holds_rows = row.problems.iter().find(|problem| matches!(problem.kind, ProblemKind::HoldsRows { .. }));
         traveller.warning = holds_rows.map(|problem| format!("row {} of the file: {problem}", row.number));
         match row.fault {
-            None => traveller.prepare(&row, self.manner),
+            None => {
+                traveller.prepare(&row, self.manner);
+                traveller.check_name(self.table.has("name"));
+            }
             Some(RowFault::OpenQuote) => traveller.gaps.push(OPEN_QUOTE.into()),
             Some(fault @ RowFault::TooLong) => traveller.gaps.push(format!("the row is too long: it {fault}")),
             Some(RowFault::Width { cells, header }) => traveller.gaps.push(format!(
@@ -103,6 +106,17 @@ impl Travellers {
 }
 
 impl Traveller {
+    /// Says so if a document is screened without a name. Beside a birth date, an empty name has probably been lost.
+    fn check_name(&mut self, has_name_column: bool) {
+        let is_nameless = |query: &v1::ScreenRequest| query.name.is_empty() && query.mrz.is_empty();
+        let Some(query) = self.queries.first().filter(|_| self.queries.iter().all(is_nameless)) else { return };
+        if has_name_column && !query.birth_date.is_empty() {
+            self.gaps.push("name: is missing, so only numbers were screened; fill it in".into());
+        } else if !query.document.is_empty() {
+            self.notes.push("screened by number only".into());
+        }
+    }
+
     fn prepare(&mut self, row: &Row, manner: Manner) {
         for problem in &row.problems {
             let list = if problem.kind == ProblemKind::Repaired { &mut self.notes } else { &mut self.gaps };

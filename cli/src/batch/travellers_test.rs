@@ -37,6 +37,7 @@ fn what_is_left_out_is_a_gap_and_the_rest_is_screened() {
         ("name,document\nAnn Lee,5.3E+11", "destroyed"),
         ("name,document\n???? ???,X1", "lost letters"),
         ("name,document\n#REF!,X1", "spreadsheet error"),
+        ("name,dob,document\n,1970,X1", "name: is missing"),
         ("name,plate\nAnn Lee,***", "plate"),
         ("First name,document\nAnn,X1", "only one of"),
         (&format!("name,document\nAnn Lee,{many}"), "more than 16"),

@@ -68,12 +68,12 @@ pub struct Options {
 }
 
 const HELP: &str = "\
-Give --report, --out or both. The fields are name (or given_name, middle_name and family_name), aliases, dob, nationality,
-document, national_id, visa_number, mrz, plate and registration. Usual headers such as `Surname` or `Passport No` are
+Give --report, --out or both. The fields are name (or given_name, middle_name and family_name), aliases, dob, nationality, \
+document, national_id, visa_number, mrz, plate and registration. Usual headers such as `Surname` or `Passport No` are \
 recognised. If an unused column looks like a name, number or birth date, its rows are not fully checked.
 
-The report's outcome is hit, possible, clear or not checked. Each line of --out is {\"row\",\"error\":null|text,\"hits\":[...]}
-with the other fields of `screen`; rows count from 1, without the header and empty rows. A bad row gets an error and the
+The report's outcome is hit, possible, clear or not checked. Each line of --out is {\"row\",\"error\":null|text,\"hits\":[...]} \
+with the other fields of `screen`; rows count from 1, without the header and empty rows. A bad row gets an error and the \
 rest continue. The same command resumes an interrupted run; an --out file from another input is refused.
 
 Each query is audited. The command needs the function batch-vetting, and finds only records that you may see.

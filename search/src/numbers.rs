@@ -21,6 +21,7 @@ const NUMBER_SAME_STATE: i32 = 1_550;
 const NUMBER_WITHOUT_STATE: i32 = 1_450;
 const NUMBER_OTHER_STATE: i32 = 400;
 const NUMBER_WITHOUT_LABEL: i32 = 1_590;
+const NUMBER_WITHOUT_ZEROS: i32 = 1_550;
 /// A number that reads alike: a hit at the usual threshold, about as much as a short one, and too little beside another name.
 /// Each further pair of signs that is confused makes it less likely, and no number of them makes it none.
 const NUMBER_ALIKE: i32 = 870;
@@ -72,7 +73,7 @@ fn said(likeness: &Likeness, asked: &Number) -> (i32, u32, String) {
         Likeness::SameState => (NUMBER_SAME_STATE, 1_000_000, "the same, with the same state".into()),
         Likeness::StateLeftOut => (NUMBER_WITHOUT_STATE, 950_000, "the same without the state".into()),
         Likeness::OtherState => (NUMBER_OTHER_STATE, 500_000, "the same number of another state".into()),
-        Likeness::LeadingZeros => (NUMBER_ALIKE, 800_000, "the same but for leading zeros".into()),
+        Likeness::LeadingZeros => (NUMBER_WITHOUT_ZEROS, 950_000, "the same but for leading zeros".into()),
         Likeness::Alike(pairs) => {
             let further = pairs.len().clamp(1, NUMBER_ALIKE_PAIRS) - 1;
             let bits = NUMBER_ALIKE + NUMBER_ALIKE_MORE * further as i32;
@@ -126,7 +127,10 @@ pub(crate) fn add(
         tally.add(bits, Field { name: kind.code(), asked: text, found: &found.text, agreement, note });
         // Whoever carries a document that is looked for is referred, whatever else it says of him.
         if alone >= NUMBER_SAME_STATE
-            && matches!(likeness, Likeness::Same | Likeness::WithoutLabel | Likeness::SameState)
+            && matches!(
+                likeness,
+                Likeness::Same | Likeness::WithoutLabel | Likeness::SameState | Likeness::LeadingZeros
+            )
         {
             tally.hold();
         }

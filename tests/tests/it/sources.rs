@@ -208,7 +208,7 @@ fn vet_goes_from_lists_and_travellers_to_a_report() {
     let travellers = file(
         &playground,
         "travellers.csv",
-        "Surname,First name,Passport\nNkemelu,Percival,\nOyelaran,V,8812345\nHarmless,Winifred,\n",
+        "Surname,First name,Passport\nNkemelu,Percival,\nDunmore,Marek,8812345\nHarmless,Winifred,\n",
     );
     let report = playground.text_path("results.csv");
     Cli::new().run(&["vet", "--list", &first, &travellers, "--report", &first]).fails(2, &["would overwrite"]);

@@ -143,7 +143,10 @@ mod tests {
         std::fs::write(&ca, own.cert.pem())?;
         let key = PrivateKeyDer::Pkcs8(own.signing_key.serialize_der().into());
         let config = Arc::new(
-            ServerConfig::builder().with_no_client_auth().with_single_cert(vec![own.cert.der().clone()], key)?,
+            ServerConfig::builder_with_provider(Arc::new(rustls::crypto::aws_lc_rs::default_provider()))
+                .with_safe_default_protocol_versions()?
+                .with_no_client_auth()
+                .with_single_cert(vec![own.cert.der().clone()], key)?,
         );
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let url = format!("https://{}/list", listener.local_addr()?);

@@ -1,6 +1,7 @@
 //! The files of a side: its certificate and key, the authorities it believes, and their revocation lists. Read as a whole and
 //! checked as a whole: what is wrong in one of them leaves what was good before in force.
 
+use std::io::Read;
 use std::ops::Range;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -222,7 +223,13 @@ pub(crate) fn read(path: &Path) -> Result<Vec<u8>, FileError> {
     if length > FILE_BYTES_MAX {
         return Err(bad(path, format!("has {length} bytes, at most {FILE_BYTES_MAX} are read")));
     }
-    std::fs::read(path).map_err(failed)
+    // A device or pipe has no length.
+    let mut bytes = Vec::with_capacity(length as usize + 1);
+    std::fs::File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(failed)?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        return Err(bad(path, format!("is larger than {FILE_BYTES_MAX} bytes")));
+    }
+    Ok(bytes)
 }
 
 /// All PEM sections of a kind; an error where there is none or one does not read.

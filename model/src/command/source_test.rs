@@ -75,6 +75,7 @@ fn a_source_with_a_url_goes_stale_until_a_refresh_succeeds() {
     let world = &mut World::directory();
     let configure = |url: &str| SourceChange::Configure { urls: Some(vec![url.into()]), max_age_hours: None };
     assert_eq!(change(world, "officer", configure("https://user:secret@example.org/")), Some(RefusalCode::Invalid));
+    assert_eq!(change(world, "officer", configure("https:///list")), Some(RefusalCode::Invalid));
     assert_eq!(change(world, "officer", configure("https://example.org/list")), None);
     assert!(!state(world).is_stale(world.time));
     world.time = world.time.after(49 * 3_600_000);

@@ -182,8 +182,8 @@ pub fn check_urls(urls: &[String]) -> Result<(), Invalid> {
         let Some(rest) = url.strip_prefix("https://").or(url.strip_prefix("http://")) else {
             return invalid("must begin with https://".into());
         };
-        if rest.split('/').next().is_some_and(|authority| authority.contains('@')) {
-            return invalid("must not contain a user name or password".into());
+        if rest.split('/').next().is_none_or(|authority| authority.is_empty() || authority.contains('@')) {
+            return invalid("must name a host, without a user name or password".into());
         }
     }
     Ok(())

@@ -37,6 +37,7 @@ type Decoded<R> = DecodeReaderBytes<Chain<Cursor<Vec<u8>>, R>, Vec<u8>>;
 pub struct Records<R> {
     input: BufReader<Decoded<R>>,
     parser: csv_core::Reader,
+    delimiter: u8,
     /// None: each cell is UTF-8, or else Windows-1252.
     encoding: Option<Encoding>,
     met_windows_1252: bool,
@@ -85,6 +86,7 @@ impl<R: Read> Records<R> {
         Ok(Self {
             input: BufReader::with_capacity(16 << 10, decoded),
             parser,
+            delimiter,
             encoding,
             met_windows_1252: false,
             number: 0,
@@ -108,6 +110,7 @@ impl<R: Read> Records<R> {
     /// The next row that is not a blank line or the DOS end-of-file mark; none at the end.
     pub fn read(&mut self) -> io::Result<Option<Record>> {
         while self.skipping {
+            self.skip_plain_block()?;
             let (stop, _) = self.step()?;
             self.skipping = matches!(stop, Stop::InCell | Stop::CellEnd);
             if stop == Stop::InputEndInQuotes {
@@ -122,6 +125,16 @@ impl<R: Read> Records<R> {
             }
         }
         Ok(None)
+    }
+
+    /// To the parser a run of ordinary bytes is the same as its last one, so an oversized cell is skipped in blocks.
+    fn skip_plain_block(&mut self) -> io::Result<()> {
+        self.fill()?;
+        let block = self.input.buffer();
+        if ![b'"', b'\r', b'\n', self.delimiter].iter().any(|special| block.contains(special)) {
+            self.consume(block.len().saturating_sub(1));
+        }
+        Ok(())
     }
 
     /// Counts empty lines, which the parser would skip uncounted. False at the end of the input.

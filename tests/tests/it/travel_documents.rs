@@ -57,7 +57,9 @@ fn f54_what_an_issuer_reports_is_known_at_the_lane_and_what_it_no_longer_names_i
     let changed = feed(&playground, [row(8, "revoked")].into_iter());
     assert_eq!(import(&changed, &["--partial"]), [0, 1, 0, 0, 0], "what is not named stays");
     assert_eq!((stands("P0000008", &[]).0, stands("P0000009", &[]).0), ("revoked".into(), "valid".into()));
-    let newer = feed(&playground, (0..300).filter(|n| *n != 9).map(|n| row(n, "")));
+    let unstated = feed(&playground, (0..300).map(|n| row(n, "")));
+    assert_eq!(import(&unstated, &[]), [0, 0, 300, 0, 0], "an empty status lifts no report");
+    let newer = feed(&playground, (0..300).filter(|n| *n != 9).map(|n| row(n, "valid")));
     assert_eq!(import(&newer, &[]), [0, 2, 297, 1, 0]);
     assert_eq!((stands("P0000007", &[]).0, stands("P0000009", &[]).0), ("valid".into(), "unknown".into()));
 

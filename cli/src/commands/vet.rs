@@ -11,7 +11,7 @@ use super::{batch, document, import, playground};
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::import::{Format, ImportError, ReadOptions, TableOptions, detect, mapping, open_documents_with, open_with};
-use crate::output::{Output, note};
+use crate::output::Output;
 use crate::watch::samples::Samples;
 
 const INDEX_POLL: Duration = Duration::from_millis(100);
@@ -184,7 +184,8 @@ async fn vet(globals: &Globals, args: &Args) -> Result<(), CliError> {
     )
     .await?;
     if rejected > 0 {
-        note(format!("WARNING {rejected} list entries were rejected (see above), and nobody was checked against them"));
+        let reason = "nobody was checked against them, so the report is incomplete; fix the list and run again";
+        return Err(CliError::Failed(format!("{rejected} list entries were rejected (see above): {reason}")));
     }
     Ok(())
 }

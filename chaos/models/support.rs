@@ -9,55 +9,31 @@ use std::fmt::Debug;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
-use model::access::policy_bundle::{PolicyBundle, ProposedBundle};
-use model::audit::circumstances::SessionName;
 use model::audit::event::{EventDraft, EventHeader, EventKind, Verdict};
 use model::audit::leaf::StoredLeaf;
-use model::audit::merkle::{self, Frontier};
-use model::audit::published::Published;
-use model::audit::sequences::{Last, Scope};
-use model::audit::shard::{Shard, Shards, year_of};
-use model::budget::{BudgetsInForce, Holder, Shown, Way};
+use model::audit::merkle::Frontier;
+use model::audit::shard::{Shard, year_of};
 use model::codec::{self, Stored};
 use model::command::acknowledge::Acknowledge;
-use model::command::cluster::ClusterInfo;
 use model::command::create::CreateRecord;
 use model::command::deliver::Deliver;
-use model::command::import::ImportState;
 use model::command::update::UpdateRecord;
 use model::command::{Command, Outcome, Remembered};
-use model::data_key::DataKey;
 use model::decide::{Context, decide};
-use model::disclosure::{Accounting, DisclosureCase};
 use model::envelope::{Caller, Decision, Envelope};
 use model::error::RefusalCode;
-use model::ids::{
-    AgencyId, AgreementId, GroupId, ImportId, MemorandumId, NodeId, PortId, Purpose, RecordId, RequestId, RoleId,
-    SlotId, SourceList, Token, UserId,
-};
-use model::image::StoredImage;
-use model::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use model::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, RecordId, RequestId, SlotId, Token, UserId};
 use model::level::Level;
-use model::life::Mailbox;
 use model::lookout::SubjectKind;
 use model::outbox::{Lane, Message, Posted};
-use model::overrides::StoredOverride;
-use model::people::{
-    Agency, Agreement, Ceremony, CertificateKey, Credential, Epochs, Memorandum, Party, PeopleView, Profile, Role,
-    Scores, Signatures, SigningKey,
-};
-use model::placement::Applied;
-use model::policy::Policies;
+use model::people::Epochs;
 use model::record::{AccessLevel, Dataset, Draft, RecordKind, StoredRecord};
-use model::reference::{Table, TableName};
-use model::root_register::RootRegister;
-use model::scale::{self, Row, Scale, SlotView};
 use model::seal::Sealed;
-use model::session::Session;
 use model::slots::SlotMap;
 use model::time::UnixMillis;
-use model::view::{Read, View, Write};
-use stateright::{Checker, HasDiscoveries, Model};
+use model::view::Write;
+use model::storage::{self, MemoryRows, Reader, Slotted, Tables, Value, Visit, tables};
+use stateright::{HasDiscoveries, Model};
 
 /// Log time at which every model begins.
 pub const BEGIN: UnixMillis = UnixMillis(1_800_000_000_000);
@@ -315,287 +291,62 @@ impl Stock {
             | Write::PutSequence(..)
             | Write::PutSessionBegun(..)
             | Write::ForgetSession { .. } => {}
-            Write::PutPublished(_) | Write::PutClosed(..) => unreachable!("nothing is published"),
-            Write::PutShard(_) => unreachable!("no new year"),
-            Write::PutSource(_)
-            | Write::PutImportRun(..)
-            | Write::PutJournalEntry(..)
-            | Write::DeleteJournalEntry(..)
-            | Write::PutImport(..)
-            | Write::PutSourceMark(..)
-            | Write::DeleteSourceMark(..) => unreachable!("no imports"),
-            Write::PutTimed(..) | Write::DeleteTimed(..) => unreachable!("no crossings"),
-            Write::PutOverride(_) | Write::DeleteOverride(..) => unreachable!("no overrides"),
-            Write::PutImage(_) => unreachable!("no images"),
-            Write::PutMailbox(_) => unreachable!("one person does all"),
-            Write::PutLinked(..) | Write::DeleteLinked(..) => unreachable!("no links"),
-            Write::PutResealed { .. } => unreachable!("nothing is sealed anew"),
-            Write::PutCluster(_)
-            | Write::PutNode(..)
-            | Write::PutPolicies(_)
-            | Write::PutDataKey(_)
-            | Write::PutRootRegister(_) => unreachable!("no directory"),
-            Write::PutTable(_) => unreachable!("no reference tables"),
-            Write::PutAuthorisation(..)
-            | Write::PutDrill(..)
-            | Write::PutChain(..)
-            | Write::PutEpisode(..)
-            | Write::PutReceipt(..)
-            | Write::PutUnjudged(..)
-            | Write::DeleteUnjudged(..) => unreachable!("no islands"),
-            Write::PutLevel(_) | Write::PutListSize(_) => unreachable!("there is one version"),
-            Write::PutPlacement(..) => unreachable!("nothing is placed"),
-            Write::PutScale(_)
-            | Write::PutAuditGroups(_)
-            | Write::PutHeld(..)
-            | Write::PutRow(_)
-            | Write::DeleteRow(_) => {
-                unreachable!("the model of a move copies by itself")
-            }
-            Write::PutAgency(_)
-            | Write::PutAgreement(_)
-            | Write::PutMemorandum(_)
-            | Write::PutRole(_)
-            | Write::PutProfile(_)
-            | Write::PutScores(_)
-            | Write::PutFloor(..)
-            | Write::PutCertificate(..)
-            | Write::PutCeremony(_)
-            | Write::PutSession(_)
-            | Write::DeleteSession(..)
-            | Write::PutCredential(_)
-            | Write::PutSigningKey(_)
-            | Write::PutSignatures(_)
-            | Write::PutPolicyBundle(_)
-            | Write::PutProposedBundle(_)
-            | Write::PutDisclosureCase(_)
-            | Write::PutAccounting(_)
-            | Write::PutShown(_)
-            | Write::PutBudgets(_) => unreachable!("no people"),
+            other => unreachable!("no model writes {other:?}"),
         }
     }
+
+    /// The rows of the table that a key belongs to. Tables that no model uses are empty.
+    fn table_of(&self, key: &[u8]) -> MemoryRows {
+        let mut rows = MemoryRows::default();
+        macro_rules! tables {
+            ($($table:ident: $row:pat in $all:expr => $key:expr, $value:expr;)+) => { $(
+                if key.starts_with(tables::$table.tag) {
+                    let row = |key, value: Result<_, _>| (tables::$table.key(&key), value.expect("encodes"));
+                    rows.0.extend(IntoIterator::into_iter($all).map(|$row| row($key, $value.to_row())));
+                }
+            )+ };
+        }
+        let versions = self.records.values().flatten();
+        tables! {
+            RECORDS: it in versions.clone() => (it.header.dataset, Slotted(it.header.id)), it;
+            VERSIONS: it in versions => (it.header.dataset, Slotted(it.header.id), it.header.version), it;
+            REQUESTS: (id, it) in &self.requests => *id, it;
+            REQUESTS_BY_TIME: ((slot, id), it) in &self.requests => (*slot, it.at, *id), ();
+            SLOT_MAP: it in &self.map => (), it;
+            POSTED: (lane, it) in &self.posted => *lane, it;
+            CURSORS: (lane, it) in &self.cursors => (lane.to, lane.from), it;
+            OUTBOX: it in self.outbox.values() => (it.lane.from, it.lane.to, it.sequence), it;
+            FRONTIER: it in [&self.frontier] => (), it;
+            // Every model runs within a few days of one year.
+            SHARDS: year in [year_of(BEGIN)] => year, Shard { year, ..Shard::default() };
+            LEVEL: it in [Level::NEWEST] => (), it;
+        }
+        rows
+    }
 }
+
+impl Reader for Stock {
+    fn get(&self, key: &[u8]) -> storage::Result<Option<Vec<u8>>> {
+        self.table_of(key).get(key)
+    }
+
+    fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> storage::Result<()> {
+        self.table_of(from).scan(from, to, visit)
+    }
+
+    fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> storage::Result<()> {
+        self.table_of(from).scan_back(from, to, visit)
+    }
+}
+
+impl Tables for Stock {}
 
 fn recorded(index: u64, leaf: &StoredLeaf) -> Recorded {
     Recorded::of(&leaf.open(index).expect("the leaf is whole").header)
 }
 
-/// Without a directory there are no people, and nobody takes anything away.
-impl PeopleView for Stock {
-    fn agency(&self, _: &AgencyId) -> Read<Option<Agency>> {
-        Ok(None)
-    }
-    fn agreement(&self, _: &AgencyId, _: &AgreementId) -> Read<Option<Agreement>> {
-        Ok(None)
-    }
-    fn agreements(&self, _: &AgencyId) -> Read<Vec<Agreement>> {
-        Ok(Vec::new())
-    }
-    fn memorandum(&self, _: &MemorandumId) -> Read<Option<Memorandum>> {
-        Ok(None)
-    }
-    fn memoranda_count(&self, _: &Party, _: usize) -> Read<usize> {
-        Ok(0)
-    }
-    fn role(&self, _: &RoleId) -> Read<Option<Role>> {
-        Ok(None)
-    }
-    fn profile(&self, _: &UserId) -> Read<Option<Profile>> {
-        Ok(None)
-    }
-    fn any_profile(&self) -> Read<bool> {
-        Ok(false)
-    }
-    fn scores(&self, user: &UserId) -> Read<Scores> {
-        Ok(Scores::none(user.clone()))
-    }
-    fn floor(&self, _: &Party) -> Read<u64> {
-        Ok(0)
-    }
-    fn certificate(&self, _: CertificateKey) -> Read<Option<UserId>> {
-        Ok(None)
-    }
-    fn session(&self, _: &merkle::Hash) -> Read<Option<Session>> {
-        Ok(None)
-    }
-    fn credential(&self, _: &UserId) -> Read<Option<Credential>> {
-        Ok(None)
-    }
-    fn sessions_of(&self, _: &UserId) -> Read<Vec<Session>> {
-        Ok(Vec::new())
-    }
-    fn signing_key(&self, _: &UserId) -> Read<Option<SigningKey>> {
-        Ok(None)
-    }
-    fn signatures(&self) -> Read<Option<Signatures>> {
-        Ok(None)
-    }
-    fn ceremony(&self) -> Read<Option<Ceremony>> {
-        Ok(None)
-    }
-    fn policy_bundle(&self) -> Read<Option<PolicyBundle>> {
-        Ok(None)
-    }
-    fn proposed_bundle(&self) -> Read<Option<ProposedBundle>> {
-        Ok(None)
-    }
-    fn disclosure_case(&self, _: RecordId) -> Read<Option<DisclosureCase>> {
-        Ok(None)
-    }
-    fn accounting(&self) -> Read<Option<Accounting>> {
-        Ok(None)
-    }
-    fn shown(&self, holder: &Holder, way: Way) -> Read<Shown> {
-        Ok(Shown::none(holder.clone(), way))
-    }
-    fn shown_after(&self, _: &Holder, _: Way) -> Read<Option<Shown>> {
-        Ok(None)
-    }
-    fn budgets(&self) -> Read<Option<BudgetsInForce>> {
-        Ok(None)
-    }
-}
 
-/// The model of a move keeps the holdings itself, and gives each group the map that follows from them.
-impl SlotView for Stock {
-    fn scale(&self) -> Read<Scale> {
-        Ok(Scale::default())
-    }
-    fn audit_groups(&self) -> Read<model::audit::groups::AuditGroups> {
-        Ok(Default::default())
-    }
-    fn held(&self, _: SlotId) -> Read<Option<scale::Held>> {
-        Ok(None)
-    }
-    fn row(&self, _: SlotId, _: &[u8]) -> Read<Option<Row>> {
-        Ok(None)
-    }
-    fn is_row_of(&self, _: SlotId, _: &Row) -> bool {
-        false
-    }
-    fn has_rows(&self, _: SlotId) -> Read<bool> {
-        Ok(false)
-    }
-    fn has_posted(&self, _: SlotId) -> Read<bool> {
-        Ok(false)
-    }
-}
 
-impl View for Stock {
-    fn record(&self, _: Dataset, id: RecordId) -> Read<Option<StoredRecord>> {
-        Ok(self.records.get(&id).and_then(|versions| versions.last()).map(|record| (**record).clone()))
-    }
-    fn version(&self, _: Dataset, id: RecordId, version: u64) -> Read<Option<StoredRecord>> {
-        let all = self.records.get(&id).into_iter().flatten();
-        Ok(all.map(|record| (**record).clone()).find(|record| record.header.version == version))
-    }
-    fn overrides(&self, _: Dataset, _: RecordId) -> Read<Vec<StoredOverride>> {
-        Ok(Vec::new())
-    }
-    fn image(&self, _: Dataset, _: RecordId) -> Read<Option<StoredImage>> {
-        Ok(None)
-    }
-    fn deadline(&self, _: UnixMillis, _: Dataset, _: RecordId) -> Read<bool> {
-        Ok(false)
-    }
-    fn mailbox(&self, owner: &UserId) -> Read<Mailbox> {
-        Ok(Mailbox::empty(owner.clone()))
-    }
-    fn linked(&self, _: RecordId, _: usize) -> Read<Vec<RecordId>> {
-        Ok(Vec::new())
-    }
-    fn request(&self, slot: SlotId, request: RequestId) -> Read<Option<Remembered>> {
-        Ok(self.requests.get(&(slot, request)).map(|remembered| (**remembered).clone()))
-    }
-    fn requests_before(&self, slot: SlotId, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, RequestId)>> {
-        let of_slot = self.requests.iter().filter(|((of, _), remembered)| *of == slot && remembered.at < before);
-        let mut old: Vec<_> = of_slot.map(|((_, id), remembered)| (remembered.at, *id)).collect();
-        old.sort_unstable();
-        old.truncate(limit);
-        Ok(old)
-    }
-    fn slot_map(&self) -> Read<Option<SlotMap>> {
-        Ok(self.map.as_ref().map(|map| (**map).clone()))
-    }
-    fn import(&self, _: &SourceList) -> Read<Option<ImportState>> {
-        Ok(None)
-    }
-    fn source_marks(&self, _: &SourceList, _: Option<RecordId>, _: usize) -> Read<Vec<(RecordId, ImportId)>> {
-        Ok(Vec::new())
-    }
-    fn posted(&self, lane: Lane) -> Read<u64> {
-        Ok(self.posted.get(&lane).copied().unwrap_or(0))
-    }
-    fn cursor(&self, lane: Lane) -> Read<u64> {
-        Ok(self.cursors.get(&lane).copied().unwrap_or(0))
-    }
-    fn outbox(&self, lane: Lane, up_to: u64, limit: usize) -> Read<Vec<u64>> {
-        Ok(self.outbox.range((lane, 0)..=(lane, up_to)).map(|((_, sequence), _)| *sequence).take(limit).collect())
-    }
-    fn frontier(&self) -> Read<Frontier> {
-        Ok((*self.frontier).clone())
-    }
-    fn shards(&self) -> Read<Shards> {
-        // All of it happens within a few days of one year.
-        let year = Shard { year: year_of(BEGIN), ..Shard::default() };
-        Ok(Shards::new(vec![year], self.frontier.size()))
-    }
-    fn tree_node(&self, _: u16, _: merkle::Node) -> Read<Option<merkle::Hash>> {
-        Ok(None)
-    }
-    fn sequence(&self, _: &Scope) -> Read<Option<Last>> {
-        Ok(None)
-    }
-    fn sessions_begun(&self, _: UnixMillis, _: usize) -> Read<Vec<(UnixMillis, SessionName)>> {
-        Ok(Vec::new())
-    }
-    fn published(&self) -> Read<Published> {
-        Ok(Published::default())
-    }
-    fn cluster(&self) -> Read<Option<ClusterInfo>> {
-        Ok(None)
-    }
-
-    fn policies(&self) -> Read<Option<Policies>> {
-        Ok(None)
-    }
-    fn data_keys(&self) -> Read<Vec<DataKey>> {
-        Ok(Vec::new())
-    }
-    fn data_key(&self, _: u32) -> Read<Option<DataKey>> {
-        Ok(None)
-    }
-    fn root_register(&self) -> Read<RootRegister> {
-        Ok(RootRegister::default())
-    }
-    fn table(&self, _: TableName) -> Read<Option<Table>> {
-        Ok(None)
-    }
-    fn authorisation(&self, _: &PortId) -> Read<Option<Authorisation>> {
-        Ok(None)
-    }
-    fn drill(&self) -> Read<Option<Drill>> {
-        Ok(None)
-    }
-    fn chain(&self, _: NodeId) -> Read<Option<Chain>> {
-        Ok(None)
-    }
-    fn episode(&self, _: NodeId, _: u64) -> Read<Option<Episode>> {
-        Ok(None)
-    }
-    fn has_receipt(&self, _: &merkle::Hash) -> Read<bool> {
-        Ok(false)
-    }
-    fn unjudged(&self, _: u64) -> Read<Option<Unjudged>> {
-        Ok(None)
-    }
-    fn level(&self) -> Read<Level> {
-        Ok(Level::NEWEST)
-    }
-    fn placement(&self) -> Read<Option<Applied>> {
-        Ok(None)
-    }
-}
 
 /// The number-th request made at a time whose record lies in a slot.
 pub fn request(slot: SlotId, number: u8, at: UnixMillis) -> RequestId {

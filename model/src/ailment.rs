@@ -3,8 +3,6 @@
 
 use std::fmt;
 
-use crate::command::Command;
-use crate::command::move_slots::Step;
 
 crate::coded! {
     /// One thing that is wrong.
@@ -147,20 +145,6 @@ impl Examination {
     }
 }
 
-/// Whether a command brings much and can wait, so that what is left of a disk is kept for lanes, lookouts and their evidence. A move that
-/// has begun is let end: writes may wait for it.
-pub fn is_bulk(command: &Command) -> bool {
-    match command {
-        Command::ImportBegin(_)
-        | Command::BeginRun(_)
-        | Command::UndoImport(_)
-        | Command::ImportBatch(_)
-        | Command::LoadRecords(_)
-        | Command::AttachImage(_) => true,
-        Command::MoveSlots(moves) => moves.steps.iter().any(|(_, step)| matches!(step, Step::Begin(_))),
-        _ => false,
-    }
-}
 
 #[cfg(test)]
 mod tests {

@@ -4,8 +4,6 @@
 use serde::{Deserialize, Serialize};
 
 use crate::codec::Stored;
-use crate::policy::{self, Policies};
-use crate::view::{Effects, Read, View, Write};
 
 /// A number of lookouts, rounded up to a power of two.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -42,22 +40,7 @@ impl ListSize {
     }
 }
 
-/// Makes the next policy version: the same policies, calibrated for another list size.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct Calibrate {
-    pub version: u64,
-    pub list_size: ListSize,
-}
 
-/// Applies the command, unless its version already exists.
-pub fn decide(view: &dyn View, command: &Calibrate) -> Read<Effects> {
-    let next = Policies { version: command.version, ..view.policies()?.unwrap_or_default() };
-    let mut effects = policy::put(view, &next)?;
-    if !effects.writes.is_empty() {
-        effects.writes.push(Write::PutListSize(command.list_size));
-    }
-    Ok(effects)
-}
 
 #[cfg(test)]
 mod tests {

@@ -1,11 +1,6 @@
 //! `decide`: the one function that says what a command changes. Pure; `raft/` stores what it returns.
 
-use crate::command::{
-    Command, Outcome, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure,
-    end_link, end_override, hold, import, island, load, make_key, move_slots, notices, people, place, publish,
-    put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, source, sweep, undo_import,
-    update,
-};
+use crate::command::{Command, Outcome, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure, end_link, end_override, hold, import, island, load, make_key, move_slots, notices, people, place, publish, put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, source, sweep, undo_import, update, matching};
 use crate::envelope::Envelope;
 use crate::error::{Refusal, RefusalCode};
 use crate::ids::GroupId;
@@ -14,7 +9,7 @@ use crate::limits::DECISION_VALID_MS;
 use crate::people::floor::asked_of;
 use crate::time::UnixMillis;
 use crate::view::{Effects, Read, View};
-use crate::{level, policy};
+use crate::command::spec::Retry;
 
 /// Where and when a command is applied.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -31,53 +26,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
     if let Some(refusal) = root_key::outdated(view, &envelope.command)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
-    // A change of one record, or of people and powers, looks into its request memory first: what took place is
-    // answered, however late.
-    let by_request = matches!(
-        envelope.command,
-        Command::CreateRecord(_)
-            | Command::UpdateRecord(_)
-            | Command::RemoveRecord(_)
-            | Command::RecordOverride(_)
-            | Command::EndOverride(_)
-            | Command::Bootstrap(_)
-            | Command::Found(_)
-            | Command::PutAgency(_)
-            | Command::PutRole(_)
-            | Command::DraftAgreement(_)
-            | Command::AdvanceAgreement(_)
-            | Command::DraftMemorandum(_)
-            | Command::AdvanceMemorandum(_)
-            | Command::PutPolicyBundle(_)
-            | Command::RequestUser(_)
-            | Command::ChangeUser(_)
-            | Command::RecordDenials(_)
-            | Command::PutBudgets(_)
-            | Command::BeginSession(_)
-            | Command::EndSession(_)
-            | Command::BeginPasswordSession(_)
-            | Command::FailLogOn(_)
-            | Command::SetPassword(_)
-            | Command::LockSession(_)
-            | Command::ProveSession(_)
-            | Command::RecordDisclosure(_)
-            | Command::RequestDisclosure(_)
-            | Command::DecideDisclosure(_)
-            | Command::UseDisclosure(_)
-            | Command::SetAccounting(_)
-            | Command::RequestRemoval(_)
-            | Command::AdvanceLookout(_)
-            | Command::DraftLookout(_)
-            | Command::ChangeHold(_)
-            | Command::PutTable(_)
-            | Command::ChangeSource(_)
-            | Command::RecordCrossings(_)
-            | Command::CreateLink(_)
-            | Command::EndLink(_)
-            | Command::AttachImage(_)
-            | Command::AuthoriseIsland(_)
-    );
-    if !by_request && let Some(refusal) = outdated(view, context, envelope)? {
+    if envelope.command.spec().retry == Retry::Reapplied && let Some(refusal) = outdated(view, context, envelope)? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     match &envelope.command {
@@ -100,13 +49,13 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::AssignSlots(map) => cluster::assign_slots(view, map),
         Command::InitialiseCluster(info) => cluster::initialise(view, info),
         Command::PutNode(info) => cluster::put_node(info),
-        Command::Calibrate(command) => crate::calibration::decide(view, command),
-        Command::PutPolicies(policies) => policy::put(view, policies),
+        Command::Calibrate(command) => matching::calibrate(view, command),
+        Command::PutPolicies(policies) => matching::put(view, policies),
         Command::MakeKey(command) => make_key::decide(view, context, command),
         Command::HoldRootKeys(command) => root_key::hold(view, command),
         Command::ReplaceRootKey(command) => root_key::replace(view, context, command),
         Command::ClearRootKeys(command) => root_key::clear(view, command),
-        Command::RaiseLevel(to) => level::raise(view, *to),
+        Command::RaiseLevel(to) => cluster::raise(view, *to),
         Command::AppendEvents(command) => append::decide(view, context, command),
         Command::Publish(command) => publish::decide(view, context, command),
         Command::InitialiseCeremony(ceremony) => people::founding::initialise(view, context, envelope, ceremony),

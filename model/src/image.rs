@@ -54,7 +54,7 @@ impl Stored for StoredImage {
 
 /// Whether records of a kind have images.
 pub fn may_have_images(kind: RecordKind) -> bool {
-    matches!(kind, RecordKind::Lookout | RecordKind::Subject | RecordKind::TravelDocument)
+    kind.spec().has_images
 }
 
 impl Image {

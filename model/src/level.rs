@@ -10,11 +10,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
 use crate::codec::Stored;
-use crate::command::people::policy_bundle::PolicyStep;
-use crate::command::people::user::{Grant, UserChange};
-use crate::command::{Command, Outcome};
-use crate::life::NoticeKind;
-use crate::view::{Effects, Read, View, Write};
 
 /// A level; each has all of those before it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -51,40 +46,7 @@ impl Level {
         if function == Function::IslandAuthorise { Self::ISLANDS } else { Self::FIRST }
     }
 
-    /// From which on a command may stand in a log.
-    pub fn of(command: &Command) -> Self {
-        match command {
-            Command::AuthoriseIsland(_)
-            | Command::StartDrill(_)
-            | Command::StopDrill(_)
-            | Command::HandOver(_)
-            | Command::JudgeAnswers(_)
-            | Command::PutPlacement(_)
-            | Command::PlacementReached(_) => Self::ISLANDS,
-            Command::AddGroup(_)
-            | Command::OrderMove(_)
-            | Command::StopMove(_)
-            | Command::MoveSettled(_)
-            | Command::MoveSlots(_) => Self::SCALE,
-            Command::AddAuditGroup(_) => Self::AUDIT_GROUPS,
-            Command::ChangeSource(_) | Command::TrackImport(_) | Command::BeginRun(_) | Command::UndoImport(_) => {
-                Self::SOURCES
-            }
-            Command::Calibrate(_) => Self::CALIBRATION,
-            Command::TellOwners(tell) if tell.met.iter().any(|met| met.kind == NoticeKind::LookBackIncomplete) => {
-                Self::CALIBRATION
-            }
-            other => functions_in(other).into_iter().map(Self::of_function).max().unwrap_or(Self::FIRST),
-        }
-    }
 
-    /// What a program must know to apply a command.
-    pub fn to_apply(command: &Command) -> Self {
-        match command {
-            Command::RaiseLevel(level) => *level,
-            other => Self::of(other),
-        }
-    }
 }
 
 impl Default for Level {
@@ -99,47 +61,12 @@ impl fmt::Display for Level {
     }
 }
 
-/// The functions that a command names.
-fn functions_in(command: &Command) -> Vec<Function> {
-    match command {
-        Command::PutRole(put) => put.functions.iter().copied().collect(),
-        Command::DraftAgreement(draft) => draft.terms.functions.iter().copied().collect(),
-        Command::DraftMemorandum(draft) => draft.terms.verbs.iter().copied().collect(),
-        Command::Found(found) => {
-            let of_roles = found.founding.roles.iter().flat_map(|role| role.functions.iter().copied());
-            let of_founders = found.founding.founders.iter().flat_map(|founder| {
-                founder.functions.keys().copied().chain(founder.assign.iter().map(|right| right.function))
-            });
-            of_roles.chain(of_founders).collect()
-        }
-        Command::ChangeUser(change) => match &change.change {
-            UserChange::Grant(Grant::Function(function)) | UserChange::Revoke(Grant::Function(function)) => {
-                vec![*function]
-            }
-            UserChange::OpenTransaction(assigned) | UserChange::CloseTransaction(assigned) => vec![assigned.function],
-            UserChange::Assign(rights) => rights.iter().map(|right| right.function).collect(),
-            _ => Vec::new(),
-        },
-        // A node that cannot read the policies in force lets nobody in.
-        Command::PutPolicyBundle(put) => match &put.step {
-            PolicyStep::Propose(draft) => {
-                Function::ALL.iter().copied().filter(|it| draft.text.contains(it.code())).collect()
-            }
-            _ => Vec::new(),
-        },
-        _ => Vec::new(),
-    }
-}
 
-/// Raises a group to a level; nothing lowers it.
-pub fn raise(view: &dyn View, level: Level) -> Read<Effects> {
-    let writes = if level > view.level()? { vec![Write::PutLevel(level)] } else { Vec::new() };
-    Ok(Effects { writes, outcome: Outcome::Done(()) })
-}
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::command::Command;
     use crate::command::people::role::PutRole;
     use crate::command::testing::event;
     use crate::ids::RoleId;

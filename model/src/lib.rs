@@ -64,6 +64,7 @@ pub mod slot_move;
 pub mod slots;
 pub mod source;
 pub mod ssn;
+pub mod storage;
 pub mod subject;
 pub mod time;
 pub mod totp;

@@ -7,12 +7,10 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::codec::Stored;
-use crate::command::Outcome;
-use crate::error::{Invalid, RefusalCode};
+use crate::error::Invalid;
 use crate::ids::{Purpose, SourceList, check_code};
 use crate::limits::{POLICIES_MAX, POLICY_SCOPE_MAX};
 use crate::screen::{Query, Score, THRESHOLD_COMPLETE, THRESHOLD_DEFAULT};
-use crate::view::{Effects, Read, View, Write};
 
 /// What of a record is weighed. What is not weighed is not compared either: it neither adds nor takes.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -152,26 +150,12 @@ impl Pass {
     }
 }
 
-/// Puts the next version in force. Said again, it changes nothing.
-pub fn put(view: &dyn View, policies: &Policies) -> Read<Effects> {
-    let known = view.policies()?;
-    if known.as_ref() == Some(policies) {
-        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
-    }
-    let known = known.map_or(0, |known| known.version);
-    if policies.version != known + 1 {
-        let text = format!("the policies in force are version {known}; look at them and change those");
-        return Ok(Effects::refused(RefusalCode::StaleVersion, text));
-    }
-    if let Err(invalid) = policies.validate() {
-        return Ok(Effects::refused(RefusalCode::Invalid, invalid.to_string()));
-    }
-    Ok(Effects { writes: vec![Write::PutPolicies(policies.clone())], outcome: Outcome::Done(()) })
-}
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::command::Outcome;
+    use crate::error::RefusalCode;
     use crate::command::Command;
     use crate::command::testing::World;
     use proptest::prelude::*;

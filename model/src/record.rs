@@ -10,6 +10,8 @@ use crate::limits::RECORD_LABELS_MAX;
 use crate::lookout::SubjectKind;
 use crate::record_v1::StoredRecordV1;
 use crate::seal::Sealed;
+pub use crate::kind::RecordKind;
+use crate::kind::Removal;
 use crate::time::UnixMillis;
 
 crate::coded! {
@@ -23,22 +25,6 @@ crate::coded! {
     }
 }
 
-crate::coded! {
-    /// What sort of record it is, and so what its body holds.
-    pub enum RecordKind {
-        1 "lookout" => Lookout,
-        2 "subject" => Subject,
-        3 "travel-document" => TravelDocument,
-        4 "crossing" => Crossing,
-        5 "link" => Link,
-        /// What somebody saw that differs from a record, for its owner (F10).
-        6 "note" => Note,
-        /// A travel document for CBP at primary alone (R19), of the same body: that must be known before it is opened.
-        7 "enhanced-document" => EnhancedDocument,
-        /// What is said of an image of a record (F19.5).
-        8 "image" => Image,
-    }
-}
 
 crate::coded! {
     /// Who may see a record (F13). Level 2 is retired: old records stay readable, new ones are refused.
@@ -132,6 +118,11 @@ impl Stored for StoredRecord {
 }
 
 impl RecordHeader {
+    /// The tokens by which this version is found; a removed record has none.
+    pub fn indexed_tokens(&self) -> &[Token] {
+        if self.state == RecordState::Active { &self.tokens } else { &[] }
+    }
+
     /// Whether it is in force with a content as its source list has it, so that an import changes nothing.
     pub fn is_as_listed(&self, content: Token) -> bool {
         self.content == content && self.state == RecordState::Active && self.life.came != Came::Online
@@ -148,16 +139,7 @@ impl RecordHeader {
     /// Whether it takes two persons to remove the record: one of a subject, and a lookout that no source list names. Of
     /// one that nobody sees but who created it there is no second.
     pub fn takes_two_to_remove(&self) -> bool {
-        let by_kind = match self.kind {
-            RecordKind::Subject => true,
-            RecordKind::Lookout => self.source.is_none(),
-            RecordKind::TravelDocument
-            | RecordKind::EnhancedDocument
-            | RecordKind::Crossing
-            | RecordKind::Link
-            | RecordKind::Note
-            | RecordKind::Image => false,
-        };
+let by_kind = match self.kind.spec().removal { Removal::One => false, Removal::Two => true, Removal::TwoUnlessListed => self.source.is_none() };
         by_kind && !matches!(Labels::of(self).visibility, Visibility::Users(users) if users.len() == 1)
     }
 }

@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-use hmac::{Hmac, KeyInit, Mac};
+use totp_rs::{Algorithm, Builder, Secret, Totp};
 use serde::{Deserialize, Serialize};
 
 use crate::codec::Stored;
@@ -17,8 +17,7 @@ pub const STEP_MS: u64 = 30_000;
 pub const WINDOW_STEPS: u64 = 1;
 /// Steps that the log's time may lie further from a code's than the clock that took it.
 pub const APPLIED_WINDOW_STEPS: u64 = 2;
-const DIGITS: usize = 6;
-const MODULUS: u32 = 1_000_000;
+const DIGITS: u8 = 6;
 /// Bytes of a secret: RFC 4226 asks for 128 bits at least and recommends these.
 pub const SECRET_BYTES: usize = 20;
 
@@ -66,22 +65,13 @@ impl CodeSecret {
 
     /// The secret of a text in base 32, as an authenticator is given it.
     pub fn of_base32(digest: CodeDigest, text: &str) -> Option<Self> {
-        let (mut key, mut bits, mut held) = (Vec::new(), 0u32, 0);
-        for sign in text.bytes().filter(|sign| !matches!(sign, b' ' | b'=')) {
-            let value = ALPHABET.iter().position(|known| *known == sign.to_ascii_uppercase())?;
-            bits = (bits << 5 | value as u32) & 0xfff;
-            held += 5;
-            if held >= 8 {
-                held -= 8;
-                key.push((bits >> held) as u8);
-            }
-        }
-        (key.len() == SECRET_BYTES).then_some(Self { digest, key })
+        let key = Secret::try_from_base32(text.replace([' ', '='], "").to_ascii_uppercase()).ok()?.to_vec();
+(key.len() == SECRET_BYTES).then_some(Self { digest, key })
     }
 
     /// The code of a step.
     pub fn code(&self, step: u64) -> String {
-        format!("{:0DIGITS$}", self.number(step) % MODULUS)
+        self.generator(DIGITS).generate(step).to_string()
     }
 
     /// The step whose code this is, of those around a time; the newest of several.
@@ -89,10 +79,8 @@ impl CodeSecret {
         let middle = step_of(now);
         let steps = middle.saturating_sub(WINDOW_STEPS)..=middle + WINDOW_STEPS;
         // All of them, however early one fits: how long it takes tells nothing.
-        steps.fold(
-            None,
-            |found, step| if equal(self.code(step).as_bytes(), code.as_bytes()) { Some(step) } else { found },
-        )
+        let generator = self.generator(DIGITS);
+        steps.filter_map(|step| generator.check(code, step)).max()
     }
 
     /// What an authenticator takes in, as the address of a picture that it reads.
@@ -114,45 +102,20 @@ impl CodeSecret {
 
     /// The secret as people type it into an authenticator.
     pub fn base32(&self) -> String {
-        let (mut text, mut bits, mut held) = (String::new(), 0u32, 0);
-        for byte in &self.key {
-            bits = (bits << 8 | u32::from(*byte)) & 0xfff;
-            held += 8;
-            while held >= 5 {
-                held -= 5;
-                text.push(char::from(ALPHABET[(bits >> held & 31) as usize]));
-            }
-        }
-        text
+        Secret::from(self.key.as_slice()).to_base32()
     }
 
-    fn number(&self, step: u64) -> u32 {
-        let step = step.to_be_bytes();
-        let mac = match self.digest {
-            CodeDigest::Sha1 => mac::<Hmac<sha1::Sha1>>(&self.key, &step),
-            CodeDigest::Sha256 => mac::<Hmac<sha2::Sha256>>(&self.key, &step),
-        };
-        // RFC 4226, 5.3: the last half byte says where the four bytes begin.
-        let at = usize::from(mac.last().copied().unwrap_or(0) & 15);
-        let four = mac.get(at..at + 4).and_then(|four| <[u8; 4]>::try_from(four).ok()).unwrap_or_default();
-        u32::from_be_bytes(four) & 0x7fff_ffff
+    /// Its unit of time is one step.
+    fn generator(&self, digits: u8) -> Totp {
+        let algorithm = match self.digest { CodeDigest::Sha1 => Algorithm::SHA1, CodeDigest::Sha256 => Algorithm::SHA256 };
+        let builder = Builder::new().with_algorithm(algorithm).with_secret(self.key.as_slice());
+        builder.with_digits(digits).with_step_duration(1).with_skew(0).build_noncompliant()
     }
+
 }
 
-/// The alphabet of RFC 4648, section 6.
-const ALPHABET: &[u8; 32] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567";
 
-fn mac<M: Mac + KeyInit>(key: &[u8], value: &[u8]) -> Vec<u8> {
-    // HMAC takes keys of any length, so this cannot fail.
-    let mut mac = <M as KeyInit>::new_from_slice(key).unwrap_or_else(|_| unreachable!("HMAC takes any key"));
-    mac.update(value);
-    mac.finalize().into_bytes().to_vec()
-}
 
-/// Whether two texts are equal, in a time that tells nothing of where they differ.
-fn equal(one: &[u8], other: &[u8]) -> bool {
-    one.len() == other.len() && one.iter().zip(other).fold(0, |differs, (a, b)| differs | (a ^ b)) == 0
-}
 
 #[cfg(test)]
 mod tests {
@@ -180,7 +143,7 @@ mod tests {
         ] {
             let step = step_of(UnixMillis(seconds * 1_000));
             for (secret, full) in [(&sha1, of_sha1), (&sha256, of_sha256)] {
-                assert_eq!(format!("{:08}", secret.number(step) % 100_000_000), full, "{seconds}");
+                assert_eq!(secret.generator(8).generate(step).to_string(), full, "{seconds}");
                 assert_eq!(secret.code(step), full[2..], "{seconds}");
             }
         }

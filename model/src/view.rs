@@ -17,34 +17,35 @@ use crate::command::{Outcome, Remembered};
 use crate::data_key::DataKey;
 use crate::disclosure::{Accounting, DisclosureCase};
 use crate::feed::Change;
-use crate::ids::{
-    AgencyId, ImportId, NodeId, OverrideId, PortId, RecordId, RequestId, SlotId, SourceList, Token, UserId,
-};
+use crate::ids::{ImportId, NodeId, OverrideId, PortId, RecordId, RequestId, SlotId, SourceList, Token, UserId};
 use crate::image::StoredImage;
 use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
 use crate::level::Level;
 use crate::life::Mailbox;
 use crate::outbox::{Lane, Posted};
 use crate::overrides::StoredOverride;
-use crate::people::{
-    Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, PeopleView, Profile, Role, Scores,
-    Signatures, SigningKey,
-};
+use crate::people::{Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, PeopleView, Profile, Role, Scores, Signatures, SigningKey};
 use crate::placement::Applied;
 use crate::policy::Policies;
-use crate::record::{Dataset, StoredRecord};
+use crate::record::{Dataset, RecordHeader, StoredRecord};
 use crate::reference::{Table, TableName};
 use crate::root_register::RootRegister;
 use crate::scale::{Held, Row, Scale, SlotView};
 use crate::session::Session;
 use crate::slots::SlotMap;
-use crate::source::{JournalEntry, RunNumber, SourceState};
+use crate::storage::{MemoryRows, RowChange, State, StorageError};
 use crate::time::UnixMillis;
 
 /// State could not be read: damage or an I/O error. The replica stops; it never goes on with "nothing there".
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
 pub struct ViewError(pub String);
+
+impl From<StorageError> for ViewError {
+    fn from(error: StorageError) -> Self {
+        Self(error.to_string())
+    }
+}
 
 /// Result of a read.
 pub type Read<T> = Result<T, ViewError>;
@@ -126,17 +127,9 @@ pub trait View: PeopleView + SlotView {
     fn placement(&self) -> Read<Option<Applied>>;
     /// The group's feature level.
     fn level(&self) -> Read<Level>;
-    /// An agency's source.
-    fn source(&self, _: &AgencyId, _: &SourceList) -> Read<Option<SourceState>> {
-        Ok(None)
-    }
-    /// The run under which a source's changes are journalled.
-    fn import_run(&self, _: &SourceList) -> Read<Option<RunNumber>> {
-        Ok(None)
-    }
-    /// The latest change that an import made to a record.
-    fn journal_entry(&self, _: &SourceList, _: RecordId) -> Read<Option<JournalEntry>> {
-        Ok(None)
+    /// All tables, for `Table::get` and `Table::scan`. New tables are read this way and get no method here.
+    fn state(&self) -> &State<'_> {
+        MemoryRows::EMPTY
     }
 }
 
@@ -150,6 +143,11 @@ pub struct Timed {
 }
 
 impl Timed {
+    /// The place of a record, if its kind is indexed by time.
+    pub fn of(record: &RecordHeader) -> Option<Self> {
+        record.kind.spec().newest_first.then_some(Self { at: record.created.at, dataset: record.dataset, id: record.id })
+    }
+
     /// What such places are sorted by.
     pub fn order(self) -> (Reverse<UnixMillis>, Dataset, RecordId) {
         (Reverse(self.at), self.dataset, self.id)
@@ -189,10 +187,6 @@ pub enum Write {
     PutImport(SourceList, ImportState),
     PutSourceMark(SourceList, RecordId, ImportId),
     DeleteSourceMark(SourceList, RecordId),
-    PutSource(Box<SourceState>),
-    PutImportRun(SourceList, RunNumber),
-    PutJournalEntry(SourceList, RecordId, JournalEntry),
-    DeleteJournalEntry(SourceList, RecordId),
     /// Puts a message into the outbox and moves its lane's sequence.
     Post(Posted),
     DeletePosted(Lane, u64),
@@ -260,7 +254,6 @@ pub enum Write {
     DeleteUnjudged(u64),
     PutPlacement(Applied),
     PutLevel(Level),
-    PutListSize(crate::calibration::ListSize),
     PutScale(Scale),
     PutAuditGroups(crate::audit::groups::AuditGroups),
     PutHeld(SlotId, Held),
@@ -268,6 +261,8 @@ pub enum Write {
     PutRow(Row),
     /// The same goes, by its key.
     DeleteRow(Vec<u8>),
+    /// A row of any table. New tables are written this way and get no variant here.
+    Table(RowChange),
 }
 
 /// What a command does: writes for the store, outcome for the caller.

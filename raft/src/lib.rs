@@ -14,6 +14,7 @@ pub mod machine;
 pub mod metrics;
 pub mod network;
 pub mod outbox;
+mod released;
 pub mod restore;
 pub mod routing;
 pub mod storage;

@@ -7,6 +7,7 @@ use crate::command::Outcome;
 use crate::error::RefusalCode;
 use crate::ids::{ClusterId, NodeId};
 use crate::slots::SlotMap;
+use crate::level::Level;
 use crate::view::{Effects, Read, View, Write};
 
 /// What a cluster is, and how many groups it has; kept in the directory.
@@ -60,3 +61,10 @@ pub fn assign_slots(view: &dyn View, map: &SlotMap) -> Read<Effects> {
 pub fn put_node(info: &NodeInfo) -> Read<Effects> {
     Ok(Effects { writes: vec![Write::PutNode(info.node, info.clone())], outcome: Outcome::Done(()) })
 }
+
+/// Raises a group to a level; nothing lowers it.
+pub fn raise(view: &dyn View, level: Level) -> Read<Effects> {
+    let writes = if level > view.level()? { vec![Write::PutLevel(level)] } else { Vec::new() };
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}
+

@@ -31,6 +31,8 @@ pub mod reseal;
 pub mod root_key;
 pub mod scale;
 pub mod source;
+pub mod spec;
+pub mod matching;
 pub mod sweep;
 pub mod undo_import;
 pub mod update;
@@ -138,7 +140,7 @@ crate::numbered! {
         153 => MoveSettled(RequestId),
         154 => MoveSlots(move_slots::MoveSlots),
         155 => AddAuditGroup(scale::AddAuditGroup),
-        156 => Calibrate(crate::calibration::Calibrate),
+        156 => Calibrate(matching::Calibrate),
         160 => ChangeSource(source::ChangeSource),
         161 => TrackImport(source::TrackImport),
         162 => BeginRun(undo_import::BeginRun),

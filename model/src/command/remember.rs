@@ -12,7 +12,7 @@ use crate::ids::{GroupId, RecordId, SlotId, Token};
 use crate::known_bugs::{KnownBug, planted};
 use crate::limits::{REQUEST_ID_MEMORY_MS, SLOTS};
 use crate::outbox::{Destination, Lane, Message, Posted};
-use crate::record::{RecordKind, RecordState, Stamp, StoredRecord};
+use crate::record::{RecordKind, Stamp, StoredRecord};
 use crate::scale::Held;
 use crate::signed::{self, SignatureFault};
 use crate::slot_move::Answer;
@@ -224,12 +224,8 @@ fn in_lanes(view: &dyn View, from: SlotId, messages: impl Iterator<Item = (Desti
 pub fn put(before: Option<&StoredRecord>, after: StoredRecord) -> Vec<Write> {
     let header = &after.header;
     let (dataset, id) = (header.dataset, header.id);
-    let of = |record: &StoredRecord| match record.header.state {
-        RecordState::Active => record.header.tokens.clone(),
-        RecordState::Removed => Vec::new(),
-    };
-    let (old, new) = (before.map(of).unwrap_or_default(), of(&after));
-    let timed = (header.kind == RecordKind::Crossing).then_some(Timed { at: header.created.at, dataset, id });
+    let (old, new) = (before.map_or(&[][..], |before| before.header.indexed_tokens()), header.indexed_tokens());
+    let timed = Timed::of(header);
     let put = |token: &Token| match timed {
         Some(timed) => Write::PutTimed(*token, timed),
         None => Write::PutToken(*token, dataset, id),

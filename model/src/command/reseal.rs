@@ -158,6 +158,7 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::storage::tables::{CREDENTIALS};
     use crate::command::Command;
     use crate::command::make_key::MakeKey;
     use crate::command::testing::*;
@@ -226,21 +227,20 @@ mod tests {
         let officer = UserId::new("officer").expect("code");
         let factors = Factors { password: sealed("hash"), codes: sealed("codes"), set: UnixMillis(0) };
         let credential = Credential { factors: Some(factors), ..Credential::none(officer.clone()) };
-        world.people.credentials.insert(officer.clone(), credential);
+        world.set(CREDENTIALS, officer.clone(), credential);
         let before = world.account("officer");
         let of_account = |world: &mut World, byte: u8| {
             let bodies =
                 [Body::Account(officer.clone()), Body::Password(officer.clone()), Body::Codes(officer.clone())];
             let bodies = bodies.map(|body| Resealed { body, from: of(&sealed("")), sealed: anew(byte) }).to_vec();
             assert_eq!(world.apply(&system(Command::Reseal(Reseal { bodies }))), Outcome::Done(()));
-            world.people.credentials[&officer].factors.clone().expect("factors")
+            world.all(CREDENTIALS)[&officer].factors.clone().expect("factors")
         };
         let after = of_account(&mut world, 7);
         assert_eq!((after.password, after.codes, after.set), (anew(7), anew(7), UnixMillis(0)));
         assert_eq!(world.account("officer"), Profile { personal: anew(7), ..before });
 
-        let credential = world.people.credentials.get_mut(&officer).expect("there");
-        credential.factors.as_mut().expect("factors").codes = sealed("other codes");
+        world.edit_row(CREDENTIALS, officer.clone(), |it| it.factors.as_mut().expect("factors").codes = sealed("other codes"));
         let after = of_account(&mut world, 8);
         assert_eq!((after.password, after.codes), (anew(7), anew(8)));
     }

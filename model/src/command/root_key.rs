@@ -7,13 +7,11 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::command::people::user::UserChange;
 use crate::command::{Command, Outcome};
 use crate::decide::Context;
 use crate::error::{Refusal, RefusalCode};
 use crate::ids::{GroupId, NodeId};
 use crate::root_register::{RootMark, RootRegister};
-use crate::seal::Sealed;
 use crate::view::{Effects, Read, View, Write};
 
 /// A node says what it was started with.
@@ -96,7 +94,7 @@ fn put(register: RootRegister) -> Effects {
 /// The refusal of what was sealed under a root key that was replaced, by a node that had not heard of it yet. Nothing
 /// is remembered of it: sealed anew, the same request may come again.
 pub fn outdated(view: &dyn View, command: &Command) -> Read<Option<Refusal>> {
-    let sealed = sealed_in(command);
+    let sealed = command.spec().under_root_key;
     if sealed.is_empty() {
         return Ok(None);
     }
@@ -108,26 +106,12 @@ pub fn outdated(view: &dyn View, command: &Command) -> Read<Option<Refusal>> {
     Ok(Some(Refusal::new(RefusalCode::KeyReplaced, text)))
 }
 
-/// What a command brings that stands under a root key in the directory. Events do not stay there, and open without it.
-fn sealed_in(command: &Command) -> Vec<&Sealed> {
-    match command {
-        Command::MakeKey(it) => vec![&it.wrapped],
-        Command::Bootstrap(it) => it.founders.iter().map(|founder| &founder.personal).collect(),
-        Command::Found(it) => it.founding.founders.iter().map(|founder| &founder.personal).collect(),
-        Command::RequestUser(it) => vec![&it.personal],
-        Command::ChangeUser(it) => match &it.change {
-            UserChange::Personal(personal) => vec![&personal.sealed],
-            _ => Vec::new(),
-        },
-        Command::SetPassword(it) => std::iter::once(&it.password).chain(&it.codes).collect(),
-        Command::RequestDisclosure(it) => vec![&it.text],
-        _ => Vec::new(),
-    }
-}
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::command::people::user::UserChange;
+    use crate::seal::Sealed;
     use crate::command::make_key::MakeKey;
     use crate::command::people::user::SealedPersonal;
     use crate::command::testing::*;

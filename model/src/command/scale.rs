@@ -173,7 +173,7 @@ mod tests {
         let add = |number| Command::AddGroup(AddGroup { number, founders: [(NodeId(1), "a:1".into())].into() });
         assert_eq!([apply(world, add(3)), apply(world, ordered(1, 2, None))], [refused; 2]);
         assert_eq!([apply(world, add(2)), apply(world, add(2)), apply(world, ordered(1, 2, None))], [None; 3]);
-        assert_eq!(world.cluster.as_ref().map(|cluster| cluster.records_groups), Some(3));
+        assert_eq!(world.cluster().expect("reads").map(|cluster| cluster.records_groups), Some(3));
 
         let by = RootMark { id: 2, check: Token([0; 16]) };
         let replace = Command::ReplaceRootKey(ReplaceRootKey { by, members: Default::default() });

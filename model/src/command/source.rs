@@ -12,6 +12,7 @@ use crate::error::{Invalid, Refusal, RefusalCode};
 use crate::ids::{ImportId, RecordId, SourceList};
 use crate::record::Stamp;
 use crate::source::{ImportChange, LARGE_PERCENT, Plan, Run, SourceState, Validator, check_urls};
+use crate::storage::tables::SOURCES;
 use crate::view::{Effects, Read, View, Write};
 
 /// A user's change to a source of their agency.
@@ -79,7 +80,7 @@ fn load(
 ) -> Read<Option<(SourceState, Stamp)>> {
     let Some((caller, stamp)) = envelope.caller.as_ref().zip(stamp(context, envelope).ok()) else { return Ok(None) };
     let new = || SourceState::new(caller.agency.clone(), source.clone(), context.time);
-    Ok(Some((view.source(&caller.agency, source)?.unwrap_or_else(new), stamp)))
+    Ok(Some((view.state().source(&caller.agency, source)?.unwrap_or_else(new), stamp)))
 }
 
 fn without_caller() -> Effects {
@@ -93,7 +94,7 @@ pub fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &
         apply(&mut state, command.change.clone(), stamp)?;
         state.version += 1;
         let version = state.version;
-        Ok(Done::new(Write::PutSource(Box::new(state)), id, version))
+        Ok(Done::new(stored(&state)?, id, version))
     })
 }
 
@@ -147,7 +148,7 @@ pub fn track(view: &dyn View, context: Context, envelope: &Envelope, command: &T
     }
     let version = state.last.as_ref().map_or(0, |run| run.number);
     let outcome = Outcome::Changed(Changed { id: object(&state), version, change: None });
-    Ok(Effects { writes: vec![Write::PutSource(Box::new(state))], outcome })
+    Ok(Effects { writes: vec![stored(&state)?], outcome })
 }
 
 fn begin(state: &mut SourceState, import: ImportId, undoes: Option<u64>, stamp: Stamp) -> Result<(), Refusal> {
@@ -206,4 +207,8 @@ pub fn held(state: &SourceState, change: &ImportChange) -> Refusal {
          `portcullis source approve {source}`, repeat this command"
     );
     Refusal::new(RefusalCode::ImportHeld, text)
+}
+
+fn stored(state: &SourceState) -> Read<Write> {
+    SOURCES.put(&(state.agency.clone(), state.source.clone()), state)
 }

@@ -34,7 +34,7 @@ fn change(world: &mut World, user: &str, change: SourceChange) -> Option<Refusal
 }
 
 fn state(world: &World) -> SourceState {
-    world.source(&caller().agency, &list()).expect("reads").expect("a source")
+    world.state().source(&caller().agency, &list()).expect("reads").expect("a source")
 }
 
 /// Previews and begins an import that removes so many of 100 entries.

@@ -1,50 +1,37 @@
-//! A group's state in ordered maps, for tests of the rules.
+//! A group's state in memory, for tests of the rules.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use crate::audit::circumstances::SessionName;
+use crate::ids::*;
+use crate::storage::tables::*;
 use crate::audit::event::{EventDraft, EventHeader, EventKind};
 use crate::audit::found_by::FoundBy;
-use crate::audit::groups::AuditGroups;
 use crate::audit::leaf::StoredLeaf;
-use crate::audit::merkle::{Frontier, Hash, Node};
 use crate::audit::published::Published;
-use crate::audit::sequences::{Last, Scope as EventScope};
-use crate::audit::shard::{Shard, Shards};
 use crate::command::advance::AdvanceLookout;
 use crate::command::cluster::ClusterInfo;
 use crate::command::create::CreateRecord;
 use crate::command::end_override::EndOverride;
-use crate::command::import::{ImportBatch, ImportBegin, ImportState, ImportSweep};
-use crate::command::people::testing::People;
+use crate::command::import::{ImportBatch, ImportBegin, ImportSweep};
 use crate::command::record_override::RecordOverride;
 use crate::command::removal::RequestRemoval;
 use crate::command::remove::RemoveRecord;
-use crate::command::sweep::{Due, SweepDeadlines};
+use crate::command::sweep::SweepDeadlines;
 use crate::command::update::UpdateRecord;
-use crate::command::{Command, Outcome, Remembered};
-use crate::data_key::DataKey;
+use crate::command::{Command, Outcome};
 use crate::decide::{Context, decide};
 use crate::envelope::{Caller, Decision, Envelope};
 use crate::error::RefusalCode;
-use crate::ids::*;
-use crate::image::StoredImage;
-use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
 use crate::level::Level;
-use crate::life::{Mailbox, Step};
+use crate::life::Step;
 use crate::lookout::SubjectKind;
 use crate::outbox::{Destination, Lane, Message, Posted};
-use crate::overrides::{OverrideDraft, StoredOverride};
+use crate::overrides::OverrideDraft;
 use crate::people::{Epochs, Floor};
-use crate::placement::Applied;
-use crate::policy::Policies;
-use crate::record::{AccessLevel, Dataset, Draft, RecordKind, Source, StoredRecord};
-use crate::reference::{Table, TableName};
-use crate::root_register::RootRegister;
-use crate::scale::{Held, Row, Scale, SlotView};
+use crate::record::{AccessLevel, Dataset, Draft, RecordKind, Source};
+use crate::storage::{Before, Key, MemoryRows, Overlay, Table, Tables, Value};
 use crate::seal::Sealed;
 use crate::slots::SlotMap;
-use crate::source::{JournalEntry, RunNumber, SourceState};
 use crate::time::UnixMillis;
 use crate::view::{Read, View, Write};
 
@@ -52,268 +39,75 @@ pub struct World {
     group: GroupId,
     pub time: UnixMillis,
     serial: u64,
-    records: BTreeMap<RecordId, Vec<StoredRecord>>,
-    overrides: BTreeMap<(RecordId, OverrideId), StoredOverride>,
-    images: BTreeMap<RecordId, StoredImage>,
-    pub deadlines: BTreeSet<(UnixMillis, RecordId)>,
-    mailboxes: BTreeMap<UserId, Mailbox>,
-    linked: BTreeSet<(RecordId, RecordId)>,
-    requests: BTreeMap<(SlotId, RequestId), Remembered>,
-    map: Option<SlotMap>,
-    imports: BTreeMap<String, ImportState>,
-    marks: BTreeMap<(String, RecordId), ImportId>,
-    source: Option<SourceState>,
-    run: Option<RunNumber>,
-    journal: BTreeMap<RecordId, JournalEntry>,
-    posted: BTreeMap<Lane, u64>,
-    outbox: BTreeMap<(Lane, u64), Posted>,
-    cursors: BTreeMap<Lane, u64>,
-    leaves: BTreeMap<u64, StoredLeaf>,
-    frontier: Frontier,
-    shards: BTreeMap<u16, Shard>,
-    nodes: BTreeMap<(u16, Node), Hash>,
-    published: Published,
-    closed: BTreeMap<u16, Published>,
-    sequences: BTreeMap<EventScope, Last>,
-    begun: BTreeSet<(UnixMillis, SessionName)>,
-    rows: BTreeSet<(FoundBy, u64)>,
-    timed: BTreeSet<(Token, RecordId)>,
-    policies: Option<Policies>,
-    data_keys: BTreeMap<u32, DataKey>,
-    root_register: RootRegister,
-    tables: BTreeMap<TableName, Table>,
-    islands: Islands,
-    placement: Option<Applied>,
-    level: Level,
-    scale: Scale,
-    audit_groups: AuditGroups,
-    pub cluster: Option<ClusterInfo>,
-    pub people: People,
-}
-
-#[derive(Default)]
-struct Islands {
-    authorisations: BTreeMap<PortId, Authorisation>,
-    drill: Option<Drill>,
-    chains: BTreeMap<NodeId, Chain>,
-    episodes: BTreeMap<(u64, u64), Episode>,
-    receipts: BTreeSet<Hash>,
-    unjudged: BTreeMap<u64, Unjudged>,
+    rows: MemoryRows,
 }
 
 impl Default for World {
     fn default() -> Self {
-        Self {
-            group: GroupId::Records(0),
-            time: UnixMillis(1_800_000_000_000),
-            serial: 0,
-            records: BTreeMap::new(),
-            overrides: BTreeMap::new(),
-            images: BTreeMap::new(),
-            deadlines: BTreeSet::new(),
-            mailboxes: BTreeMap::new(),
-            linked: BTreeSet::new(),
-            requests: BTreeMap::new(),
-            map: Some(SlotMap::even(1)),
-            imports: BTreeMap::new(),
-            marks: BTreeMap::new(),
-            source: None,
-            run: None,
-            journal: BTreeMap::new(),
-            posted: BTreeMap::new(),
-            outbox: BTreeMap::new(),
-            cursors: BTreeMap::new(),
-            leaves: BTreeMap::new(),
-            frontier: Frontier::default(),
-            shards: BTreeMap::new(),
-            nodes: BTreeMap::new(),
-            published: Published::default(),
-            closed: BTreeMap::new(),
-            sequences: BTreeMap::new(),
-            begun: BTreeSet::new(),
-            rows: BTreeSet::new(),
-            timed: BTreeSet::new(),
-            policies: None,
-            data_keys: BTreeMap::new(),
-            root_register: RootRegister::default(),
-            tables: BTreeMap::new(),
-            islands: Islands::default(),
-            placement: None,
-            level: Level::NEWEST,
-            scale: Scale::default(),
-            audit_groups: AuditGroups::default(),
-            cluster: None,
-            people: People::default(),
-        }
+        Self::records(0, 1)
     }
 }
 
-/// It has no keys, and so no rows that could move.
-impl SlotView for World {
-    fn scale(&self) -> Read<Scale> {
-        Ok(self.scale.clone())
-    }
-    fn audit_groups(&self) -> Read<AuditGroups> {
-        Ok(self.audit_groups.clone())
-    }
-    fn held(&self, _: SlotId) -> Read<Option<Held>> {
-        Ok(None)
-    }
-    fn row(&self, _: SlotId, _: &[u8]) -> Read<Option<Row>> {
-        Ok(None)
-    }
-    fn is_row_of(&self, _: SlotId, _: &Row) -> bool {
-        false
-    }
-    fn has_rows(&self, _: SlotId) -> Read<bool> {
-        Ok(false)
-    }
-    fn has_posted(&self, _: SlotId) -> Read<bool> {
-        Ok(false)
+impl Before for World {
+    type Behind = MemoryRows;
+
+    fn behind(&self) -> &MemoryRows {
+        &self.rows
     }
 }
 
-impl View for World {
-    fn record(&self, _: Dataset, id: RecordId) -> Read<Option<StoredRecord>> {
-        Ok(self.records.get(&id).and_then(|versions| versions.last()).cloned())
-    }
-    fn version(&self, _: Dataset, id: RecordId, version: u64) -> Read<Option<StoredRecord>> {
-        let all = self.records.get(&id).into_iter().flatten();
-        Ok(all.clone().find(|record| record.header.version == version).cloned())
-    }
-    fn overrides(&self, _: Dataset, id: RecordId) -> Read<Vec<StoredOverride>> {
-        Ok(self.overrides.values().filter(|found| found.header.lookout == id).cloned().collect())
-    }
-    fn image(&self, _: Dataset, id: RecordId) -> Read<Option<StoredImage>> {
-        Ok(self.images.get(&id).cloned())
-    }
-    fn deadline(&self, at: UnixMillis, _: Dataset, id: RecordId) -> Read<bool> {
-        Ok(self.deadlines.contains(&(at, id)))
-    }
-    fn mailbox(&self, owner: &UserId) -> Read<Mailbox> {
-        Ok(self.mailboxes.get(owner).cloned().unwrap_or_else(|| Mailbox::empty(owner.clone())))
-    }
-    fn linked(&self, id: RecordId, limit: usize) -> Read<Vec<RecordId>> {
-        Ok(self.linked.iter().filter(|(of, _)| *of == id).map(|(_, other)| *other).take(limit).collect())
-    }
-    fn request(&self, slot: SlotId, request: RequestId) -> Read<Option<Remembered>> {
-        Ok(self.requests.get(&(slot, request)).cloned())
-    }
-    fn requests_before(&self, slot: SlotId, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, RequestId)>> {
-        let all = self.requests.iter().filter(|((s, _), r)| *s == slot && r.at < before);
-        Ok(all.map(|((_, id), r)| (r.at, *id)).take(limit).collect())
-    }
-    fn slot_map(&self) -> Read<Option<SlotMap>> {
-        Ok(self.map.clone())
-    }
-    fn import(&self, source: &SourceList) -> Read<Option<ImportState>> {
-        Ok(self.imports.get(source.as_str()).cloned())
-    }
-    fn source_marks(
-        &self,
-        source: &SourceList,
-        after: Option<RecordId>,
-        limit: usize,
-    ) -> Read<Vec<(RecordId, ImportId)>> {
-        let all = self
-            .marks
-            .iter()
-            .filter(|((list, id), _)| list == source.as_str() && after.is_none_or(|after| *id > after));
-        Ok(all.map(|((_, id), import)| (*id, *import)).take(limit).collect())
-    }
-    fn posted(&self, lane: Lane) -> Read<u64> {
-        Ok(self.posted.get(&lane).copied().unwrap_or(0))
-    }
-    fn cursor(&self, lane: Lane) -> Read<u64> {
-        Ok(self.cursors.get(&lane).copied().unwrap_or(0))
-    }
-    fn outbox(&self, lane: Lane, up_to: u64, limit: usize) -> Read<Vec<u64>> {
-        Ok(self.outbox.range((lane, 0)..=(lane, up_to)).map(|((_, sequence), _)| *sequence).take(limit).collect())
-    }
-    fn frontier(&self) -> Read<Frontier> {
-        Ok(self.frontier.clone())
-    }
-    fn shards(&self) -> Read<Shards> {
-        Ok(Shards::new(self.shards.values().copied().collect(), self.frontier.size()))
-    }
-    fn tree_node(&self, year: u16, node: Node) -> Read<Option<Hash>> {
-        Ok(self.nodes.get(&(year, node)).copied())
-    }
-    fn sequence(&self, scope: &EventScope) -> Read<Option<Last>> {
-        Ok(self.sequences.get(scope).copied())
-    }
-    fn sessions_begun(&self, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, SessionName)>> {
-        Ok(self.begun.iter().take_while(|(begun, _)| *begun < before).take(limit).copied().collect())
-    }
-    fn published(&self) -> Read<Published> {
-        Ok(self.published.clone())
-    }
-    fn cluster(&self) -> Read<Option<ClusterInfo>> {
-        Ok(self.cluster.clone())
-    }
-    fn policies(&self) -> Read<Option<Policies>> {
-        Ok(self.policies.clone())
-    }
-    fn data_keys(&self) -> Read<Vec<DataKey>> {
-        Ok(self.data_keys.values().cloned().collect())
-    }
-    fn data_key(&self, id: u32) -> Read<Option<DataKey>> {
-        Ok(self.data_keys.get(&id).cloned())
-    }
-    fn root_register(&self) -> Read<RootRegister> {
-        Ok(self.root_register.clone())
-    }
-    fn table(&self, name: TableName) -> Read<Option<Table>> {
-        Ok(self.tables.get(&name).cloned())
-    }
-    fn authorisation(&self, port: &PortId) -> Read<Option<Authorisation>> {
-        Ok(self.islands.authorisations.get(port).cloned())
-    }
-    fn drill(&self) -> Read<Option<Drill>> {
-        Ok(self.islands.drill.clone())
-    }
-    fn chain(&self, node: NodeId) -> Read<Option<Chain>> {
-        Ok(self.islands.chains.get(&node).cloned())
-    }
-    fn episode(&self, node: NodeId, number: u64) -> Read<Option<Episode>> {
-        Ok(self.islands.episodes.get(&(node.0, number)).cloned())
-    }
-    fn has_receipt(&self, receipt: &Hash) -> Read<bool> {
-        Ok(self.islands.receipts.contains(receipt))
-    }
-    fn unjudged(&self, index: u64) -> Read<Option<Unjudged>> {
-        Ok(self.islands.unjudged.get(&index).copied())
-    }
-    fn source(&self, _: &AgencyId, _: &SourceList) -> Read<Option<SourceState>> {
-        Ok(self.source.clone())
-    }
-    fn import_run(&self, _: &SourceList) -> Read<Option<RunNumber>> {
-        Ok(self.run)
-    }
-    fn journal_entry(&self, _: &SourceList, id: RecordId) -> Read<Option<JournalEntry>> {
-        Ok(self.journal.get(&id).copied())
-    }
-    fn level(&self) -> Read<Level> {
-        Ok(self.level)
-    }
-    fn placement(&self) -> Read<Option<Applied>> {
-        Ok(self.placement.clone())
-    }
-}
+impl Tables for World {}
 
 impl World {
+    fn new(group: GroupId, first: Write) -> Self {
+        let mut world = Self { group, time: UnixMillis(1_800_000_000_000), serial: 0, rows: MemoryRows::default() };
+        world.write(vec![Write::PutLevel(Level::NEWEST), first]);
+        world
+    }
+
     pub fn audit() -> Self {
         Self { group: GroupId::Audit(0), ..Self::default() }
     }
 
     /// One of several records groups, between which the slots are spread.
     pub fn records(number: u16, groups: u16) -> Self {
-        Self { group: GroupId::Records(number), map: Some(SlotMap::even(groups)), ..Self::default() }
+        Self::new(GroupId::Records(number), Write::PutSlotMap(SlotMap::even(groups)))
     }
 
     pub fn directory() -> Self {
         let cluster = ClusterInfo { cluster: ClusterId([1; 16]), records_groups: 2, audit_groups: 1 };
-        Self { group: GroupId::Directory, cluster: Some(cluster), map: None, ..Self::default() }
+        Self::new(GroupId::Directory, Write::PutCluster(cluster))
+    }
+
+    pub fn write(&mut self, writes: Vec<Write>) {
+        let mut overlay = Overlay::new(&self.rows);
+        overlay.write((self.time.0, Level::NEWEST), writes).expect("writes");
+        let batch = overlay.into_batch();
+        self.rows.apply(batch);
+    }
+
+    /// All rows of a table.
+    pub fn all<K: Key + Ord, V: Value>(&self, table: Table<K, V>) -> BTreeMap<K, V> {
+        table.scan(self).rows(usize::MAX, |key, value| (key, value)).expect("reads").into_iter().collect()
+    }
+
+    /// The row of a table without keys.
+    pub fn only<V: Value>(&self, table: Table<(), V>) -> Option<V> {
+        table.get(self, &()).expect("reads")
+    }
+
+    pub fn set<K: Key, V: Value>(&mut self, table: Table<K, V>, key: K, value: V) {
+        self.write(vec![table.put(&key, &value).expect("encodes")]);
+    }
+
+    pub fn edit_row<K: Key, V: Value>(&mut self, table: Table<K, V>, key: K, edit: impl FnOnce(&mut V)) {
+        let mut value = table.get(self, &key).expect("reads").expect("a row");
+        edit(&mut value);
+        self.set(table, key, value);
+    }
+
+    pub fn clear<K, V>(&mut self, table: Table<K, V>) {
+        self.rows.0.retain(|key, _| !key.starts_with(table.tag));
     }
 
     pub fn apply(&mut self, envelope: &Envelope) -> Outcome {
@@ -325,100 +119,7 @@ impl World {
         self.time.0 += 1;
         let context = Context { group: self.group, index: self.time.0, time: self.time };
         let effects = decide(self, context, envelope)?;
-        for write in effects.writes {
-            match write {
-                Write::PutRecord(record) => self.records.entry(record.header.id).or_default().push(record),
-                Write::PutResealed { record, .. } => {
-                    let versions = self.records.entry(record.header.id).or_default();
-                    let there = versions.iter_mut().find(|there| there.header.version == record.header.version);
-                    *there.expect("a version") = record;
-                }
-                Write::PutOverride(put) => {
-                    drop(self.overrides.insert((put.header.lookout, put.header.id), put));
-                }
-                Write::DeleteOverride(_, lookout, id) => drop(self.overrides.remove(&(lookout, id))),
-                Write::PutImage(put) => drop(self.images.insert(put.id, put)),
-                Write::PutDeadline(at, _, id) => drop(self.deadlines.insert((at, id))),
-                Write::DeleteDeadline(at, _, id) => drop(self.deadlines.remove(&(at, id))),
-                Write::PutMailbox(put) => drop(self.mailboxes.insert(put.owner.clone(), put)),
-                Write::PutLinked(id, other) => drop(self.linked.insert((id, other))),
-                Write::DeleteLinked(id, other) => drop(self.linked.remove(&(id, other))),
-                Write::PutRequest(slot, id, remembered) => drop(self.requests.insert((slot, id), remembered)),
-                Write::DeleteRequest(slot, _, id) => drop(self.requests.remove(&(slot, id))),
-                Write::PutSlotMap(map) => self.map = Some(map),
-                Write::PutImport(source, state) => drop(self.imports.insert(source.to_string(), state)),
-                Write::PutSourceMark(source, id, import) => drop(self.marks.insert((source.to_string(), id), import)),
-                Write::DeleteSourceMark(source, id) => drop(self.marks.remove(&(source.to_string(), id))),
-                Write::PutSource(state) => self.source = Some(*state),
-                Write::PutImportRun(_, run) => self.run = Some(run),
-                Write::PutJournalEntry(_, id, entry) => drop(self.journal.insert(id, entry)),
-                Write::DeleteJournalEntry(_, id) => drop(self.journal.remove(&id)),
-                Write::Post(posted) => {
-                    self.posted.insert(posted.lane, posted.sequence);
-                    self.outbox.insert((posted.lane, posted.sequence), posted);
-                }
-                Write::DeletePosted(lane, sequence) => drop(self.outbox.remove(&(lane, sequence))),
-                Write::PutCursor(lane, cursor) => drop(self.cursors.insert(lane, cursor)),
-                Write::PutLeaf(index, leaf) => drop(self.leaves.insert(index, leaf)),
-                Write::PutFrontier(frontier) => self.frontier = frontier,
-                Write::PutShard(shard) => drop(self.shards.insert(shard.year, shard)),
-                Write::PutTreeNode(year, node, hash) => drop(self.nodes.insert((year, node), hash)),
-                Write::PutPublished(published) => self.published = published,
-                Write::PutClosed(year, published) => drop(self.closed.insert(year, published)),
-                Write::PutSequence(scope, last) => drop(self.sequences.insert(scope, last)),
-                Write::PutSessionBegun(begun, session) => drop(self.begun.insert((begun, session))),
-                Write::ForgetSession { begun, session, with_number } => {
-                    self.begun.remove(&(begun, session));
-                    if with_number {
-                        self.sequences.remove(&EventScope::Session(session));
-                    }
-                }
-                Write::PutToken(..) | Write::DeleteToken(..) | Write::Feed(_) => {}
-                Write::PutTimed(token, timed) => drop(self.timed.insert((token, timed.id))),
-                Write::DeleteTimed(token, timed) => drop(self.timed.remove(&(token, timed.id))),
-                Write::PutTable(table) => drop(self.tables.insert(table.name, table)),
-                Write::PutDataKey(key) => drop(self.data_keys.insert(key.id, key)),
-                Write::PutRootRegister(register) => self.root_register = register,
-                Write::PutPolicies(policies) => self.policies = Some(policies),
-                Write::PutLeafRow(way, index) => drop(self.rows.insert((way, index))),
-                Write::PutAuthorisation(it) => drop(self.islands.authorisations.insert(it.port.clone(), it)),
-                Write::PutDrill(drill) => self.islands.drill = Some(drill),
-                Write::PutChain(chain) => drop(self.islands.chains.insert(chain.node, chain)),
-                Write::PutEpisode(it) => drop(self.islands.episodes.insert((it.node, it.number), it)),
-                Write::PutReceipt(receipt, _) => drop(self.islands.receipts.insert(receipt)),
-                Write::PutUnjudged(index, unjudged) => drop(self.islands.unjudged.insert(index, unjudged)),
-                Write::DeleteUnjudged(index) => drop(self.islands.unjudged.remove(&index)),
-                // No command reads it.
-                Write::PutListSize(_) => {}
-                Write::PutLevel(level) => self.level = level,
-                Write::PutPlacement(applied) => self.placement = Some(applied),
-                Write::PutScale(scale) => self.scale = scale,
-                Write::PutAuditGroups(groups) => self.audit_groups = groups,
-                Write::PutCluster(cluster) => self.cluster = Some(cluster),
-                Write::PutNode(..) => {}
-                Write::PutHeld(..) | Write::PutRow(_) | Write::DeleteRow(_) => panic!("rows are moved in raft's tests"),
-                people @ (Write::PutAgency(_)
-                | Write::PutAgreement(_)
-                | Write::PutMemorandum(_)
-                | Write::PutRole(_)
-                | Write::PutProfile(_)
-                | Write::PutScores(_)
-                | Write::PutFloor(..)
-                | Write::PutCertificate(..)
-                | Write::PutCeremony(_)
-                | Write::PutSession(_)
-                | Write::DeleteSession(..)
-                | Write::PutPolicyBundle(_)
-                | Write::PutCredential(_)
-                | Write::PutSigningKey(_)
-                | Write::PutSignatures(_)
-                | Write::PutProposedBundle(_)
-                | Write::PutDisclosureCase(_)
-                | Write::PutAccounting(_)
-                | Write::PutShown(_)
-                | Write::PutBudgets(_)) => self.people.write(people),
-            }
-        }
+        self.write(effects.writes);
         Ok(effects.outcome)
     }
 
@@ -427,12 +128,12 @@ impl World {
             Message::Audit(event) => Some(event.clone()),
             Message::Floor(_) | Message::Link(_) => None,
         };
-        self.outbox.values().filter_map(event).collect()
+        self.posts().iter().filter_map(event).collect()
     }
 
     /// All that waits to be delivered.
     pub fn posts(&self) -> Vec<Posted> {
-        self.outbox.values().cloned().collect()
+        OUTBOX.scan(self).values(usize::MAX).expect("reads")
     }
 
     /// The floors in the outbox, with where they go.
@@ -441,43 +142,42 @@ impl World {
             Message::Audit(_) | Message::Link(_) => None,
             Message::Floor(floor) => Some((posted.lane.to, floor.clone())),
         };
-        self.outbox.values().filter_map(floor).collect()
+        self.posts().iter().filter_map(floor).collect()
     }
 
     /// How many sessions are numbered, and how many times of a first event are kept.
     pub fn forgotten(&self) -> (usize, usize) {
-        let sessions = self.sequences.keys().filter(|scope| matches!(scope, EventScope::Session(_)));
-        (sessions.count(), self.begun.len())
+        (self.all(SESSION_SEQUENCES).len(), self.all(SESSIONS_BEGUN).len())
     }
 
     /// The indexes of the leaves that are found by something, in order.
     pub fn found(&self, way: &FoundBy) -> Vec<u64> {
-        self.rows.range((way.clone(), 0)..=(way.clone(), u64::MAX)).map(|(_, index)| *index).collect()
+        self.state().leaves_found(std::slice::from_ref(way), 0, usize::MAX).expect("reads").rows
     }
 
     /// The records that a token finds newest first, in order of id.
     pub fn timed(&self, token: Token) -> Vec<RecordId> {
-        self.timed.iter().filter(|(found_by, _)| *found_by == token).map(|(_, id)| *id).collect()
+        let mut ids = TIMED.under(self, &(token,)).keys(usize::MAX, |(_, place)| place.id).expect("reads"); ids.sort(); ids
     }
 
     /// What was published of a year when the next one was.
     pub fn closed(&self, year: u16) -> Option<Published> {
-        self.closed.get(&year).cloned()
+        self.all(CLOSED_YEARS).remove(&year)
     }
 
     /// The leaves of the log, in order.
     pub fn log(&self) -> Vec<StoredLeaf> {
-        self.leaves.values().cloned().collect()
+        self.all(LEAVES).into_values().collect()
     }
 
     pub fn leaves(&self) -> u64 {
         let size = self.shards().expect("reads").size();
-        assert_eq!(size, self.leaves.len() as u64);
+        assert_eq!(size, self.log().len() as u64);
         size
     }
 
     pub fn history(&self, id: RecordId) -> Vec<u64> {
-        self.records.get(&id).map(|versions| versions.iter().map(|r| r.header.version).collect()).unwrap_or_default()
+        self.all(VERSIONS).into_keys().filter(|(_, of, _)| of.0 == id).map(|(.., version)| version).collect()
     }
 
     pub fn envelope(&mut self, command: Command) -> Envelope {
@@ -538,8 +238,7 @@ impl World {
 
     /// What the leader's node proposes when deadlines have passed.
     pub fn sweep(&mut self) -> Envelope {
-        let due = self.deadlines.iter().take_while(|(at, _)| *at <= self.time);
-        let due = due.map(|(at, id)| Due { at: *at, dataset: Dataset::Tecs, id: *id }).collect();
+        let due = self.state().due(self.time, usize::MAX).expect("reads");
         asked_by("cluster", self.envelope(Command::SweepDeadlines(SweepDeadlines { due, event: event() })))
     }
 

@@ -13,6 +13,7 @@ use crate::ids::{ImportId, RecordId, SourceList};
 use crate::limits::IMPORT_BATCH_MAX;
 use crate::record::{Dataset, RecordState, StoredRecord};
 use crate::source::{JournalEntry, RunNumber};
+use crate::storage::tables::{IMPORT_RUNS, JOURNAL};
 use crate::view::{Effects, Read, View, Write};
 
 /// Begins an import whose changes are journalled.
@@ -36,19 +37,19 @@ pub struct UndoImport {
 pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginRun) -> Read<Effects> {
     let mut effects = import::begin(view, context, envelope, &command.begin)?;
     if effects.outcome == Outcome::Done(()) {
-        effects.writes.push(Write::PutImportRun(command.begin.source.clone(), command.run));
+        effects.writes.push(IMPORT_RUNS.put(&command.begin.source, &command.run)?);
     }
     Ok(effects)
 }
 
 /// The journal entries for the changes of an import's batch or sweep.
 pub(super) fn journal(view: &dyn View, source: &SourceList, changes: &[ChangedRecord]) -> Read<Vec<Write>> {
-    let Some(RunNumber(run)) = view.import_run(source)? else { return Ok(Vec::new()) };
+    let Some(RunNumber(run)) = IMPORT_RUNS.get(view.state(), source)? else { return Ok(Vec::new()) };
     let entry = |change: &ChangedRecord| {
         let (id, previous) = (RecordId(change.id), change.version - 1);
-        let earlier = if previous == 0 { None } else { view.journal_entry(source, id)? };
+        let earlier = if previous == 0 { None } else { JOURNAL.get(view.state(), &(source.clone(), id))? };
         let before = earlier.filter(|it| it.run == run && it.after == previous).map_or(previous, |it| it.before);
-        Ok(Write::PutJournalEntry(source.clone(), id, JournalEntry { run, before, after: change.version }))
+        JOURNAL.put(&(source.clone(), id), &JournalEntry { run, before, after: change.version })
     };
     changes.iter().map(entry).collect()
 }
@@ -87,7 +88,7 @@ pub fn undo(view: &dyn View, context: Context, envelope: &Envelope, command: &Un
     let mut writes = vec![Write::PutImport(source.clone(), ImportState { ended: Some(context.time), ..state })];
     let (mut changes, mut outcome) = (Vec::new(), Imported::default());
     for &id in ids.iter().take(IMPORT_BATCH_MAX) {
-        let Some(entry) = view.journal_entry(source, id)?.filter(|entry| entry.run == *run) else { continue };
+        let Some(entry) = JOURNAL.get(view.state(), &(source.clone(), id))?.filter(|entry| entry.run == *run) else { continue };
         let Some(current) = view.record(Dataset::Tecs, id)? else { continue };
         if import::foreign(envelope, Some(&current)) {
             return Ok(import::of_another(source));
@@ -110,7 +111,7 @@ pub fn undo(view: &dyn View, context: Context, envelope: &Envelope, command: &Un
         };
         *count += 1;
         changes.push(ChangedRecord::new(id, after.header.version, kind));
-        writes.push(Write::DeleteJournalEntry(source.clone(), id));
+        writes.push(JOURNAL.delete(&(source.clone(), id)));
         writes.extend(put(Some(&current), after));
     }
     writes.extend(import::tell(view, event, &changes)?);

@@ -13,6 +13,7 @@ use crate::ids::RecordId;
 use crate::limits::{APPROVED_MS, EXPIRY_NOTICE_MS, PROVISIONAL_MS};
 use crate::record::{Dataset, RecordHeader};
 use crate::time::UnixMillis;
+use crate::storage::tables::{DEADLINES};
 use crate::view::View;
 
 const HOUR_MS: u64 = 60 * 60 * 1000;
@@ -202,7 +203,7 @@ fn f50_whoever_created_it_is_told_once_before_its_term_ends_and_once_when_it_has
     assert_eq!(told(&world), [NoticeKind::Changed, NoticeKind::ExpiresSoon, NoticeKind::Expired]);
     assert_eq!(stage(&world, id), Stage::Expired);
     live(&mut world, id, "supervisor", Deed::Take(Step::Recertify));
-    assert_eq!((stage(&world, id), world.deadlines.len()), (Stage::Approved, 2));
+    assert_eq!((stage(&world, id), world.all(DEADLINES).len()), (Stage::Approved, 2));
 }
 
 #[test]
@@ -214,7 +215,7 @@ fn an_entry_of_a_source_list_is_approved_by_its_list_and_has_no_deadline() {
     }
     let life = header(&world, source_id("a")).life;
     assert_eq!((life.came, stage(&world, source_id("a"))), (Came::Interface, Stage::Approved));
-    assert!(world.deadlines.is_empty());
+    assert!(world.all(DEADLINES).is_empty());
     assert_eq!(life.presence(UnixMillis(u64::MAX)), Presence { on_primary: true, overdue: false });
     // What somebody took off stays off, whatever the list says of it next.
     live(&mut world, source_id("a"), "officer", Deed::Take(Step::TakeOff));
@@ -260,7 +261,7 @@ fn t20_what_somebody_writes_into_an_entry_of_a_list_needs_anothers_word_until_th
     let batch = world.import_batch(1, &[("a", "1")]);
     world.apply(&batch);
     assert_eq!((header(&world, id).life.came, stage(&world, id)), (Came::Interface, Stage::Approved));
-    assert!(world.deadlines.is_empty());
+    assert!(world.all(DEADLINES).is_empty());
 }
 
 #[test]

@@ -76,7 +76,7 @@ impl Link {
 
 /// Whether records of a kind are linked with others.
 pub fn may_be_linked(kind: RecordKind) -> bool {
-    matches!(kind, RecordKind::Lookout | RecordKind::Subject | RecordKind::TravelDocument | RecordKind::Crossing)
+    kind.spec().linkable
 }
 
 /// What the slot of an end is told of a link.

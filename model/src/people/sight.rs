@@ -46,6 +46,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use super::*;
+    use crate::storage::tables::{AGENCIES, PROFILES};
     use crate::command::people::testing::*;
     use crate::command::testing::World;
     use crate::ids::MemorandumId;
@@ -54,7 +55,7 @@ mod tests {
 
     fn seen(world: &World, reader: &str, sees: impl Fn(Viewer<'_>) -> bool) -> bool {
         let profile = world.account(reader);
-        let agency = world.people.agencies.get(&profile.agency).cloned().expect("an agency");
+        let agency = world.all(AGENCIES).get(&profile.agency).cloned().expect("an agency");
         let principal = principal(&profile, &agency, &[], &[], &[], world.time);
         sees(Viewer { principal: &principal, agency: &agency })
     }
@@ -65,7 +66,7 @@ mod tests {
         let mut world = World::with_people();
         // A control officer of another agency than the operator's keeps an account of a third.
         world.edit("agent", |agent| agent.control_officer = Some(user("custodian")));
-        let names: Vec<String> = world.people.profiles.keys().map(ToString::to_string).collect();
+        let names: Vec<String> = world.all(PROFILES).keys().map(ToString::to_string).collect();
         for reader in &names {
             for whom in &names {
                 let account = world.account(whom);
@@ -93,7 +94,7 @@ mod tests {
         let now = world.time;
         let mut third = an_account("third", "ICE", crate::access::principal::Category::General, &[], now);
         third.agency = agency("ICE");
-        world.people.profiles.insert(third.user.clone(), third);
+        world.set(PROFILES, third.user.clone(), third);
         let mut memorandum = Memorandum {
             id: MemorandumId::new("m-1").expect("code"),
             terms: MemorandumTerms {

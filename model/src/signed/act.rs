@@ -1,4 +1,4 @@
-//! Which commands are signed, and why; and what their statements say, line by line.
+//! What the statements of signed commands say, line by line.
 
 use std::fmt::{Display, Write};
 
@@ -25,133 +25,22 @@ use crate::time::UnixMillis;
 pub struct Act(String);
 
 impl Act {
-    /// The table: what of a command its caller signs; None: nothing. Signed is what gives something, lets somebody in, or is for ever. Not
-    /// signed is what takes away and can be given again, since it must not wait for a key that was lost. A new command must be decided on
-    /// here.
+    /// What the caller of a command signs, if anything.
     pub fn of(command: &Command) -> Option<Self> {
-        match command {
-            // Accounts and what they may do.
-            Command::RequestUser(it) => Some(Self::request_user(&it.draft)),
-            Command::ChangeUser(it) => Self::change_user(&it.user, &it.change, it.expected_version),
-            // National control officers, and what a role carries for all who have it.
-            Command::PutAgency(it) => Some(Self::put_agency(&it.agency, it.expected_version)),
-            Command::PutRole(it) => Some(Self::put_role(&it.role, &it.functions, it.expected_version)),
-            // What an agency outside may do, and who sees the records of another.
-            Command::DraftAgreement(it) => {
-                Some(Self::draft_agreement((&it.agency, &it.agreement), &it.terms, it.expected_version))
-            }
-            Command::AdvanceAgreement(it) => {
-                Self::advance_agreement((&it.agency, &it.agreement), it.step, it.expected_version)
-            }
-            Command::DraftMemorandum(it) => Some(Self::draft_memorandum(&it.memorandum, &it.terms)),
-            Command::AdvanceMemorandum(it) => Self::advance_memorandum(&it.memorandum, it.step, it.expected_version),
-            // By what everybody is decided on.
-            Command::PutPolicyBundle(it) => Some(match &it.step {
-                PolicyStep::Propose(draft) => Self::propose_policies(draft.version, &draft.text_sha256()),
-                PolicyStep::ApproveText(text) => Self::approve_policies(text.approval.version, &text.text_sha256),
-                // Of before there were signatures: nobody signs this form.
-                PolicyStep::Approve(approval) => {
-                    Self::new("approve access policies").with("digest", to_hex(&approval.digest))
-                }
-            }),
-            // How much of all there is anybody is shown within a day.
-            Command::PutBudgets(it) => Some(Self::put_budgets(&it.budgets, it.expected_version)),
-            // What leaves the department, and whether it is accounted for.
-            Command::DecideDisclosure(it) => Some(Self::decide_disclosure(it.case, it.basis.as_ref())),
-            Command::SetAccounting(it) => Some(Self::set_accounting(it.everybody, it.expected_version)),
-            // That officers are answered by a node that cannot know whose access was taken away.
-            Command::AuthoriseIsland(it) => it.until.map(|until| Self::authorise_island(&it.port, until)),
-
-            // By the one-time secret of the cluster (`command/people/founding.rs`).
-            Command::Found(_) | Command::Bootstrap(_) | Command::InitialiseCeremony(_) => None,
-            // Everybody's own. A session gives nothing that its account has not.
-            Command::BeginSession(_)
-            | Command::EndSession(_)
-            | Command::BeginPasswordSession(_)
-            | Command::FailLogOn(_)
-            | Command::SetPassword(_)
-            | Command::LockSession(_)
-            | Command::ProveSession(_) => None,
-            // Asked for, told of, or used after another approved it.
-            Command::RecordDisclosure(_) | Command::RequestDisclosure(_) | Command::UseDisclosure(_) => None,
-            // Records: made at each port by people whose word a node carries.
-            Command::CreateRecord(_)
-            | Command::UpdateRecord(_)
-            | Command::RemoveRecord(_)
-            | Command::ImportBegin(_)
-            | Command::ImportBatch(_)
-            | Command::ImportSweep(_)
-            | Command::ChangeSource(_)
-            | Command::TrackImport(_)
-            | Command::BeginRun(_)
-            | Command::UndoImport(_)
-            | Command::RecordOverride(_)
-            | Command::EndOverride(_)
-            | Command::RequestRemoval(_)
-            | Command::AdvanceLookout(_)
-            | Command::DraftLookout(_)
-            | Command::ChangeHold(_)
-            | Command::ReadNotices(_)
-            | Command::RecordCrossings(_)
-            | Command::LoadRecords(_)
-            | Command::CreateLink(_)
-            | Command::EndLink(_)
-            | Command::AttachImage(_)
-            | Command::PutPolicies(_)
-            | Command::PutTable(_) => None,
-            // Of the cluster itself.
-            Command::RecordShown(_)
-            | Command::Reseal(_)
-            | Command::Deliver(_)
-            | Command::Acknowledge(_)
-            | Command::Tick(())
-            | Command::AssignSlots(_)
-            | Command::InitialiseCluster(_)
-            | Command::PutNode(_)
-            | Command::MakeKey(_)
-            | Command::HoldRootKeys(_)
-            | Command::ReplaceRootKey(_)
-            | Command::ClearRootKeys(_)
-            | Command::AppendEvents(_)
-            | Command::Publish(_)
-            | Command::RecordDenials(_)
-            | Command::SeenSessions(_)
-            | Command::SweepDeadlines(_)
-            | Command::StartDrill(_)
-            | Command::RaiseLevel(_)
-            | Command::StopDrill(_)
-            | Command::HandOver(_)
-            | Command::JudgeAnswers(_)
-            | Command::PutPlacement(_)
-            | Command::PlacementReached(_)
-            | Command::AddGroup(_)
-            | Command::AddAuditGroup(_)
-            | Command::Calibrate(_)
-            | Command::OrderMove(_)
-            | Command::StopMove(_)
-            | Command::MoveSettled(_)
-            | Command::MoveSlots(_)
-            | Command::TellOwners(_) => None,
-        }
+        command.spec().signature
     }
 
     /// The event of a command that is signed.
     pub fn event_of(command: &mut Command) -> Option<&mut EventDraft> {
-        match command {
-            Command::RequestUser(it) => Some(&mut it.event),
-            Command::ChangeUser(it) => Some(&mut it.event),
-            Command::PutAgency(it) => Some(&mut it.event),
-            Command::PutRole(it) => Some(&mut it.event),
-            Command::DraftAgreement(it) => Some(&mut it.event),
-            Command::AdvanceAgreement(it) => Some(&mut it.event),
-            Command::DraftMemorandum(it) => Some(&mut it.event),
-            Command::AdvanceMemorandum(it) => Some(&mut it.event),
-            Command::PutPolicyBundle(it) => Some(&mut it.event),
-            Command::PutBudgets(it) => Some(&mut it.event),
-            Command::DecideDisclosure(it) => Some(&mut it.event),
-            Command::SetAccounting(it) => Some(&mut it.event),
-            Command::AuthoriseIsland(it) => Some(&mut it.event),
-            _ => None,
+        command.signed_event()
+    }
+
+    pub(crate) fn policy_step(step: &PolicyStep) -> Self {
+        match step {
+            PolicyStep::Propose(draft) => Self::propose_policies(draft.version, &draft.text_sha256()),
+            PolicyStep::ApproveText(text) => Self::approve_policies(text.approval.version, &text.text_sha256),
+            // Of before there were signatures: nobody signs this form.
+            PolicyStep::Approve(approval) => Self::new("approve access policies").with("digest", to_hex(&approval.digest)),
         }
     }
 

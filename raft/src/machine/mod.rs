@@ -1,19 +1,13 @@
 //! The state machine of a group replica: `model::decide` on each entry, one batch with the data and the applied index,
 //! and only then the answers.
 
-mod islands;
-mod lanes;
-mod overlay;
-mod people;
 mod reached;
-mod slots;
-mod sources;
 mod state;
 
-pub use people::Facts;
+pub(crate) use model::storage::{Among, Overlay};
+pub use model::storage::{BodyRow, Facts, Fed, Page};
 pub use reached::Reached;
-pub(crate) use slots::Among;
-pub use state::{BodyRow, Fed, Page, State, intact};
+pub use state::{State, intact};
 
 use std::collections::BTreeMap;
 use std::io;
@@ -36,7 +30,6 @@ use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
-pub(crate) use self::overlay::Overlay;
 use crate::metrics::GroupMetrics;
 use crate::storage::{Check, Engine, Op, Result, StateStore, StorageError, deletion, keys};
 use crate::types::{

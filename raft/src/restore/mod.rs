@@ -203,8 +203,7 @@ impl Restoring {
             members.iter().map(|(node, address)| (node.0, address.clone())).collect();
         let members = Members { voters: vec![addresses.keys().copied().collect()], addresses };
         for (group, mut machine) in self.groups {
-            // A group's floors may be above a directory that is older, and would refuse for good; all that they were for has lapsed.
-            let of_the_old = keys::OF_AN_EPOCH.into_iter().chain((group != GroupId::Directory).then_some(keys::FLOORS));
+            let of_the_old = model::storage::tables::dropped_by_restore(group);
             machine
                 .store()
                 .write(of_the_old.map(|prefix| Op::DeleteRange(prefix.to_vec(), after_prefix(prefix))).collect())?;

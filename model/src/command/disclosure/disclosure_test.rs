@@ -16,6 +16,7 @@ use crate::disclosure::DisclosureCase as Case;
 use crate::disclosure::{Accounting, Basis, CaseStage, Condition};
 use crate::ids::{RecordId, Token};
 use crate::limits::DISCLOSURE_CASE_VALID_MS;
+use crate::storage::tables::{ACCOUNTING, AGREEMENTS, DISCLOSURE_CASES, PROFILES};
 use crate::time::UnixMillis;
 
 const RECORD: RecordId = RecordId([7; 16]);
@@ -31,14 +32,14 @@ fn world() -> World {
         an_account("keeper", "CBP", General, &[DisclosureApprove, DisclosureCase, Export], now),
         an_account("seller", "CBP", ControlOfficer, &[DisclosureCase], now),
     ] {
-        world.people.profiles.insert(account.user.clone(), account);
+        world.set(PROFILES, account.user.clone(), account);
     }
-    for agreement in world.people.agreements.values_mut() {
-        agreement.terms.functions.extend([DisclosureCase, DisclosureApprove, Export]);
+    for key in world.all(AGREEMENTS).into_keys() {
+        world.edit_row(AGREEMENTS, key, |it| it.terms.functions.extend([DisclosureCase, DisclosureApprove, Export]));
     }
     let held = [DisclosureCase, DisclosureApprove, Export];
     let agent = an_account("agent", "FBI", General, &held, now);
-    world.people.profiles.insert(agent.user.clone(), agent);
+    world.set(PROFILES, agent.user.clone(), agent);
     world
 }
 
@@ -63,7 +64,7 @@ fn use_it(case: RecordId) -> Command {
 }
 
 fn case(world: &World, id: RecordId) -> Case {
-    world.people.cases.get(&id).cloned().expect("a case")
+    world.all(DISCLOSURE_CASES).get(&id).cloned().expect("a case")
 }
 
 #[test]
@@ -141,7 +142,7 @@ fn for_whom_the_accounting_is_kept_is_set_by_who_decides_cases() {
     done(world.ask("keeper", set(true, 0)));
     assert!(matches!(world.ask("keeper", set(false, 0)), Outcome::Refused(_)), "from what he has not seen");
     done(world.ask("keeper", set(false, 1)));
-    let accounting = world.people.accounting.clone().expect("set");
+    let accounting = world.only(ACCOUNTING).expect("set");
     assert_eq!((accounting.everybody, accounting.version, accounting.set.by.clone()), (false, 2, user("keeper")));
     let stored = codec::encode(&accounting).expect("encodes");
     assert_eq!(codec::decode::<Accounting>(&stored), Ok(accounting));

@@ -113,7 +113,7 @@ fn an_island_is_authorised_by_a_supervisor_of_its_port_for_three_days_at_most() 
     for (user, category) in [("chief", Category::Supervisor), ("keeper", Category::ControlOfficer)] {
         let mut account = an_account(user, "CBP", category, &[Function::IslandAuthorise], now);
         account.stations.insert(own.clone());
-        world.people.write(Write::PutProfile(Box::new(account)));
+        world.write(vec![Write::PutProfile(Box::new(account))]);
     }
     let mut ask = |who: &str, port: &PortId, hours: Option<u64>| {
         let until = hours.map(|hours| now.after(hours * HOUR_MS));

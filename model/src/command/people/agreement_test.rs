@@ -14,6 +14,7 @@ use crate::ids::{AgreementId, MemorandumId};
 use crate::people::agreement::{Agreement, AgreementStage};
 use crate::people::memorandum::{Grantee, MemorandumStage, MemorandumSubject, MemorandumTerms};
 use crate::people::{AgreementKind, Party, SystemPrincipal, principal};
+use crate::storage::tables::{AGENCIES, AGREEMENTS, MEMORANDA, PROFILES};
 use crate::time::UnixMillis;
 
 use AgreementStep::{AnnualReview, Approve, End, Review};
@@ -36,7 +37,7 @@ fn step(world: &mut World, who: &str, step: AgreementStep) -> Outcome {
 }
 
 fn there(world: &World) -> Agreement {
-    world.people.agreements[&(agency("FBI"), id())].clone()
+    world.all(AGREEMENTS)[&(agency("FBI"), id())].clone()
 }
 
 fn in_force() -> World {
@@ -65,9 +66,9 @@ fn r22_every_combination_of_who_drafts_reviews_and_approves_an_agreement() {
                 let mut world = World::with_people();
                 let steps = [
                     matches!(draft(&mut world, drafter, "FBI", 0), Outcome::Changed(_)),
-                    world.people.agreements.contains_key(&(agency("FBI"), id()))
+                    world.all(AGREEMENTS).contains_key(&(agency("FBI"), id()))
                         && matches!(step(&mut world, reviewer, Review), Outcome::Changed(_)),
-                    world.people.agreements.contains_key(&(agency("FBI"), id()))
+                    world.all(AGREEMENTS).contains_key(&(agency("FBI"), id()))
                         && matches!(step(&mut world, approver, Approve), Outcome::Changed(_)),
                 ];
                 let may = [
@@ -88,7 +89,7 @@ fn r06_the_annual_review_renews_and_its_absence_lapses() {
     let mut world = in_force();
     let mut agreement = there(&world);
     agreement.terms.expires = UnixMillis(u64::MAX);
-    world.people.agreements.insert((agency("FBI"), id()), agreement.clone());
+    world.set(AGREEMENTS, (agency("FBI"), id()), agreement.clone());
     let until = agreement.until().expect("reviewed");
     let reviewed = agreement.annual_review.as_ref().expect("reviewed").at;
     assert_eq!(until, reviewed.years_later(1));
@@ -109,7 +110,7 @@ fn r06_what_ends_or_is_drafted_anew_is_not_in_force_and_raises_the_floor_of_its_
         assert!(!there(world).in_force(world.time));
         let party = Party::Agency(agency("FBI"));
         assert!(world.floors().iter().all(|(_, floor)| (&floor.party, floor.epoch) == (&party, 1)));
-        assert_eq!((world.floors().len(), world.people.agencies[&agency("FBI")].epoch), (3, 1));
+        assert_eq!((world.floors().len(), world.all(AGENCIES)[&agency("FBI")].epoch), (3, 1));
     }
     assert_eq!(there(&redrafted).stage, AgreementStage::Drafted);
     for after in [Review, Approve, AnnualReview, End] {
@@ -153,7 +154,7 @@ fn memo() -> MemorandumId {
 }
 
 fn advance(world: &mut World, who: &str, step: MemorandumStep) -> Outcome {
-    let expected_version = world.people.memoranda[&memo()].version;
+    let expected_version = world.all(MEMORANDA)[&memo()].version;
     let command = AdvanceMemorandum { memorandum: memo(), step, expected_version, event: event() };
     world.ask(who, Command::AdvanceMemorandum(command))
 }
@@ -163,15 +164,15 @@ fn r17_a_memorandum_opens_its_class_once_the_custodian_accepted_it_and_within_it
     let mut world = World::with_people();
     done(memorandum(&mut world, "agent", |_| {}));
     let sees = |world: &World, now: UnixMillis| {
-        let memoranda: Vec<_> = world.people.memoranda.values().cloned().collect();
-        let its = world.people.agencies[&agency("CBP")].clone();
+        let memoranda: Vec<_> = world.all(MEMORANDA).values().cloned().collect();
+        let its = world.all(AGENCIES)[&agency("CBP")].clone();
         let found = principal(&world.account("officer"), &its, &[], &[], &memoranda, now);
         found.classes.contains(&ClassId("FBI/fugitives".into()))
     };
     assert!(!sees(&world, world.time));
     done(advance(&mut world, "custodian", MemorandumStep::Accept));
     assert!(sees(&world, world.time));
-    let MemorandumTerms { from, to, .. } = world.people.memoranda[&memo()].terms;
+    let MemorandumTerms { from, to, .. } = world.all(MEMORANDA)[&memo()].terms;
     assert_eq!([from.before(1), from, to.before(1), to].map(|now| sees(&world, now)), [false, true, true, false]);
     done(advance(&mut world, "agent", MemorandumStep::End));
     assert!(!sees(&world, world.time));
@@ -183,16 +184,16 @@ fn r17_a_memorandum_opens_its_class_once_the_custodian_accepted_it_and_within_it
 fn r17_a_memorandum_lapses_after_a_year_unless_a_custodian_accepts_it_anew() {
     let mut world = World::with_people();
     done(memorandum(&mut world, "agent", |terms| terms.to = UnixMillis(u64::MAX)));
-    assert_eq!(world.people.memoranda[&memo()].until(), None, "nobody accepted it");
+    assert_eq!(world.all(MEMORANDA)[&memo()].until(), None, "nobody accepted it");
     done(advance(&mut world, "custodian", MemorandumStep::Accept));
-    let first = world.people.memoranda[&memo()].clone();
+    let first = world.all(MEMORANDA)[&memo()].clone();
     let until = first.until().expect("accepted");
     assert_eq!(until.since(first.accepted.as_ref().expect("accepted").at), 365 * DAY_MS);
     assert!(first.in_force(until.before(1)) && !first.in_force(until));
     world.time.0 += 100 * DAY_MS;
     assert_eq!(rule(&advance(&mut world, "agent", MemorandumStep::Accept)), "not-entitled R11 FUNC");
     done(advance(&mut world, "custodian", MemorandumStep::Accept));
-    let renewed = world.people.memoranda[&memo()].clone();
+    let renewed = world.all(MEMORANDA)[&memo()].clone();
     assert!(renewed.in_force(until) && renewed.version == first.version + 1);
     done(advance(&mut world, "agent", MemorandumStep::End));
     assert_eq!(code(&advance(&mut world, "custodian", MemorandumStep::Accept)), Some(RefusalCode::WrongState));
@@ -209,7 +210,7 @@ fn r17_the_custodian_is_neither_of_the_owner_nor_of_those_who_gain() {
     ] {
         let mut world = World::with_people();
         let drafter = an_account("clerk", "ICE", Category::General, &[Function::AgreementDraft], world.time);
-        world.people.profiles.insert(user("clerk"), drafter);
+        world.set(PROFILES, user("clerk"), drafter);
         let who = if owner == "ICE" { "clerk" } else { "agent" };
         done(memorandum(&mut world, who, |terms| {
             (terms.owner, terms.grantee) = (agency(owner), grantee.clone());
@@ -220,7 +221,7 @@ fn r17_the_custodian_is_neither_of_the_owner_nor_of_those_who_gain() {
             done(outcome);
         } else {
             assert_eq!(rule(&outcome), "separation-of-duties R22 APPROVE", "{owner} {grantee:?}");
-            assert_eq!(world.people.memoranda[&memo()].stage, MemorandumStage::Drafted);
+            assert_eq!(world.all(MEMORANDA)[&memo()].stage, MemorandumStage::Drafted);
         }
     }
 }
@@ -251,8 +252,8 @@ fn r17_level_four_is_opened_to_named_users_and_its_end_raises_the_floor_of_each(
         terms.grantee = Grantee::Users(BTreeSet::from([user("officer"), user("desk")]));
     }));
     done(advance(&mut world, "custodian", MemorandumStep::Accept));
-    let memoranda: Vec<_> = world.people.memoranda.values().cloned().collect();
-    let its = world.people.agencies[&agency("CBP")].clone();
+    let memoranda: Vec<_> = world.all(MEMORANDA).values().cloned().collect();
+    let its = world.all(AGENCIES)[&agency("CBP")].clone();
     let classes = |id: &str| principal(&world.account(id), &its, &[], &[], &memoranda, world.time).classes;
     let class = ClassId::level_four(&agency("FBI"));
     assert!(classes("officer").contains(&class) && classes("desk").contains(&class));

@@ -13,6 +13,7 @@ use crate::command::people::user::{Assignment, Grant, Superiors, UserChange};
 use crate::command::testing::World;
 use crate::people::profile::{Cause, Profile, Transaction};
 use crate::people::{AssignRight, Role};
+use crate::storage::tables::{AGENCIES, PROFILES, ROLES};
 use crate::time::UnixMillis;
 
 use Function::*;
@@ -106,20 +107,20 @@ fn world(starts: &[Start], users: &[(usize, usize)]) -> World {
         officer.transactions = start.whiles.iter().map(window).collect();
         officer.standing.ncic_passed = Some(now);
         officer.control_officer = Some(user(OFFICERS[start.above])).filter(|above| above.as_str() != *id);
-        world.people.profiles.insert(officer.user.clone(), officer);
+        world.set(PROFILES, officer.user.clone(), officer);
     }
     for (id, (of, above)) in USERS.iter().zip(users) {
         let mut one = an_account(id, AGENCIES[*of], Category::General, &[], now);
         one.control_officer = Some(user(OFFICERS[*above]));
         one.standing.ncic_passed = Some(now);
-        world.people.profiles.insert(one.user.clone(), one);
+        world.set(PROFILES, one.user.clone(), one);
     }
     // s0 is national for ICE: he may put accounts under others, as far as the rules let him.
-    world.people.agencies.get_mut(&agency("ICE")).expect("there").national = BTreeSet::from([user("s0")]);
+    world.edit_row(AGENCIES, agency("ICE"), |it| it.national = BTreeSet::from([user("s0")]));
     for (id, functions) in [("lane", [PrimaryQuery, SubjectQuery]), ("out", [Export, NcicQuery])] {
         let functions = functions.into_iter().collect();
         let role = Role { id: role_id(id), functions, put: by("head", now), version: 1 };
-        world.people.roles.insert(role.id.clone(), vec![role]);
+        world.set(ROLES, role.id.clone(), role);
     }
     world
 }
@@ -151,7 +152,8 @@ fn change(act: &Act, start: UnixMillis) -> Option<UserChange> {
 
 /// Every function that an account holds at any time, by whatever it was granted.
 fn held(world: &World, profile: &Profile) -> BTreeSet<Function> {
-    let of_roles = profile.roles.keys().filter_map(|id| world.people.roles.get(id)?.last());
+    let roles = world.all(ROLES);
+let of_roles = profile.roles.keys().filter_map(|id| roles.get(id));
     let of_roles = of_roles.flat_map(|role| role.functions.iter().copied());
     let of_transactions = profile.transactions.iter().map(|one| one.function);
     of_roles.chain(profile.functions.keys().copied()).chain(of_transactions).collect()

@@ -14,6 +14,7 @@ use crate::outbox::Destination;
 use crate::people::Party;
 use crate::people::profile::Transaction;
 use crate::record::Dataset;
+use crate::storage::tables::{AGENCIES, FLOORS, ROLE_VERSIONS};
 use crate::time::UnixMillis;
 
 use Function::{PrimaryQuery, RecordView, SubjectQuery};
@@ -95,7 +96,7 @@ fn r11_a_role_is_granted_if_each_of_its_functions_could_be() {
     assert_eq!(rule(&world.change("sco", "officer", lane.clone())), "not-entitled R21 DELEG");
     done(put(&mut world, "head", &[PrimaryQuery], 1));
     done(world.change("sco", "officer", lane));
-    assert_eq!(world.people.roles[&role_id("lane")].len(), 2, "earlier versions stay");
+    assert_eq!(world.all(ROLE_VERSIONS).keys().filter(|(id, _)| *id == role_id("lane")).count(), 2, "earlier versions stay");
     // Who holds a role does not widen it.
     let account = world.account("officer");
     world.edit("head", |head| head.roles = account.roles);
@@ -179,7 +180,7 @@ fn a_revocation_raises_the_epoch_and_the_floor_of_every_group() {
     assert_eq!(to, expected);
     let party = Party::User(user("officer"));
     assert!(floors.iter().all(|(_, floor)| (&floor.party, floor.epoch) == (&party, 1)));
-    assert_eq!((world.people.floors[&party], world.account("officer").epoch), (1, 1), "the directory has it at once");
+    assert_eq!((world.all(FLOORS)[&party], world.account("officer").epoch), (1, 1), "the directory has it at once");
 }
 
 #[test]
@@ -194,7 +195,7 @@ fn r21_another_control_officer_freezes_the_grants_until_he_answers_for_them() {
     assert_eq!(rule(&world.change("sco", "officer", superiors("root"))), "not-entitled R21 DELEG");
     done(world.change("second", "officer", superiors("root")));
     let holds = |world: &World| {
-        let its = world.people.agencies[&agency("CBP")].clone();
+        let its = world.all(AGENCIES)[&agency("CBP")].clone();
         principal(&world.account("officer"), &its, &[], &[], &[], world.time).holds(PrimaryQuery, world.time)
     };
     assert!(!holds(&world) && world.account("officer").epoch == 1);

@@ -8,6 +8,7 @@ use crate::command::people::testing::*;
 use crate::command::testing::{World, code, event};
 use crate::command::{Command, Outcome};
 use crate::error::RefusalCode;
+use crate::storage::tables::{FLOORS, POLICY_BUNDLE, POLICY_BUNDLE_VERSIONS, PROFILES, PROPOSED_BUNDLE};
 use crate::people::Party;
 
 fn draft(version: u64, text: &str) -> PolicyDraft {
@@ -43,7 +44,7 @@ fn world() -> World {
         ("sysop", "CBP", Category::Maintenance),
     ] {
         let account = an_account(id, of, category, &[Function::AccessPolicies], now);
-        world.people.profiles.insert(account.user.clone(), account);
+        world.set(PROFILES, account.user.clone(), account);
     }
     world
 }
@@ -52,20 +53,20 @@ fn world() -> World {
 fn r22_policies_come_into_force_by_another_than_who_proposed_them() {
     let mut world = world();
     done(propose(&mut world, "head", 1, "one"));
-    assert!(world.people.bundles.is_empty(), "a proposal changes nothing that decides");
+    assert!(world.all(POLICY_BUNDLE_VERSIONS).is_empty(), "a proposal changes nothing that decides");
     let own = approve(&mut world, "head", 1, "one");
     assert_eq!(rule(&own), "separation-of-duties R22 APPROVE");
     done(approve(&mut world, "jurist", 1, "one"));
-    let bundle = world.people.bundles.last().expect("in force");
+    let bundle = world.only(POLICY_BUNDLE).expect("in force");
     assert_eq!((bundle.version, bundle.author.as_str(), bundle.approver.as_str()), (1, "head", "jurist"));
-    assert_eq!(world.people.proposed, None);
+    assert_eq!(world.only(PROPOSED_BUNDLE), None);
     assert_eq!(bundle.text, "one");
     // Decisions that were made before are made again.
-    assert_eq!(world.people.floors.get(&Party::Everyone(())), Some(&world.time.0));
+    assert_eq!(world.all(FLOORS).get(&Party::Everyone(())), Some(&world.time.0));
     assert_eq!(code(&approve(&mut world, "jurist", 1, "one")), Some(RefusalCode::UnknownObject), "once");
     done(propose(&mut world, "jurist", 2, "two"));
     done(approve(&mut world, "head", 2, "two"));
-    let versions: Vec<u64> = world.people.bundles.iter().map(|bundle| bundle.version).collect();
+    let versions: Vec<u64> = world.all(POLICY_BUNDLE_VERSIONS).values().map(|bundle| bundle.version).collect();
     assert_eq!(versions, [1, 2], "all stay");
 }
 
@@ -80,7 +81,7 @@ fn t32_an_old_activation_that_is_played_again_is_refused() {
     assert_eq!(code(&approve(&mut world, "jurist", 1, "one")), Some(RefusalCode::UnknownObject));
     done(propose(&mut world, "head", 3, "one"));
     assert_eq!(code(&approve(&mut world, "jurist", 1, "one")), Some(RefusalCode::StaleVersion));
-    assert_eq!(world.people.bundles.last().map(|bundle| bundle.text.as_str()), Some("two"));
+    assert_eq!(world.only(POLICY_BUNDLE).as_ref().map(|bundle| bundle.text.as_str()), Some("two"));
 }
 
 #[test]
@@ -97,7 +98,7 @@ fn who_approves_approves_what_he_read_and_the_version_that_follows() {
     done(propose(&mut world, "head", 1, "another"));
     assert_eq!(code(&approve(&mut world, "jurist", 1, "one")), Some(RefusalCode::StaleVersion), "it was replaced");
     assert_eq!(code(&approve(&mut world, "jurist", 2, "another")), Some(RefusalCode::StaleVersion));
-    assert!(world.people.bundles.is_empty());
+    assert!(world.all(POLICY_BUNDLE_VERSIONS).is_empty());
     done(approve(&mut world, "jurist", 1, "another"));
 }
 
@@ -123,11 +124,11 @@ fn r09_r11_policies_are_for_the_operators_people_who_hold_the_function() {
         assert_eq!(rule(&propose(&mut world, who, 1, "one")), expected, "{who}");
         done(propose(&mut world, "head", 1, "one"));
         assert_eq!(rule(&approve(&mut world, who, 1, "one")), expected, "{who}");
-        assert!(world.people.bundles.is_empty());
+        assert!(world.all(POLICY_BUNDLE_VERSIONS).is_empty());
     }
     let mut world = world();
     assert!(rule(&propose(&mut world, "sysop", 1, "one")).starts_with("not-entitled "), "maintenance");
-    assert_eq!(world.people.proposed, None);
+    assert_eq!(world.only(PROPOSED_BUNDLE), None);
 }
 
 #[test]

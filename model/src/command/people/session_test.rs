@@ -13,6 +13,7 @@ use crate::error::RefusalCode;
 use crate::ids::PortId;
 use crate::people::profile::Cause;
 use crate::session::{IDLE_MAX_MS, LogOnPath, banner_digest};
+use crate::storage::tables::{PROFILES, SESSIONS};
 use crate::time::UnixMillis;
 
 fn begin(number: u8, station: &str, banner: Hash) -> Command {
@@ -37,7 +38,7 @@ fn log_on(world: &mut World, number: u8) -> Outcome {
 }
 
 fn live(world: &World) -> Vec<u8> {
-    world.people.sessions.keys().map(|handle| handle[0]).collect()
+    world.all(SESSIONS).keys().map(|handle| handle[0]).collect()
 }
 
 fn end(of: &str, number: Option<u8>) -> Command {
@@ -50,9 +51,9 @@ fn r08_r14_a_session_begins_with_the_banner_in_force_and_at_a_station_of_ones_ow
     assert_eq!(rule(&world.ask("officer", begin(1, "2404", [0; 32]))), "not-entitled R08 CONSENT");
     assert_eq!(rule(&world.ask("officer", begin(1, "9999", banner_digest()))), "not-entitled R14 STATION");
     assert_eq!(rule(&world.ask("nobody", begin(1, "2404", banner_digest()))), "not-entitled R23 SUSPEND");
-    assert!(world.people.sessions.is_empty());
+    assert!(world.all(SESSIONS).is_empty());
     assert!(matches!(log_on(&mut world, 1), Outcome::Changed(_)));
-    let session = &world.people.sessions[&[1; 32]];
+    let session = &world.all(SESSIONS)[&[1; 32]];
     assert_eq!((session.user.as_str(), session.banner, session.epoch), ("officer", banner_digest(), 0));
     assert_eq!(world.account("officer").last_activity, session.begun);
     assert!(matches!(log_on(&mut world, 1), Outcome::Refused(_)), "a handle is good once");
@@ -82,7 +83,7 @@ fn r23_a_suspension_leaves_no_session_good() {
     let mut world = with_station();
     log_on(&mut world, 1);
     world.change("sco", "officer", UserChange::Suspend(Cause::ControlOfficer));
-    let (session, account) = (&world.people.sessions[&[1; 32]], world.account("officer"));
+    let (session, account) = (&world.all(SESSIONS)[&[1; 32]], world.account("officer"));
     assert!(session.check(world.time, Some([9; 32]), account.epoch).is_err());
     assert_eq!(rule(&log_on(&mut world, 2)), "not-entitled R23 SUSPEND");
 }
@@ -102,11 +103,11 @@ fn everybody_ends_his_own_and_anothers_only_who_may() {
     log_on(&mut world, 3);
     let mut auditor =
         an_account("auditor", "CBP", Category::SecurityAdministrator, &[Function::SessionEnd], world.time);
-    world.people.profiles.insert(auditor.user.clone(), auditor.clone());
+    world.set(PROFILES, auditor.user.clone(), auditor.clone());
     assert!(matches!(world.ask("auditor", end("officer", None)), Outcome::Changed(_)));
     log_on(&mut world, 4);
     auditor.category = Category::Supervisor;
-    world.people.profiles.insert(auditor.user.clone(), auditor);
+    world.set(PROFILES, auditor.user.clone(), auditor);
     assert_eq!(rule(&world.ask("auditor", end("officer", None))), "not-entitled R09 DUTY");
 }
 
@@ -114,7 +115,7 @@ fn everybody_ends_his_own_and_anothers_only_who_may() {
 fn a_sign_of_life_keeps_a_session_and_wakes_none_that_has_ended() {
     let mut world = with_station();
     log_on(&mut world, 1);
-    let begun = world.people.sessions[&[1; 32]].seen;
+    let begun = world.all(SESSIONS)[&[1; 32]].seen;
     let seen = |world: &mut World, at: u64, caller: bool| {
         let command =
             Command::SeenSessions(SeenSessions { seen: vec![([1; 32], UnixMillis(at)), ([7; 32], UnixMillis(at))] });
@@ -124,10 +125,10 @@ fn a_sign_of_life_keeps_a_session_and_wakes_none_that_has_ended() {
     };
     world.time = UnixMillis(begun.0 + IDLE_MAX_MS + 50);
     assert_eq!(seen(&mut world, begun.0 + 10, false), Outcome::Done(()));
-    assert_eq!(world.people.sessions[&[1; 32]].seen.0, begun.0 + 10);
+    assert_eq!(world.all(SESSIONS)[&[1; 32]].seen.0, begun.0 + 10);
     seen(&mut world, begun.0 + 5, false);
-    assert_eq!(world.people.sessions[&[1; 32]].seen.0, begun.0 + 10, "never back");
+    assert_eq!(world.all(SESSIONS)[&[1; 32]].seen.0, begun.0 + 10, "never back");
     seen(&mut world, begun.0 + IDLE_MAX_MS + 20, false);
-    assert_eq!(world.people.sessions[&[1; 32]].seen.0, begun.0 + 10, "over is over");
+    assert_eq!(world.all(SESSIONS)[&[1; 32]].seen.0, begun.0 + 10, "over is over");
     assert!(matches!(seen(&mut world, begun.0 + 20, true), Outcome::Refused(_)), "no caller says so of himself");
 }

@@ -16,6 +16,7 @@ use crate::error::RefusalCode;
 use crate::ids::RequestId;
 use crate::limits::{SHOWN_BATCH_MAX, SHOWN_MARKS_MAX};
 use crate::people::PeopleView;
+use crate::storage::tables::{SHOWN};
 use crate::time::UnixMillis;
 
 const SMALL: Allowance = Allowance { own: 10, agency: Some(30), sparing: 4 };
@@ -84,11 +85,11 @@ fn t02_what_is_told_twice_counts_once_and_a_day_later_who_never_came_again_is_fo
     let envelope = of_the_cluster(&mut world, vec![told("boss", 0..5, SMALL), told("officer", 0..5, SMALL)]);
     let first = world.apply(&envelope);
     assert_eq!(world.apply(&envelope), first);
-    assert_eq!(world.people.shown.len(), 3, "two accounts and their agency");
+    assert_eq!(world.all(SHOWN).len(), 3, "two accounts and their agency");
     world.time = world.time.after(26 * 60 * 60 * 1_000);
     tell(&mut world, vec![told("boss", 7..8, SMALL)]);
     assert_eq!(count(&world, Holder::Account(user("boss"))), 1);
-    assert!(!world.people.shown.contains_key(&(Holder::Account(user("officer")), Way::Desk)));
+    assert!(!world.all(SHOWN).contains_key(&(Holder::Account(user("officer")), Way::Desk)));
     assert_eq!(count(&world, Holder::Agency(agency("CBP"))), 1);
 }
 
@@ -106,7 +107,7 @@ fn t02_what_was_shown_is_told_by_the_cluster_to_the_directory_and_in_bounds() {
     assert_eq!(refused(world.apply(&answers)), RefusalCode::Invalid);
     let records = of_the_cluster(&mut world, vec![told("officer", 0..SHOWN_MARKS_MAX as u32 + 1, SMALL)]);
     assert_eq!(refused(world.apply(&records)), RefusalCode::Invalid);
-    assert!(world.people.shown.is_empty());
+    assert!(world.all(SHOWN).is_empty());
     let mut elsewhere = World::default();
     let envelope = of_the_cluster(&mut elsewhere, vec![told("officer", 0..1, SMALL)]);
     assert_eq!(refused(elsewhere.apply(&envelope)), RefusalCode::WrongGroup);

@@ -17,6 +17,7 @@ use crate::people::profile::{Cause, INACTIVE_MS};
 use crate::people::{Ceremony, Credential, LogOnFault, Proven};
 use crate::session::{FACTOR_FRESH_MS, IDLE_MAX_MS, LogOnPath, banner_digest};
 use crate::time::UnixMillis;
+use crate::storage::tables::{CREDENTIALS, SESSIONS};
 use crate::totp::{STEP_MS, step_of};
 
 fn begin(number: u8, station: &str, proven: Proven) -> Command {
@@ -77,7 +78,7 @@ fn now(world: &World, steps: i64) -> Proven {
 }
 
 fn credential(world: &World) -> Credential {
-    world.people.credentials[&user("officer")].clone()
+    world.all(CREDENTIALS)[&user("officer")].clone()
 }
 
 #[track_caller]
@@ -115,7 +116,7 @@ fn t11_a_code_begins_one_session_and_a_change_of_the_password_ends_those_of_befo
     let mut world = enrolled();
     let proven = now(&world, 0);
     done(world.ask("officer", begin(1, "2404", proven)));
-    let session = world.people.sessions[&[1; 32]].clone();
+    let session = world.all(SESSIONS)[&[1; 32]].clone();
     assert_eq!((session.path, session.factor, session.begun), (LogOnPath::Password, world.time, world.time));
     assert_eq!(code(world.ask("officer", begin(2, "2404", proven))), "log-on-refused", "on another node");
     assert_eq!(credential(&world).failures.len(), 1, "a code shown twice counts");
@@ -125,7 +126,7 @@ fn t11_a_code_begins_one_session_and_a_change_of_the_password_ends_those_of_befo
     world.time.0 += STEP_MS;
     let change = set(SetBy::Factors(now(&world, 0)), false);
     done(world.ask("officer", change));
-    assert_eq!(world.people.sessions.keys().map(|handle| handle[0]).collect::<Vec<_>>(), [4]);
+    assert_eq!(world.all(SESSIONS).keys().map(|handle| handle[0]).collect::<Vec<_>>(), [4]);
     world.time.0 += STEP_MS;
     let stale = Proven { version: 1, step: step_of(world.time) };
     assert_eq!(code(world.ask("officer", begin(5, "2404", stale))), "log-on-refused", "proven of the old password");
@@ -180,11 +181,11 @@ fn t12_the_privileged_lock_after_three_and_what_is_no_guess_is_not_counted() {
     }
     assert!(credential(&world).locked.is_some());
     // Who has no password, and who does not exist, leave an event and nothing else.
-    let before = world.people.credentials.clone();
+    let before = world.all(CREDENTIALS);
     for nobody in ["boss", "nobody"] {
         assert_eq!(code(world.ask(nobody, failure(LogOnFault::Unknown))), "log-on-refused");
     }
-    assert_eq!(world.people.credentials, before);
+    assert_eq!(world.all(CREDENTIALS), before);
     let refused = |fault: LogOnFault| {
         world.outbox().iter().filter(|event| event.header.code.as_deref() == Some(fault.code())).count()
     };
@@ -222,7 +223,7 @@ fn a_locked_session_is_opened_by_the_factor_that_began_it_on_its_own_certificate
     assert_eq!(code(world.ask("boss", lock(1))), "unknown-object", "somebody else's");
     done(world.ask("officer", lock(1)));
     done(world.ask("officer", lock(2)));
-    assert!(world.people.sessions.values().all(|session| session.locked));
+    assert!(world.all(SESSIONS).values().all(|session| session.locked));
     world.time.0 += FACTOR_FRESH_MS;
     let fresh = now(&world, 0);
     for (command, why) in [
@@ -237,7 +238,7 @@ fn a_locked_session_is_opened_by_the_factor_that_began_it_on_its_own_certificate
     let fresh = now(&world, 0);
     done(world.ask("officer", prove(2, 9, Some(fresh))));
     done(world.ask("officer", prove(1, 8, None)));
-    for session in world.people.sessions.values() {
+    for session in world.all(SESSIONS).values() {
         assert!(!session.locked && session.is_fresh(world.time));
     }
     world.time.0 += IDLE_MAX_MS;

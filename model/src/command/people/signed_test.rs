@@ -35,6 +35,7 @@ use crate::people::profile::Cause;
 use crate::people::signing::key_name;
 use crate::people::{Ceremony, Signatures, SigningKey};
 use crate::signed::{Act, Signature, Statement};
+use crate::storage::tables::{AGENCIES, PROFILES, SIGNATURES, SIGNING_KEYS};
 use crate::time::UnixMillis;
 
 const CLUSTER: ClusterId = ClusterId([1; 16]);
@@ -53,10 +54,10 @@ fn public(of: &str) -> [u8; 32] {
 /// The cast with keys, in a cluster that demands signatures.
 fn world() -> World {
     let mut world = World::with_people();
-    world.people.signatures = Some(Signatures { since: world.time });
-    for id in world.people.profiles.keys().cloned().collect::<Vec<_>>() {
+    world.set(SIGNATURES, (), Signatures { since: world.time });
+    for id in world.all(PROFILES).keys().cloned().collect::<Vec<_>>() {
         let key = SigningKey { user: id.clone(), key: public(id.as_str()), enrolled: by("root", world.time) };
-        world.people.signing_keys.insert(id, key);
+        world.set(SIGNING_KEYS, id, key);
     }
     let given = by("root", world.time);
     world.edit("privacy", |account| drop(account.functions.insert(Function::DisclosureApprove, given)));
@@ -249,7 +250,7 @@ fn t16_a_signed_request_is_too_old_once_nobody_remembers_it() {
 #[test]
 fn t16_who_has_no_key_gives_nothing_and_what_takes_away_waits_for_none() {
     let mut world = world();
-    world.people.signing_keys.clear();
+    world.clear(SIGNING_KEYS);
     let good = signed(&mut world, "sco", change("officer", UserChange::Certify(())));
     assert_eq!(code(&world.apply(&good)), Some(RefusalCode::SignatureRefused));
     assert_eq!(alarm(&world).1.as_deref(), Some("no-signing-key"));
@@ -269,7 +270,7 @@ fn t16_keys_come_one_by_one_into_a_cluster_of_before() {
     done(world.change("root", "sco", enrol("sco")));
     assert_eq!(code(&world.change("sco", "officer", UserChange::Certify(()))), Some(RefusalCode::SignatureRefused));
     done(world.change("root", "second", enrol("second")));
-    assert_eq!(world.people.signatures, None, "root could never act again");
+    assert_eq!(world.only(SIGNATURES), None, "root could never act again");
     let command = Command::ChangeUser(ChangeUser {
         user: user("root"),
         change: enrol("root"),
@@ -278,7 +279,7 @@ fn t16_keys_come_one_by_one_into_a_cluster_of_before() {
     });
     let last = signed(&mut world, "second", command);
     done(world.apply(&last));
-    assert_eq!(world.people.signatures, Some(Signatures { since: world.time }));
+    assert_eq!(world.only(SIGNATURES), Some(Signatures { since: world.time }));
     let unsigned = world.change("desk", "officer", UserChange::Approve(()));
     assert_eq!(code(&unsigned), Some(RefusalCode::SignatureRefused), "everybody from now on");
 }
@@ -292,7 +293,7 @@ fn ceremony(change: impl FnOnce(&mut Founding)) -> (World, Envelope) {
     assert_eq!(world.apply(&system(Command::InitialiseCeremony(Ceremony::signed(SECRET)))), Outcome::Done(()));
     let founders = ["root", "second", "sco", "boss", "desk"].map(|id| cast.account(id)).to_vec();
     let keys = ["root", "second", "sco"].map(|id| (user(id), public(id)));
-    let agency = cast.people.agencies[&agency("CBP")].clone();
+    let agency = cast.all(AGENCIES)[&agency("CBP")].clone();
     let mut founding = Founding { agency, roles: Vec::new(), founders, keys: BTreeMap::from(keys) };
     change(&mut founding);
     let command = Found { key: signer(SECRET).verifier().bytes(), founding, event: event() };
@@ -315,8 +316,8 @@ fn t16_the_ceremony_is_what_its_holder_signed_and_everybody_signs_from_then_on()
     let first = world.apply(&envelope);
     done(first.clone());
     assert_eq!(world.apply(&envelope), first, "a retry is answered");
-    assert_eq!(world.people.signing_keys.len(), 3);
-    assert!(world.people.signatures.is_some());
+    assert_eq!(world.all(SIGNING_KEYS).len(), 3);
+    assert!(world.only(SIGNATURES).is_some());
     assert_eq!(code(&world.change("sco", "desk", UserChange::Certify(()))), Some(RefusalCode::SignatureRefused));
 
     // A node that is asked puts a key of its own in, or names another secret, or shows what was shown before there were keys.
@@ -335,7 +336,7 @@ fn t16_the_ceremony_is_what_its_holder_signed_and_everybody_signs_from_then_on()
             envelope.signature = Some(held(&envelope, b"another"));
         }
         assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::NotEntitled));
-        assert!(world.people.profiles.is_empty());
+        assert!(world.all(PROFILES).is_empty());
     }
     let (mut world, envelope) = ceremony(|_| {});
     let Command::Found(Found { founding, event, .. }) = envelope.command else { panic!("a ceremony") };
@@ -369,7 +370,7 @@ fn a_statement_reads_as_it_was_signed() {
         assert!(wrong.parse::<Signature>().is_err(), "{wrong}");
     }
     // What the audit keeps of it is a note that stock tools check.
-    let note = statement.note(&signature, &world.people.signing_keys[&user]);
+    let note = statement.note(&signature, &world.all(SIGNING_KEYS)[&user]);
     let note = Note::parse(note.as_bytes()).expect("a note");
     assert_eq!(key("sco").verifier().verify(&note), Ok(None));
 }

@@ -18,6 +18,7 @@ use crate::ids::{AgreementId, MemorandumId, PortId, Token, UserId};
 use crate::people::memorandum::{Grantee, MemorandumSubject, MemorandumTerms};
 use crate::people::profile::{AccountState, Background, Cause, Profile, Suspension, Transaction};
 use crate::record::Dataset;
+use crate::storage::tables::{AGENCIES, AGREEMENTS, PROFILES};
 use crate::time::UnixMillis;
 
 /// Root's ordinary duty: the certification of an account under him.
@@ -69,7 +70,7 @@ fn r23_only_an_active_account_of_an_active_agency_acts() {
         assert_eq!(lacking(|root| root.state = state), expected);
     }
     let mut world = World::with_people();
-    world.people.agencies.get_mut(&agency("CBP")).expect("there").active = false;
+    world.edit_row(AGENCIES, agency("CBP"), |it| it.active = false);
     assert_eq!(rule(&acts(&mut world)), expected);
     let unknown = world.change("nobody", "officer", UserChange::Certify(()));
     assert_eq!(rule(&unknown), expected);
@@ -203,7 +204,7 @@ fn r06_t19_outside_the_department_nobody_acts_without_an_agreement_in_force_that
     let key = (agency("FBI"), AgreementId::new("moa").expect("code"));
     let with = |change: &dyn Fn(&mut crate::people::Agreement), time: Option<UnixMillis>| {
         let mut world = World::with_people();
-        change(world.people.agreements.get_mut(&key).expect("there"));
+        world.edit_row(AGREEMENTS, key, change);
         if let Some(time) = time {
             world.time = time.before(1);
             let lately = time.before(DAY_MS);
@@ -266,7 +267,7 @@ fn waiting(world: &mut World, asked_by: &str) {
 
 #[test]
 fn r22_every_pair_of_who_asks_for_an_account_and_who_approves_it() {
-    let cast: Vec<UserId> = World::with_people().people.profiles.keys().cloned().collect();
+    let cast: Vec<UserId> = World::with_people().all(PROFILES).keys().cloned().collect();
     for asked_by in ["boss", "root"] {
         for approver in &cast {
             let mut world = World::with_people();
@@ -401,12 +402,12 @@ fn personal_data_are_recorded_anew_by_another_and_once() {
 #[test]
 fn a_refused_command_leaves_an_event_with_the_code_of_the_rule_and_nothing_else() {
     let mut world = World::with_people();
-    let before = world.people.profiles.clone();
+    let before = world.all(PROFILES);
     let refused = world.change("officer", "agent", UserChange::Certify(()));
     assert_eq!(rule(&refused), "not-entitled R11 FUNC");
     let event = world.outbox().pop().expect("an event");
     assert_eq!((event.header.verdict(), event.header.code.as_deref()), (Some(Verdict::Refused), Some("FUNC")));
-    assert_eq!(world.people.profiles, before);
+    assert_eq!(world.all(PROFILES), before);
 }
 
 #[test]

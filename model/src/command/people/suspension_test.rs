@@ -21,6 +21,7 @@ use crate::outbox::{Destination, Lane, Message, Posted};
 use crate::people::founding::proof;
 use crate::people::profile::{AccountState, Cause};
 use crate::people::scores::{DenialKind, SHORT_WINDOW_MS};
+use crate::storage::tables::{AGENCIES, CEREMONY, FLOORS, PROFILES, SCORES};
 use crate::people::{Ceremony, Epochs, Floor, Party};
 
 fn denials(world: &mut World, denied: &[(&str, DenialKind)]) -> Envelope {
@@ -65,7 +66,7 @@ fn r23_denials_on_many_nodes_are_one_count_and_suspend_in_the_same_apply() {
     assert_eq!((header.kind(), header.code.as_deref()), (Some(EventKind::Suspend), Some("auto")));
     assert_eq!((header.user.as_str(), header.agency.as_str(), header.id), ("officer", "CBP", counted.header.id));
     assert_eq!(header.changes[0].id, Party::User(user("officer")).object().0);
-    assert!(world.people.scores[&user("officer")].entries.is_empty(), "it begins anew");
+    assert!(!world.all(SCORES).contains_key(&user("officer")), "it begins anew");
 }
 
 #[test]
@@ -86,14 +87,14 @@ fn r23_a_batch_delivered_twice_counts_once_and_nobody_reports_another() {
     let batch = denials(&mut world, &[("officer", DenialKind::Export)]);
     assert_eq!(world.apply(&batch), world.apply(&batch));
     assert_eq!(cause(&world, "officer"), None);
-    assert_eq!(world.people.scores[&user("officer")].entries.len(), 1);
+    assert_eq!(world.all(SCORES)[&user("officer")].entries.len(), 1);
     let mut forged = denials(&mut world, &[("officer", DenialKind::Export)]);
     forged.caller = Some(caller());
     assert_eq!(code(&world.apply(&forged)), Some(RefusalCode::NotEntitled));
     let many = vec![("nobody", DenialKind::MissedId); DENIALS_MAX + 1];
     assert_eq!(code(&deny(&mut world, &many)), Some(RefusalCode::Invalid));
     assert_eq!(deny(&mut world, &many[1..]), Outcome::Done(()), "who is nobody is not counted");
-    assert!(!world.people.scores.contains_key(&user("nobody")));
+    assert!(!world.all(SCORES).contains_key(&user("nobody")));
 }
 
 #[test]
@@ -114,7 +115,7 @@ fn r23_a_suspension_is_lifted_by_control_officer_and_supervisor_together() {
 
 #[test]
 fn r23_every_pair_that_may_not_lift_a_suspension() {
-    let cast: Vec<String> = World::with_people().people.profiles.keys().map(ToString::to_string).collect();
+    let cast: Vec<String> = World::with_people().all(PROFILES).keys().map(ToString::to_string).collect();
     for first in &cast {
         for second in &cast {
             let mut world = World::with_people();
@@ -228,7 +229,7 @@ fn a_floor_of_somebody_else_stops_nobody_and_a_floor_never_falls() {
     floors(&mut world, 1, &[(other, 9), (Party::User(user("officer")), 3), (Party::User(user("officer")), 2)]);
     floors(&mut world, 4, &[(Party::User(user("officer")), 1)]);
     floors(&mut world, 1, &[(Party::User(user("officer")), 9)]);
-    assert_eq!(world.people.floors[&Party::User(user("officer"))], 3, "seen before, and not taken again");
+    assert_eq!(world.all(FLOORS)[&Party::User(user("officer"))], 3, "seen before, and not taken again");
     let below = asked_at(&mut world, Epochs { user: 2, agency: 0 }, 1);
     assert_eq!(code(&world.apply(&below)), Some(RefusalCode::DecisionRevoked));
     let at = asked_at(&mut world, Epochs { user: 3, agency: 0 }, 1);
@@ -246,14 +247,14 @@ fn records_groups_take_floors_and_no_events_and_the_directory_takes_nothing() {
     assert_eq!(code(&refused), Some(RefusalCode::WrongGroup));
     let mut audit = World::audit();
     floors(&mut audit, 1, &[(Party::Everyone(()), 4)]);
-    assert_eq!((audit.people.floors[&Party::Everyone(())], audit.leaves()), (4, 0));
+    assert_eq!((audit.all(FLOORS)[&Party::Everyone(())], audit.leaves()), (4, 0));
 }
 
 #[test]
 fn a_shut_agency_raises_its_floor_and_the_operator_is_never_shut() {
     let mut world = World::with_people();
     let mut put = |id: &str, change: &dyn Fn(&mut crate::people::Agency)| {
-        let mut agency = world.people.agencies[&agency(id)].clone();
+        let mut agency = world.all(AGENCIES)[&agency(id)].clone();
         change(&mut agency);
         let expected_version = agency.version;
         let outcome = world.ask("desk", Command::PutAgency(PutAgency { agency, expected_version, event: event() }));
@@ -266,7 +267,7 @@ fn a_shut_agency_raises_its_floor_and_the_operator_is_never_shut() {
     let wrong = put("CBP", &|cbp| cbp.national.extend([user("officer")]));
     assert_eq!(code(&wrong.0), Some(RefusalCode::WrongState), "no control officer");
     done(put("CBP", &|cbp| cbp.national.extend([user("sco")])).0);
-    let ice = &world.people.agencies[&agency("ICE")];
+    let ice = &world.all(AGENCIES)[&agency("ICE")];
     assert_eq!((ice.operator, ice.epoch, ice.version), (false, 1, 2));
 }
 
@@ -275,7 +276,7 @@ fn founding() -> (World, Bootstrap) {
     let mut world = World::directory();
     let ceremony = system(Command::InitialiseCeremony(Ceremony::of(b"a secret")));
     assert_eq!(world.apply(&ceremony), Outcome::Done(()));
-    let agency = cast.people.agencies[&agency("CBP")].clone();
+    let agency = cast.all(AGENCIES)[&agency("CBP")].clone();
     let founders = ["root", "second", "sco", "boss", "desk"].map(|id| cast.account(id)).to_vec();
     (world, Bootstrap { proof: proof(b"a secret"), agency, roles: Vec::new(), founders, event: event() })
 }
@@ -315,11 +316,11 @@ fn the_ceremony_is_refused_without_its_secret_or_with_founders_who_break_rules()
         change(&mut command);
         let envelope = world.envelope(Command::Bootstrap(command));
         assert_eq!(code(&world.apply(&envelope)), Some(expected));
-        assert!(world.people.profiles.is_empty() && world.people.agencies.is_empty());
+        assert!(world.all(PROFILES).is_empty() && world.all(AGENCIES).is_empty());
         assert_eq!(world.outbox().len(), 1, "a refused ceremony is told");
     }
     let (mut world, command) = founding();
-    world.people.ceremony = None;
+    world.clear(CEREMONY);
     let envelope = world.envelope(Command::Bootstrap(command));
     assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::NotEntitled), "no secret, no ceremony");
 }

@@ -1,4 +1,4 @@
-//! People and powers in ordered maps, and a small cast, for tests of their rules.
+//! A small cast for tests of the access rules.
 //!
 //! CBP runs the system: `root` and `second` are its national control officers, `sco` keeps its accounts, `boss` and
 //! `chief` supervise, `desk`, `privacy` and `head` administer. `officer` is an account of `sco`. FBI is outside the
@@ -7,164 +7,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::access::function::Function;
-use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
 use crate::access::principal::{BackgroundKind, Category};
-use crate::audit::merkle::Hash;
-use crate::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::command::people::user::{ChangeUser, UserChange};
 use crate::command::testing::{World, caller, event, sealed};
 use crate::command::{Command, Outcome};
-use crate::disclosure::{Accounting, DisclosureCase};
 use crate::envelope::{Caller, Envelope};
-use crate::ids::{AgencyId, AgreementId, MemorandumId, RecordId, RoleId, UserId};
+use crate::ids::{AgencyId, AgreementId, RoleId, UserId};
 use crate::people::agreement::AgreementTerms;
 use crate::people::profile::{AccountState, AssignRight, Background, Profile, Standing};
-use crate::people::scores::Scores;
-use crate::people::view::{CertificateKey, PeopleView};
-use crate::people::{
-    Agency, Agreement, AgreementKind, AgreementStage, Ceremony, Credential, Memorandum, Party, Role, Signatures,
-    SigningKey,
-};
+use crate::people::view::PeopleView;
+use crate::people::{Agency, Agreement, AgreementKind, AgreementStage};
 use crate::record::{AccessLevel, Dataset, Stamp};
-use crate::session::Session;
 use crate::time::UnixMillis;
-use crate::view::{Read, Write};
+use crate::storage::tables::{AGENCIES, AGREEMENTS, PROFILES};
 
 pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
-#[derive(Default, Clone)]
-pub struct People {
-    pub agencies: BTreeMap<AgencyId, Agency>,
-    pub agreements: BTreeMap<(AgencyId, AgreementId), Agreement>,
-    pub memoranda: BTreeMap<MemorandumId, Memorandum>,
-    pub roles: BTreeMap<RoleId, Vec<Role>>,
-    pub profiles: BTreeMap<UserId, Profile>,
-    pub scores: BTreeMap<UserId, Scores>,
-    pub floors: BTreeMap<Party, u64>,
-    pub certificates: BTreeMap<CertificateKey, UserId>,
-    pub ceremony: Option<Ceremony>,
-    pub sessions: BTreeMap<Hash, Session>,
-    pub credentials: BTreeMap<UserId, Credential>,
-    pub signing_keys: BTreeMap<UserId, SigningKey>,
-    pub signatures: Option<Signatures>,
-    pub bundles: Vec<PolicyBundle>,
-    pub proposed: Option<ProposedBundle>,
-    pub cases: BTreeMap<RecordId, DisclosureCase>,
-    pub accounting: Option<Accounting>,
-    pub shown: BTreeMap<(Holder, Way), Shown>,
-    pub budgets: Option<BudgetsInForce>,
-}
 
-impl People {
-    pub fn write(&mut self, write: Write) {
-        match write {
-            Write::PutAgency(agency) => drop(self.agencies.insert(agency.id.clone(), agency)),
-            Write::PutAgreement(put) => drop(self.agreements.insert((put.agency.clone(), put.id.clone()), put)),
-            Write::PutMemorandum(put) => drop(self.memoranda.insert(put.id.clone(), put)),
-            Write::PutRole(role) => self.roles.entry(role.id.clone()).or_default().push(role),
-            Write::PutProfile(profile) => drop(self.profiles.insert(profile.user.clone(), *profile)),
-            Write::PutScores(scores) => drop(self.scores.insert(scores.user.clone(), scores)),
-            Write::PutFloor(party, epoch) => drop(self.floors.insert(party, epoch)),
-            Write::PutCertificate(key, user) => drop(self.certificates.insert(key, user)),
-            Write::PutCeremony(ceremony) => self.ceremony = Some(ceremony),
-            Write::PutSession(session) => drop(self.sessions.insert(session.handle, session)),
-            Write::DeleteSession(_, handle) => drop(self.sessions.remove(&handle)),
-            Write::PutCredential(put) => drop(self.credentials.insert(put.user.clone(), *put)),
-            Write::PutSigningKey(put) => drop(self.signing_keys.insert(put.user.clone(), put)),
-            Write::PutSignatures(signatures) => self.signatures = Some(signatures),
-            Write::PutPolicyBundle(bundle) => {
-                self.bundles.push(*bundle);
-                self.proposed = None;
-            }
-            Write::PutProposedBundle(proposed) => self.proposed = Some(*proposed),
-            Write::PutDisclosureCase(case) => drop(self.cases.insert(case.id, case)),
-            Write::PutAccounting(accounting) => self.accounting = Some(accounting),
-            Write::PutShown(shown) if shown.is_empty() => drop(self.shown.remove(&(shown.holder, shown.way))),
-            Write::PutShown(shown) => drop(self.shown.insert((shown.holder.clone(), shown.way), shown)),
-            Write::PutBudgets(budgets) => self.budgets = Some(*budgets),
-            other => panic!("{other:?} is not about people"),
-        }
-    }
-}
 
-impl PeopleView for World {
-    fn agency(&self, agency: &AgencyId) -> Read<Option<Agency>> {
-        Ok(self.people.agencies.get(agency).cloned())
-    }
-    fn agreement(&self, agency: &AgencyId, id: &AgreementId) -> Read<Option<Agreement>> {
-        Ok(self.people.agreements.get(&(agency.clone(), id.clone())).cloned())
-    }
-    fn agreements(&self, agency: &AgencyId) -> Read<Vec<Agreement>> {
-        Ok(self.people.agreements.values().filter(|one| one.agency == *agency).cloned().collect())
-    }
-    fn memorandum(&self, id: &MemorandumId) -> Read<Option<Memorandum>> {
-        Ok(self.people.memoranda.get(id).cloned())
-    }
-    fn memoranda_count(&self, grantee: &Party, limit: usize) -> Read<usize> {
-        let all = self.people.memoranda.values().filter(|one| one.terms.grantee.parties().contains(grantee));
-        Ok(all.count().min(limit))
-    }
-    fn role(&self, id: &RoleId) -> Read<Option<Role>> {
-        Ok(self.people.roles.get(id).and_then(|versions| versions.last()).cloned())
-    }
-    fn profile(&self, user: &UserId) -> Read<Option<Profile>> {
-        Ok(self.people.profiles.get(user).cloned())
-    }
-    fn any_profile(&self) -> Read<bool> {
-        Ok(!self.people.profiles.is_empty())
-    }
-    fn scores(&self, user: &UserId) -> Read<Scores> {
-        Ok(self.people.scores.get(user).cloned().unwrap_or_else(|| Scores::none(user.clone())))
-    }
-    fn floor(&self, party: &Party) -> Read<u64> {
-        Ok(self.people.floors.get(party).copied().unwrap_or(0))
-    }
-    fn certificate(&self, key: CertificateKey) -> Read<Option<UserId>> {
-        Ok(self.people.certificates.get(&key).cloned())
-    }
-    fn session(&self, handle: &Hash) -> Read<Option<Session>> {
-        Ok(self.people.sessions.get(handle).cloned())
-    }
-    fn sessions_of(&self, user: &UserId) -> Read<Vec<Session>> {
-        Ok(self.people.sessions.values().filter(|session| session.user == *user).cloned().collect())
-    }
-    fn credential(&self, user: &UserId) -> Read<Option<Credential>> {
-        Ok(self.people.credentials.get(user).cloned())
-    }
-    fn signing_key(&self, user: &UserId) -> Read<Option<SigningKey>> {
-        Ok(self.people.signing_keys.get(user).cloned())
-    }
-    fn signatures(&self) -> Read<Option<Signatures>> {
-        Ok(self.people.signatures.clone())
-    }
-    fn ceremony(&self) -> Read<Option<Ceremony>> {
-        Ok(self.people.ceremony.clone())
-    }
-    fn policy_bundle(&self) -> Read<Option<PolicyBundle>> {
-        Ok(self.people.bundles.last().cloned())
-    }
-    fn proposed_bundle(&self) -> Read<Option<ProposedBundle>> {
-        Ok(self.people.proposed.clone())
-    }
-    fn disclosure_case(&self, id: RecordId) -> Read<Option<DisclosureCase>> {
-        Ok(self.people.cases.get(&id).cloned())
-    }
-    fn accounting(&self) -> Read<Option<Accounting>> {
-        Ok(self.people.accounting.clone())
-    }
-    fn shown(&self, holder: &Holder, way: Way) -> Read<Shown> {
-        let found = self.people.shown.get(&(holder.clone(), way)).cloned();
-        Ok(found.unwrap_or_else(|| Shown::none(holder.clone(), way)))
-    }
-    fn shown_after(&self, holder: &Holder, way: Way) -> Read<Option<Shown>> {
-        use std::ops::Bound::{Excluded, Unbounded};
-        let mut after = self.people.shown.range((Excluded((holder.clone(), way)), Unbounded));
-        Ok(after.next().map(|(_, shown)| shown.clone()))
-    }
-    fn budgets(&self) -> Read<Option<BudgetsInForce>> {
-        Ok(self.people.budgets.clone())
-    }
-}
 
 pub fn user(text: &str) -> UserId {
     UserId::new(text).expect("code")
@@ -270,8 +130,8 @@ pub fn an_agreement(id: &str, of: &str, terms: AgreementTerms, now: UnixMillis) 
     }
 }
 
-use Category::{ControlOfficer, General, Supervisor};
 use Function::*;
+use Category::{ControlOfficer, General, Supervisor};
 
 /// What a control officer's duties take.
 pub const KEEPING: [Function; 6] = [UserRequest, UserCertify, UserSuspend, UserReinstate, UserClose, FunctionGrant];
@@ -283,13 +143,13 @@ impl World {
         let now = world.time;
         let mut cbp = Agency { operator: true, ..an_agency("CBP") };
         cbp.national = BTreeSet::from([user("root"), user("second")]);
-        world.people.agencies.insert(cbp.id.clone(), cbp);
-        world.people.agencies.insert(agency("ICE"), an_agency("ICE"));
-        world.people.agencies.insert(agency("FBI"), Agency { external: true, ..an_agency("FBI") });
+        world.set(AGENCIES, cbp.id.clone(), cbp);
+        world.set(AGENCIES, agency("ICE"), an_agency("ICE"));
+        world.set(AGENCIES, agency("FBI"), Agency { external: true, ..an_agency("FBI") });
         let moa = an_agreement("moa", "FBI", terms(&[PrimaryQuery, UserReinstate, AgreementDraft], now), now);
-        world.people.agreements.insert((agency("FBI"), moa.id.clone()), moa);
+        world.set(AGREEMENTS, (agency("FBI"), moa.id.clone()), moa);
 
-        let mut put = |profile: Profile| drop(world.people.profiles.insert(profile.user.clone(), profile));
+        let mut put = |profile: Profile| world.set(PROFILES, profile.user.clone(), profile);
         put(an_account("root", "CBP", ControlOfficer, &KEEPING, now));
         put(an_account("second", "CBP", ControlOfficer, &KEEPING, now));
         let mut held = KEEPING.to_vec();
@@ -317,17 +177,17 @@ impl World {
     }
 
     pub fn account(&self, id: &str) -> Profile {
-        self.people.profiles.get(&user(id)).cloned().expect("an account")
+        self.profile(&user(id)).expect("reads").expect("an account")
     }
 
     pub fn edit(&mut self, id: &str, change: impl FnOnce(&mut Profile)) {
-        change(self.people.profiles.get_mut(&user(id)).expect("an account"));
+        self.edit_row(PROFILES, user(id), change);
     }
 
     /// The envelope of a command that somebody asks for.
     pub fn asked(&mut self, who: &str, command: Command) -> Envelope {
         let mut envelope = self.envelope(command);
-        let of = self.people.profiles.get(&user(who)).map_or_else(|| agency("CBP"), |profile| profile.agency.clone());
+        let of = self.all(PROFILES).get(&user(who)).map_or_else(|| agency("CBP"), |profile| profile.agency.clone());
         envelope.caller = Some(Caller { user: user(who), agency: of, ..caller() });
         envelope
     }
@@ -339,7 +199,7 @@ impl World {
 
     /// Asks for a change of an account at its newest version.
     pub fn change(&mut self, who: &str, whom: &str, change: UserChange) -> Outcome {
-        let expected_version = self.people.profiles.get(&user(whom)).map_or(0, |profile| profile.version);
+        let expected_version = self.all(PROFILES).get(&user(whom)).map_or(0, |profile| profile.version);
         let command = ChangeUser { user: user(whom), change, expected_version, event: event() };
         self.ask(who, Command::ChangeUser(command))
     }

@@ -1,0 +1,48 @@
+//! Commands that change the matching policies.
+
+
+
+use crate::command::Outcome;
+use crate::error::RefusalCode;
+use serde::{Deserialize, Serialize};
+use crate::policy::Policies;
+use crate::calibration::ListSize;
+use crate::storage::tables::LIST_SIZE;
+use crate::view::{Effects, Read, View, Write};
+
+
+/// Puts the next version in force. Said again, it changes nothing.
+pub fn put(view: &dyn View, policies: &Policies) -> Read<Effects> {
+    let known = view.policies()?;
+    if known.as_ref() == Some(policies) {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+    }
+    let known = known.map_or(0, |known| known.version);
+    if policies.version != known + 1 {
+        let text = format!("the policies in force are version {known}; look at them and change those");
+        return Ok(Effects::refused(RefusalCode::StaleVersion, text));
+    }
+    if let Err(invalid) = policies.validate() {
+        return Ok(Effects::refused(RefusalCode::Invalid, invalid.to_string()));
+    }
+    Ok(Effects { writes: vec![Write::PutPolicies(policies.clone())], outcome: Outcome::Done(()) })
+}
+
+
+/// Makes the next policy version: the same policies, calibrated for another list size.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Calibrate {
+    pub version: u64,
+    pub list_size: ListSize,
+}
+
+/// Applies the command, unless its version already exists.
+pub fn calibrate(view: &dyn View, command: &Calibrate) -> Read<Effects> {
+    let next = Policies { version: command.version, ..view.policies()?.unwrap_or_default() };
+    let mut effects = put(view, &next)?;
+    if !effects.writes.is_empty() {
+        effects.writes.push(LIST_SIZE.put(&(), &command.list_size)?);
+    }
+    Ok(effects)
+}
+

@@ -1,0 +1,28 @@
+//! How a group's state is stored. [`tables`] declares each table once; reads, writes, slot moves, key rotation, restores and
+//! integrity checks follow from the declarations. The engine behind [`Reader`] is handed in.
+
+mod encoding;
+pub mod keys;
+mod overlay;
+mod reads;
+mod rows;
+mod schema;
+mod slot_rows;
+mod table;
+mod table_view;
+pub mod tables;
+#[cfg(test)]
+mod tables_test;
+mod writes;
+
+pub use encoding::{Key, Opaque, Prefix, Slotted, Unterminated, Value};
+pub use overlay::Overlay;
+pub use reads::{Facts, Fed};
+pub use rows::{Batch, Before, MemoryRows, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix};
+pub use schema::{BodyRow, Encryption, Retention, Schema, Slot};
+pub use slot_rows::Among;
+pub use table::{Page, RowChange, Scan, Table};
+pub use table_view::Tables;
+
+/// The tables of a group. Reads that span several rows are its methods.
+pub type State<'a> = dyn Reader + 'a;

@@ -1,0 +1,162 @@
+//! Reads of the audit log and its Merkle trees.
+
+use std::cell::RefCell;
+use std::collections::BTreeSet;
+
+use crate::storage::tables::*;
+use crate::storage::rows::damaged;
+use crate::storage::{Page, Result, State, after_prefix, keys};
+use crate::audit::found_by::{FoundBy};
+use crate::audit::leaf::{StoredLeaf};
+use crate::audit::merkle::{self, Hash, Node, ProofError, ReadNode};
+use crate::audit::published::{Published};
+use crate::audit::shard::{Shard, Shards, FIRST_YEAR};
+use crate::audit::tiles::{Tile};
+use crate::time::{UnixMillis};
+
+impl State<'_> {
+    /// The years of the audit log, and how many events they have.
+    pub fn shards(&self) -> Result<Shards> {
+        Ok(Shards::new(SHARDS.scan(self).values(usize::MAX)?, FRONTIER.get(self, &())?.unwrap_or_default().size()))
+    }
+
+    /// Leaves of the audit log from an index, with their indexes.
+    pub fn leaves(&self, from: u64, limit: usize) -> Result<Page<(u64, StoredLeaf)>> {
+        LEAVES.scan(self).from(&from).page_of(limit, |index, leaf| (index, leaf))
+    }
+
+    /// The indexes of leaves from one on that are found by any of these ways, in order, and whether more may follow.
+    pub fn leaves_found(&self, ways: &[FoundBy], from: u64, limit: usize) -> Result<Page<u64>> {
+        let (mut found, mut up_to) = (BTreeSet::new(), None);
+        for way in ways {
+            let (begin, end) = (keys::leaf_row(way, from), after_prefix(&keys::leaf_rows(way)));
+            let (mut rows, mut last) = (0, None);
+            self.scan(&begin, &end, &mut |key, _| {
+                if rows < limit {
+                    last = keys::row_leaf(key);
+                    found.extend(last);
+                }
+                rows += 1;
+                rows <= limit
+            })?;
+            if rows > limit {
+                // Beyond this row the others may have some that this way has not been asked for yet.
+                up_to = up_to.into_iter().chain(last).min();
+            }
+        }
+        let known = |index: &u64| up_to.is_none_or(|up_to| *index <= up_to);
+        let mut rows: Vec<u64> = found.into_iter().take_while(known).collect();
+        let cut = up_to.is_some() || rows.len() > limit;
+        rows.truncate(limit);
+        Ok(Page { rows, cut })
+    }
+
+    /// The indexes of the newest leaves before one that are found by any of these ways, newest first.
+    pub fn newest_found(&self, ways: &[FoundBy], before: u64, limit: usize) -> Result<Vec<u64>> {
+        let mut found = BTreeSet::new();
+        for way in ways {
+            let mut rows = 0;
+            self.scan_back(&keys::leaf_rows(way), &keys::leaf_row(way, before), &mut |key, _| {
+                found.extend(keys::row_leaf(key));
+                rows += 1;
+                rows < limit
+            })?;
+        }
+        Ok(found.into_iter().rev().take(limit).collect())
+    }
+
+    /// The first leaf that was recorded at a time or later; the log's size if there is none yet.
+    pub fn first_leaf_at(&self, time: UnixMillis) -> Result<u64> {
+        let (mut below, mut at_least) = (0, self.shards()?.size());
+        // Log time never runs back.
+        while below < at_least {
+            let middle = below + (at_least - below) / 2;
+            let row = self.leaves(middle, 1)?.rows.pop().filter(|(index, _)| *index == middle);
+            let (_, leaf) = row.ok_or_else(|| damaged(&keys::leaf(middle), "is missing"))?;
+            let leaf = leaf.open(middle).map_err(|error| damaged(&keys::leaf(middle), error.to_string()))?;
+            if leaf.recorded_ms < time.0 { below = middle + 1 } else { at_least = middle }
+        }
+        Ok(below)
+    }
+
+    /// The newest leaves of the audit log, oldest of them first.
+    pub fn newest_leaves(&self, limit: usize) -> Result<Vec<(u64, StoredLeaf)>> {
+        let mut page = LEAVES.scan(self).reversed().page_of(limit, |index, leaf| (index, leaf))?;
+        page.rows.reverse();
+        Ok(page.rows)
+    }
+
+    /// Where a leaf with this hash stands.
+    pub fn leaf_of(&self, hash: &Hash) -> Result<Option<u64>> {
+        LEAF_BY_HASH.get(self, hash)
+    }
+
+    /// The hash of a complete subtree of a year's tree.
+    pub fn tree_node(&self, year: u16, node: Node) -> Result<Option<Hash>> {
+        if year <= FIRST_YEAR { FIRST_YEAR_TREE.get(self, &node) } else { TREES.get(self, &(year, node)) }
+    }
+
+    /// What is published of the audit log, in the year that is published.
+    pub fn published(&self) -> Result<Published> {
+        Ok(PUBLISHED.get(self, &())?.unwrap_or_default())
+    }
+
+    /// What is published of a year: of one that is closed its final checkpoint.
+    pub fn published_of(&self, year: u16) -> Result<Published> {
+        if let Some(closed) = CLOSED_YEARS.get(self, &year)? {
+            return Ok(closed);
+        }
+        let (published, shards) = (self.published()?, self.shards()?);
+        let is_of = published.latest.as_ref().is_some_and(|latest| shards.at(latest.size).year == year);
+        Ok(if is_of { published } else { Published { split_at: published.split_at, ..Published::default() } })
+    }
+
+    /// The root of the audit log when it had so many events, which is that of the year in which it reached them; None where it has fewer.
+    pub fn root_at(&self, size: u64) -> Result<Option<Hash>> {
+        let shards = self.shards()?;
+        if size > shards.size() {
+            return Ok(None);
+        }
+        let shard = shards.at(size);
+        self.of_tree(shard, |read| merkle::root_at(read, size - shard.first)).map(Some)
+    }
+
+    /// The hashes of a tile of a year; None where the year has not so many.
+    pub fn tile(&self, year: u16, tile: &Tile) -> Result<Option<Vec<Hash>>> {
+        let shards = self.shards()?;
+        let within = |shard: &Shard| tile.is_within(shards.end(*shard) - shard.first);
+        let Some(shard) = shards.of_year(year).filter(within) else { return Ok(None) };
+        self.of_tree(shard, |read| tile.hashes(read)).map(Some)
+    }
+
+    /// The proof that a leaf of a year stands among its first `size`.
+    pub fn inclusion(&self, shard: Shard, index: u64, size: u64) -> Result<Vec<Hash>> {
+        self.of_tree(shard, |read| merkle::inclusion_proof(read, index, size))
+    }
+
+    /// The proof that a year of `size` leaves grew out of that of `old`.
+    pub fn consistency(&self, shard: Shard, old: u64, size: u64) -> Result<Vec<Hash>> {
+        self.of_tree(shard, |read| merkle::consistency_proof(read, old, size))
+    }
+
+    /// What is computed from the tree of a year. Damage that is met on the way is not "no such node".
+    fn of_tree<T>(
+        &self,
+        shard: Shard,
+        compute: impl FnOnce(&ReadNode<'_>) -> std::result::Result<T, ProofError>,
+    ) -> Result<T> {
+        let damage = RefCell::new(None);
+        let read = |node| {
+            self.tree_node(shard.year, node).unwrap_or_else(|error| {
+                damage.replace(Some(error));
+                None
+            })
+        };
+        let computed = compute(&read);
+        match damage.take() {
+            Some(error) => Err(error),
+            None => computed.map_err(|error| damaged(keys::FRONTIER, error.to_string())),
+        }
+    }
+
+}

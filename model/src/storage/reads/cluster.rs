@@ -1,0 +1,121 @@
+//! Reads of the cluster's configuration and encryption keys.
+
+use std::collections::BTreeMap;
+
+use crate::storage::tables::*;
+use crate::storage::table::Range;
+use crate::storage::{BodyRow, Encryption, Result, State, after_prefix};
+use crate::audit::groups::{AuditGroups};
+use crate::calibration::{ListSize};
+use crate::command::cluster::{ClusterInfo, NodeInfo};
+use crate::data_key::{DataKey};
+use crate::ids::{GroupId, NodeId};
+use crate::level::{Level};
+use crate::placement::{Applied};
+use crate::policy::{Policies};
+use crate::reference::{Table, TableName};
+use crate::root_register::{RootRegister};
+use crate::scale::{Moved, Scale};
+use crate::slots::{SlotMap};
+
+impl State<'_> {
+    /// The map that the cluster was founded with.
+    pub fn slot_map(&self) -> Result<Option<SlotMap>> {
+        SLOT_MAP.get(self, &())
+    }
+
+    /// The cluster's constants.
+    pub fn cluster(&self) -> Result<Option<ClusterInfo>> {
+        CLUSTER.get(self, &())
+    }
+
+    /// The matching policies in force.
+    pub fn policies(&self) -> Result<Option<Policies>> {
+        POLICIES.get(self, &())
+    }
+
+    /// The list size that the policies in force are calibrated for.
+    pub fn list_size(&self) -> Result<ListSize> {
+        Ok(LIST_SIZE.get(self, &())?.unwrap_or_default())
+    }
+
+    /// The matching policies of a version.
+    pub fn policies_of(&self, version: u64) -> Result<Option<Policies>> {
+        POLICY_VERSIONS.get(self, &version)
+    }
+
+    /// The newest version of a reference table; none: nobody has put it.
+    pub fn table(&self, name: TableName) -> Result<Option<Table>> {
+        REFERENCE.get(self, &name)
+    }
+
+    /// A version of a reference table.
+    pub fn table_version(&self, name: TableName, version: u64) -> Result<Option<Table>> {
+        REFERENCE_VERSIONS.get(self, &(name, version))
+    }
+
+    /// The keys of data, in order of id.
+    pub fn data_keys(&self) -> Result<Vec<DataKey>> {
+        DATA_KEYS.scan(self).values(usize::MAX)
+    }
+
+    /// What is known of root keys.
+    pub fn root_register(&self) -> Result<RootRegister> {
+        Ok(ROOT_REGISTER.get(self, &())?.unwrap_or_default())
+    }
+
+    /// Sealed bodies that do not stay under their key, of as many rows as `limit`, from a key on; and the key to go
+    /// on from. None: there is no further row.
+    pub fn bodies(&self, from: &[u8], limit: usize) -> Result<(Vec<BodyRow>, Option<Vec<u8>>)> {
+        let mut tables: Vec<_> = ALL.iter().collect();
+tables.sort_by_key(|table| table.tag);
+for table in tables {
+let Encryption::Rotated(bodies) = table.encryption else { continue };
+let rest = Range { state: self, from: from.max(table.tag).to_vec(), to: after_prefix(table.tag), reversed: false };
+let rows = rest.page(limit, &mut |key, value| Ok((key.to_vec(), bodies(key, value)?)))?.rows;
+if let Some((last, _)) = rows.last() {
+let next = [last.as_slice(), &[0]].concat();
+return Ok((rows.into_iter().flat_map(|(_, bodies)| bodies).collect(), Some(next)));
+ }
+ }
+Ok((Vec::new(), None))
+    }
+
+    /// The group's feature level.
+    pub fn level(&self) -> Result<Level> {
+        Ok(LEVEL.get(self, &())?.unwrap_or_default())
+    }
+
+    /// The placement that was applied last.
+    pub fn placement(&self) -> Result<Option<Applied>> {
+        PLACEMENT.get(self, &())
+    }
+
+    /// The nodes that the directory knows.
+    pub fn nodes(&self) -> Result<Vec<NodeInfo>> {
+        NODES.scan(self).values(usize::MAX)
+    }
+
+    /// How the cluster was grown.
+    pub fn scale(&self) -> Result<Scale> {
+        Ok(SCALE.get(self, &())?.unwrap_or_default())
+    }
+
+    /// The audit groups that were added.
+    pub fn audit_groups(&self) -> Result<AuditGroups> {
+        Ok(AUDIT_GROUPS.get(self, &())?.unwrap_or_default())
+    }
+
+    /// All groups that were added, each with its first voters and their addresses.
+    pub fn added(&self) -> Result<BTreeMap<GroupId, BTreeMap<NodeId, String>>> {
+        let records = self.scale()?.founders.into_iter().map(|(number, founders)| (GroupId::Records(number), founders));
+        let audit = self.audit_groups()?.0.into_iter().map(|(number, added)| (GroupId::Audit(number), added.founders));
+        Ok(records.chain(audit).collect())
+    }
+
+    /// What the group keeps about slots that moved.
+    pub fn moved(&self) -> Result<Moved> {
+        Ok(HELD.scan(self).rows(usize::MAX, |slot, held| (slot, held))?.into_iter().collect())
+    }
+
+}

@@ -1,0 +1,13 @@
+//! Named reads of a group's state, shared by rules and services.
+
+mod audit;
+mod cluster;
+mod islands;
+mod outbox;
+mod people;
+mod records;
+mod sources;
+
+pub use people::Facts;
+pub use records::Fed;
+pub(super) use sources::of_source;

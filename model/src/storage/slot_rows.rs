@@ -1,0 +1,152 @@
+//! The rows of a slot: reading them for a move, storing those that arrive, and hiding those of other slots.
+
+use super::rows::damaged;
+use super::tables::{ALL, FEED, OUTBOX, verify_row};
+use super::{Overlay, Page, Reader, Result, Slot, State, Value, Visit, after_prefix, keys};
+use crate::known_bugs::{KnownBug, planted};
+use crate::view::Read;
+use crate::feed::{Change};
+use crate::ids::{SlotId};
+use crate::record::{RecordKind, StoredRecord};
+use crate::scale::{Row};
+use crate::slots::{SlotSet};
+
+
+
+
+/// What belongs to a row and is not stored under its slot; nothing but of a record's newest version.
+#[derive(Default)]
+struct Elsewhere {
+    /// Keys of empty rows that follow from the record.
+    tokens: Vec<Vec<u8>>,
+    /// Keys of rows that may be there or not.
+    beside: Vec<Vec<u8>>,
+    /// What search is told of it.
+    change: Option<Change>,
+}
+
+impl Elsewhere {
+    /// An error if the row is damaged. Most rows move without being decoded, so this is where the node that has the damage learns of it.
+    fn of(key: &[u8], value: &[u8]) -> Result<Self> {
+        let mut of = Self::default();
+        if !key.starts_with(keys::RECORDS) {
+            return verify_row(key, value).map(|()| of);
+        }
+        let record: StoredRecord = Value::from_row(key, value)?;
+        let header = &record.header;
+        if keys::record(header.dataset, header.id) != key {
+            return Err(damaged(key, "holds another record"));
+        }
+        for table in ALL {
+            match table.slot {
+                Slot::Rebuilt(keys) => of.tokens.extend(keys(header)),
+                Slot::Copied(keys) => of.beside.extend(keys(header)),
+                Slot::Group | Slot::Leading | Slot::AfterDataset | Slot::Addressed => {}
+            }
+        }
+        of.change = (header.kind == RecordKind::Lookout).then_some(Change { dataset: header.dataset, id: header.id, version: header.version });
+        Ok(of)
+    }
+
+    /// The row, with what is there of the rest.
+    fn row(self, (key, value): (Vec<u8>, Vec<u8>), state: &State<'_>) -> Result<Row> {
+        let mut beside = Vec::new();
+        for key in self.beside {
+            beside.extend(state.get(&key)?.map(|value| (key, value)));
+        }
+        Ok(Row { key, value, beside })
+    }
+}
+
+/// Whether a row is intact and belongs to a slot.
+pub(super) fn is_row_of(slot: SlotId, Row { key, value, beside }: &Row) -> bool {
+    keys::stored_under(key) == Some(slot)
+        && Elsewhere::of(key, value).is_ok_and(|of| beside.iter().all(|(key, _)| of.beside.contains(key)))
+}
+
+impl State<'_> {
+    /// The row under a key, if the key belongs to this slot.
+    pub(super) fn row(&self, slot: SlotId, key: &[u8]) -> Result<Option<Row>> {
+        let Some(value) = self.get(key)?.filter(|_| keys::stored_under(key) == Some(slot)) else { return Ok(None) };
+        Elsewhere::of(key, &value)?.row((key.to_vec(), value), self).map(Some)
+    }
+
+
+
+
+
+    /// The rows of a slot after a key, in order: so many at most, of so many bytes unless the first alone has more.
+    pub fn slot_rows(&self, slot: SlotId, after: &[u8], (limit, bytes_max): (usize, usize)) -> Result<Page<Row>> {
+        let (mut found, mut bytes, mut cut) = (Vec::new(), 0, false);
+        let next = [after, &[0]].concat();
+        for prefix in keys::of_slot(slot) {
+            let (from, to) = (next.as_slice().max(&prefix), after_prefix(&prefix));
+            if !cut && from < to.as_slice() {
+                self.scan(from, &to, &mut |key, value| {
+                    bytes += key.len() + value.len();
+                    cut = !found.is_empty() && (found.len() >= limit || bytes > bytes_max);
+                    found.extend((!cut).then(|| (key.to_vec(), value.to_vec())));
+                    !cut
+                })?;
+            }
+        }
+        let row = |row: (Vec<u8>, Vec<u8>)| Elsewhere::of(&row.0, &row.1)?.row(row, self);
+        Ok(Page { rows: found.into_iter().map(row).collect::<Result<_>>()?, cut })
+    }
+
+    /// Whether a message from a slot waits in the outbox.
+    pub fn has_posted(&self, slot: SlotId) -> Result<bool> {
+        Ok(OUTBOX.under(self, &(slot,)).count(1)? > 0)
+    }
+}
+
+
+impl Overlay<'_> {
+    /// Stores a row that came, by the entry at an index, which has told search of so many changes.
+    pub(super) fn put_row(&mut self, Row { key, value, beside }: Row, fed: (u64, &mut u32)) -> Read<()> {
+        let Elsewhere { tokens, change, .. } = Elsewhere::of(&key, &value)?;
+        let tokens = tokens.into_iter().filter(|_| !planted(KnownBug::TokensStayBehind)).map(|key| (key, Vec::new()));
+        self.changes.extend(tokens.chain(beside).chain([(key, value)]).map(|(key, value)| (key, Some(value))));
+        self.tell_search(change, fed)
+    }
+
+    /// The other way round.
+    pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: (u64, &mut u32)) -> Read<()> {
+        let Some(value) = self.get(&key)? else { return Ok(()) };
+        let Elsewhere { tokens, beside, change } = Elsewhere::of(&key, &value)?;
+        self.changes.extend(tokens.into_iter().chain(beside).chain([key]).map(|key| (key, None)));
+        self.tell_search(change.map(|change| Change { version: Change::GONE, ..change }), fed)
+    }
+
+    /// Search alone: to an island it is no news that a lookout has moved.
+    pub(super) fn tell_search(&mut self, change: Option<Change>, (index, fed): (u64, &mut u32)) -> Read<()> {
+        let Some(change) = change else { return Ok(()) };
+        *fed += 1;
+        self.put(FEED, &(index, *fed - 1), &change)
+    }
+
+}
+
+
+/// A state without the rows of other slots than these.
+pub struct Among<'a>(pub &'a dyn Reader, pub &'a SlotSet);
+
+impl Among<'_> {
+    fn hides(&self, key: &[u8]) -> bool {
+        keys::slot_of(key).is_some_and(|slot| !self.1.contains(slot)) && !planted(KnownBug::EveryCopyAnswers)
+    }
+}
+
+impl Reader for Among<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
+        if self.hides(key) { Ok(None) } else { self.0.get(key) }
+    }
+
+    fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
+        self.0.scan(from, to, &mut |key, value| self.hides(key) || visit(key, value))
+    }
+
+    fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
+        self.0.scan_back(from, to, &mut |key, value| self.hides(key) || visit(key, value))
+    }
+}

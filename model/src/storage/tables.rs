@@ -1,0 +1,222 @@
+//! Every table of a group's state. A retired tag is never reused; tags below 0x10 belong to the Raft log and the spools.
+
+use std::marker::PhantomData;
+
+use super::rows::{Result, damaged};
+use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
+use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
+use super::table::Range;
+use super::{Opaque, Slotted, State, Table, Unterminated, Value};
+use crate::codec;
+use crate::reference::Table as ReferenceTable;
+use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
+use crate::audit::circumstances::{SessionName};
+use crate::audit::groups::{AuditGroups};
+use crate::audit::leaf::{StoredLeaf};
+use crate::audit::merkle::{Frontier, Hash, Node};
+use crate::audit::published::{Published};
+use crate::audit::sequences::{Last};
+use crate::audit::shard::{Shard};
+use crate::budget::{BudgetsInForce, Holder, Shown, Way};
+use crate::calibration::{ListSize};
+use crate::command::{Remembered};
+use crate::command::cluster::{ClusterInfo, NodeInfo};
+use crate::command::import::{ImportState};
+use crate::command::reseal::{Body};
+use crate::data_key::{DataKey};
+use crate::disclosure::{Accounting, DisclosureCase};
+use crate::feed::{Change};
+use crate::ids::{AgencyId, AgreementId, GroupId, ImportId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList, Token, UserId};
+use crate::image::{StoredImage};
+use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::level::{Level};
+use crate::life::{Mailbox};
+use crate::outbox::{Destination, Lane, Posted};
+use crate::overrides::{StoredOverride};
+use crate::people::{Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey};
+use crate::placement::{Applied};
+use crate::policy::{Policies};
+use crate::record::{Dataset, RecordHeader, StoredRecord};
+use crate::reference::{TableName};
+use crate::root_register::{RootRegister};
+use crate::scale::{Held, Scale};
+use crate::seal::{Sealed};
+use crate::session::{Session};
+use crate::slots::{SlotMap};
+use crate::source::{JournalEntry, RunNumber, SourceState};
+use crate::time::{UnixMillis};
+use crate::view::{Timed};
+
+declare! {
+    /// The last applied log entry, with its membership and log time.
+    [0x10] APPLIED: () => Opaque, Group, Plain, Always;
+
+    // Records.
+    /// The newest version of each record.
+    [0x11] RECORDS: (Dataset, Slotted) => StoredRecord, AfterDataset, Mirrored, WithRecord;
+    [0x12] VERSIONS: (Dataset, Slotted, u64) => StoredRecord, AfterDataset,
+        Rotated(|StoredRecord { header: it, sealed }| vec![(Body::Version((it.dataset, it.id, it.version)), sealed)]),
+        WithRecord;
+    [0x19] OVERRIDES: (Dataset, Slotted, OverrideId) => StoredOverride, AfterDataset,
+        Rotated(|StoredOverride { header: it, sealed }| vec![(Body::Override((it.dataset, it.lookout, it.id)), sealed)]),
+        WithRecord;
+    [0x1e] IMAGES: (Dataset, Slotted) => StoredImage, AfterDataset,
+        Rotated(|it| vec![(Body::Image((it.dataset, it.id)), it.sealed)]), WithRecord;
+    [0x13] TOKENS: (Token, Dataset, RecordId) => (), Rebuilt(token_keys), Plain, WithRecord;
+    /// Records by token, newest first.
+    [0x1c] TIMED: (Token, Timed) => (), Rebuilt(timed_keys), Plain, WithRecord;
+    /// The links of a record, and the ends of a link.
+    [0x1d] LINKED: (Slotted, RecordId) => (), Leading, Plain, WithRecord;
+    // A move's digest covers copied rows in this order, so add new ones after these three.
+    /// The active records of a source, each with the import that named it last.
+    [0x18] SOURCE_MARKS: (SourceList, RecordId) => ImportId, Copied(|it| source_keys(SOURCE_MARKS, it)), Plain, WithRecord;
+    /// The latest change that an import made to a record.
+    [0x80] JOURNAL: (SourceList, RecordId) => JournalEntry, Copied(|it| source_keys(JOURNAL, it)), Plain, WithRecord;
+    [0x1a] DEADLINES: (UnixMillis, Dataset, RecordId) => (), Copied(deadline_keys), Plain, WithRecord;
+    [0x1b] MAILBOXES: UserId => Mailbox, Group, Plain, Pruned;
+    /// Outcomes of recent requests, for retries.
+    [0x14] REQUESTS: (SlotId, RequestId) => Remembered, Leading, Plain, Pruned;
+    [0x15] REQUESTS_BY_TIME: (SlotId, UnixMillis, RequestId) => (), Leading, Plain, Pruned;
+
+    // Sources and search.
+    [0x17] IMPORTS: SourceList => ImportState, Group, Plain, Always;
+    [0x7e] SOURCES: (AgencyId, SourceList) => SourceState, Group, Plain, Always;
+    /// The run under which a source's changes are journalled.
+    [0x7f] IMPORT_RUNS: SourceList => RunNumber, Group, Plain, Always;
+    /// By log index, the version of a lookout that the entry made. From feature level 2.
+    [0x1f] LOOKOUT_CHANGES: (u64, RecordId) => u64, Group, Plain, Always;
+    /// Changes for the search index, by log index and position in the entry.
+    [0x30] FEED: (u64, u32) => Change, Group, Plain, Pruned;
+    /// The log index up to which this replica has trimmed the feed. Not replicated.
+    [0x31] FEED_TRIMMED: () => u64, Group, Plain, Always;
+    /// From feature level 5.
+    [0x52, 0x01] LIST_SIZE: () => ListSize, Group, Plain, Always;
+    [0x52] POLICIES: () => Policies, Group, Plain, Always;
+    [0x53] POLICY_VERSIONS: u64 => Policies, Group, Plain, Always;
+    [0x7c] REFERENCE: TableName => ReferenceTable, Group, Plain, Always;
+    [0x7d] REFERENCE_VERSIONS: (TableName, u64) => ReferenceTable, Group, Plain, Always;
+
+    // Messages between groups. The group that posted a message delivers it, even after its slot has moved.
+    [0x20] OUTBOX: (SlotId, Destination, u64) => Posted, Group, Monthly, Pruned;
+    /// The last sequence number sent.
+    [0x21] POSTED: Lane => u64, Leading, Plain, Always;
+    /// The last sequence number received.
+    [0x22] CURSORS: (Destination, SlotId) => u64, Addressed, Plain, Always;
+
+    // The audit log.
+    [0x40] LEAVES: u64 => StoredLeaf, Group, Monthly, WithAudit;
+    [0x41] FIRST_YEAR_TREE: Node => Hash, Group, Plain, WithAudit;
+    /// The Merkle trees of later years.
+    [0x4d] TREES: (u16, Node) => Hash, Group, Plain, WithAudit;
+    [0x42] FRONTIER: () => Frontier, Group, Plain, Always;
+    /// Leaf indexes by leaf hash, and by the receipt of an island's answer.
+    [0x43] LEAF_BY_HASH: Hash => u64, Group, Plain, WithAudit;
+    [0x44] PUBLISHED: () => Published, Group, Plain, UntilRestore;
+    [0x45] SESSION_SEQUENCES: SessionName => Last, Group, Plain, Pruned;
+    [0x46] PORT_SEQUENCES: String => Last, Group, Plain, Always;
+    [0x47] SESSIONS_BEGUN: (UnixMillis, SessionName) => (), Group, Plain, Pruned;
+    [0x48] LEAVES_BY_USER: (String, u64) => (), Group, Plain, WithAudit;
+    [0x49] LEAVES_BY_PORT: (String, u64) => (), Group, Plain, WithAudit;
+    [0x4a] LEAVES_BY_SESSION: (SessionName, u64) => (), Group, Plain, WithAudit;
+    [0x4b] LEAVES_BY_CHANGE: (RecordId, u64) => (), Group, Plain, WithAudit;
+    [0x4c] LEAVES_BY_TOKEN: (Token, u64) => (), Group, Plain, WithAudit;
+    /// By year. Empty while the log has only its first year.
+    [0x4e] SHARDS: u16 => Shard, Group, Plain, WithAudit;
+    [0x4f] CLOSED_YEARS: u16 => Published, Group, Plain, UntilRestore;
+
+    // The cluster.
+    [0x16] SLOT_MAP: () => SlotMap, Group, Plain, Always;
+    [0x50] CLUSTER: () => ClusterInfo, Group, Plain, Always;
+    [0x51] NODES: NodeId => NodeInfo, Group, Plain, Always;
+    [0x54] DATA_KEYS: u32 => DataKey, Group, Rotated(|it| vec![(Body::DataKey((it.id, it.bucket)), it.wrapped)]), Always;
+    [0x55] ROOT_REGISTER: () => RootRegister, Group, Plain, Always;
+    [0x58] PLACEMENT: () => Applied, Group, Plain, UntilRestore;
+    /// Absent at level 1.
+    [0x5c] LEVEL: () => Level, Group, Plain, Always;
+    /// Absent until the slot first moves.
+    [0x5d] HELD: SlotId => Held, Group, Plain, Always;
+    [0x5e] SCALE: () => Scale, Group, Plain, Always;
+    [0x5f] AUDIT_GROUPS: () => AuditGroups, Group, Plain, Always;
+
+    // Islands.
+    [0x56] AUTHORISATIONS: PortId => Authorisation, Group, Plain, Always;
+    [0x57] DRILL: () => Drill, Group, Plain, UntilRestore;
+    [0x59] CHAINS: NodeId => Chain, Group, Plain, Always;
+    [0x5a] EPISODES: (NodeId, u64) => Episode, Group, Plain, WithAudit;
+    /// By leaf index.
+    [0x5b] UNJUDGED: u64 => Unjudged, Group, Plain, Pruned;
+
+    // Accounts and access.
+    [0x60] AGENCIES: AgencyId => Agency, Group, Plain, Always;
+    [0x61] AGREEMENTS: (AgencyId, AgreementId) => Agreement, Group, Plain, Always;
+    [0x62] MEMORANDA: MemorandumId => Memorandum, Group, Plain, Always;
+    [0x63] MEMORANDA_BY_GRANTEE: (Party, Unterminated<MemorandumId>) => (), Group, Plain, Always;
+    [0x64] ROLES: RoleId => Role, Group, Plain, Always;
+    [0x65] ROLE_VERSIONS: (RoleId, u64) => Role, Group, Plain, Always;
+    [0x66] PROFILES: UserId => Profile, Group, Rotated(|it| vec![(Body::Account(it.user), it.personal)]), Always;
+    [0x67] SCORES: UserId => Scores, Group, Plain, Pruned;
+    /// After a restore, a group's floor could be above an older directory's epoch and refuse every write.
+    [0x68] FLOORS: Party => u64, Group, Plain, InDirectory;
+    [0x69] CERTIFICATES: CertificateKey => UserId, Group, Plain, Always;
+    [0x6a] CEREMONY: () => Ceremony, Group, Plain, Always;
+    [0x6d] POLICY_BUNDLE: () => PolicyBundle, Group, Plain, Always;
+    [0x6e] POLICY_BUNDLE_VERSIONS: u64 => PolicyBundle, Group, Plain, Always;
+    [0x6f] PROPOSED_BUNDLE: () => ProposedBundle, Group, Plain, Pruned;
+    /// By the SHA-256 of the session handle.
+    [0x70] SESSIONS: Hash => Session, Group, Plain, UntilRestore;
+    [0x71] SESSIONS_BY_USER: (UserId, Hash) => (), Group, Plain, UntilRestore;
+    [0x72] CREDENTIALS: UserId => Credential, Group, Rotated(factors), Always;
+    [0x74] DISCLOSURE_CASES: RecordId => DisclosureCase, Group,
+        Rotated(|it| vec![(Body::DisclosureCase(it.id), it.text)]), Always;
+    [0x75] ACCOUNTING: () => Accounting, Group, Plain, Always;
+    /// Use of the daily record quotas.
+    [0x78] SHOWN: (Holder, Way) => Shown, Group, Plain, Pruned;
+    [0x79] BUDGETS: () => BudgetsInForce, Group, Plain, Always;
+    [0x7a] SIGNING_KEYS: UserId => SigningKey, Group, Plain, Always;
+    [0x7b] SIGNATURES: () => Signatures, Group, Plain, Always;
+}
+
+fn token_keys(record: &RecordHeader) -> Vec<Vec<u8>> {
+    let tokens = record.indexed_tokens().iter().filter(|_| Timed::of(record).is_none());
+    tokens.map(|token| TOKENS.key(&(*token, record.dataset, record.id))).collect()
+}
+
+fn timed_keys(record: &RecordHeader) -> Vec<Vec<u8>> {
+    record.indexed_tokens().iter().filter_map(|token| Some(TIMED.key(&(*token, Timed::of(record)?)))).collect()
+}
+
+fn source_keys<V: Value>(table: Table<(SourceList, RecordId), V>, record: &RecordHeader) -> Vec<Vec<u8>> {
+    record.source.iter().map(|source| table.key(&(source.list.clone(), record.id))).collect()
+}
+
+fn deadline_keys(record: &RecordHeader) -> Vec<Vec<u8>> {
+    record.life.deadlines().into_iter().map(|at| DEADLINES.key(&(at, record.dataset, record.id))).collect()
+}
+
+fn factors(Credential { user, factors, .. }: Credential) -> Vec<(Body, Sealed)> {
+    factors.map_or_else(Vec::new, |it| vec![(Body::Password(user.clone()), it.password), (Body::Codes(user), it.codes)])
+}
+
+/// The tags of the tables that a restore empties in a group.
+pub fn dropped_by_restore(group: GroupId) -> impl Iterator<Item = &'static [u8]> {
+    let is_dropped = move |table: &&Schema| match table.retention {
+        Retention::UntilRestore => true,
+        Retention::InDirectory => group != GroupId::Directory,
+        Retention::Always | Retention::WithRecord | Retention::WithAudit | Retention::Pruned => false,
+    };
+    ALL.iter().filter(is_dropped).map(|table| table.tag)
+}
+
+/// Verifies the checksum of every row.
+pub fn verify(state: &State<'_>) -> Result<()> {
+    let all = Range { state, from: APPLIED.tag.to_vec(), to: vec![0xff], reversed: false };
+    all.visit(&mut |key, value| verify_row(key, value).map(|()| true))
+}
+
+/// Verifies the checksum of a row, if its table has checksums.
+pub(super) fn verify_row(key: &[u8], value: &[u8]) -> Result<()> {
+    match of(key).is_some_and(|table| table.framed) {
+        true => codec::check(value).map_err(|error| damaged(key, error)),
+        false => Ok(()),
+    }
+}

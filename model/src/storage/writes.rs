@@ -1,0 +1,168 @@
+//! The rows that each [`Write`] puts or deletes.
+
+use super::tables::*;
+use super::{Overlay, RowChange, Slotted, Unterminated};
+use crate::view::{Read, Write};
+use crate::audit::found_by::{FoundBy};
+use crate::audit::sequences::{Scope};
+use crate::audit::shard::{FIRST_YEAR};
+use crate::ids::{NodeId};
+use crate::level::{Level};
+use crate::record::{StoredRecord};
+
+impl Overlay<'_> {
+    /// Applies the writes of the entry at a log index, in a group at a feature level.
+    pub fn write(&mut self, entry: (u64, Level), writes: Vec<Write>) -> Read<()> {
+        let mut fed = 0;
+        writes.into_iter().try_for_each(|write| self.write_one(entry, &mut fed, write))
+    }
+
+    fn put_version(&mut self, record: &StoredRecord, newest: bool) -> Read<()> {
+        let (dataset, id) = (record.header.dataset, Slotted(record.header.id));
+        let RowChange { key, value } = VERSIONS.change(&(dataset, id, record.header.version), Some(record))?;
+        if newest {
+            self.changes.insert(RECORDS.key(&(dataset, id)), value.clone());
+        }
+        self.changes.insert(key, value);
+        Ok(())
+    }
+
+    /// `fed` counts the entry's changes for the search index.
+    fn write_one(&mut self, (index, level): (u64, Level), fed: &mut u32, write: Write) -> Read<()> {
+        match write {
+            Write::Table(RowChange { key, value }) => {
+                self.changes.insert(key, value);
+                Ok(())
+            }
+            Write::PutRecord(record) => self.put_version(&record, true),
+            Write::PutResealed { record, newest } => self.put_version(&record, newest),
+            Write::PutToken(token, dataset, id) => self.put(TOKENS, &(token, dataset, id), &()),
+            Write::DeleteToken(token, dataset, id) => self.delete(TOKENS, &(token, dataset, id)),
+            Write::PutTimed(token, timed) => self.put(TIMED, &(token, timed), &()),
+            Write::DeleteTimed(token, timed) => self.delete(TIMED, &(token, timed)),
+            Write::PutOverride(it) => self.put(OVERRIDES, &(it.header.dataset, Slotted(it.header.lookout), it.header.id), &it),
+            Write::DeleteOverride(dataset, lookout, id) => self.delete(OVERRIDES, &(dataset, Slotted(lookout), id)),
+            Write::PutImage(it) => self.put(IMAGES, &(it.dataset, Slotted(it.id)), &it),
+            Write::PutDeadline(at, dataset, id) => self.put(DEADLINES, &(at, dataset, id), &()),
+            Write::DeleteDeadline(at, dataset, id) => self.delete(DEADLINES, &(at, dataset, id)),
+            Write::PutMailbox(it) => self.put(MAILBOXES, &it.owner, &it),
+            Write::PutLinked(id, other) => self.put(LINKED, &(Slotted(id), other), &()),
+            Write::DeleteLinked(id, other) => self.delete(LINKED, &(Slotted(id), other)),
+            Write::Feed(change) => {
+                if level >= Level::ISLANDS {
+                    self.put(LOOKOUT_CHANGES, &(index, change.id), &change.version)?;
+                }
+                self.tell_search(Some(change), (index, fed))
+            }
+            Write::PutRequest(slot, id, it) => {
+                self.put(REQUESTS_BY_TIME, &(slot, it.at, id), &())?;
+                self.put(REQUESTS, &(slot, id), &it)
+            }
+            Write::DeleteRequest(slot, at, id) => {
+                self.delete(REQUESTS_BY_TIME, &(slot, at, id))?;
+                self.delete(REQUESTS, &(slot, id))
+            }
+            Write::PutSlotMap(it) => self.put(SLOT_MAP, &(), &it),
+            Write::PutImport(source, it) => self.put(IMPORTS, &source, &it),
+            Write::PutSourceMark(source, id, import) => self.put(SOURCE_MARKS, &(source, id), &import),
+            Write::DeleteSourceMark(source, id) => self.delete(SOURCE_MARKS, &(source, id)),
+            Write::Post(it) => {
+                self.put(POSTED, &it.lane, &it.sequence)?;
+                self.put(OUTBOX, &(it.lane.from, it.lane.to, it.sequence), &it)
+            }
+            Write::DeletePosted(lane, sequence) => self.delete(OUTBOX, &(lane.from, lane.to, sequence)),
+            Write::PutCursor(lane, cursor) => self.put(CURSORS, &(lane.to, lane.from), &cursor),
+            Write::PutLeaf(leaf, it) => {
+                self.put(LEAF_BY_HASH, &it.hash(), &leaf)?;
+                self.put(LEAVES, &leaf, &it)
+            }
+            Write::PutLeafRow(FoundBy::User(by), leaf) => self.put(LEAVES_BY_USER, &(by, leaf), &()),
+            Write::PutLeafRow(FoundBy::Port(by), leaf) => self.put(LEAVES_BY_PORT, &(by, leaf), &()),
+            Write::PutLeafRow(FoundBy::Session(by), leaf) => self.put(LEAVES_BY_SESSION, &(by, leaf), &()),
+            Write::PutLeafRow(FoundBy::Changed(by), leaf) => self.put(LEAVES_BY_CHANGE, &(by, leaf), &()),
+            Write::PutLeafRow(FoundBy::Token(by), leaf) => self.put(LEAVES_BY_TOKEN, &(by, leaf), &()),
+            Write::PutTreeNode(..=FIRST_YEAR, node, hash) => self.put(FIRST_YEAR_TREE, &node, &hash),
+            Write::PutTreeNode(year, node, hash) => self.put(TREES, &(year, node), &hash),
+            Write::PutShard(it) => self.put(SHARDS, &it.year, &it),
+            Write::PutFrontier(it) => self.put(FRONTIER, &(), &it),
+            Write::PutSequence(Scope::Session(session), last) => self.put(SESSION_SEQUENCES, &session, &last),
+            Write::PutSequence(Scope::Port(port), last) => self.put(PORT_SEQUENCES, &port, &last),
+            Write::PutSessionBegun(begun, session) => self.put(SESSIONS_BEGUN, &(begun, session), &()),
+            Write::ForgetSession { begun, session, with_number } => {
+                if with_number {
+                    self.delete(SESSION_SEQUENCES, &session)?;
+                }
+                self.delete(SESSIONS_BEGUN, &(begun, session))
+            }
+            Write::PutPublished(it) => self.put(PUBLISHED, &(), &it),
+            Write::PutClosed(year, it) => self.put(CLOSED_YEARS, &year, &it),
+            Write::PutCluster(it) => self.put(CLUSTER, &(), &it),
+            Write::PutNode(node, it) => self.put(NODES, &node, &it),
+            Write::PutPolicies(it) => {
+                self.put(POLICY_VERSIONS, &it.version, &it)?;
+                self.put(POLICIES, &(), &it)
+            }
+            Write::PutDataKey(it) => self.put(DATA_KEYS, &it.id, &it),
+            Write::PutTable(it) => {
+                self.put(REFERENCE_VERSIONS, &(it.name, it.version), &it)?;
+                self.put(REFERENCE, &it.name, &it)
+            }
+            Write::PutRootRegister(it) => self.put(ROOT_REGISTER, &(), &it),
+            Write::PutAuthorisation(it) => self.put(AUTHORISATIONS, &it.port, &it),
+            Write::PutDrill(it) => self.put(DRILL, &(), &it),
+            Write::PutChain(it) => self.put(CHAINS, &it.node, &it),
+            Write::PutEpisode(it) => self.put(EPISODES, &(NodeId(it.node), it.number), &it),
+            Write::PutReceipt(receipt, leaf) => self.put(LEAF_BY_HASH, &receipt, &leaf),
+            Write::PutUnjudged(leaf, it) => self.put(UNJUDGED, &leaf, &it),
+            Write::DeleteUnjudged(leaf) => self.delete(UNJUDGED, &leaf),
+            Write::PutLevel(it) => self.put(LEVEL, &(), &it),
+            Write::PutPlacement(it) => self.put(PLACEMENT, &(), &it),
+            Write::PutScale(it) => self.put(SCALE, &(), &it),
+            Write::PutAuditGroups(it) => self.put(AUDIT_GROUPS, &(), &it),
+            Write::PutHeld(slot, it) => {
+                self.held_anew.insert(slot, it);
+                self.put(HELD, &slot, &it)
+            }
+            Write::PutRow(row) => self.put_row(row, (index, fed)),
+            Write::DeleteRow(key) => self.delete_row(key, (index, fed)),
+            Write::PutAgency(it) => self.put(AGENCIES, &it.id, &it),
+            Write::PutAgreement(it) => self.put(AGREEMENTS, &(it.agency.clone(), it.id.clone()), &it),
+            Write::PutMemorandum(it) => {
+                for grantee in it.terms.grantee.parties() {
+                    self.put(MEMORANDA_BY_GRANTEE, &(grantee, Unterminated(it.id.clone())), &())?;
+                }
+                self.put(MEMORANDA, &it.id, &it)
+            }
+            Write::PutRole(it) => {
+                self.put(ROLE_VERSIONS, &(it.id.clone(), it.version), &it)?;
+                self.put(ROLES, &it.id, &it)
+            }
+            Write::PutProfile(it) => self.put(PROFILES, &it.user, &it),
+            Write::PutScores(it) => self.set(SCORES, &it.user, (!it.entries.is_empty()).then_some(&it)),
+            Write::PutFloor(party, epoch) => self.put(FLOORS, &party, &epoch),
+            Write::PutCertificate(key, user) => self.put(CERTIFICATES, &key, &user),
+            Write::PutCeremony(it) => self.put(CEREMONY, &(), &it),
+            Write::PutSession(it) => {
+                self.put(SESSIONS_BY_USER, &(it.user.clone(), it.handle), &())?;
+                self.put(SESSIONS, &it.handle, &it)
+            }
+            Write::DeleteSession(user, handle) => {
+                self.delete(SESSIONS_BY_USER, &(user, handle))?;
+                self.delete(SESSIONS, &handle)
+            }
+            Write::PutCredential(it) => self.put(CREDENTIALS, &it.user, &it),
+            Write::PutSigningKey(it) => self.put(SIGNING_KEYS, &it.user, &it),
+            Write::PutSignatures(it) => self.put(SIGNATURES, &(), &it),
+            Write::PutPolicyBundle(it) => {
+                self.put(POLICY_BUNDLE_VERSIONS, &it.version, &it)?;
+                self.delete(PROPOSED_BUNDLE, &())?;
+                self.put(POLICY_BUNDLE, &(), &it)
+            }
+            Write::PutProposedBundle(it) => self.put(PROPOSED_BUNDLE, &(), &it),
+            Write::PutDisclosureCase(it) => self.put(DISCLOSURE_CASES, &it.id, &it),
+            Write::PutAccounting(it) => self.put(ACCOUNTING, &(), &it),
+            Write::PutShown(it) => self.set(SHOWN, &(it.holder.clone(), it.way), (!it.is_empty()).then_some(&it)),
+            Write::PutBudgets(it) => self.put(BUDGETS, &(), &it),
+        }
+    }
+}

@@ -15,6 +15,14 @@ const BOOKKEEPING: &str = "ticket|booking|reservation|pnr|locator|order|invoice|
     language|nationality|outcome|score|action|explanation|receipt|list|source|checked";
 const NAMES: [&str; 7] = ["name", "alias", "nombre", "apellido", "naam", "namn", "navn"];
 const DOCUMENTS: &str = "passport|document|doc|visa|permit|licence|license|plate|registration|mrz|ssn|identity|card";
+/// Whole values that are not names.
+const KEYWORDS: &str = "yes|no|true|false|male|female|adult|child|infant|mr|mrs|ms|passport";
+/// Words that mark a remark. Leave out any that also occur in names, such as `the`, `to`, `of`, `will` and `and`.
+const REMARK_WORDS: &str = "is|are|was|were|not|for|from|with|without|this|that|please|needs|requires|required|\
+    requested|confirmed|cancelled|pending|paid|checked|arrives|arrival|departure|travels|travelling|traveling|\
+    flight|seat|meal|luggage|baggage|wheelchair|vegetarian|economy|business|transit";
+/// Allows for long chains of given names and particles.
+const NAME_WORDS_MAX: usize = 16;
 
 /// What the header and values of a column look like.
 #[derive(Default)]
@@ -99,15 +107,75 @@ impl Looks {
     }
 }
 
-/// A few words of letters, of which the last is not in lower case. Short codes such as `LHR` are not names.
+/// Whether the text could be a name, in any case or script. Codes such as `LHR` and evident remarks are not names.
+/// Doubtful text counts as a name, because a missed name could let its row be reported clear.
 fn is_name(text: &str) -> bool {
-    let words: Vec<&str> = text.split([' ', ',', '/']).filter(|word| !word.is_empty()).take(8).collect();
-    let is_code = text.len() <= 3 && text.bytes().all(|byte| byte.is_ascii_uppercase());
-    words.len() < 8
-        && words.last().is_some_and(|word| {
-            word.starts_with(|c: char| c == char::REPLACEMENT_CHARACTER || (c.is_alphabetic() && !c.is_lowercase()))
-        })
-        && text.chars().all(|c| c.is_alphabetic() || !c.is_ascii() || " ,/.'-".contains(c))
+    let is_letter = |c: char| c.is_alphabetic() || c == char::REPLACEMENT_CHARACTER;
+    let words: Vec<&str> = text
+        .split(|c: char| c.is_whitespace() || ",/;".contains(c))
+        .map(|word| word.trim_matches(|c: char| !is_letter(c) && !c.is_numeric()))
+        .filter(|word| !word.is_empty())
+        .take(NAME_WORDS_MAX + 1)
+        .collect();
+    let Some(last) = words.last() else { return false };
+    let is_code = text.len() == 1 || (text.len() <= 3 && text.bytes().all(|byte| byte.is_ascii_uppercase()));
+    // A remark that ends in a capitalised word may name someone: `travels with John Smith`.
+    let is_remark =
+        last.starts_with(char::is_lowercase) && words.iter().any(|word| among(REMARK_WORDS, &word.to_lowercase()));
+    words.len() <= NAME_WORDS_MAX
+        && last.starts_with(is_letter)
+        && text.chars().all(|c| c.is_alphabetic() || c.is_whitespace() || !c.is_ascii() || ",/;.'`\"()&-".contains(c))
         && !is_code
-        && !among("yes|no|true|false|male|female|adult|child|infant|mr|mrs|ms|passport", &text.to_lowercase())
+        && !is_remark
+        && !among(KEYWORDS, &text.to_lowercase())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn suspicion(header: &str, value: &str) -> Option<Suspicion> {
+        let mut looks = Looks::new(header);
+        looks.add(value);
+        looks.suspicion()
+    }
+
+    #[test]
+    fn names_are_suspected_in_any_case_and_script() {
+        for name in [
+            "john smith",
+            "smith",
+            "li",
+            "SMITH/JOHN",
+            "иван петров",
+            "გიორგი ბერიძე",
+            "王伟",
+            "محمد بن علي",
+            "राम शर्मा",
+            "Berg, Jan van der",
+            "Omar al-Rashid",
+            "Hasan 'Ali",
+            "Leyla Əli qızı",
+            "nguyen the anh",
+            "john (jack) smith",
+            "maria de los angeles de la cruz y garcia",
+            "travels with John Smith",
+        ] {
+            assert_eq!(suspicion("Yolcu", name), Some(Suspicion::Name), "{name}");
+        }
+    }
+
+    #[test]
+    fn remarks_and_codes_are_not_suspected() {
+        for text in ["needs a wheelchair", "Window seat requested.", "2 bags", "al@example.org", "LHR", "x", "yes"] {
+            assert_eq!(suspicion("Extra", text), None, "{text}");
+        }
+        assert_eq!(suspicion("Remarks", "coach party"), None);
+    }
+
+    #[test]
+    fn birth_dates_in_other_scripts_are_not_taken_for_places() {
+        assert_eq!(suspicion("Born", "１９７０年"), Some(Suspicion::BirthDate));
+        assert_eq!(suspicion("Born", "oslo"), None);
+    }
 }

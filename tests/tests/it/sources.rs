@@ -218,3 +218,16 @@ fn vet_goes_from_lists_and_travellers_to_a_report() {
     let outcomes: Vec<&str> = report.lines().skip(1).map(|line| line.split(',').nth(3).unwrap()).collect();
     assert_eq!(outcomes, ["hit", "hit", "clear"], "{report}");
 }
+
+#[test]
+fn vet_fails_when_list_entries_were_rejected() {
+    let dir = tempfile::tempdir().unwrap();
+    let [list, travellers, report] =
+        ["list.csv", "travellers.csv", "results.csv"].map(|name| dir.path().join(name).display().to_string());
+    std::fs::write(&list, format!("{LIST}D,Sunniva Thorsby,K1000004,no-such-action\n")).unwrap();
+    std::fs::write(&travellers, "name\nPercival Nkemelu\nSunniva Thorsby\n").unwrap();
+    Cli::new()
+        .run(&["vet", "--list", &list, &travellers, "--report", &report])
+        .fails(1, &["1 list entries were rejected", "the report is incomplete"]);
+    assert_eq!(std::fs::read_to_string(report).unwrap().lines().count(), 3, "the report is still written");
+}

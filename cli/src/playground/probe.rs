@@ -1,34 +1,27 @@
 //! Asks a node over HTTP whether it serves.
 
-use std::io;
 use std::time::Duration;
-
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
 
 const TIMEOUT: Duration = Duration::from_secs(1);
 
 /// Whether `GET /readyz` answers 200.
 pub async fn is_ready(http: &str) -> bool {
-    matches!(tokio::time::timeout(TIMEOUT, status(http)).await, Ok(Ok(200)))
-}
-
-async fn status(http: &str) -> io::Result<u16> {
-    let mut stream = TcpStream::connect(http).await?;
-    let request = format!("GET /readyz HTTP/1.1\r\nHost: {http}\r\nConnection: close\r\n\r\n");
-    stream.write_all(request.as_bytes()).await?;
-    let mut head = Vec::new();
-    stream.take(64).read_to_end(&mut head).await?;
-    let code =
-        head.strip_prefix(b"HTTP/1.1 ").or_else(|| head.strip_prefix(b"HTTP/1.0 ")).and_then(|rest| rest.get(..3));
-    code.and_then(|code| std::str::from_utf8(code).ok())
-        .and_then(|code| code.parse().ok())
-        .ok_or_else(|| io::Error::new(io::ErrorKind::InvalidData, "no HTTP status"))
+    let url = format!("http://{http}/readyz");
+    let config = ureq::Agent::config_builder()
+        .proxy(None)
+        .max_redirects(0)
+        .http_status_as_error(false)
+        .timeout_global(Some(TIMEOUT))
+        .build();
+    let probe =
+        move || ureq::Agent::from(config).get(url).call().is_ok_and(|response| response.status().as_u16() == 200);
+    tokio::task::spawn_blocking(probe).await.unwrap_or(false)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+    use tokio::io::{AsyncReadExt, AsyncWriteExt};
     use tokio::net::TcpListener;
 
     #[tokio::test]

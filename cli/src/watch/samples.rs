@@ -2,9 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use prometheus_parse::{Labels, Value};
+
 #[derive(Debug, Clone)]
 struct Sample {
-    labels: BTreeMap<String, String>,
+    labels: Labels,
     value: f64,
 }
 
@@ -13,24 +15,22 @@ struct Sample {
 pub struct Samples(BTreeMap<String, Vec<Sample>>);
 
 impl Samples {
-    /// Passes over what it does not understand. A node's labels are codes, with no commas or quotes in them.
+    /// Skips invalid lines. Label values must not contain `,`, `=`, `}` or escapes; a node's labels are plain codes.
     pub fn parse(text: &str) -> Self {
-        let sample = |line: &str| {
-            let (series, value) = line.strip_prefix("portcullis_")?.rsplit_once(' ')?;
-            let (name, labels) = series.trim_end_matches('}').split_once('{').unwrap_or((series, ""));
-            let labels = labels.split(',').filter_map(|label| label.split_once('='));
-            let labels = labels.map(|(name, value)| (name.to_string(), value.trim_matches('"').to_string())).collect();
-            Some((name.to_string(), Sample { labels, value: value.parse().ok()? }))
-        };
+        // Without the TYPE comments, every series is untyped and histogram buckets stay separate series.
+        let lines = text.lines().filter(|line| !line.starts_with('#')).map(|line| Ok(line.to_string()));
+        let parsed = prometheus_parse::Scrape::parse(lines).map(|scrape| scrape.samples).unwrap_or_default();
         let mut samples = Self::default();
-        text.lines().filter_map(sample).for_each(|(name, sample)| samples.0.entry(name).or_default().push(sample));
+        for sample in parsed {
+            if let (Some(name), Value::Untyped(value)) = (sample.metric.strip_prefix("portcullis_"), sample.value) {
+                samples.0.entry(name.to_string()).or_default().push(Sample { labels: sample.labels, value });
+            }
+        }
         samples
     }
 
     fn matching(&self, name: &str, labels: &[(&str, &str)]) -> impl Iterator<Item = &Sample> {
-        let has = |sample: &&Sample| {
-            labels.iter().all(|(name, value)| sample.labels.get(*name).is_some_and(|own| own == value))
-        };
+        let has = |sample: &&Sample| labels.iter().all(|(name, value)| sample.labels.get(name) == Some(*value));
         self.0.get(name).into_iter().flatten().filter(has)
     }
 
@@ -48,7 +48,7 @@ impl Samples {
     pub fn values(&self, name: &str, label: &str) -> BTreeSet<String> {
         self.matching(name, &[])
             .filter(|sample| sample.value != 0.0)
-            .filter_map(|sample| sample.labels.get(label).cloned())
+            .filter_map(|sample| sample.labels.get(label).map(str::to_string))
             .collect()
     }
 }

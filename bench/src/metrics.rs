@@ -2,8 +2,7 @@
 
 use std::time::Duration;
 
-use tokio::io::{AsyncReadExt, AsyncWriteExt};
-use tokio::net::TcpStream;
+use prometheus_parse::{Labels, Value};
 
 use crate::error::BenchError;
 
@@ -15,8 +14,8 @@ const BYTES_MAX: u64 = 16 * 1024 * 1024;
 /// The values of one moment.
 #[derive(Debug, Clone, Default)]
 pub struct Scrape {
-    /// Name, labels as they stand, value.
-    values: Vec<(String, String, f64)>,
+    /// Name, labels, value.
+    values: Vec<(String, Labels, f64)>,
 }
 
 impl Scrape {
@@ -31,13 +30,12 @@ impl Scrape {
     }
 
     fn parse(text: &str) -> Self {
-        let values = text.lines().filter(|line| !line.starts_with('#')).filter_map(|line| {
-            let (series, value) = line.rsplit_once(' ')?;
-            let (name, labels) = match series.split_once('{') {
-                Some((name, labels)) => (name, labels.trim_end_matches('}')),
-                None => (series, ""),
-            };
-            Some((name.to_string(), labels.to_string(), value.parse().ok()?))
+        // Without the TYPE comments, every series is untyped and histogram buckets stay separate series.
+        let lines = text.lines().filter(|line| !line.starts_with('#')).map(|line| Ok(line.to_string()));
+        let parsed = prometheus_parse::Scrape::parse(lines).map(|scrape| scrape.samples).unwrap_or_default();
+        let values = parsed.into_iter().filter_map(|sample| match sample.value {
+            Value::Untyped(value) => Some((sample.metric, sample.labels, value)),
+            _ => None,
         });
         Self { values: values.collect() }
     }
@@ -54,11 +52,10 @@ impl Scrape {
 
     /// The values of a metric by one of its labels.
     pub fn by_label<'a>(&'a self, name: &'a str, label: &'a str) -> impl Iterator<Item = (&'a str, f64)> {
-        self.values.iter().filter(move |(known, ..)| known == name).filter_map(move |(_, labels, value)| {
-            let pairs = labels.split(',').filter_map(|pair| pair.split_once('='));
-            let found = pairs.filter(|(known, _)| *known == label).map(|(_, value)| value.trim_matches('"')).next();
-            Some((found?, *value))
-        })
+        self.values
+            .iter()
+            .filter(move |(known, ..)| known == name)
+            .filter_map(move |(_, labels, value)| Some((labels.get(label)?, *value)))
     }
 
     /// The value of a metric for a group; 0 where it was never counted.
@@ -69,26 +66,32 @@ impl Scrape {
 
 /// Status and body of an answer.
 pub async fn get(address: &str, path: &str) -> Result<(u16, String), BenchError> {
-    let place = || format!("http://{address}{path}");
-    let asked = async {
-        let mut stream = TcpStream::connect(address).await?;
-        let request = format!("GET {path} HTTP/1.0\r\nHost: {address}\r\nConnection: close\r\n\r\n");
-        stream.write_all(request.as_bytes()).await?;
-        let mut answer = Vec::new();
-        stream.take(BYTES_MAX).read_to_end(&mut answer).await?;
-        Ok::<_, std::io::Error>(String::from_utf8_lossy(&answer).into_owned())
+    let url = format!("http://{address}{path}");
+    let config = ureq::Agent::config_builder()
+        .proxy(None)
+        .max_redirects(0)
+        .http_status_as_error(false)
+        .timeout_global(Some(TIMEOUT))
+        .build();
+    let request = ureq::Agent::from(config).get(&url);
+    let fetch = move || {
+        let (head, body) = request.call()?.into_parts();
+        Ok::<_, ureq::Error>((head.status.as_u16(), body.into_with_config().limit(BYTES_MAX).read_to_string()?))
     };
-    let answer = tokio::time::timeout(TIMEOUT, asked).await;
-    let answer = answer.map_err(|_| BenchError::read(place(), "no answer in time"))?;
-    let answer = answer.map_err(|source| BenchError::Io { place: place(), source })?;
-    let (head, body) = answer.split_once("\r\n\r\n").unwrap_or((&answer, ""));
-    let status = head.split_ascii_whitespace().nth(1).and_then(|status| status.parse().ok());
-    status.map(|status| (status, body.to_string())).ok_or_else(|| BenchError::read(place(), "is no HTTP answer"))
+    let response = tokio::task::spawn_blocking(fetch).await.map_err(|error| BenchError::read(&url, error))?;
+    response.map_err(|error| BenchError::Io { place: url, source: error.into_io() })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn histograms_keep_their_series() {
+        let scrape = Scrape::parse("# TYPE h histogram\nh_bucket{le=\"+Inf\"} 2\nh_sum 0.5\nh_count 2\n");
+        assert_eq!(scrape.by_label("h_bucket", "le").collect::<Vec<_>>(), [("+Inf", 2.0)]);
+        assert_eq!((scrape.sum("h_sum"), scrape.sum("h_count")), (0.5, 2.0));
+    }
 
     #[test]
     fn series_are_summed_and_told_apart_by_group() {

@@ -1,8 +1,8 @@
 //! The one place that writes to stdout: text as it becomes known, or one JSON document at the end. Remarks go to stderr.
 
-use std::fmt::Write as _;
 use std::io::{self, Write};
 
+use comfy_table::{CellAlignment, Table, presets};
 use serde::Serialize;
 
 use crate::args::Form;
@@ -45,23 +45,13 @@ pub fn note(text: impl std::fmt::Display) {
 
 /// Columns of equal width under a title: names to the left, figures to the right.
 pub fn table<const N: usize>(title: &str, head: [&str; N], rows: &[[String; N]]) -> String {
-    let mut widths = head.map(|cell| cell.chars().count());
-    for row in rows {
-        for (width, cell) in widths.iter_mut().zip(row) {
-            *width = (*width).max(cell.chars().count());
-        }
+    let mut table = Table::new();
+    table.load_preset(presets::NOTHING).set_header(head).add_rows(rows);
+    for (at, column) in table.column_iter_mut().enumerate() {
+        column.set_padding((2, 0));
+        column.set_cell_alignment(if at == 0 { CellAlignment::Left } else { CellAlignment::Right });
     }
-    let mut text = format!("\n{title}\n");
-    for row in std::iter::once(&head.map(str::to_string)).chain(rows) {
-        for (at, (width, cell)) in widths.iter().zip(row).enumerate() {
-            // Writing to a string does not fail.
-            let _ = if at == 0 { write!(text, "  {cell:<width$}") } else { write!(text, "  {cell:>width$}") };
-        }
-        text.truncate(text.trim_end().len());
-        text.push('\n');
-    }
-    text.truncate(text.trim_end().len());
-    text
+    format!("\n{title}\n{}", table.trim_fmt().trim_end())
 }
 
 /// A figure with as many digits as it deserves.

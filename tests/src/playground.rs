@@ -449,19 +449,17 @@ fn group_of(status: &Value, group: &str) -> Value {
 
 /// Status code and body of `GET`; 0 when nobody answers.
 pub fn get(http: &str, path: &str) -> (u16, String) {
-    use std::io::{Read, Write};
-    let answer = || {
-        let mut stream = std::net::TcpStream::connect(http)?;
-        stream.set_read_timeout(Some(Duration::from_secs(5)))?;
-        write!(stream, "GET {path} HTTP/1.1\r\nHost: {http}\r\nConnection: close\r\n\r\n")?;
-        let mut bytes = Vec::new();
-        stream.read_to_end(&mut bytes)?;
-        Ok::<_, std::io::Error>(String::from_utf8_lossy(&bytes).into_owned())
-    };
-    let answer = answer().unwrap_or_default();
-    let code = answer.split(' ').nth(1).and_then(|code| code.parse().ok()).unwrap_or(0);
-    let body = answer.split_once("\r\n\r\n").map_or(String::new(), |(_, body)| body.to_string());
-    (code, body)
+    let config = ureq::Agent::config_builder()
+        .proxy(None)
+        .max_redirects(0)
+        .http_status_as_error(false)
+        .timeout_global(Some(Duration::from_secs(5)))
+        .build();
+    let response = ureq::Agent::from(config).get(format!("http://{http}{path}")).call();
+    // `read_to_string` limits the body to 10 MB.
+    response
+        .and_then(|mut response| Ok((response.status().as_u16(), response.body_mut().read_to_string()?)))
+        .unwrap_or_default()
 }
 
 /// The files of a directory and of those below it.

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use model::time::Clock;
 use portcullis_tests::{
-    Cli, Context, Playground, Ran, SystemClock, client_as, days_from_now, question_named, wait_for,
+    Cli, Context, Playground, Ran, SystemClock, client_as, days_from_now, metric, question_named, wait_for,
 };
 use serde_json::{Value, json};
 
@@ -73,14 +73,10 @@ fn t03_an_answer_at_the_desk_leaves_at_a_tick() {
         desk.json(&["screen", "--name", name]);
     }
     let (_, text) = playground.http(2, "/metrics");
-    let sample = |series: &str| {
-        let line =
-            text.lines().find_map(|line| line.strip_prefix(series)).unwrap_or_else(|| panic!("{series}: {text}"));
-        line.trim().parse::<f64>().unwrap()
-    };
-    assert_eq!(sample("portcullis_call_seconds_count{call=\"screen\"}"), 3.0);
+    let sample = |name: &str, labels: &str| metric(&text, name, &[labels]).unwrap_or_else(|| panic!("{name}: {text}"));
+    assert_eq!(sample("portcullis_call_seconds_count", "call=\"screen\""), 3.0);
     assert_eq!(
-        sample("portcullis_call_seconds_bucket{call=\"screen\",le=\"0.025\"}"),
+        sample("portcullis_call_seconds_bucket", "call=\"screen\",le=\"0.025\""),
         0.0,
         "none is quicker than a tick"
     );

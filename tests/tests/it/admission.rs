@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use client::Client;
 use portcullis_tests::{
-    Context, Playground, PlaygroundOptions, client_as, client_of, question_named, wait_for, without_event,
+    Context, Playground, PlaygroundOptions, client_as, client_of, metric, question_named, wait_for, without_event,
 };
 
 const SOON: Duration = Duration::from_secs(30);
@@ -117,9 +117,7 @@ async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_
 /// Refusals beyond a rate that a node counted.
 fn refused_at(playground: &Playground, node: u64) -> u64 {
     let (_, text) = playground.http(node, "/metrics");
-    let lines =
-        text.lines().filter(|line| line.starts_with("portcullis_admission_refused_total") && line.contains("rate"));
-    lines.filter_map(|line| line.rsplit_once(' ')?.1.parse::<u64>().ok()).sum()
+    metric(&text, "portcullis_admission_refused_total", &["rate"]).unwrap_or(0.0) as u64
 }
 
 #[test]

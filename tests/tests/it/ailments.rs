@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use portcullis_tests::{Playground, PlaygroundOptions, program_with_flags, wait_for};
+use portcullis_tests::{Playground, PlaygroundOptions, metric, program_with_flags, wait_for};
 use serde_json::json;
 
 use crate::slots::{create, list};
@@ -34,11 +34,7 @@ fn with_one_disk_nearly_full_lists_are_refused_and_lanes_and_lookouts_go_on() {
     let (_, metrics) = playground.http(3, "/metrics");
     assert!(metrics.contains("portcullis_node_ailing{ailment=\"disk-full\"} 1"), "{metrics}");
     for resource in ["disk", "memory", "descriptors"] {
-        let of = |name: &str| {
-            let value =
-                metrics.lines().find_map(|line| line.strip_prefix(&format!("{name}{{resource=\"{resource}\"}} ")));
-            value.unwrap().parse::<f64>().unwrap()
-        };
+        let of = |name: &str| metric(&metrics, name, &[&format!("resource=\"{resource}\"")]).unwrap();
         assert!((1.0..=of("portcullis_resource_limit")).contains(&of("portcullis_resource_used")), "{resource}");
     }
 

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{Cli, Context, Playground, client_as, question_named, wait_for};
+use portcullis_tests::{Cli, Context, Playground, client_as, metric, question_named, wait_for};
 use serde_json::{Value, json};
 
 use crate::placement::load;
@@ -176,18 +176,11 @@ async fn lanes_and_writes_go_on_while_audit_groups_are_lost_and_who_reads_is_tol
     );
     let meanwhile = inspect(&playground.cli_of(4), &["--name", "Bo Ekman"]);
     let id = looked_for(&cli, &["--name", "Ottilie Vandermolen"]);
-    assert!(
-        playground
-            .http(4, "/metrics")
-            .1
-            .lines()
-            .any(|line| { line.strip_prefix("portcullis_audit_diverted_total ").is_some_and(|count| count != "0") })
-    );
+    assert!(metric(&playground.http(4, "/metrics").1, "portcullis_audit_diverted_total", &[]).unwrap() > 0.0);
     // Longer than a node is ready without a group that it needs.
     wait_for("the copy is old", SOON, || {
         let metrics = playground.http(4, "/metrics").1;
-        let age = |line: &str| line.strip_prefix("portcullis_group_copy_age_seconds{group=\"audit-1\"} ")?.parse().ok();
-        metrics.lines().find_map(age).filter(|age: &f64| *age > 6.0)
+        metric(&metrics, "portcullis_group_copy_age_seconds", &["group=\"audit-1\""]).filter(|age| *age > 6.0)
     });
     assert_eq!([1, 4].map(|node| playground.http(node, "/readyz").0), [200; 2]);
     let history = cli.run(&["query", "list"]).ok().says(&["audit-0, audit-1 may be missing"]).json();

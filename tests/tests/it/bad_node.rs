@@ -4,7 +4,7 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use portcullis_tests::{Cli, Playground, Program, copy_dir, free_port, get, wait_for};
+use portcullis_tests::{Cli, Playground, Program, copy_dir, free_port, get, metric, wait_for};
 
 const ENDS_WITHIN: Duration = Duration::from_secs(15);
 
@@ -112,12 +112,7 @@ fn a_peer_of_another_cluster_is_refused_and_changes_nothing() {
     // It asks both again and again, and meets no node of its own cluster: their certificates name another.
     wait_for("the stranger has asked for votes", Duration::from_secs(30), || {
         let (status, metrics) = get(&start.http, "/metrics");
-        let asked =
-            metrics.lines().filter(|line| line.contains("portcullis_peer_calls_total") && line.contains("vote"));
-        let failed = asked
-            .filter(|line| line.contains("failed"))
-            .filter_map(|line| line.rsplit(' ').next()?.parse::<f64>().ok());
-        (status == 200 && failed.sum::<f64>() >= 6.0).then_some(())
+        (status == 200 && metric(&metrics, "portcullis_peer_calls_total", &["vote", "failed"])? >= 6.0).then_some(())
     });
     assert!(stranger.running(), "it waits for its own peers: {}", stranger.said());
     // It stands for election in every group and needs one vote of the two; refused by both, it never gets one.

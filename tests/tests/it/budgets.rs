@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use client::{Client, v1};
-use portcullis_tests::{Context, Playground, PlaygroundOptions, client_as, generate_lists, wait_for};
+use portcullis_tests::{Context, Playground, PlaygroundOptions, client_as, generate_lists, metric, wait_for};
 use serde_json::{Value, json};
 
 use crate::disclosure::{account, context};
@@ -136,8 +136,7 @@ async fn t02_bots_with_one_and_with_several_accounts_harvest_their_budget_throug
 /// Budgets that were spent by answers of a node.
 fn spent_at(playground: &Playground, node: u64) -> f64 {
     let (_, text) = playground.http(node, "/metrics");
-    let spent = text.lines().filter(|line| line.starts_with("portcullis_budgets_spent_total{"));
-    spent.filter_map(|line| line.rsplit_once(' ')?.1.parse::<f64>().ok()).sum()
+    metric(&text, "portcullis_budgets_spent_total", &[]).unwrap_or(0.0)
 }
 
 #[test]

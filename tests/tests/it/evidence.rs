@@ -13,7 +13,7 @@ use model::audit::note::{SignatureKind, SignerKey, VerifierKey};
 use model::audit::proof::Proof;
 use model::audit::trust::Trust;
 use model::audit::witness::AddCheckpoint;
-use portcullis_tests::{Playground, binary, copy_dir, question_named, wait_for};
+use portcullis_tests::{Playground, binary, copy_dir, metric, question_named, wait_for};
 use serde_json::{Value, json};
 
 const WITHIN: Duration = Duration::from_secs(30);
@@ -39,10 +39,10 @@ fn witnessed(playground: &Playground, leaves: u64) -> u64 {
 
 /// How often checkpoints were not published for a reason, on all nodes together.
 fn failures(playground: &Playground, reason: &str) -> u64 {
-    let name = format!("portcullis_audit_publish_failures_total{{reason=\"{reason}\"}} ");
+    let label = format!("reason=\"{reason}\"");
     let of_node = |id| {
         let (_, text) = playground.http(id, "/metrics");
-        text.lines().find_map(|line| line.strip_prefix(&name)?.parse::<u64>().ok()).unwrap_or(0)
+        metric(&text, "portcullis_audit_publish_failures_total", &[&label]).unwrap_or(0.0) as u64
     };
     playground.nodes().iter().map(|node| of_node(node.id)).sum()
 }

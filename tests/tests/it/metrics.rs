@@ -4,29 +4,11 @@ use std::process::Command;
 use std::time::Duration;
 
 use client::v1;
-use portcullis_tests::{CsvList, Playground, binary, question_named, wait_for, wanted, workspace_root};
+use portcullis_tests::{
+    CsvList, Playground, Sample, binary, question_named, samples, wait_for, wanted, workspace_root,
+};
 
 const GROUPS: [&str; 4] = ["directory", "records-0", "records-1", "audit-0"];
-
-/// A sample of the exposition text.
-#[derive(Debug)]
-struct Sample {
-    name: String,
-    /// As written, such as `group="records-0",role="leader"`.
-    labels: String,
-    value: f64,
-}
-
-fn samples(text: &str) -> Vec<Sample> {
-    let lines = text.lines().filter(|line| !line.is_empty() && !line.starts_with('#'));
-    let sample = |line: &str| {
-        let (series, value) = line.rsplit_once(' ').unwrap_or_else(|| panic!("no sample: {line}"));
-        let (name, labels) =
-            series.split_once('{').map_or((series, ""), |(name, rest)| (name, rest.trim_end_matches('}')));
-        Sample { name: name.into(), labels: labels.into(), value: value.parse().unwrap() }
-    };
-    lines.map(sample).collect()
-}
 
 /// Samples of a name whose labels hold all of these.
 fn of<'a>(samples: &'a [Sample], name: &str, labels: &[&str]) -> Vec<&'a Sample> {

@@ -1,7 +1,7 @@
 //! Overrides of repeat false matches: who is told apart comes marked, nobody else does, and nobody is silently gone.
 
 use client::v1;
-use portcullis_tests::{Cli, Playground, a_year_from_now};
+use portcullis_tests::{Cli, Playground, a_year_from_now, metric};
 use serde_json::{Value, json};
 
 const NAME: &str = "Ottokar Pfefferkorn";
@@ -42,8 +42,7 @@ fn hit(cli: &Cli, flags: &[&str]) -> Value {
 fn overridden_in_total(playground: &Playground) -> f64 {
     let of = |node: u64| {
         let text = playground.http(node, "/metrics").1;
-        let line = text.lines().find(|line| line.starts_with("portcullis_hits_overridden_total ")).unwrap();
-        line.rsplit(' ').next().unwrap().parse::<f64>().unwrap()
+        metric(&text, "portcullis_hits_overridden_total", &[]).unwrap()
     };
     (1..=3).map(of).sum()
 }

@@ -16,7 +16,7 @@ use model::error::RefusalCode;
 use model::ids::{AgencyId, ClusterId, GroupId, NodeId, PortId, Purpose, RequestId, UserId, from_hex};
 use model::seal::{Keyring, Scope};
 use model::time::Clock;
-use portcullis_tests::{Cli, Context, Playground, SystemClock, wait_for};
+use portcullis_tests::{Cli, Context, Playground, SystemClock, metric, wait_for};
 use proto::peer;
 use proto::peer::peer_client::PeerClient;
 use serde_json::{Value, json};
@@ -96,8 +96,7 @@ impl Bought {
 
 fn refused_on(playground: &Playground, node: u64) -> String {
     let (_, text) = playground.http(node, "/metrics");
-    let line = text.lines().find_map(|line| line.strip_prefix("portcullis_signatures_refused_total "));
-    line.expect("the metric is there").to_string()
+    metric(&text, "portcullis_signatures_refused_total", &[]).expect("the metric is there").to_string()
 }
 
 #[test]

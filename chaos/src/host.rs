@@ -254,19 +254,16 @@ fn note_copies(node: &Node, slot: &Slot) {
 
 /// Keeps the highest value of each queue's metric, and what the indexes hold.
 fn note_queues(node: &Node, slot: &Slot) {
-    let Ok(text) = node.metrics_of(|name| is_queue(name) || name == INDEX_RECORDS) else { return };
+    let gauges = node.gauges(|name| is_queue(name) || name == INDEX_RECORDS);
     let mut inside = slot.inside();
-    for line in text.lines().filter(|line| !line.starts_with('#')) {
-        let Some((name, value)) = line.rsplit_once(' ') else { continue };
-        if let Some(labels) = name.strip_prefix(INDEX_RECORDS).and_then(|labels| labels.strip_prefix('{'))
-            && let Ok(value) = value.parse::<f64>()
-        {
-            inside.indexes.insert(labels.to_string(), value);
+    for (name, labels, value) in gauges {
+        if name == INDEX_RECORDS && !labels.is_empty() {
+            // The oracle's keys include the closing brace.
+            inside.indexes.insert(format!("{labels}}}"), value);
         }
-        if is_queue(name.split('{').next().unwrap_or(name))
-            && let Ok(value) = value.parse::<f64>()
-        {
-            let highest = inside.queues.entry(name.to_string()).or_default();
+        if is_queue(&name) {
+            let series = if labels.is_empty() { name } else { format!("{name}{{{labels}}}") };
+            let highest = inside.queues.entry(series).or_default();
             *highest = highest.max(value);
         }
     }

@@ -79,7 +79,7 @@ impl Trace {
             let _ = out.flush();
         }
         let hash = inner.hash.clone().finalize();
-        (hash.iter().take(16).map(|byte| format!("{byte:02x}")).collect(), inner.lines)
+        (model::ids::to_hex(&hash[..16]), inner.lines)
     }
 }
 

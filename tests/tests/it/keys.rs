@@ -7,7 +7,7 @@ use std::time::Duration;
 use channel::root_key::{DEADLINE, RootKeyError, in_the_open, kept_by, read};
 use model::ids::to_hex;
 use model::root_key::RootKeys;
-use portcullis_tests::{Cli, Playground, Program, free_port, get, wait_for};
+use portcullis_tests::{Cli, Playground, Program, free_port, get, metric, wait_for};
 use proto::key_service::key_management_service_server::{KeyManagementService, KeyManagementServiceServer};
 use proto::key_service::{
     DecryptRequest, DecryptResponse, EncryptRequest, EncryptResponse, StatusRequest, StatusResponse,
@@ -27,12 +27,7 @@ fn in_use(cli: &Cli, set: &str) -> Vec<u64> {
 
 /// A counter, added up over all nodes and labels.
 pub fn counted(playground: &Playground, name: &str) -> f64 {
-    let texts = (1..=3).map(|node| playground.http(node, "/metrics").1);
-    let of = |text: String| -> f64 {
-        let lines = text.lines().filter(|line| line.starts_with(name)).filter_map(|line| line.rsplit_once(' '));
-        lines.filter_map(|(_, value)| value.parse::<f64>().ok()).sum()
-    };
-    texts.map(of).sum()
+    (1..=3).filter_map(|node| metric(&playground.http(node, "/metrics").1, name, &[])).sum()
 }
 
 /// What is read of lookouts and of their overrides.

@@ -95,13 +95,13 @@ impl Bundle {
             let name = name.ok_or_else(|| BundleError::Unnamed(policy.to_string()))?;
             let wrong = |reason: String| BundleError::Policy { policy: name.to_string(), reason };
             if !names.insert(name.to_string()) {
-                return Err(wrong("stands there twice".into()));
+                return Err(wrong("is defined twice".into()));
             }
             // A policy for one person would be a superuser, or somebody whom nothing tells why (R30).
             if let Some(named) = policy.entity_literals().iter().find(|named| named.type_name().to_string() != "Action")
             {
                 return Err(wrong(format!(
-                    "names {named}; policies are for what callers and records are, not for one"
+                    "names {named}; policies must use attributes, not individual callers or records"
                 )));
             }
             let renamed = policy.new_id(PolicyId::new(name));
@@ -229,15 +229,15 @@ fn code_of(policy: &Policy, name: &str) -> Result<Option<Denial>, String> {
     let code = policy.annotation("code");
     match (policy.effect(), code) {
         (Effect::Permit, None) => Ok(None),
-        (Effect::Permit, Some(_)) => Err("is a permit and has a `@code`; only what refuses has one".into()),
-        (Effect::Forbid, None) => Err("refuses and has no `@code`; every refusal must say why".into()),
+        (Effect::Permit, Some(_)) => Err("is a permit and has a `@code`; only forbid policies take one".into()),
+        (Effect::Forbid, None) => Err("is a forbid and has no `@code`; every denial needs one".into()),
         (Effect::Forbid, Some(code)) => {
             let denial = Denial::from_code(code).ok_or_else(|| format!("has the unknown `@code` {code:?}"))?;
             let rule = name.split('-').next().unwrap_or_default();
             if rule == denial.rule() {
                 Ok(Some(denial))
             } else {
-                Err(format!("is named after {rule}, its `@code` {code} is of {}", denial.rule()))
+                Err(format!("is named after {rule}, but its `@code` {code} belongs to {}", denial.rule()))
             }
         }
     }

@@ -25,13 +25,13 @@ const CASES_MAX: usize = 10_000;
 /// Why a corpus is not taken, or policies do not pass it.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
 pub enum CorpusError {
-    #[error("the corpus of decisions does not read: {0}")]
+    #[error("cannot parse the test corpus: {0}")]
     Json(String),
-    #[error("case `{case}` of the corpus does not read: {reason}")]
+    #[error("cannot parse test case `{case}`: {reason}")]
     Case { case: String, reason: String },
-    #[error("the corpus of decisions has {found} cases, must have 1 to {most}")]
+    #[error("the test corpus has {found} cases, must have 1 to {most}")]
     Count { found: usize, most: usize },
-    #[error("{} cases are decided otherwise, first: {}", .0.len(), .0[0])]
+    #[error("{} test cases give the wrong decision, first: {}", .0.len(), .0[0])]
     Mismatches(Vec<Mismatch>),
 }
 
@@ -215,7 +215,7 @@ fn case(base: &Base, text: CaseText) -> Result<Case, CorpusError> {
     let principal = read(&base.caller, &caller).map(principal).map_err(wrong)?;
     let request: RequestText = read(&base.request, &request).map_err(wrong)?;
     let act = Act::ALL.into_iter().find(|act| act.name() == request.act);
-    let act = act.ok_or_else(|| wrong(format!("no act is called {:?}", request.act)))?;
+    let act = act.ok_or_else(|| wrong(format!("unknown action {:?}", request.act)))?;
     let object = match record {
         Some(Value::Null) => None,
         Some(changes) => Some(read(&base.record, &changes).map(object).map_err(wrong)?),

@@ -13,21 +13,21 @@ pub enum BundleError {
     Parse(String),
     #[error("the schema does not parse: {0}")]
     Schema(String),
-    #[error("a policy is a template; write it out")]
+    #[error("policy templates are not supported; use a static policy")]
     Template,
-    #[error("{found} policies, at most {most} are allowed: each is looked at in every decision")]
+    #[error("{found} policies, at most {most} are allowed: each is evaluated for every decision")]
     TooMany { found: usize, most: usize },
     #[error("a policy has no `@id`: {0}")]
     Unnamed(String),
     #[error("policy `{policy}` {reason}")]
     Policy { policy: String, reason: String },
-    #[error("the policies do not go with the schema: {0}")]
+    #[error("the policies do not match the schema: {0}")]
     Rejected(String),
-    #[error("the policies were checked against another schema than this program has; put them anew")]
+    #[error("the policies were checked against another schema than this software version uses; propose them again")]
     OtherSchema,
-    #[error("the policies are in version {found} of Cedar, this program speaks {known}; put them anew")]
+    #[error("the policies use Cedar version {found}, but this software version uses {known}; propose them again")]
     OtherLanguage { found: String, known: String },
-    #[error("the policies were held against other decisions than this program has; put them anew")]
+    #[error("the policies were tested against another corpus than this software version uses; propose them again")]
     OtherDecisions,
     #[error(transparent)]
     Decisions(#[from] CorpusError),

@@ -62,7 +62,7 @@ impl Question {
         if fields.values().any(|value| ssn::guarded(value) != *value || ssn::guarded_text(value) != *value) {
             return Err(CliError::flag(
                 "--save",
-                "a number of social security is not kept in a file: ask without --save",
+                "a Social Security number cannot be saved to a file: run the query without --save",
             ));
         }
         Ok(Self { fields, kinds: args.kind.clone(), threshold: args.question.threshold })
@@ -79,7 +79,7 @@ impl Question {
         }
         // Passed over, it would make another question of it than was kept.
         match self.fields.keys().next() {
-            Some(flag) => Err(CliError::flag("--saved", format!("it asks by `{flag}`, which `find` does not know"))),
+            Some(flag) => Err(CliError::flag("--saved", format!("it uses `{flag}`, which `find` does not support"))),
             None => Ok(()),
         }
     }
@@ -107,7 +107,7 @@ impl Saved {
     pub fn all(&self) -> Result<BTreeMap<String, Question>, CliError> {
         match crate::files::read_up_to(&self.0, crate::files::LEDGER_BYTES_MAX) {
             Ok(text) => serde_json::from_slice(&text)
-                .map_err(|error| CliError::Usage(format!("{}: {error}; mend or delete it", self.0.display()))),
+                .map_err(|error| CliError::Usage(format!("{}: {error}; fix or delete it", self.0.display()))),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(BTreeMap::new()),
             Err(error) => Err(CliError::path(&self.0, error)),
         }
@@ -123,7 +123,7 @@ impl Saved {
         let mut all = self.all()?;
         all.insert(name.to_string(), question);
         if all.len() > SAVED_MAX {
-            return Err(CliError::flag("--save", format!("you keep {SAVED_MAX} questions: `find --forget` one first")));
+            return Err(CliError::flag("--save", format!("the limit of {SAVED_MAX} saved queries is reached: remove one with `find --forget`")));
         }
         replace_secret(&self.0, crate::output::json(&all)?.as_bytes())
     }
@@ -137,7 +137,7 @@ impl Saved {
 }
 
 fn unknown(flag: &str, name: &str) -> CliError {
-    CliError::flag(flag, format!("you keep no question `{name}`; `find --list-saved` tells which you do"))
+    CliError::flag(flag, format!("no saved query `{name}`; see `find --list-saved`"))
 }
 
 #[cfg(test)]

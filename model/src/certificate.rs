@@ -56,7 +56,7 @@ impl FromStr for CertificateName {
 
     /// One text for each name: what would print otherwise is refused.
     fn from_str(text: &str) -> Result<Self, Invalid> {
-        let bad = || Invalid::new("certificate", format!("`{text}` is no name of a node, user or service"));
+        let bad = || Invalid::new("certificate", format!("`{text}` is not a valid node, user or service name"));
         let (cluster, rest) = text.strip_prefix(SCHEME).and_then(|rest| rest.split_once('/')).ok_or_else(bad)?;
         let (kind, rest) = rest.split_once('/').ok_or_else(bad)?;
         let plain = |code: &str| if code.contains('/') { Err(bad()) } else { Ok(()) };

@@ -168,12 +168,12 @@ impl Crossing {
         }
         let disposition = self.disposition.as_str();
         if self.referral.is_some() && disposition != "referred" {
-            return Err(Invalid::new("referral", "goes with the disposition `referred` alone".into()));
+            return Err(Invalid::new("referral", "requires the disposition `referred`".into()));
         }
         if self.class_of_admission.is_some() && ["refused", "withdrawn"].contains(&disposition) {
             return Err(Invalid::new(
                 "class_of_admission",
-                format!("does not go with the disposition `{disposition}`"),
+                format!("is not allowed with the disposition `{disposition}`"),
             ));
         }
         Ok(())

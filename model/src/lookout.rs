@@ -294,8 +294,7 @@ impl Lookout {
         let Some((field, _)) = surplus.into_iter().find(|(_, is_surplus)| *is_surplus) else { return Ok(()) };
         let subject = self.subject;
         let reason = format!(
-            "identifies no {subject}, and a lookout holds no more than identifies its subject: leave it out, or \
-             create a lookout for the person and link the two"
+            "does not identify a {subject}: omit it, or create a lookout for the person and link the two"
         );
         Err(Invalid::new(field, reason))
     }

@@ -48,7 +48,7 @@ impl Password {
     pub fn check_new(&self, field: &str, user: &UserId) -> Result<(), Invalid> {
         let bad = |reason: &str| Err(Invalid::new(field, reason.to_string()));
         if self.0.chars().count() < PASSWORD_CHARS_MIN {
-            return bad("has fewer than 12 characters; several words that do not belong together are easy to keep");
+            return bad("has fewer than 12 characters; several unrelated words are easy to remember");
         }
         if self.0.chars().any(char::is_control) {
             return bad("holds a control character");
@@ -58,14 +58,14 @@ impl Password {
         different.sort_unstable();
         different.dedup();
         if different.len() < DIFFERENT_MIN || is_run(&lower) {
-            return bad("repeats itself, or runs along the alphabet or the numbers");
+            return bad("is repetitive or a simple sequence of letters or digits");
         }
         let text: String = lower.iter().collect();
         if user.as_str().len() >= NAME_CHARS_MIN && text.contains(&user.as_str().to_lowercase()) {
-            return bad("holds the name of its user");
+            return bad("contains the user name");
         }
         if is_made_of_words(&lower) {
-            return bad("is made of words that everybody tries first");
+            return bad("consists of commonly guessed words");
         }
         Ok(())
     }

@@ -94,12 +94,12 @@ pub fn is_masked(number: &str) -> bool {
 /// Checks a number in a field.
 pub fn check(field: &str, number: &str) -> Result<(), Invalid> {
     if is_masked(number) {
-        let reason = "is masked, and the record holds none that ends so; give all nine digits".to_string();
+        let reason = "is masked and matches no number on the record; give all nine digits".to_string();
         return Err(Invalid::new(field, reason));
     }
     match Ssn::read(number) {
         Some(_) => Ok(()),
-        None => Err(Invalid::new(field, "is no number of social security, which has nine digits".into())),
+        None => Err(Invalid::new(field, "is not a Social Security number, which has nine digits".into())),
     }
 }
 

@@ -34,12 +34,12 @@ pub enum ChainError {
     Missing { index: u64 },
     #[error("the payload of leaf {index} is damaged: {reason}")]
     Payload { index: u64, reason: String },
-    #[error("leaf {index} was recorded before the leaf that precedes it: log time never runs back")]
+    #[error("leaf {index} was recorded before the leaf that precedes it: log time must not decrease")]
     Time { index: u64 },
-    #[error("leaf {index} is not of {year}: each year is a log of its own")]
+    #[error("leaf {index} is not from {year}: each year has its own log")]
     Year { index: u64, year: u16 },
     #[error(
-        "leaf {index} answers the request that leaf {other} answers, and says something else: one of them was made up"
+        "leaf {index} and leaf {other} record different responses to the same request: one is forged"
     )]
     Answer { index: u64, other: u64 },
     #[error(transparent)]

@@ -165,7 +165,7 @@ pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Resul
     let stated = Checkpoint::parse(&checkpoint.text).map_err(|error| wrong(error.to_string()))?;
     if (stated.size, stated.root) != (chain.size(), chain.root()) {
         let text = format!(
-            "it is of {} leaves with root {}, and {} leaves with root {root} are here",
+            "it covers {} leaves with root {}, but found {} leaves with root {root}",
             stated.size,
             hex(&stated.root),
             chain.size()
@@ -174,7 +174,7 @@ pub fn verify(dir: &Path, watch: impl FnOnce(&Manifest) -> Option<u64>) -> Resul
     }
     let (year, named) = (split(&stated.origin).1, split(&manifest.group).1);
     if named != year || !chain.is_of(year, manifest.first) {
-        return Err(wrong(format!("it is of the year {year}, and the events or the manifest are of another one")));
+        return Err(wrong(format!("it is for {year}, but the events or the manifest are for another year")));
     }
     Ok(Verified { manifest, chain, checkpoint })
 }
@@ -356,7 +356,7 @@ fn verify_tile(files: &mut Files<'_>, tile: &Tile, hashes: &[Hash]) -> Result<()
     if files.take(&tile.path())? == hashes.concat() {
         return Ok(());
     }
-    Err(CliError::Verification(format!("{}: holds other hashes than the leaves below it have", tile.path())))
+    Err(CliError::Verification(format!("{}: hashes do not match the leaves", tile.path())))
 }
 
 #[cfg(test)]

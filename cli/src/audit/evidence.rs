@@ -350,7 +350,7 @@ pub fn verify(dir: &Path, trust: Option<&Trust>) -> Result<Verified, CliError> {
         return Err(wrong(name, "belongs to no event".into()));
     }
     if events != manifest.events {
-        return Err(wrong(MANIFEST, format!("{events} events are here, and it says {}", manifest.events)));
+        return Err(wrong(MANIFEST, format!("found {events} events, expected {}", manifest.events)));
     }
     Ok(Verified { asked, events, logs })
 }

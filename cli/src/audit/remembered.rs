@@ -85,7 +85,7 @@ impl Remembered {
             return Self::kept(&bytes).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())));
         }
         let damaged = |reason: String| {
-            CliError::Failed(format!("{}: {reason}; remove the file to begin anew without a memory", path.display()))
+            CliError::Failed(format!("{}: {reason}; remove the file to discard the saved checkpoints", path.display()))
         };
         let Stored { format, logs } = serde_json::from_slice(&bytes).map_err(|error| damaged(error.to_string()))?;
         if format != FORMAT {
@@ -94,7 +94,7 @@ impl Remembered {
         let logs = logs
             .into_iter()
             .map(|(log, StoredCheckpoint { size, root })| {
-                let root = hash(&root).ok_or_else(|| damaged(format!("the root of {log} is no SHA-256")))?;
+                let root = hash(&root).ok_or_else(|| damaged(format!("the root of {log} is not a SHA-256 hash")))?;
                 Ok((log, Checkpoint { size, root }))
             })
             .collect::<Result<_, CliError>>()?;

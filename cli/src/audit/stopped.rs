@@ -112,7 +112,7 @@ fn read_log(
         each(&raw);
     }
     if chain.size() != head.size {
-        return Err(wrong(format!("{} events are there, and there were {}", chain.size(), head.size)));
+        return Err(wrong(format!("found {} events, expected {}", chain.size(), head.size)));
     }
     if !chain.is_of(head.year, head.first) {
         return Err(wrong(format!(

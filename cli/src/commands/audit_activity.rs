@@ -265,8 +265,8 @@ impl Activity {
         let records = |records: &[Found]| {
             records.iter().map(|record| format!("{:>5} times  {}", record.times, record.id)).collect::<Vec<_>>()
         };
-        part("Found, as far as you may see it:", records(&self.found));
-        part("Denied to him, as far as you may see it:", records(&self.denied));
+        part("Records found (those visible to you):", records(&self.found));
+        part("Records denied (those visible to you):", records(&self.denied));
         let changed = self.changed.iter().map(|changed| {
             format!("{:>8}  {} {}", place_of(changed.group.as_deref(), changed.index), changed.change, changed.id)
         });

@@ -84,8 +84,8 @@ impl Published {
                 Some(shown) => {
                     let believed = match shown.believed {
                         None => "",
-                        Some(true) => ", believed by the policy",
-                        Some(false) => ", NOT believed by the policy",
+                        Some(true) => ", trusted by the policy",
+                        Some(false) => ", NOT trusted by the policy",
                     };
                     format!("\n{what}: {} leaves{believed}\n{}", shown.size, shown.note)
                 }
@@ -93,7 +93,7 @@ impl Published {
         }
         if let Some(size) = self.split_at {
             text.push_str(&format!(
-                "\nSPLIT at {size} leaves: the replicas have no common log, and it grows no more.\n"
+                "\nSPLIT at {size} leaves: the replicas have diverged, and the log accepts no more events.\n"
             ));
         }
         if let [_, _, ..] = &self.years[..] {

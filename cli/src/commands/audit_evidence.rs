@@ -119,7 +119,7 @@ pub(super) async fn write(
         let more =
             next.map_or(String::new(), |next| format!("\nThere are more: --from {next} --out another directory"));
         let found = match events {
-            0 => "No event found; the question is".to_string(),
+            0 => "No event found; the query is".to_string(),
             1 => "1 event with its proof".to_string(),
             _ => format!("{events} events, each with its proof,"),
         };
@@ -197,9 +197,9 @@ impl VerifiedLog {
     pub fn to_text(&self) -> String {
         let Self { log, size, signed } = self;
         match signed {
-            Some(signed) => format!("{log} is {}, as the policy asks.\n", signed.to_text()),
+            Some(signed) => format!("{log} is {}, as the policy requires.\n", signed.to_text()),
             None => {
-                format!("{log} has {size} leaves; whether it is signed was not looked at: no --policy was given.\n")
+                format!("{log} has {size} leaves; signatures were not checked: no --policy was given.\n")
             }
         }
     }
@@ -222,7 +222,7 @@ pub(super) fn verify(globals: &Globals, dir: &Path, trust: Option<&Trust>) -> Re
         let verify = if *events == 1 { "event verifies" } else { "events verify" };
         let mut text = format!("{events} {verify}, found by {}\n", question.join(", "));
         logs.iter().for_each(|log| text.push_str(&log.to_text()));
-        text.push_str("That there are no others is shown by an export of the log alone.");
+        text.push_str("Only a full export can prove that no other events match.");
         text
     })
 }

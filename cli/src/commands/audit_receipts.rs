@@ -158,8 +158,8 @@ impl Checked {
         let mut text = format!("{} of {} answers have their event in the audit log.\n", self.standing, self.receipts);
         for (count, what) in [
             (self.too_new, "newer than its newest checkpoint: look for them later"),
-            (self.elsewhere, "of other logs or other years, which were not looked at"),
-            (self.unreadable, "torn lines of the file, which say nothing"),
+            (self.elsewhere, "from other logs or years, not checked"),
+            (self.unreadable, "incomplete lines, ignored"),
         ] {
             if count > 0 {
                 text.push_str(&format!("{count} more: {what}.\n"));

@@ -325,7 +325,7 @@ fn one_event(globals: &Globals, proof: &Path, event: &Path, trust: Option<&Trust
         Ok(shown) => globals.output.show(&shown, |shown| {
             let OneEvent { index, event, signed, .. } = shown;
             format!(
-                "Event {index} stands in the log, {}: recorded {}, {} {} of {} ({}) at {}.",
+                "Event {index} is in the log, {}: recorded {}, {} {} of {} ({}) at {}.",
                 signed.to_text(),
                 event.recorded_at,
                 event.kind,
@@ -588,28 +588,27 @@ impl Verified {
         text.push_str(&match (&self.consistent_with, &self.memory) {
             (Some(earlier), _) => format!("It extends the checkpoint of {} leaves seen before, unaltered.", earlier.size),
             (None, Memory::FromNowOn) => {
-                "No earlier checkpoint was remembered; this one is from now on.".to_string()
+                "No earlier checkpoint was saved; this one is saved for the next run.".to_string()
             }
             (None, Memory::Later(size)) => format!(
-                "It is older than the checkpoint of {size} leaves seen before and was not compared with it: that the log \
-                 grew out of it is not shown."
+                "It is older than the checkpoint of {size} leaves seen before and was not compared with it: consistency is not proven."
             ),
             (None, Memory::None) => "No earlier checkpoint is remembered to compare it with.".to_string(),
         });
         text.push('\n');
         text.push_str(&match &self.signed {
-            Some(signed) => format!("It is {}, as the policy asks.", signed.to_text()),
-            None => "Whether it is signed was not looked at: no --policy was given.".to_string(),
+            Some(signed) => format!("It is {}, as the policy requires.", signed.to_text()),
+            None => "Signatures were not checked: no --policy was given.".to_string(),
         });
         if self.payloads_destroyed > 0 {
             let count = self.payloads_destroyed;
             text.push_str(&format!(
-                "\nPayloads that were destroyed at the end of their term: {count}. The proofs hold."
+                "\nPayloads destroyed after their retention period: {count}. The proofs remain valid."
             ));
         }
         if self.repeated > 0 {
             let count = self.repeated;
-            text.push_str(&format!("\nAnswers that it holds twice, since their append was repeated: {count}."));
+            text.push_str(&format!("\nResponses logged twice after a retry: {count}."));
         }
         for replica in &self.replicas {
             text.push('\n');

@@ -143,9 +143,9 @@ impl Roots {
         let since = if since.is_empty() { "the beginning" } else { since.as_str() };
         let mut lines = vec![format!("root key {in_force} is in force since {since}")];
         if oldest < in_force {
-            lines.push(format!("root keys from {oldest} on are needed still, by {}", left.join(", ")));
+            lines.push(format!("root keys from {oldest} on are still needed by {}", left.join(", ")));
         } else if *in_force > 1 {
-            lines.push("nothing stands under an earlier one: nodes may be started without".to_string());
+            lines.push("no data uses an earlier root key: nodes can start without those keys".to_string());
         }
         let node = |NodeRoots { node, keys }: &NodeRoots| {
             let keys: Vec<String> = keys.iter().map(ToString::to_string).collect();

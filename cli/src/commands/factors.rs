@@ -96,7 +96,7 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
         Some(file) => first_line(file)?,
         None => {
             let new = asked("New password: ", "--new-password-file")?;
-            if asked("The same again: ", "--new-password-file")? != new {
+            if asked("Repeat the password: ", "--new-password-file")? != new {
                 return Err(CliError::Failed("the passwords do not match; nothing was changed".into()));
             }
             new
@@ -116,7 +116,7 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
     globals.output.show(&shown, |set| match &set.authenticator {
         None => format!("the password of {} is set", set.user),
         Some(text) => format!(
-            "the password of {} is set; take this into your authenticator, it is not shown again:\n{text}",
+            "the password of {} is set; add this to your authenticator now, it is not shown again:\n{text}",
             set.user
         ),
     })

@@ -116,8 +116,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             globals.output.show(&manifest, |manifest| {
                 let Manifest { travellers, vehicles, crossings, lookouts, documents, .. } = manifest;
                 format!(
-                    "{travellers} people and {vehicles} vehicles in {crossings} calls of lanes, {lookouts} lookouts, \
-                     {documents} documents; {} are to be stopped, {} only resemble somebody who is looked for",
+                    "{travellers} people and {vehicles} vehicles in {crossings} lane queries, {lookouts} lookouts, {documents} documents; {} true matches, {} lookalikes",
                     manifest.to_stop, manifest.near_misses
                 )
             })

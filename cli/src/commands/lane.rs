@@ -181,7 +181,7 @@ async fn serve(
     }
     match has_failed {
         true => {
-            note(format!("Whether one was recorded, says:\nportcullis crossing list --encounter {}", message.encounter))
+            note(format!("To check whether a decision was recorded, run:\nportcullis crossing list --encounter {}", message.encounter))
         }
         false => note("No decision was recorded."),
     }

@@ -116,7 +116,7 @@ async fn ask(globals: &Globals, command: Command) -> Result<(), CliError> {
         (Reply::Started { id, pid, grpc, http }, Command::AddNode { .. }) => {
             globals.output.show(&Added { id, pid, grpc, http }, |node| {
                 format!(
-                    "node {} runs as pid {}; take it in: portcullis cluster add-node {} {}",
+                    "node {} runs as pid {}; add it with: portcullis cluster add-node {} {}",
                     node.id, node.pid, node.id, node.grpc
                 )
             })

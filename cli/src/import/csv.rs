@@ -51,7 +51,7 @@ impl Csv {
         let reason = match (row.fault, self.table.last_column().filter(|_| ends_empty)) {
             (Some(fault @ RowFault::OpenQuote), _) => fault.to_string(),
             (Some(RowFault::Width { cells, header }), _) if !row.ended && cells < header => {
-                "the last row is not whole".to_string()
+                "the last row is incomplete".to_string()
             }
             (_, Some((column, 1))) if DECISIVE.contains(&column) => {
                 format!("the file ends before the `{column}` of its last row (if that is empty, add a line end)")

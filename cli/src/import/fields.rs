@@ -31,7 +31,7 @@ pub const COLUMNS: [Column; 16] = [
     one("type", "person (default), business, vehicle, vessel, aircraft or cargo"),
     one("name", "the primary name, given name first"),
     many("aliases", "other names"),
-    many("weak_aliases", "names that many others bear, such as nicknames"),
+    many("weak_aliases", "weak aliases, such as nicknames"),
     one("original_name", "the primary name in its original script"),
     many("dob", "dates of birth: 1970, 1970-03, 1970-03-12, circa 1970 or 1970/1975"),
     one("sex", "female, male or unspecified; F, M or X"),
@@ -54,7 +54,7 @@ pub const COLUMNS: [Column; 16] = [
         "refer (default), refer-to-customs, refer-to-immigration, refer-to-agriculture, \
          armed-and-dangerous, verify-visa or information-only",
     ),
-    one("reason", "why the subject is looked for"),
+    one("reason", "the reason for the lookout"),
     one("remarks", "anything else the officer needs"),
 ];
 
@@ -226,7 +226,7 @@ impl Fields {
         let original = self.first("original_name").map(str::to_string);
         match self.first("name") {
             Some(full) => lookout.names.push(Name { original, ..name::whole(NameKind::Primary, full) }),
-            None if original.is_some() => return Err(Fault::new("original_name", "stands without a name")),
+            None if original.is_some() => return Err(Fault::new("original_name", "requires a name")),
             None => {}
         }
         for (column, kind) in [("aliases", NameKind::Alias), ("weak_aliases", NameKind::WeakAlias)] {
@@ -272,7 +272,7 @@ fn split<'a, T: Copy>(
         None => Ok((None, text)),
         Some((kind, rest)) => match read(kind.trim()) {
             Some(kind) => Ok((Some(kind), rest.trim())),
-            None => Err(Fault::new(column, format!("before the colon must stand one of {}", codes(all, code)))),
+            None => Err(Fault::new(column, format!("the prefix before the colon must be one of {}", codes(all, code)))),
         },
     }
 }

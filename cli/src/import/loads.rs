@@ -18,11 +18,11 @@ pub const OF_CROSSINGS: [Column; 19] = [
     one("lane", "the code of the lane"),
     one("direction", "inbound (default) or outbound"),
     one("mode", "land (default), air or sea"),
-    one("mrz", "the machine readable zone, which says what no other column does"),
+    one("mrz", "the machine readable zone; supplies fields missing from other columns"),
     one("name", "the traveller's name, given name first"),
-    one("birth_date", "his date of birth"),
+    one("birth_date", "the traveller's date of birth"),
     one("nationality", "an ISO 3166-1 code or the name of a country"),
-    one("document", "the number of the document that he showed"),
+    one("document", "the number of the document presented"),
     one("document_kind", "passport, visa, residence-permit, enhanced-licence, tribal-card, trusted-traveller or other"),
     one("document_country", "who issued it"),
     one("plate", "STATE:NUMBER, or the number alone"),
@@ -50,7 +50,7 @@ impl Listed for v1::Subject {
 
     fn entry(reference: &str, fields: &Fields) -> Result<Entry<Self>, Fault> {
         if let Some(column) = ["action", "reason"].into_iter().find(|column| fields.first(column).is_some()) {
-            let reason = "is of a lookout: nobody is looked for by a subject record; use `portcullis import`";
+            let reason = "applies only to lookouts, not subject records; use `portcullis import`";
             return Err(Fault::new(column, reason).of(reference));
         }
         let read = fields.lookout().map_err(|fault| fault.of(reference))?;

@@ -129,9 +129,9 @@ pub enum ImportError {
     Truncated { file: String, row: u64, reason: String },
     #[error("{file}: cut short: {reason}; fetch the file again")]
     CutShort { file: String, reason: String },
-    #[error("{file}: row {row} belongs to no entry that can be told: {reason}; fetch the file again")]
+    #[error("{file}: row {row} cannot be matched to an entry: {reason}; fetch the file again")]
     Stray { file: String, row: u64, reason: String },
-    #[error("{file}: names no entry; a list that is meant to be empty cannot be told from one that got lost")]
+    #[error("{file}: has no entries; an empty list is refused because it may be a failed download")]
     Empty { file: String },
     #[error("{file}: at byte {position}: {reason}")]
     Xml { file: String, position: u64, reason: String },

@@ -53,10 +53,10 @@ impl<C: Listed> Entries<C> for Ndjson {
                     match entry(text, &mut self.fields) {
                         Ok(entry) => return Ok(Some(Item::Entry(entry))),
                         Err(Bad::Cut) if !ended => {
-                            let (file, reason) = (self.file.clone(), "the last line is not whole".into());
+                            let (file, reason) = (self.file.clone(), "the last line is incomplete".into());
                             return Err(ImportError::Truncated { file, row: self.line, reason });
                         }
-                        Err(Bad::Cut) => Fault::row("is not a whole JSON object"),
+                        Err(Bad::Cut) => Fault::row("is an incomplete JSON object"),
                         Err(Bad::Fault(fault)) => fault,
                     }
                 }
@@ -96,7 +96,7 @@ fn entry<C: Listed>(line: &[u8], values: &mut Fields) -> Result<super::Entry<C>,
 fn field(values: &mut Fields, columns: &[Column], key: &str, value: &Value) -> Result<(), Fault> {
     let Some(at) = fields::position(columns, key) else {
         let known = fields::names(columns);
-        return Err(Fault::new(&shown(key, 40), format!("is no known field; known are {known}")));
+        return Err(Fault::new(&shown(key, 40), format!("is not a known field; use one of {known}")));
     };
     let column = (at, columns[at]);
     match value {
@@ -113,9 +113,9 @@ fn add(fields: &mut Fields, (at, column): (usize, Column), value: &Value) -> Res
                 fields.add(at, &text);
                 return Ok(());
             }
-            None if value.is_number() => "is a number that JSON does not keep exactly; write it as a text",
+            None if value.is_number() => "is a number that JSON cannot represent exactly; write it as a string",
             None if value.is_array() && !column.many => "takes one value",
-            None => "must be a text",
+            None => "must be a string",
         },
     };
     Err(Fault::new(column.name, reason))

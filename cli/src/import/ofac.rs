@@ -128,7 +128,7 @@ impl Ofac {
         let details = self.sides.details.remove(reference.as_str()).unwrap_or_default();
         let continuation = self.sides.comments.remove(reference.as_str());
         if let Some(file) = &details.broken {
-            let reason = format!("a row of {file} about this entry cannot be read, and it must not lose what it says");
+            let reason = format!("a row of {file} about this entry cannot be read, so importing the entry would lose data");
             return Err(Fault::row(reason).of(reference));
         }
         let length = remarks.chars().count();
@@ -214,7 +214,7 @@ fn next<const N: usize>(
         None => {
             let count = cells.len();
             if count < N && !ended {
-                return Err(cut("the last row is not whole"));
+                return Err(cut("the last row is incomplete"));
             }
             let text = |(at, cell): (usize, &String)| match cell.trim() {
                 "-0-" => String::new(),

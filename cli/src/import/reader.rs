@@ -169,7 +169,7 @@ impl<C> Reader<C> {
             return item;
         }
         let column = self.format.reference_column();
-        let fault = Fault::new(column, "stands in the list a second time").of(&entry.reference);
+        let fault = Fault::new(column, "is a duplicate within the list").of(&entry.reference);
         let (file, row) = self.place();
         fault.at(&file, row)
     }

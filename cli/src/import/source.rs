@@ -52,7 +52,7 @@ impl Read for Counted {
         self.left -= n as u64;
         self.progress.0.fetch_add(n as u64, Ordering::Relaxed);
         if n == 0 && !buf.is_empty() && (self.left > 0 || self.file.metadata()?.len() != self.size) {
-            return Err(io::Error::other("changed while it was read; import it again when it is whole"));
+            return Err(io::Error::other("changed while it was read; import it again when it is complete"));
         }
         Ok(n)
     }

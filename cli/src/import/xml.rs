@@ -195,7 +195,7 @@ impl<R: BufRead> Trees<R> {
                             "amp" => '&',
                             "apos" => '\'',
                             "quot" => '"',
-                            _ => return bad("refers to an entity that XML does not name; none is expanded".into()),
+                            _ => return bad("refers to a custom XML entity; these are not expanded".into()),
                         },
                         Err(e) => return bad(e.to_string()),
                     };

@@ -164,7 +164,7 @@ impl Authority {
     ) -> Result<Issued, CliError> {
         let name = self.name(&bearer);
         let before = self.ledger.newest(&name);
-        let before = before.ok_or_else(|| CliError::Failed(format!("{name} was issued nothing: `pki issue` does")))?;
+        let before = before.ok_or_else(|| CliError::Failed(format!("{name} has no certificate: run `pki issue`")))?;
         let hosts = before.hosts.clone();
         self.make(&Order { bearer, hosts, days }, now, entropy)
     }
@@ -173,7 +173,7 @@ impl Authority {
     pub fn revoke(&mut self, what: &str, now: UnixMillis) -> Result<Vec<Issued>, CliError> {
         let revoked = self.ledger.revoke(what, now);
         if revoked.is_empty() {
-            return Err(CliError::Failed(format!("nothing good was issued under `{what}`: `pki list` shows what was")));
+            return Err(CliError::Failed(format!("no valid certificate matches `{what}`: see `pki list`")));
         }
         self.write_list(now)?;
         Ok(revoked)

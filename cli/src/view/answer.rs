@@ -298,7 +298,7 @@ impl Hit {
         let reason = if self.reason.is_empty() { WITHHELD } else { &self.reason };
         let _ = writeln!(text, "  {:<12} {reason}", "Reason");
         if self.overdue {
-            let _ = writeln!(text, "  {:<12} APPROVAL OVERDUE: its time there is over", "Primary");
+            let _ = writeln!(text, "  {:<12} APPROVAL OVERDUE: its term on primary has ended", "Primary");
         }
         if self.off_primary {
             let _ = writeln!(text, "  {:<12} off primary: no lane shows it", "Primary");

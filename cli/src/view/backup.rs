@@ -85,17 +85,17 @@ impl Approved {
         let Plan { cluster, wish, audit, may_be_lost, .. } = &self.plan;
         let members: Vec<String> = wish.members.iter().map(|(node, address)| format!("{node}={address}")).collect();
         let mut text = format!(
-            "Cluster {cluster} is to be made anew of backups, on {}.\nWhy: {:?}\n",
+            "Cluster {cluster} will be restored from backups, on {}.\nReason: {:?}\n",
             members.join(","),
             wish.reason
         );
-        let _ = writeln!(text, "Its audit log goes on after {} events. What may be lost:", audit.size);
+        let _ = writeln!(text, "Its audit log resumes after {} events. What may be lost:", audit.size);
         may_be_lost.iter().for_each(|sentence| text += &format!("  - {sentence}\n"));
         self.signed_by.iter().for_each(|name| text += &format!("Signed by {name}\n"));
         text + if self.signed_by.len() < 2 {
-            "It takes two who sign, each with --accept-the-loss."
+            "Two people must sign, each with --accept-the-loss."
         } else {
-            "Give every new node this very file."
+            "Give every new node an exact copy of this file."
         }
     }
 }

@@ -187,11 +187,11 @@ impl Checked {
         let known = kind.as_ref().map(|kind| format!(" {kind}")).unwrap_or_default();
         let expires = expires.as_ref().map(|date| format!(", expires {date}")).unwrap_or_default();
         let mut lines = vec![match state.as_str() {
-            "unknown" => "UNKNOWN: no issuer told of this document".to_string(),
+            "unknown" => "UNKNOWN: no issuer has reported this document".to_string(),
             state => format!("{}{known}{expires}", state.to_uppercase()),
         }];
         if *holder_differs {
-            lines.push("The holder differs: name or date of birth are not those that its issuer told".to_string());
+            lines.push("The holder differs: name or date of birth does not match the issuer's record".to_string());
         }
         lines.extend(self.warnings.iter().map(Warning::to_line));
         lines.extend(id.as_ref().map(|id| format!("Record {id}")));

@@ -248,7 +248,7 @@ impl Event {
             let _ = write!(text, "\n          asked   {}", terms.join(" "));
         }
         if self.payload_destroyed {
-            text.push_str("\n          payload destroyed at the end of its term");
+            text.push_str("\n          payload destroyed after its retention period");
         } else if self.kind == "query" || !self.results.is_empty() {
             let _ = write!(text, "\n          found   {}", found(&self.results));
         }
@@ -335,7 +335,7 @@ mod tests {
         assert!(text.contains("asked   name=`Ivan`") && text.contains("found   nothing"), "{text}");
         let destroyed = Event { payload_destroyed: true, terms: Vec::new(), ..event.clone() };
         let text = destroyed.to_text();
-        assert!(text.ends_with("\n          payload destroyed at the end of its term"), "{text}");
+        assert!(text.ends_with("\n          payload destroyed after its retention period"), "{text}");
         let hit = |overridden, minimal| Found {
             id: "0a".into(),
             version: 1,

@@ -112,7 +112,7 @@ impl Explanation {
             let fields = supposed.fields.iter();
             let fields = fields.map(|field| format!("the {} {}", field.name(), field.value));
             let fields = fields.collect::<Vec<_>>().join(" and ");
-            let comes_up = if supposed.found { "and come up" } else { "and not come up either" };
+            let comes_up = if supposed.found { "and match" } else { "and still not match" };
             let _ =
                 writeln!(text, "  {:<12} With {fields} it would score {} % {comes_up}.", "", percent(supposed.score));
         }
@@ -125,7 +125,7 @@ impl Explanation {
         }
         let indexed = match self.indexed || self.outcome == "not-in-force" {
             true => "",
-            false => ", not indexed yet, which hides it from no question",
+            false => ", not indexed yet, but still searchable",
         };
         let _ = writeln!(text, "  {:<12} {} version {}{indexed}", "Record", self.record, self.version);
         text.push('\n');

@@ -118,7 +118,7 @@ impl Episode {
         let mut text = format!("{answers} answers, {judged} judged, {late_hits} late hits, {refusals} refusals");
         for (count, what) in [
             (self.revoked, "answers to officers whose access was narrowed"),
-            (self.unjudgeable, "answers that could not be asked again"),
+            (self.unjudgeable, "answers that could not be rechecked"),
             (self.incidents, "GAPS OR FORKS"),
         ] {
             if count > 0 {
@@ -140,7 +140,7 @@ impl Status {
         };
         if *spooled_max > 0 {
             let age = self.copy_age_ms.map_or("of unknown age".to_string(), |ms| format!("{} old", span(ms / 1_000)));
-            let _ = writeln!(text, "Its copy is {age}; {spooled} events of {spooled_max} wait in its spools.");
+            let _ = writeln!(text, "Its replica is {age}; {spooled} of at most {spooled_max} events are spooled.");
         }
         if self.authorisations.is_empty() {
             text.push_str("No port is authorised: `portcullis island authorise`.\n");
@@ -204,14 +204,14 @@ impl Report {
                 |it: &&Episode| it.node == *node && time(&it.opened) <= until && time(&it.handed_over) >= until;
             // Newest first; what came after the one that began with the cut are questions that were under way at its end.
             let Some(episode) = status.episodes.iter().rfind(is_of_it).cloned() else {
-                open.push(format!("node {node} has handed nothing over yet"));
+                open.push(format!("node {node} has not uploaded any events yet"));
                 continue;
             };
             if episode.closed.is_none() || episode.judged < episode.answers {
-                open.push(format!("node {node} is not handed over and judged to its end yet"));
+                open.push(format!("the events of node {node} are not fully uploaded and rechecked yet"));
             }
             if episode.incidents > 0 {
-                open.push(format!("what node {node} handed over has gaps or forks"));
+                open.push(format!("the events uploaded by node {node} have gaps or forks"));
             }
             let (switch_ms, hand_over_ms) =
                 (time(&episode.opened).since(from), time(&episode.handed_over).since(until));
@@ -227,7 +227,7 @@ impl Report {
             let (node, counts) = (episode.node, episode.counts());
             let _ = writeln!(
                 text,
-                "Node {node}: an island after {switch_ms} ms, handed over {hand_over_ms} ms after the end; {counts}."
+                "Node {node}: an island after {switch_ms} ms, uploaded {hand_over_ms} ms after the end; {counts}."
             );
         }
         text

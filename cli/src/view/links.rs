@@ -119,7 +119,7 @@ impl Graph {
             lines.push("  No links.".to_string());
         }
         if self.more {
-            lines.push("There are more: ask for more by --limit, or begin at another record.".to_string());
+            lines.push("More links exist: raise --limit, or start from another record.".to_string());
         }
         lines.join("\n")
     }

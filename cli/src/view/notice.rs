@@ -76,7 +76,7 @@ impl Notices {
             lines.push("There are older ones: read some, or raise --limit.".to_string());
         }
         if self.dropped > 0 {
-            lines.push(format!("{} went unread, since there were too many.", self.dropped));
+            lines.push(format!("{} unread notices were dropped because there were too many.", self.dropped));
         }
         lines.join("\n")
     }

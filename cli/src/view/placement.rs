@@ -121,7 +121,7 @@ impl Placement {
         }
         self.waits.iter().for_each(|waits| text.push_str(&format!("Waits: {waits}.\n")));
         text.push_str(match self.state.as_str() {
-            "planned" if self.steps.is_empty() && self.waits.is_none() => "The cluster stands so already.",
+            "planned" if self.steps.is_empty() && self.waits.is_none() => "The cluster already has this placement.",
             "planned" => "Nothing was changed: `portcullis placement apply` takes these steps.",
             "under-way" => "The placement is under way.",
             "reached" => "The placement was reached.",
@@ -154,7 +154,7 @@ impl AuditGroup {
         let mut text =
             format!("{group} {takes} the events of the nodes in {region}; its first voters: {}.\n", list(voters));
         if !abroad.is_empty() {
-            let _ = writeln!(text, "{region} has too few nodes, so these stand elsewhere: {}.", list(abroad));
+            let _ = writeln!(text, "{region} has too few nodes, so these are in other regions: {}.", list(abroad));
         }
         text + &format!("Witnesses (--log) and the policies of auditors need the key of its log:\nlog {key}")
     }

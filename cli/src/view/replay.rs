@@ -53,19 +53,18 @@ impl Summary {
         let mut text = self.traffic(day);
         let (wanted, found) = (grouped(true_hits + missed), grouped(*true_hits));
         let share = percent(self.found_share);
-        let _ = writeln!(text, "\nOf {wanted} who are looked for {found} were stopped ({share} %):");
+        let _ = writeln!(text, "\nOf {wanted} true matches, {found} were stopped ({share} %):");
         shares(&mut text, day, true);
         told(&mut text, "Who was stopped, and why:", &day.stopped, *true_hits);
         told(&mut text, "Who was let go:", &day.let_go, *missed);
         let each = people.checked_div(*false_hits).map(|each| format!(", one of {} people", grouped(each)));
         let (stopped, each) = (grouped(*false_hits), each.unwrap_or_default());
-        let _ = writeln!(text, "\n{stopped} were stopped whom nobody looks for{each}. Of those who resemble somebody:");
+        let _ = writeln!(text, "\n{stopped} were stopped in error{each}. Among lookalikes:");
         shares(&mut text, day, false);
         let failed = if *errors == 0 { "none".to_string() } else { grouped(*errors) };
         let _ = writeln!(
             text,
-            "\nHalf of the answers took {p50_ms:.1} ms at most, 99 of 100 {p99_ms:.1} ms; {failed} failed or were not \
-             whole."
+            "\nLatency: p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms; {failed} failed or were incomplete."
         );
         text
     }
@@ -75,14 +74,13 @@ impl Summary {
         let [people, vehicles, queries] = [self.people, self.vehicles, self.queries].map(grouped);
         let (ports, seconds) = (day.ports.len(), self.seconds);
         let mut text = format!(
-            "{people} people and {vehicles} vehicles came to {ports} ports; the lanes asked {queries} times in \
-             {seconds:.1} s.\n"
+            "{people} people and {vehicles} vehicles came to {ports} ports; the lanes sent {queries} queries in {seconds:.1} s.\n"
         );
         let busiest = day.ports.iter().max_by_key(|(_, people)| **people);
         let rush = day.hours.iter().max_by_key(|(_, people)| **people);
         if let (Some((port, there)), Some((hour, then))) = (busiest, rush) {
             let (port, there, then) = (port_name(port), grouped(*there), grouped(*then));
-            let _ = writeln!(text, "Most came to {port} ({there}), and between {hour}:00 and {hour}:59 ({then}).");
+            let _ = writeln!(text, "Busiest port: {port} ({there}). Busiest hour: {hour}:00 to {hour}:59 ({then}).");
         }
         text
     }
@@ -117,18 +115,18 @@ fn port_name(code: &str) -> &str {
 
 fn about(why: Why) -> &'static str {
     match why {
-        Why::Exact => "are listed as they are called",
+        Why::Exact => "are listed under their exact name",
         Why::Alias => "are listed under another name, with theirs as an alias",
-        Why::Misspelt => "are listed with a slip in their name",
+        Why::Misspelt => "are listed with a typo in their name",
         Why::Transliterated => "are listed in another transliteration",
         Why::OriginalScript => "are listed in Cyrillic letters",
         Why::NoBirthDate => "are listed without a date of birth",
-        Why::YearOnly => "are listed with the year of their birth alone",
+        Why::YearOnly => "are listed with only a year of birth",
         Why::Vehicle => "are vehicles",
         Why::Document => "had a passport that was reported",
-        Why::Namesake => "bear the name of somebody who is looked for",
-        Why::Kin => "travel with somebody of their family who is looked for",
-        Why::OtherState => "are vehicles whose plate another state gave to one that is looked for",
+        Why::Namesake => "share a name with a listed person",
+        Why::Kin => "travel with a listed relative",
+        Why::OtherState => "are vehicles whose plate number is listed for another state",
     }
 }
 

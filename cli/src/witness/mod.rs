@@ -108,7 +108,7 @@ fn read_latest(dir: &Path, key: &VerifierKey) -> Result<BTreeMap<String, Checkpo
             continue;
         }
         let damaged = |reason: String| {
-            CliError::Failed(format!("{}: {reason}; without what it saw last a witness is none", path.display()))
+            CliError::Failed(format!("{}: {reason}; a witness cannot run without its last checkpoint", path.display()))
         };
         let bytes = crate::files::read_up_to(&path, crate::files::LEDGER_BYTES_MAX)
             .map_err(|error| CliError::path(&path, error))?;

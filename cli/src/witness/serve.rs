@@ -74,7 +74,7 @@ async fn add(State(shared): State<Shared>, request: axum::extract::Request) -> R
         }
         Ok(Err(NotCosigned::Refused(refused))) => {
             if matches!(refused, Refused::Inconsistent(_)) {
-                note(format!("REFUSED a log that did not only grow: {refused}"));
+                note(format!("REFUSED an inconsistent log: {refused}"));
             }
             let status = StatusCode::from_u16(refused.status()).unwrap_or(StatusCode::BAD_REQUEST);
             (status, format!("{refused}\n")).into_response()

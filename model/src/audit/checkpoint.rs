@@ -49,8 +49,8 @@ impl Checkpoint {
         if origin.is_empty() || extensions.iter().any(|line| line.is_empty()) {
             return Err(Malformed("a line is empty"));
         }
-        let size = decimal(size).ok_or(Malformed("the size is no decimal number"))?;
-        let root = hash_of(root).ok_or(Malformed("the root is no SHA-256 in base64"))?;
+        let size = decimal(size).ok_or(Malformed("the size is not a decimal number"))?;
+        let root = hash_of(root).ok_or(Malformed("the root is not a base64 SHA-256 hash"))?;
         Ok(Self { origin: origin.to_string(), size, root })
     }
 

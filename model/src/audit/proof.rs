@@ -37,7 +37,7 @@ impl Proof {
         let (head, note) = text.split_once("\n\n").ok_or(NotProven::Malformed("it has no checkpoint"))?;
         let mut lines = head.split('\n').peekable();
         if lines.next() != Some(HEAD) {
-            return Err(NotProven::Malformed("it does not begin as a proof does"));
+            return Err(NotProven::Malformed("its header is invalid"));
         }
         // What an application adds is not authenticated, and nothing here relies on it.
         lines.next_if(|line| line.starts_with("extra "));
@@ -45,7 +45,7 @@ impl Proof {
         let index = index.ok_or(NotProven::Malformed("it has no index"))?;
         let path: Option<Vec<Hash>> = lines.map(hash_of).collect();
         let path = path.filter(|path| path.len() <= PATH_MAX);
-        let path = path.ok_or(NotProven::Malformed("its path is not of hashes in base64"))?;
+        let path = path.ok_or(NotProven::Malformed("its path must consist of base64 hashes"))?;
         let checkpoint = Note::parse(note.as_bytes()).map_err(TrustError::from)?;
         Ok(Self { index, path, checkpoint })
     }

@@ -102,7 +102,7 @@ impl Trust {
                         return Err(bad("there is one quorum line already".into()));
                     }
                     if *name != NONE && !trust.defines(name) {
-                        return Err(bad(format!("`{name}` is no witness or group of the lines before")));
+                        return Err(bad(format!("`{name}` is not a previously defined witness or group")));
                     }
                     quorum = Some(name.to_string());
                 }
@@ -153,7 +153,7 @@ impl Trust {
         let mut named = BTreeSet::new();
         for member in members {
             if !self.defines(member) {
-                return Err(format!("`{member}` is no witness or group of the lines before"));
+                return Err(format!("`{member}` is not a previously defined witness or group"));
             }
             let elsewhere = self.groups.iter().any(|group| group.members.iter().any(|other| other == member));
             if elsewhere || !named.insert(*member) {
@@ -166,7 +166,7 @@ impl Trust {
             number => number.parse().map_err(|_| format!("`{number}` is neither a number nor `all` nor `any`"))?,
         };
         if needed == 0 || needed > members.len() {
-            return Err(format!("of {} members {needed} cannot be needed", members.len()));
+            return Err(format!("cannot require {needed} of {} members", members.len()));
         }
         let members = members.iter().map(ToString::to_string).collect();
         self.groups.push(Group { name: name.to_string(), needed, members });

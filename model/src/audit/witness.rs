@@ -25,12 +25,12 @@ pub enum Refused {
     Malformed(String),
     #[error("this witness does not watch the log")]
     UnknownLog,
-    #[error("no key that is known of the log has signed the checkpoint")]
+    #[error("the checkpoint is not signed by a known key of the log")]
     Unsigned,
     /// With the size that the witness cosigned last.
     #[error("the checkpoint that this witness cosigned last is of {0} leaves")]
     Conflict(u64),
-    #[error("the log does not grow out of the checkpoint that this witness cosigned last: {0}")]
+    #[error("the log is inconsistent with the checkpoint that this witness cosigned last: {0}")]
     Inconsistent(String),
 }
 
@@ -58,7 +58,7 @@ impl AddCheckpoint {
         let old = old.ok_or_else(|| malformed("it does not begin with the old size"))?;
         let proof: Option<Vec<Hash>> = lines.map(hash_of).collect();
         let proof = proof.filter(|proof| proof.len() <= PROOF_MAX);
-        let proof = proof.ok_or_else(|| malformed("its proof is not of at most 63 hashes in base64"))?;
+        let proof = proof.ok_or_else(|| malformed("its proof must consist of at most 63 base64 hashes"))?;
         let note = Note::parse(note.as_bytes()).map_err(|error| malformed(&error.to_string()))?;
         Ok(Self { old, proof, note })
     }
@@ -87,7 +87,7 @@ impl AddCheckpoint {
             return Err(Refused::Conflict(size));
         }
         if next.size == 0 && next.root != merkle::empty_root() {
-            return Err(Refused::Inconsistent("a log of no leaves has the root of none".to_string()));
+            return Err(Refused::Inconsistent("an empty log must have the empty root hash".to_string()));
         }
         merkle::check_consistency(size, next.size, &self.proof, root, next.root)
             .map_err(|error| Refused::Inconsistent(error.to_string()))?;

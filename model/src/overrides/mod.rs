@@ -53,11 +53,11 @@ impl Override {
         if let Some(date) = self.birth_date {
             match (date.month(), date.day()) {
                 (_, None) => {
-                    let reason = "must be a whole date: a year or a month tells nobody apart".to_string();
+                    let reason = "must be a full date: a year or month is too broad to identify a person".to_string();
                     return Err(Invalid::new("birth_date", reason));
                 }
                 (Some(1), Some(1)) => {
-                    let reason = "1 January often stands for a year alone; tell the person apart by a document";
+                    let reason = "1 January is often a placeholder for an unknown day; identify the person by a document";
                     return Err(Invalid::new("birth_date", reason.into()));
                 }
                 _ => {}
@@ -72,7 +72,7 @@ impl Override {
             number(&format!("documents[{at}]"), document)?;
         }
         if self.documents.is_empty() && self.birth_date.is_none() {
-            let reason = "an override needs the number of a document or a whole date of birth".to_string();
+            let reason = "an override needs a document number or a full date of birth".to_string();
             return Err(Invalid::new("documents", reason));
         }
         text("reason", &self.reason, REASON_CHARS_MAX, true)

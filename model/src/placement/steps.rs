@@ -44,7 +44,7 @@ impl fmt::Display for Step {
         match self {
             Self::AddLearner(node, address) => write!(f, "add node {node} at {address} as a learner"),
             Self::Promote(node) => write!(f, "promote node {node}"),
-            Self::Transfer(node) => write!(f, "hand the lead to node {node}"),
+            Self::Transfer(node) => write!(f, "transfer leadership to node {node}"),
             Self::Demote(node) => write!(f, "demote node {node}"),
             Self::Remove(node) => write!(f, "remove node {node}"),
         }

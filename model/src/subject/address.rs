@@ -19,7 +19,7 @@ pub struct Address {
 impl Address {
     pub(super) fn validate(&self) -> Result<(), Invalid> {
         if *self == Self::default() {
-            return Err(Invalid::new("street", "an address says something of where it is".into()));
+            return Err(Invalid::new("street", "an address needs at least one location field".into()));
         }
         // Without `..`: a new field must be decided on here.
         let Self { street, city, region, postal_code, country } = self;

@@ -61,14 +61,14 @@ impl Narrative {
 pub fn check_narratives(now: &[Narrative], before: &[Narrative], writer: &UserId) -> Result<(), Invalid> {
     for (at, narrative) in before.iter().enumerate() {
         if now.get(at) != Some(narrative) {
-            let reason = "is missing or not as its author wrote it: narratives are only added, behind the others";
+            let reason = "is missing or altered: narratives can only be appended";
             return Err(Invalid::new(format!("narratives[{at}]"), reason.into()));
         }
     }
     let foreign = now.iter().enumerate().skip(before.len()).find(|(_, narrative)| narrative.author != *writer);
     match foreign {
         Some((at, _)) => {
-            Err(Invalid::new(format!("narratives[{at}].author"), format!("must be who writes it, which is {writer}")))
+            Err(Invalid::new(format!("narratives[{at}].author"), format!("must be the current user, {writer}")))
         }
         None => Ok(()),
     }

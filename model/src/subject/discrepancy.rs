@@ -39,7 +39,7 @@ impl Discrepancy {
         }
         text("seen", &self.seen, REASON_CHARS_MAX, false)?;
         if self.on_record.as_deref().map(str::trim) == Some(self.seen.trim()) {
-            return Err(Invalid::new("seen", "is what stands on record: nothing differs".into()));
+            return Err(Invalid::new("seen", "is the same as the value on record".into()));
         }
         Ok(())
     }

@@ -189,7 +189,7 @@ impl SubjectRecord {
     fn check_fit(&self) -> Result<(), Invalid> {
         let subject = self.details.subject();
         let misfit = |field: String| {
-            Err(Invalid::new(field, format!("does not go with the record of a subject of class {subject}")))
+            Err(Invalid::new(field, format!("is not allowed for a subject of class {subject}")))
         };
         let person = subject == SubjectKind::Person;
         let people = person || subject == SubjectKind::Business;
@@ -213,7 +213,7 @@ impl SubjectRecord {
         }
         match self.documents.iter().position(|document| document.kind == DocumentKind::DriverLicence) {
             Some(at) => {
-                let reason = "stands among the licences, with its state and expiry".to_string();
+                let reason = "belongs under licences, with its state and expiry".to_string();
                 Err(Invalid::new(format!("documents[{at}].kind"), reason))
             }
             None => Ok(()),
@@ -277,7 +277,7 @@ fn check_lines(fields: &[(&str, &Option<String>)]) -> Result<(), Invalid> {
 fn check_country(field: &str, code: &str) -> Result<(), Invalid> {
     match country::name_of(code) {
         Some(_) => Ok(()),
-        None => Err(Invalid::new(field, "is no country; use its ISO 3166-1 alpha-3 code".into())),
+        None => Err(Invalid::new(field, "is not a known country; use its ISO 3166-1 alpha-3 code".into())),
     }
 }
 

@@ -122,7 +122,7 @@ impl TravelDocument {
     pub fn validate(&self) -> Result<(), Invalid> {
         number("number", &self.number)?;
         if ssn::is_masked(&self.number) || Ssn::read_grouped(&self.number).is_some() {
-            let reason = "is written as a number of social security, which no travel document has";
+            let reason = "is formatted as a Social Security number, not a travel document number";
             return Err(Invalid::new("number", reason.into()));
         }
         state_code("country", &self.country)?;
@@ -144,7 +144,7 @@ impl TravelDocument {
         let of_a_visa = [("visa_class", self.visa_class.is_some()), ("visa_entries", self.visa_entries.is_some())];
         if let Some((field, _)) = of_a_visa.iter().find(|(_, stated)| *stated && self.kind != TravelDocumentKind::Visa)
         {
-            return Err(Invalid::new(*field, format!("is of a visa alone, and this is of kind {}", self.kind)));
+            return Err(Invalid::new(*field, format!("applies only to visas, not to kind {}", self.kind)));
         }
         for (field, date, before, what) in [
             ("issued", self.issued, self.birth_date, "the date of birth"),
@@ -163,7 +163,7 @@ impl TravelDocument {
         let Some(tomorrow) = now.after(DAY_AHEAD_MS).day() else { return Ok(()) };
         let past = [("birth_date", self.birth_date), ("issued", self.issued), ("status_since", self.status_since)];
         match past.iter().find(|(_, date)| date.is_some_and(|date| date.first_day() > tomorrow.last_day())) {
-            Some((field, _)) => Err(Invalid::new(*field, "is to come".into())),
+            Some((field, _)) => Err(Invalid::new(*field, "is in the future".into())),
             None => Ok(()),
         }
     }
@@ -216,7 +216,7 @@ pub fn key_of(text: &str) -> Result<NumberKey, Invalid> {
 
 /// The code of a state, or of an organisation that issues documents, by whatever name.
 pub fn state_of(field: &str, text: &str) -> Result<&'static str, Invalid> {
-    let reason = "is no country or organisation; use ISO 3166-1 alpha-3, or the code in its passports";
+    let reason = "is not a known country or organisation; use ISO 3166-1 alpha-3, or the code in its passports";
     country::code_of(text).ok_or_else(|| Invalid::new(field, reason.into()))
 }
 
@@ -224,7 +224,7 @@ pub fn state_of(field: &str, text: &str) -> Result<&'static str, Invalid> {
 fn state_code(field: &str, code: &str) -> Result<(), Invalid> {
     match state_of(field, code)? {
         known if known == code => Ok(()),
-        known => Err(Invalid::new(field, format!("is no code of a country; this one's is {known}"))),
+        known => Err(Invalid::new(field, format!("is not a country code; use {known}"))),
     }
 }
 

@@ -210,7 +210,7 @@ async fn apply<C: Content>(
         pass.summary.removed = session.finish().await?.removed;
     }
     if session.repeated() {
-        note("part had to be sent again: more may be created, updated or removed than is counted");
+        note("some batches were retried: the created, updated and removed counts may be too low");
     }
     report(pass, manner, checks)
 }

@@ -85,7 +85,7 @@ impl Summary {
         let Self { source, read, created, updated, unchanged, removed, rejected, seconds, .. } = self;
         let unnamed = match self.without_reference {
             0 => String::new(),
-            n => format!(" ({n} of them without a readable reference: what they are about could not be kept)"),
+            n => format!(" ({n} of them without a readable reference: their existing records could not be kept)"),
         };
         let warned = match self.warnings {
             0 => String::new(),

@@ -29,8 +29,8 @@ impl InForce {
     /// A line for each budget.
     pub fn to_text(&self) -> String {
         let mut text = match &self.put {
-            None => "Built in; nobody has put any. Distinct records within a day:\n".to_string(),
-            Some(put) => format!("Version {}, {}. Distinct records within a day:\n", self.version, put.to_text()),
+            None => "Built-in defaults. Distinct records per day:\n".to_string(),
+            Some(put) => format!("Version {}, {}. Distinct records per day:\n", self.version, put.to_text()),
         };
         for (field, budget) in self.budgets.as_object().into_iter().flatten() {
             match budget.as_object() {

@@ -66,7 +66,7 @@ impl Policies {
     /// The text, under who stands for it.
     pub fn to_text(&self) -> String {
         let title = match self.policies.version {
-            0 => "Built in; nobody has put any".to_string(),
+            0 => "Built-in defaults".to_string(),
             version => format!("Version {version}"),
         };
         let mut text = self.policies.head(&title);
@@ -95,7 +95,7 @@ impl Checked {
     pub fn to_text(&self) -> String {
         match self.policies {
             Some(count) => format!(
-                "{}: {count} policies parse, go with the schema and decide every case as they must\nSHA-256 {}",
+                "{}: {count} policies parse, match the schema and pass every test case\nSHA-256 {}",
                 self.file, self.text_sha256
             ),
             None => self.faults.join("\n"),

@@ -230,7 +230,7 @@ impl User {
         line(&mut text, "Since", self.since.as_ref().map(Stamp::to_text).unwrap_or_default());
         line(&mut text, "Cause", one(&self.cause));
         if let (Some(by), Some(capacity)) = (&self.agreed_by, &self.agreed_as) {
-            line(&mut text, "Agreed to lift", format!("{by} as {capacity}; the other of the two must agree"));
+            line(&mut text, "Agreed to lift", format!("{by} as {capacity}; a second approval is required"));
         }
         line(&mut text, "May do nothing", self.lacks.join(", "));
         self.standing.write(&mut text);
@@ -266,7 +266,7 @@ impl Personal {
     fn write(&self, text: &mut String) {
         line(text, "Name", &self.name);
         let parts = [&self.family, &self.given, &self.middle].into_iter().flatten().cloned().collect::<Vec<_>>();
-        line(text, "By its parts", parts.join(", "));
+        line(text, "Name parts", parts.join(", "));
         let fields = [
             ("Contact", &self.contact),
             ("Badge", &self.badge),

@@ -123,7 +123,10 @@ impl Saved {
         let mut all = self.all()?;
         all.insert(name.to_string(), question);
         if all.len() > SAVED_MAX {
-            return Err(CliError::flag("--save", format!("the limit of {SAVED_MAX} saved queries is reached: remove one with `find --forget`")));
+            return Err(CliError::flag(
+                "--save",
+                format!("the limit of {SAVED_MAX} saved queries is reached: remove one with `find --forget`"),
+            ));
         }
         replace_secret(&self.0, crate::output::json(&all)?.as_bytes())
     }

@@ -70,7 +70,8 @@ impl Image {
             Ok(ImageType::Png) if content.starts_with(PNG_BEGINS) => MediaType::Png,
             _ => return Err(wrong("is neither JPEG nor PNG: convert it to one of them".into())),
         };
-        let size = imagesize::blob_size(content).map_err(|_| wrong(format!("is a damaged or truncated {media_type}")))?;
+        let size =
+            imagesize::blob_size(content).map_err(|_| wrong(format!("is a damaged or truncated {media_type}")))?;
         let (width, height) = (size.width as u32, size.height as u32);
         // A few bytes can stand for more pixels than the memory of whoever looks at them holds.
         if !(1..=IMAGE_PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {

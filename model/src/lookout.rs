@@ -293,9 +293,8 @@ impl Lookout {
         ];
         let Some((field, _)) = surplus.into_iter().find(|(_, is_surplus)| *is_surplus) else { return Ok(()) };
         let subject = self.subject;
-        let reason = format!(
-            "does not identify a {subject}: omit it, or create a lookout for the person and link the two"
-        );
+        let reason =
+            format!("does not identify a {subject}: omit it, or create a lookout for the person and link the two");
         Err(Invalid::new(field, reason))
     }
 

@@ -38,9 +38,7 @@ pub enum ChainError {
     Time { index: u64 },
     #[error("leaf {index} is not from {year}: each year has its own log")]
     Year { index: u64, year: u16 },
-    #[error(
-        "leaf {index} and leaf {other} record different responses to the same request: one is forged"
-    )]
+    #[error("leaf {index} and leaf {other} record different responses to the same request: one is forged")]
     Answer { index: u64, other: u64 },
     #[error(transparent)]
     Sequence(#[from] sequences::Gap),

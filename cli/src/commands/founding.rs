@@ -58,7 +58,11 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
             make_secret(&secret, &digest, &entropy)?;
             globals.output.show(&serde_json::json!({ "secret": secret, "digest": digest }), |_| {
-                format!("{} is for the operator who bootstraps the cluster, {} for the nodes", secret.display(), digest.display())
+                format!(
+                    "{} is for the operator who bootstraps the cluster, {} for the nodes",
+                    secret.display(),
+                    digest.display()
+                )
             })
         }
         Command::Hold { secret, founders } => {

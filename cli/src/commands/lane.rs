@@ -180,9 +180,10 @@ async fn serve(
         }
     }
     match has_failed {
-        true => {
-            note(format!("To check whether a decision was recorded, run:\nportcullis crossing list --encounter {}", message.encounter))
-        }
+        true => note(format!(
+            "To check whether a decision was recorded, run:\nportcullis crossing list --encounter {}",
+            message.encounter
+        )),
         false => note("No decision was recorded."),
     }
     Ok(())

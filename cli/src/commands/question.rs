@@ -144,8 +144,9 @@ fn checked_threshold(threshold: f64) -> Result<f64, Invalid> {
 /// The alpha-3 code of a country given by code or name.
 pub fn country(field: &str, text: &str) -> Result<String, Invalid> {
     let code = model::country::code_of(text);
-    code.map(str::to_string)
-        .ok_or_else(|| Invalid::new(field, "is not a known country; use an ISO 3166-1 code or an English name".to_string()))
+    code.map(str::to_string).ok_or_else(|| {
+        Invalid::new(field, "is not a known country; use an ISO 3166-1 code or an English name".to_string())
+    })
 }
 
 #[cfg(test)]

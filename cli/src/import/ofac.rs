@@ -128,7 +128,8 @@ impl Ofac {
         let details = self.sides.details.remove(reference.as_str()).unwrap_or_default();
         let continuation = self.sides.comments.remove(reference.as_str());
         if let Some(file) = &details.broken {
-            let reason = format!("a row of {file} about this entry cannot be read, so importing the entry would lose data");
+            let reason =
+                format!("a row of {file} about this entry cannot be read, so importing the entry would lose data");
             return Err(Fault::row(reason).of(reference));
         }
         let length = remarks.chars().count();

@@ -62,10 +62,8 @@ impl Summary {
         let _ = writeln!(text, "\n{stopped} were stopped in error{each}. Among lookalikes:");
         shares(&mut text, day, false);
         let failed = if *errors == 0 { "none".to_string() } else { grouped(*errors) };
-        let _ = writeln!(
-            text,
-            "\nLatency: p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms; {failed} failed or were incomplete."
-        );
+        let _ =
+            writeln!(text, "\nLatency: p50 {p50_ms:.1} ms, p99 {p99_ms:.1} ms; {failed} failed or were incomplete.");
         text
     }
 

@@ -57,7 +57,8 @@ impl Override {
                     return Err(Invalid::new("birth_date", reason));
                 }
                 (Some(1), Some(1)) => {
-                    let reason = "1 January is often a placeholder for an unknown day; identify the person by a document";
+                    let reason =
+                        "1 January is often a placeholder for an unknown day; identify the person by a document";
                     return Err(Invalid::new("birth_date", reason.into()));
                 }
                 _ => {}

@@ -27,7 +27,10 @@ impl Default for Wish {
 /// The placement of a cluster without some of its nodes.
 pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Result<Placement, Invalid> {
     if ![1, 3, 5, 7].contains(&wish.voters) {
-        return Err(Invalid::new("voters", "must be 1, 3, 5 or 7: an even number tolerates no additional failures".into()));
+        return Err(Invalid::new(
+            "voters",
+            "must be 1, 3, 5 or 7: an even number tolerates no additional failures".into(),
+        ));
     }
     let staying: BTreeMap<NodeId, &Found> =
         cluster.nodes.iter().filter(|(node, _)| !removed.contains(node)).map(|(node, found)| (*node, found)).collect();
@@ -58,5 +61,8 @@ pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Res
 
 fn too_few(wish: &Wish, region: Option<&String>, there: usize) -> Invalid {
     let (field, place) = region.map_or(("voters", String::new()), |region| ("audit_region", format!(" in {region}")));
-    Invalid::new(field, format!("{} voters are required, but only {there} nodes are reachable{place}: add or start nodes", wish.voters))
+    Invalid::new(
+        field,
+        format!("{} voters are required, but only {there} nodes are reachable{place}: add or start nodes", wish.voters),
+    )
 }

@@ -188,9 +188,8 @@ impl SubjectRecord {
     /// Refuses what a subject of this class does not have.
     fn check_fit(&self) -> Result<(), Invalid> {
         let subject = self.details.subject();
-        let misfit = |field: String| {
-            Err(Invalid::new(field, format!("is not allowed for a subject of class {subject}")))
-        };
+        let misfit =
+            |field: String| Err(Invalid::new(field, format!("is not allowed for a subject of class {subject}")));
         let person = subject == SubjectKind::Person;
         let people = person || subject == SubjectKind::Business;
         for (field, is_empty, may) in [

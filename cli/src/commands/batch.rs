@@ -164,7 +164,7 @@ fn open(path: &Path, options: &TableOptions, manner: Manner) -> Result<(Travelle
         while let length @ 1.. = input.read(&mut block)? {
             hash.update(&block[..length]);
         }
-        Ok((travellers, hash.finalize().iter().take(16).map(|byte| format!("{byte:02x}")).collect()))
+        Ok((travellers, model::ids::to_hex(&hash.finalize()[..16])))
     };
     read().map_err(|error| refusal(path.display(), error))
 }

@@ -53,7 +53,7 @@ impl Kept {
 impl Backups {
     /// A line for each node, and one more for what is wrong there.
     pub fn to_text(&self) -> String {
-        let mut text = format!("{:<5} {:<22} {:<16} {:<25} back to", "node", "address", "newest", "complete until");
+        let (mut rows, mut failures) = (Vec::new(), String::new());
         for Kept { endpoint, node, keeps, newest, complete_until, oldest, failure, .. } in &self.nodes {
             let lacking = if node.is_none() {
                 "DOES NOT ANSWER"
@@ -65,10 +65,12 @@ impl Backups {
             let (node, newest) =
                 (node.map_or("?".to_string(), |node| node.to_string()), newest.as_deref().unwrap_or(lacking));
             let [until, oldest] = [complete_until, oldest].map(|time| time.as_deref().unwrap_or("-"));
-            let _ = write!(text, "\n{node:<5} {endpoint:<22} {newest:<16} {until:<25} {oldest}");
-            failure.iter().for_each(|failure| text += &format!("\n      {failure}"));
+            if let Some(failure) = failure {
+                let _ = writeln!(failures, "node {node} ({endpoint}): {failure}");
+            }
+            rows.push(vec![node, endpoint.clone(), newest.to_string(), until.to_string(), oldest.to_string()]);
         }
-        text
+        [super::columns(&["node", "address", "newest", "complete until", "back to"], rows), failures].concat()
     }
 }
 

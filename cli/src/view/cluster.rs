@@ -119,34 +119,43 @@ impl Status {
         let ready = if self.ready { "ready" } else { "not ready" };
         let mut text =
             format!("Cluster {}, as node {} ({}) sees it: {ready}\n\n", self.cluster_id, self.node, self.version);
-        let _ = writeln!(
-            text,
-            "{:<12} {:<10} {:>6} {:>5} {:>10} {:>10} {:>10} {:>10}  {:<10} learners",
-            "group", "role here", "leader", "term", "committed", "applied", "indexed", "snapshot", "voters"
-        );
-        for group in &self.groups {
+        let header = [
+            "group",
+            "role here",
+            "leader",
+            "term",
+            "committed",
+            "applied",
+            "indexed",
+            "snapshot",
+            "voters",
+            "learners",
+        ];
+        let groups = self.groups.iter().map(|group| {
             let leader = group.leader.map_or("none".to_string(), |leader| leader.to_string());
             let indexed = if group.group.starts_with("records-") { group.indexed.to_string() } else { "-".to_string() };
-            let _ = writeln!(
-                text,
-                "{:<12} {:<10} {leader:>6} {:>5} {:>10} {:>10} {indexed:>10} {:>10}  {:<10} {}",
-                group.group,
-                group.role,
-                group.term,
-                group.committed,
-                group.applied,
-                group.snapshot,
+            vec![
+                group.group.clone(),
+                group.role.clone(),
+                leader,
+                group.term.to_string(),
+                group.committed.to_string(),
+                group.applied.to_string(),
+                indexed,
+                group.snapshot.to_string(),
                 list(&group.voters),
-                list(&group.learners)
-            );
-        }
+                list(&group.learners),
+            ]
+        });
+        text.push_str(&super::columns(&header, groups));
         text.push('\n');
-        for node in &self.nodes {
+        let nodes = self.nodes.iter().map(|node| {
             let reachable = if node.reachable { "reachable" } else { "NOT REACHABLE" };
             let ailments: String =
                 node.ailments.iter().map(|ailment| format!(", {}", ailment.to_uppercase())).collect();
-            let _ = writeln!(text, "node {:<4} {:<22} {reachable}{ailments}", node.node, node.address);
-        }
+            vec![format!("node {}", node.node), node.address.clone(), format!("{reachable}{ailments}")]
+        });
+        text.push_str(&super::columns(&[], nodes));
         if let Some(epoch) = &self.epoch {
             let _ = writeln!(text, "\nIt was restored from backups; its epoch is {epoch}.");
         }
@@ -189,14 +198,14 @@ impl From<Status> for Membership {
 impl Membership {
     /// A line for each group and each node.
     pub fn to_text(&self) -> String {
-        let mut text = format!("{:<12} {:<12} learners\n", "group", "voters");
-        for members in &self.groups {
-            let _ = writeln!(text, "{:<12} {:<12} {}", members.group, list(&members.voters), list(&members.learners));
-        }
-        for node in &self.nodes {
+        let groups = self
+            .groups
+            .iter()
+            .map(|members| vec![members.group.clone(), list(&members.voters), list(&members.learners)]);
+        let nodes = self.nodes.iter().map(|node| {
             let reachable = if node.reachable { "reachable" } else { "NOT REACHABLE" };
-            let _ = writeln!(text, "node {:<4} {:<22} {reachable}", node.node, node.address);
-        }
-        text
+            vec![format!("node {}", node.node), node.address.clone(), reachable.to_string()]
+        });
+        [super::columns(&["group", "voters", "learners"], groups), super::columns(&[], nodes)].concat()
     }
 }

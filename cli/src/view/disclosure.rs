@@ -240,9 +240,15 @@ impl Report {
         let mut lines = vec![format!("{} disclosures of {} records", self.disclosures, self.records)];
         let line = |row: &Row| {
             let Row { month, agency, component, origin, disclosures } = row;
-            format!("{month}  to {agency:<16} of {component:<8} {origin:<10} {disclosures:>8}")
+            vec![
+                month.clone(),
+                format!("to {agency}"),
+                format!("of {component}"),
+                origin.clone(),
+                disclosures.to_string(),
+            ]
         };
-        lines.extend(self.rows.iter().map(line));
+        lines.extend(super::columns(&[], self.rows.iter().map(line)).lines().map(String::from));
         lines.join("\n")
     }
 }

@@ -174,22 +174,17 @@ fn bits(hundredths: i32) -> String {
     format!("{:+.1}", f64::from(hundredths) / 100.0)
 }
 
-/// Characters of a column at most, so that one long word does not push the others away.
-const COLUMN_MAX: usize = 36;
-
 fn write_table(text: &mut String, rows: Vec<Row>) {
     if rows.is_empty() {
         return;
     }
     let heads = ["asked", "found", "how", "bits"].map(str::to_string);
-    let rows: Vec<Row> = std::iter::once(heads).chain(rows).collect();
-    let widths: Vec<usize> = (0..3)
-        .map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0).min(COLUMN_MAX))
-        .collect();
-    for (at, [asked, found, how, bits]) in rows.iter().enumerate() {
+    let rows = std::iter::once(heads)
+        .chain(rows)
+        .map(|[asked, found, how, bits]| vec![asked, found, how, format!("{bits:>5}")]);
+    for (at, line) in super::columns(&[], rows).lines().enumerate() {
         let label = if at == 0 { "Words" } else { "" };
-        let (one, two, three) = (widths[0], widths[1], widths[2]);
-        let _ = writeln!(text, "  {label:<12} {asked:<one$}  {found:<two$}  {how:<three$}  {bits:>5}");
+        let _ = writeln!(text, "  {label:<12} {line}");
     }
 }
 

@@ -127,26 +127,19 @@ const COLUMNS: usize = 80;
 
 /// A text behind an indent, in lines that fit, each with its end; a word that is longer has a line of its own.
 fn wrapped(indent: usize, text: &str) -> String {
-    let (mut lines, mut width) = (String::new(), 0);
-    for word in text.split_whitespace() {
-        let length = word.chars().count();
-        if width > 0 && width + 1 + length <= COLUMNS {
-            lines.push(' ');
-            width += 1 + length;
-            lines.push_str(word);
-            continue;
-        }
-        if width > 0 {
-            lines.push('\n');
-        }
-        lines.push_str(&" ".repeat(indent));
-        lines.push_str(word);
-        width = indent + length;
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if text.is_empty() {
+        return text;
     }
-    if width > 0 {
-        lines.push('\n');
-    }
-    lines
+    let indent = " ".repeat(indent);
+    let options = textwrap::Options::new(COLUMNS)
+        .initial_indent(&indent)
+        .subsequent_indent(&indent)
+        .break_words(false)
+        .word_separator(textwrap::WordSeparator::AsciiSpace)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation)
+        .wrap_algorithm(textwrap::WrapAlgorithm::FirstFit);
+    textwrap::fill(&text, options) + "\n"
 }
 
 /// A share in percent: whole, but for what is all but the whole, which is told from it.
@@ -172,6 +165,18 @@ const MILLIONTHS: i32 = 6;
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn columns_align_cjk_by_display_width() {
+        let rows = [["山田太郎", "JPN"], ["Li", "CHN"]].map(|row| row.map(String::from).to_vec());
+        assert_eq!(columns(&["name", "country"], rows), "name      country\n山田太郎  JPN\nLi        CHN\n");
+    }
+
+    #[test]
+    fn wrapping_counts_cjk_by_display_width() {
+        let text = wrapped(4, &"山田太郎 ".repeat(10));
+        assert_eq!(text.lines().map(|line| line.split_whitespace().count()).collect::<Vec<_>>(), [8, 2]);
+    }
 
     #[test]
     fn a_long_text_is_broken_between_words_and_keeps_its_indent() {

@@ -97,24 +97,19 @@ impl From<v1::PlacementResponse> for Placement {
 impl Placement {
     /// Nodes, groups, steps.
     pub fn to_text(&self) -> String {
-        let mut text = format!("{:<5} {:<22} {:<12} {:<10} port\n", "node", "address", "region", "zone");
-        for Node { node, address, region, zone, port, alive } in &self.nodes {
+        let nodes = self.nodes.iter().map(|Node { node, address, region, zone, port, alive }| {
             let (zone, port) = (zone.as_deref().unwrap_or("?"), port.as_deref().unwrap_or("-"));
             let silent = if *alive { "" } else { "  DOES NOT ANSWER" };
-            let _ = writeln!(text, "{node:<5} {address:<22} {region:<12} {zone:<10} {port}{silent}");
-        }
-        let _ = writeln!(text, "\n{:<12} {:>6}  {:<14} {:<18} wanted", "group", "leader", "voters", "learners");
-        for Group { group, leader, voters, learners, wanted, region } in &self.groups {
+            vec![node.to_string(), address.clone(), region.clone(), zone.to_string(), format!("{port}{silent}")]
+        });
+        let mut text = super::columns(&["node", "address", "region", "zone", "port"], nodes);
+        let groups = self.groups.iter().map(|Group { group, leader, voters, learners, wanted, region }| {
             let region = region.as_ref().map(|region| format!("  (of {region})")).unwrap_or_default();
             let leader = leader.map_or("none".to_string(), |leader| leader.to_string());
-            let _ = writeln!(
-                text,
-                "{group:<12} {leader:>6}  {:<14} {:<18} {}{region}",
-                list(voters),
-                list(learners),
-                list(wanted)
-            );
-        }
+            vec![group.clone(), leader, list(voters), list(learners), format!("{}{region}", list(wanted))]
+        });
+        text.push('\n');
+        text.push_str(&super::columns(&["group", "leader", "voters", "learners", "wanted"], groups));
         text.push('\n');
         for (number, step) in (1..).zip(&self.steps) {
             let _ = writeln!(text, "{number:>3}. {}", step.to_line());

@@ -88,11 +88,11 @@ impl Slots {
 
     /// Groups, hot slots, the move.
     pub fn to_text(&self) -> String {
-        let mut text = format!("{:<12} {:>5} {:>10}\n", "group", "slots", "writes");
-        for Group { group, count, writes, waits, .. } in &self.groups {
-            let waits = waits.as_ref().map(|waits| format!("  takes no slots now: {waits}")).unwrap_or_default();
-            let _ = writeln!(text, "{group:<12} {count:>5} {writes:>10}{waits}");
-        }
+        let rows = self.groups.iter().map(|Group { group, count, writes, waits, .. }| {
+            let waits = waits.as_ref().map(|waits| format!("takes no slots now: {waits}")).unwrap_or_default();
+            vec![group.clone(), count.to_string(), writes.to_string(), waits]
+        });
+        let mut text = super::columns(&["group", "slots", "writes", ""], rows);
         let hot: Vec<String> = self.hot.iter().map(|it| format!("{} ({}, {})", it.slot, it.group, it.writes)).collect();
         if !hot.is_empty() {
             let _ = writeln!(text, "\nWritten most since this node started: slots {}.", hot.join(", "));

@@ -50,9 +50,9 @@ impl Tables {
     pub fn to_text(&self) -> String {
         let line = |table: &Summary| {
             let put = put(table.version, &table.put_at, &table.put_by);
-            format!("{:<21} {:>5} codes  {put}: {}", table.table, table.codes, table.about)
+            vec![table.table.clone(), format!("{} codes", table.codes), format!("{put}: {}", table.about)]
         };
-        self.tables.iter().map(line).collect::<Vec<_>>().join("\n")
+        super::columns(&[], self.tables.iter().map(line))
     }
 }
 
@@ -112,8 +112,8 @@ impl Entry {
         all.any(|value| value.to_lowercase().contains(&text))
     }
 
-    fn to_line(&self) -> String {
-        let mut line = format!("  {:<21} {}", self.code, self.text);
+    fn to_row(&self) -> Vec<String> {
+        let mut line = self.text.clone();
         for (name, value) in &self.fields {
             let _ = write!(line, "  {name}={value}");
         }
@@ -122,7 +122,7 @@ impl Entry {
                 let _ = write!(line, "  {what} {day}");
             }
         }
-        line
+        vec![self.code.clone(), line]
     }
 }
 
@@ -148,7 +148,9 @@ impl Table {
         let (name, about) = (self.table.as_deref().unwrap_or_default(), self.about.as_deref().unwrap_or_default());
         let put = put(self.version.unwrap_or_default(), &self.put_at, &self.put_by);
         let mut lines = vec![format!("{name}: {about} ({put})")];
-        lines.extend(self.entries.iter().map(Entry::to_line));
+        lines.extend(
+            super::columns(&[], self.entries.iter().map(Entry::to_row)).lines().map(|line| format!("  {line}")),
+        );
         if self.entries.is_empty() {
             lines.push("  No such code.".to_string());
         }
@@ -188,7 +190,7 @@ mod tests {
         let table = Table::new(ports(), None);
         let text = serde_json::to_string(&table).expect("encodes");
         assert_eq!(serde_json::from_str::<Table>(&text).expect("reads"), table);
-        assert!(table.to_text().contains("2504                  San Ysidro  state=CA"), "{}", table.to_text());
+        assert!(table.to_text().contains("2504  San Ysidro  state=CA"), "{}", table.to_text());
         let short: Table = serde_json::from_str(r#"{"entries":[{"code":"B1","text":"x"}]}"#).expect("reads");
         assert_eq!((short.version, short.entries.len()), (None, 1));
     }

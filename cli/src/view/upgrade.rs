@@ -1,7 +1,5 @@
 //! The cluster's feature level, and the programs of its nodes.
 
-use std::fmt::Write;
-
 use client::v1;
 use serde::Serialize;
 
@@ -39,11 +37,11 @@ impl From<v1::UpgradeResponse> for Programs {
 impl Programs {
     /// A line for each node, and what follows from them.
     pub fn to_text(&self) -> String {
-        let mut text = format!("{:<5} {:<22} {:<10} knows level\n", "node", "address", "version");
-        for Program { node, address, level, version } in &self.nodes {
+        let rows = self.nodes.iter().map(|Program { node, address, level, version }| {
             let level = level.map_or("DOES NOT ANSWER".to_string(), |level| level.to_string());
-            let _ = writeln!(text, "{node:<5} {address:<22} {:<10} {level}", version.as_deref().unwrap_or("?"));
-        }
+            vec![node.to_string(), address.clone(), version.as_deref().unwrap_or("?").to_string(), level]
+        });
+        let text = super::columns(&["node", "address", "version", "supported level"], rows);
         let known = || self.nodes.iter().map(|node| node.level);
         let next = match (known().min().flatten(), known().max().flatten()) {
             (Some(all), _) if all > self.level => {

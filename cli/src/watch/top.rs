@@ -1,11 +1,11 @@
 //! One picture of the cluster: its nodes, its groups, and the calls since the picture before.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::fmt::Write;
 
 use serde::Serialize;
 
 use super::Seen;
+use crate::view::columns;
 
 /// Outcomes of a call that are the cluster's fault and not the caller's.
 const FAILURES: [&str; 7] =
@@ -80,10 +80,7 @@ impl Frame {
 
     /// Three tables.
     pub fn to_text(&self) -> String {
-        let mut text = format!(
-            "{}\n\n{:<5} {:<22} {:<10} {:>8} {:>8} {:>8} {:>10} {:>9}\n",
-            self.time, "node", "address", "state", "calls/s", "waiting", "spooled", "disk free", "memory"
-        );
+        let (mut nodes, mut groups, mut calls) = (Vec::new(), Vec::new(), Vec::new());
         let size = |bytes: Option<u64>, (unit, shift): (&str, u32)| {
             bytes.map_or("?".to_string(), |bytes| format!("{} {unit}", bytes >> shift))
         };
@@ -102,31 +99,46 @@ impl Frame {
             let (waiting, disk, memory) =
                 (waiting.values().sum::<u64>(), size(*disk_free_bytes, ("GiB", 30)), size(*memory_bytes, ("MiB", 20)));
             let ailments: String = ailments.iter().map(|ailment| format!("  {}", ailment.to_uppercase())).collect();
-            let _ = writeln!(
-                text,
-                "{node:<5} {endpoint:<22} {state:<10} {rate:>8.1} {waiting:>8} {spooled:>8} {disk:>10} {memory:>9}{ailments}"
-            );
+            nodes.push(vec![
+                node.to_string(),
+                endpoint.clone(),
+                state.to_string(),
+                format!("{rate:.1}"),
+                waiting.to_string(),
+                spooled.to_string(),
+                disk,
+                format!("{memory}{ailments}"),
+            ]);
         }
-        self.silent.iter().for_each(|endpoint| text += &format!("{:<5} {endpoint:<22} DOES NOT ANSWER\n", "?"));
-        let _ = writeln!(
-            text,
-            "\n{:<12} {:>6} {:>5} {:>10} {:>7} {:>10}  behind (node: entries)",
-            "group", "leader", "term", "entries/s", "outbox", "unindexed"
+        nodes.extend(
+            self.silent.iter().map(|endpoint| vec!["?".to_string(), endpoint.clone(), "DOES NOT ANSWER".to_string()]),
         );
         for Group { group, leader, term, entries_per_second: rate, lag, outbox, unindexed_entries: unindexed } in
             &self.groups
         {
             let leader = leader.map_or("NONE".to_string(), |leader| leader.to_string());
-            let lag: String =
-                lag.iter().filter(|(_, lag)| **lag > 0).map(|(node, lag)| format!("  {node}: {lag}")).collect();
-            let _ = writeln!(text, "{group:<12} {leader:>6} {term:>5} {rate:>10.1} {outbox:>7} {unindexed:>10}{lag}");
+            let lag: Vec<String> =
+                lag.iter().filter(|(_, lag)| **lag > 0).map(|(node, lag)| format!("{node}: {lag}")).collect();
+            groups.push(vec![
+                group.clone(),
+                leader,
+                term.to_string(),
+                format!("{rate:.1}"),
+                outbox.to_string(),
+                unindexed.to_string(),
+                lag.join("  "),
+            ]);
         }
-        let _ = writeln!(text, "\n{:<28} {:>8} {:>9} {:>10} {:>10}", "call", "calls/s", "failed/s", "p50 ms", "p99 ms");
         for Call { call, per_second, failed_per_second, p50_ms, p99_ms } in &self.calls {
             let [p50, p99] = [p50_ms, p99_ms].map(|bound| bound.map_or("more".to_string(), |ms| format!("<= {ms}")));
-            let _ = writeln!(text, "{call:<28} {per_second:>8.1} {failed_per_second:>9.1} {p50:>10} {p99:>10}");
+            calls.push(vec![call.clone(), format!("{per_second:.1}"), format!("{failed_per_second:.1}"), p50, p99]);
         }
-        text
+        let nodes =
+            columns(&["node", "address", "state", "calls/s", "waiting", "spooled", "disk free", "memory"], nodes);
+        let groups =
+            columns(&["group", "leader", "term", "entries/s", "outbox", "unindexed", "behind (node: entries)"], groups);
+        let calls = columns(&["call", "calls/s", "failed/s", "p50 ms", "p99 ms"], calls);
+        format!("{}\n\n{nodes}\n{groups}\n{calls}", self.time)
     }
 }
 

@@ -276,7 +276,7 @@ pub fn code_for(id: &str) -> String {
 
 /// 32 hexadecimal digits that stand for a text.
 pub fn digest(text: &str) -> String {
-    Sha256::digest(text).iter().take(16).map(|byte| format!("{byte:02x}")).collect()
+    model::ids::to_hex(&Sha256::digest(text)[..16])
 }
 
 /// The code of a country, or the text if it is not known; none for a placeholder.

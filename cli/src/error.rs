@@ -97,10 +97,56 @@ impl CliError {
             other => format!("error: {other}"),
         }
     }
+
+    /// Like `line`, but names the flag in `arguments` that supplied the invalid API field.
+    pub fn line_with_flags(&self, arguments: &[String]) -> String {
+        let line = self.line();
+        if self.exit() == Exit::Usage
+            && let Some((prefix, rest)) = line.split_once(": ")
+            && let Some((field, reason)) = rest.split_once(": ")
+            && let Some(flag) = flag_of(field, arguments)
+        {
+            // The index tells which of several values is wrong.
+            let place = if field.replace("[0]", "").contains('[') { format!(" ({field})") } else { String::new() };
+            return format!("{prefix}: {flag}{place}: {reason}");
+        }
+        line
+    }
+}
+
+/// The typed flag for an API field whose name differs from it.
+fn flag_of(field: &str, arguments: &[String]) -> Option<&'static str> {
+    let flags: &[&'static str] = match field.trim_end_matches(".full").trim_end_matches(".code").rsplit('.').next()? {
+        "names[0]" => &["--name"],
+        last if last.starts_with("birth_date") => &["--dob", "--birth-date", "--birth_date"],
+        last if last.starts_with("countries") => &["--nationality"],
+        _ => return None,
+    };
+    flags.iter().copied().find(|flag| arguments.iter().any(|argument| argument.split('=').next() == Some(*flag)))
 }
 
 impl From<Invalid> for CliError {
     fn from(invalid: Invalid) -> Self {
         Self::Usage(invalid.to_string())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_error_names_the_flag_only_if_it_was_typed() {
+        for (field, typed, shown) in [
+            ("birth_date", "--dob", "--dob"),
+            ("subject.person.birth_dates[0]", "--birth-date=x", "--birth-date"),
+            ("birth_dates[1]", "--dob", "--dob (birth_dates[1])"),
+            ("lookout.names[0].full", "--name", "--name"),
+            ("names[1].full", "--name", "names[1].full"),
+            ("birth_date", "--from", "birth_date"),
+        ] {
+            let line = CliError::flag(field, "is wrong").line_with_flags(&[typed.to_string()]);
+            assert_eq!(line, format!("error: {shown}: is wrong"));
+        }
     }
 }

@@ -3,13 +3,13 @@
 use std::process::ExitCode;
 
 use portcullis_cli::error::{CliError, Exit};
-use portcullis_cli::output::note;
+use portcullis_cli::output::{Form, note};
 use portcullis_cli::playground::suspension;
 use portcullis_cli::{command_line, commands};
 
 fn main() -> ExitCode {
     let cli = command_line::parse(std::env::args_os()).unwrap_or_else(|error| error.exit());
-    let context = cli.context.clone();
+    let (context, form) = (cli.context.clone(), cli.output);
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let result = match runtime {
         Ok(runtime) => {
@@ -24,7 +24,8 @@ fn main() -> ExitCode {
         Ok(()) => ExitCode::from(Exit::Ok as u8),
         Err(CliError::BrokenPipe) => ExitCode::from(Exit::Ok as u8),
         Err(error) => {
-            note(error.line());
+            let arguments: Vec<String> = std::env::args_os().filter_map(|word| word.into_string().ok()).collect();
+            note(if form == Form::Text { error.line_with_flags(&arguments) } else { error.line() });
             if let Some(advice) = suspension::advice(context.as_deref(), &error) {
                 note(advice);
             }

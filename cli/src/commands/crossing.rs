@@ -36,7 +36,7 @@ pub struct List {
     #[arg(long, value_name = "N", requires = "dob")]
     pub name: Option<String>,
     /// Date of birth, as given at the crossing.
-    #[arg(long, value_name = "D", requires = "name")]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D", requires = "name")]
     pub dob: Option<String>,
     /// The port.
     #[arg(long, value_name = "PORT")]

@@ -66,7 +66,7 @@ pub struct Add {
     #[arg(long, value_name = "C", default_value = "", hide_default_value = true)]
     pub nationality: String,
     /// The holder's date of birth: YYYY-MM-DD, YYYY-MM or YYYY.
-    #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D", default_value = "", hide_default_value = true)]
     pub dob: String,
     /// female, male or unspecified.
     #[arg(long, value_name = "S", default_value = "", hide_default_value = true)]
@@ -176,7 +176,7 @@ pub struct Check {
     #[arg(long, value_name = "N", default_value = "", hide_default_value = true)]
     pub name: String,
     /// The holder's date of birth.
-    #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D", default_value = "", hide_default_value = true)]
     pub dob: String,
     /// Expiry date, as printed.
     #[arg(long, value_name = "D", default_value = "", hide_default_value = true)]

@@ -43,7 +43,7 @@ pub struct Birth {
     #[arg(long, value_name = "S")]
     pub sex: Option<String>,
     /// Date of birth (repeatable): YYYY-MM-DD, YYYY-MM, YYYY, `circa YYYY` or a range YYYY/YYYY.
-    #[arg(long, value_name = "D")]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D")]
     pub dob: Vec<String>,
     /// Place of birth (repeatable).
     #[arg(long, value_name = "PLACE")]

@@ -40,7 +40,7 @@ pub struct Record {
     #[arg(long, value_name = "NO")]
     pub document: Vec<String>,
     /// Full date of birth, YYYY-MM-DD; identifies the traveller together with the name.
-    #[arg(long, value_name = "D")]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D")]
     pub dob: Option<String>,
     /// Nationality, as ISO 3166-1 code or English name; the override does not apply if a different one is presented.
     #[arg(long, value_name = "C")]

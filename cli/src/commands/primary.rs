@@ -40,7 +40,7 @@ pub struct Stands {
     #[arg(long, value_name = "N")]
     pub name: Vec<String>,
     /// Date of birth: YYYY-MM-DD, or as much of it as is known.
-    #[arg(long, value_name = "D")]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D")]
     pub dob: Vec<String>,
     /// Nationality, by ISO 3166-1 code or English name.
     #[arg(long, value_name = "C")]

@@ -18,7 +18,7 @@ pub struct Args {
     #[arg(long, value_name = "N", alias = "query")]
     pub name: Option<String>,
     /// Date of birth: YYYY-MM-DD, YYYY-MM, a year alone, `circa 1970` or 1970/1975.
-    #[arg(long, value_name = "D")]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D")]
     pub dob: Option<String>,
     /// Country by ISO 3166-1 code or English name.
     #[arg(long, value_name = "C")]

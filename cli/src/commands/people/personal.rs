@@ -90,7 +90,7 @@ pub fn check(mut personal: v1::Personal) -> Result<(), CliError> {
 #[derive(Debug, Clone, Default, clap::Args)]
 pub struct NearFlags {
     /// Date of birth, to distinguish the holder from namesakes.
-    #[arg(long, value_name = "D")]
+    #[arg(long, aliases = ["birth-date", "birth_date"], value_name = "D")]
     pub dob: Option<String>,
     /// Holder's document or plate number (repeatable).
     #[arg(long, value_name = "NO")]

@@ -122,19 +122,19 @@ fn a_text_is_refused_by_what_is_wrong_with_it() {
     assert!(refused("permit(").starts_with("the policies do not parse"));
     assert_eq!(
         refused(r#"@id("P") permit (principal == ?principal, action, resource);"#),
-        "a policy is a template; write it out"
+        "policy templates are not supported; use a static policy"
     );
     assert!(refused("permit (principal, action, resource);").starts_with("a policy has no `@id`"));
-    assert_eq!(refused(&format!("{OPEN}{OPEN}")), "policy `P` stands there twice");
+    assert_eq!(refused(&format!("{OPEN}{OPEN}")), "policy `P` is defined twice");
     assert!(refused(r#"@id("P") permit (principal, action, resource);"#).starts_with("policy `P` has `@stage` \"\""));
     let coded = |name: &str, code: &str| {
         format!(r#"@id("{name}") {code} @stage("record") forbid (principal, action, resource);"#)
     };
-    assert!(refused(&coded("R04", "")).starts_with("policy `R04` refuses and has no `@code`"));
+    assert!(refused(&coded("R04", "")).starts_with("policy `R04` is a forbid and has no `@code`"));
     assert!(refused(&coded("R04", r#"@code("NONE")"#)).starts_with("policy `R04` has the unknown `@code`"));
     assert_eq!(
         refused(&coded("R04-x", r#"@code("CERT")"#)),
-        "policy `R04-x` is named after R04, its `@code` CERT is of R07"
+        "policy `R04-x` is named after R04, but its `@code` CERT belongs to R07"
     );
     let permits = OPEN.replace("@stage", r#"@code("CERT") @stage"#);
     assert!(refused(&permits).starts_with("policy `P` is a permit and has a `@code`"));
@@ -161,7 +161,7 @@ fn a_text_that_does_not_go_with_the_schema_is_refused() {
         "resource.level == 1 && !(resource.level == 1) && false",
     ] {
         assert!(
-            when(condition).starts_with("the policies do not go with the schema"),
+            when(condition).starts_with("the policies do not match the schema"),
             "{condition}: {}",
             when(condition)
         );
@@ -254,7 +254,9 @@ fn a_stored_bundle_comes_into_force_if_it_was_checked_against_what_this_program_
     wrong.text = OPEN.into();
     let refused = library.for_activation(&wrong).expect_err("refused").to_string();
     assert!(
-        refused.contains("cases are decided otherwise, first: `R01 no investigation`: expected BI_NONE, found allowed"),
+        refused.contains(
+            "test cases give the wrong decision, first: `R01 no investigation`: expected BI_NONE, found allowed"
+        ),
         "{refused}"
     );
     assert_ne!(library.of(&wrong).expect("loads").sha256(), built_in().sha256());
@@ -275,9 +277,9 @@ fn a_text_is_read_once_and_one_that_is_refused_is_refused_again() {
 fn a_corpus_says_what_is_wrong_with_it() {
     let text = include_str!("../policies/decisions.json");
     let wrong = |from: &str, to: &str| Corpus::read(&text.replacen(from, to, 1)).expect_err("refused").to_string();
-    assert!(wrong("\"about\"", "\"abuot\"").starts_with("the corpus of decisions does not read"));
+    assert!(wrong("\"about\"", "\"abuot\"").starts_with("cannot parse the test corpus"));
     assert!(wrong("{\"background\": null}", "{\"backgroud\": null}").contains("case `R01 no investigation`"));
-    assert!(wrong("\"act\": \"take-course\"", "\"act\": \"take-curse\"").contains("no act is called \"take-curse\""));
+    assert!(wrong("\"act\": \"take-course\"", "\"act\": \"take-curse\"").contains("unknown action \"take-curse\""));
     assert!(wrong("[\"BI_NONE\"]", "[\"BI\"]").contains("unknown reason of a refusal `BI`"));
 }
 

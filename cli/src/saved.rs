@@ -175,7 +175,7 @@ mod tests {
         assert_eq!(std::fs::metadata(of("ann").0).expect("a file").permissions().mode() & 0o077, 0);
         assert!(of("bo").get("petrov").is_err(), "another's");
         of("ann").forget("petrov").expect("was there");
-        assert!(of("ann").forget("petrov").expect_err("is gone").to_string().contains("no question `petrov`"));
+        assert!(of("ann").forget("petrov").expect_err("is gone").to_string().contains("no saved query `petrov`"));
     }
 
     #[test]

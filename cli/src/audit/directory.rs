@@ -502,6 +502,6 @@ mod tests {
         }
         writer.finish(("c".into(), "audit-0".into()), &chain, &before).expect("finishes");
         let error = verify(dir.path(), |_| None).map(|_| ()).expect_err("found").to_string();
-        assert!(error.contains("it is of 3 leaves"), "{error}");
+        assert!(error.contains("it covers 3 leaves"), "{error}");
     }
 }

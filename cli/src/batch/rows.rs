@@ -110,7 +110,7 @@ mod tests {
         let all =
             all(b"name,dob,nationality\nAl,spring 1970,Atlantis\nBo,1970-00-00,RU\nCy,\xff,\xff\nDi,1970-13-01,RU\n");
         let notes: Vec<String> = all.iter().map(|(_, row)| row.clone().unwrap_or_else(|error| error)).collect();
-        let (form, country) = ("asked without dob: expected YYYY", "asked without nationality: is no country");
+        let (form, country) = ("asked without dob: expected YYYY", "asked without nationality: is not a known country");
         assert!(
             notes[0].starts_with("Al||||asked") && notes[0].contains(form) && notes[0].contains(country),
             "{notes:?}"

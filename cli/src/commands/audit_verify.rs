@@ -644,7 +644,10 @@ mod tests {
             }
             writer.finish(("c".into(), "audit-0".into()), &chain, &note(&chain, &key(seed as u8))).expect("finishes");
             assert!(
-                offline(&out, None, None, None).expect("verifies by itself").to_text().contains("was not looked at")
+                offline(&out, None, None, None)
+                    .expect("verifies by itself")
+                    .to_text()
+                    .contains("Signatures were not checked")
             );
             match offline(&out, None, Some(&trust), None) {
                 Ok(verified) => assert_eq!((believed, verified.signed.map(|signed| signed.size)), (true, Some(5))),

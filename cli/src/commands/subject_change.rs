@@ -160,7 +160,7 @@ mod tests {
         let tall = || Some(PersonDetails { height: "510".into(), ..PersonDetails::default() });
         assert!(named("person", tall()).is_ok());
         let error = named("vessel", tall()).expect_err("a height of a vessel").to_string();
-        assert!(error.starts_with("person: does not go with"), "{error}");
+        assert!(error.starts_with("person: is not allowed for"), "{error}");
         let short = Some(PersonDetails { height: "5.10".into(), ..PersonDetails::default() });
         assert!(named("person", short).expect_err("no height").to_string().starts_with("person.height: must be"));
     }

@@ -116,7 +116,7 @@ mod tests {
         for text in ["", "\n\n", "\u{1a}"] {
             let (read, pieces) = pieces(text);
             let error = read.expect_err("broke off").to_string();
-            assert!(error.contains("l.ndjson: names no entry"), "{error}");
+            assert!(error.contains("l.ndjson: has no entries"), "{error}");
             assert!(pieces.is_empty());
         }
     }

@@ -38,7 +38,7 @@ fn a_bad_line_is_named_and_the_rest_goes_in() {
     let (items, error) = read(Format::Ndjson, lines.join("\n"));
     assert!(error.is_none(), "{error:?}");
     let rejected: Vec<_> = items[..9].iter().map(rejection).collect();
-    assert_eq!(rejected[0], (1, "", "is not a whole JSON object"));
+    assert_eq!(rejected[0], (1, "", "is an incomplete JSON object"));
     assert_eq!((rejected[1].0, rejected[1].1), (2, "alias"));
     assert_eq!(rejected[2], (3, "dob", "1971-02 has no day 29"));
     assert_eq!(rejected[3].1, "name");

@@ -108,7 +108,7 @@ fn a_side_file_cut_short_is_an_error_before_anything_is_read() {
     std::fs::write(dir.path().join("alt.csv"), "7,1,\"aka\",\"B\",-0- \r\n").expect("writes");
     assert!(refused().contains("alt.csv: cut short: lacks the end mark"), "{}", refused());
     write(dir.path(), &row, "x\u{1b}y,2\r\n", "");
-    assert!(refused().contains("alt.csv: row 1 belongs to no entry"), "{}", refused());
+    assert!(refused().contains("alt.csv: row 1 cannot be matched to an entry"), "{}", refused());
 }
 
 #[test]

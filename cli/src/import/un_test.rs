@@ -161,7 +161,7 @@ fn entities_are_never_expanded() {
     assert!(error.contains("at byte") && error.contains("DOCTYPE declares entities"), "{error}");
     let unknown = SAMPLE.replace("&amp;", "&secret;");
     let error = read(Format::UnXml, unknown).1.expect("refused").to_string();
-    assert!(error.contains("refers to an entity"), "{error}");
+    assert!(error.contains("refers to a custom XML entity"), "{error}");
 }
 
 #[test]

@@ -256,7 +256,7 @@ mod tests {
         let expected = "\
 BELOW THRESHOLD            58 %  Ivan PETROV
   Why          It scores 0.58, 0.12 below the threshold 0.70.
-               With the date of birth 1970 it would score 96 % and come up.
+               With the date of birth 1970 it would score 96 % and match.
   Because      Name sounding alike (Petrow~Petrov).
                name: asked `Petrow Iwan`, found `Ivan Sergeevich Petrov`, 58 % alike, +0.58 (another spelling of the name)
   Words        asked   found       how                                   bits

@@ -372,7 +372,7 @@ mod tests {
         };
         let report = Report::of(status(3)).expect("a drill");
         assert_eq!(report.nodes.iter().map(|it| (it.switch_ms, it.hand_over_ms)).collect::<Vec<_>>(), [(900, 250)]);
-        assert_eq!(report.open, ["node 5 has handed nothing over yet"]);
+        assert_eq!(report.open, ["node 5 has not uploaded any events yet"]);
         assert_eq!(Report::of(status(2)).expect("a drill").open.len(), 2);
     }
 }

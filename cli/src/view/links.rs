@@ -175,7 +175,7 @@ mod tests {
                             linked: lookout c, removed [seen; link 3]\n    \
                             employee: Dora (lookout d) [seen; link 4]\n  \
                           property: lookout c, removed [seen; link 2]\n\
-                        There are more: ask for more by --limit, or begin at another record.";
+                        More links exist: raise --limit, or start from another record.";
         assert_eq!(graph().to_text(), expected);
     }
 

@@ -116,7 +116,7 @@ mod tests {
         let text = Notices::from(message).to_text();
         let expected = "\
 records-0/7    2026-01-02T03:04:05Z  encountered       Ivan PETROV at 2404  (0a v2, of officer)
-3 went unread, since there were too many.";
+3 unread notices were dropped because there were too many.";
         assert_eq!(text, expected);
         assert_eq!(Notices::from(v1::ListNoticesResponse::default()).to_text(), "No notices.");
     }

@@ -180,14 +180,14 @@ mod tests {
         let text = Summary::new(&mut day, 10.0).to_text(&day);
         for part in [
             "1,069,266 people and 0 vehicles came to 2 ports",
-            "Most came to San Ysidro (9,000), and between 06:00 and 06:59 (5,000).",
-            "Of 3 who are looked for 2 were stopped (67 %):",
-            "2 of 3    are listed as they are called",
+            "Busiest port: San Ysidro (9,000). Busiest hour: 06:00 to 06:59 (5,000).",
+            "Of 3 true matches, 2 were stopped (67 %):",
+            "2 of 3    are listed under their exact name",
             "06:12 San Ysidro, Ivan Petrov (FBI-1): Warrant\n  and 1 more",
             "Who was let go:\n  06:12 San Ysidro, Anna Berg (FBI-1)\n",
-            "4 were stopped whom nobody looks for, one of 267,316 people.",
-            "0 of 7    travel with somebody of their family who is looked for",
-            "none failed or were not whole",
+            "4 were stopped in error, one of 267,316 people.",
+            "0 of 7    travel with a listed relative",
+            "none failed or were incomplete",
         ] {
             assert!(text.contains(part), "`{part}`: {text}");
         }

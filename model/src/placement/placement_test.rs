@@ -144,7 +144,10 @@ fn the_audit_votes_within_its_region_or_the_wish_is_refused() {
     let voters = |group: GroupId| placement.voters[&group.number()].iter().map(|node| node.0).collect::<Vec<_>>();
     assert_eq!((voters(GroupId::Audit(0)), voters(GroupId::Directory)), (vec![2, 4, 5], vec![1, 2, 3]));
     let refused = choose(&cluster, &wish("r0"), &BTreeSet::new()).expect_err("one node is there");
-    assert_eq!(refused.to_string(), "audit_region: 3 nodes are to vote, and 1 answer in r0: add or start some");
+    assert_eq!(
+        refused.to_string(),
+        "audit_region: 3 voters are required, but only 1 nodes are reachable in r0: add or start nodes"
+    );
 }
 
 #[test]

@@ -222,25 +222,25 @@ fn what_is_missing_contradictory_unknown_or_of_the_future_is_refused_by_field_an
         (vehicle(Vehicle { colour: Some("GREENISH".into()), ..Vehicle::default() }), "vehicle.colour: unknown code"),
         (
             changed(vessel(), |it| it.documents = vec![document(DocumentKind::Passport, "X1")]),
-            "documents: does not go with the record of a subject of class vessel",
+            "documents: is not allowed for a subject of class vessel",
         ),
         (
             changed(vessel(), |it| it.registrations = vec![registration(RegistrationKind::Vin, "X1")]),
-            "registrations[0].kind: does not go with",
+            "registrations[0].kind: is not allowed for",
         ),
         (
             changed(person(), |it| it.countries = vec![Country { role: CountryRole::Flag, code: "PAN".into() }]),
-            "countries[0].role: does not go with",
+            "countries[0].role: is not allowed for",
         ),
         (
             changed(person(), |it| it.countries = vec![Country { role: CountryRole::Birth, code: "ATL".into() }]),
-            "countries[0].code: is no country",
+            "countries[0].code: is not a known country",
         ),
         (
             changed(person(), |it| it.documents = vec![document(DocumentKind::DriverLicence, "D1")]),
-            "documents[0].kind: stands among the licences",
+            "documents[0].kind: belongs under licences",
         ),
-        (changed(person(), |it| it.addresses = vec![Address::default()]), "addresses[0].street: an address says"),
+        (changed(person(), |it| it.addresses = vec![Address::default()]), "addresses[0].street: an address needs"),
         (
             changed(person(), |it| {
                 it.violations = vec![Violation { date: day("2027-01-17"), ..violation("v") }];

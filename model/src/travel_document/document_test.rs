@@ -43,12 +43,12 @@ fn wrong(change: impl FnOnce(&mut TravelDocument)) -> String {
 fn what_is_wrong_is_named_with_its_field_and_rule() {
     assert_eq!(passport().validate().and_then(|()| passport().validate_at(NOW)), Ok(()));
     assert_eq!(wrong(|it| it.number = " - ".into()), "number: holds no letter or digit");
-    assert!(wrong(|it| it.number = "123-45-6789".into()).starts_with("number: is written as a number of social"));
+    assert!(wrong(|it| it.number = "123-45-6789".into()).starts_with("number: is formatted as a Social Security"));
     for code in ["", "ZZZ"] {
-        assert!(wrong(|it| it.country = code.into()).starts_with("country: is no country"), "{code}");
+        assert!(wrong(|it| it.country = code.into()).starts_with("country: is not a known country"), "{code}");
     }
-    assert_eq!(wrong(|it| it.country = "se".into()), "country: is no code of a country; this one's is SWE");
-    assert!(wrong(|it| it.nationality = Some("Sweden".into())).ends_with("this one's is SWE"));
+    assert_eq!(wrong(|it| it.country = "se".into()), "country: is not a country code; use SWE");
+    assert!(wrong(|it| it.nationality = Some("Sweden".into())).ends_with("use SWE"));
     assert_eq!(wrong(|it| it.names = vec!["\u{2605}".into()]), "names[0]: holds no letter or digit");
     assert_eq!(wrong(|it| it.names = vec!["A".into(); 9]), "names: has 9 entries, at most 8 are allowed");
     assert!(wrong(|it| it.names[0] = "x".repeat(513)).starts_with("names[0]: has 513 characters"));
@@ -57,16 +57,16 @@ fn what_is_wrong_is_named_with_its_field_and_rule() {
     assert_eq!(wrong(|it| (it.issued, it.expires) = (None, date("1973"))), "expires: is before the date of birth");
     assert_eq!(
         wrong(|it| it.visa_class = Some("B1".into())),
-        "visa_class: is of a visa alone, and this is of kind passport"
+        "visa_class: applies only to visas, not to kind passport"
     );
-    assert!(wrong(|it| it.visa_entries = Some(VisaEntries::One)).starts_with("visa_entries: is of a visa alone"));
+    assert!(wrong(|it| it.visa_entries = Some(VisaEntries::One)).starts_with("visa_entries: applies only to visas"));
     assert_eq!(wrong(|it| it.reported_by = Some("a\nb".into())), "reported_by: holds the control character U+000A");
     for (change, field) in [
         ((|it| (it.birth_date, it.issued) = (date("2026-11-29"), None)) as fn(&mut TravelDocument), "birth_date"),
         (|it| it.issued = date("2026-12"), "issued"),
         (|it| it.status_since = date("2027"), "status_since"),
     ] {
-        assert_eq!(wrong(change), format!("{field}: is to come"));
+        assert_eq!(wrong(change), format!("{field}: is in the future"));
     }
     let ahead = TravelDocument { status_since: date("2026-11-28"), ..passport() };
     assert_eq!(ahead.validate_at(NOW), Ok(()), "east of here it is tomorrow");

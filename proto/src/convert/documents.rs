@@ -132,14 +132,14 @@ mod tests {
         };
         for (change, text) in [
             ((|it| it.kind = "seal".into()) as fn(&mut v1::TravelDocument), "kind: unknown code; use one of passport"),
-            (|it| it.country = "Atlantis".into(), "country: is no country"),
-            (|it| it.country.clear(), "country: is no country"),
+            (|it| it.country = "Atlantis".into(), "country: is not a known country"),
+            (|it| it.country.clear(), "country: is not a known country"),
             (|it| it.birth_date = "1970-13".into(), "birth_date: month 13"),
             (|it| it.expires = "soon".into(), "expires: expected YYYY"),
             (|it| it.status = "missing".into(), "status: unknown code; use one of valid, lost"),
             (|it| it.visa_entries = "4".into(), "visa_entries: unknown code"),
-            (|it| it.kind = "passport".into(), "visa_class: is of a visa alone"),
-            (|it| it.status_since = "2030".into(), "status_since: is to come"),
+            (|it| it.kind = "passport".into(), "visa_class: applies only to visas"),
+            (|it| it.status_since = "2030".into(), "status_since: is in the future"),
         ] {
             let error = wrong(change);
             assert!(error.starts_with(text), "{error}");

@@ -96,10 +96,7 @@ pub fn subject_from(message: v1::Subject, writer: &Writer) -> Result<SubjectReco
         (SubjectKind::Cargo, cargo.is_some()),
     ] {
         if there && class != subject {
-            return Err(Invalid::new(
-                class.code(),
-                format!("does not go with the record of a subject of class {subject}"),
-            ));
+            return Err(Invalid::new(class.code(), format!("is not allowed for a subject of class {subject}")));
         }
     }
     let details = match subject {
@@ -478,7 +475,7 @@ mod tests {
             (of("ghost"), "subject: unknown code; use one of person"),
             (
                 v1::Subject { subject: "vessel".into(), ..person(Default::default()) },
-                "person: does not go with the record of a subject of class vessel",
+                "person: is not allowed for a subject of class vessel",
             ),
             (
                 person(v1::PersonDetails { cautions: vec!["biohazard".into()], ..Default::default() }),

@@ -176,10 +176,11 @@ fn wrong_flags_are_named_before_anything_is_sent() {
     cli.run(&["screen", "--name", "a\u{1b}[31mb"]).fails(2, &["name: ", "control character U+001B"]);
     cli.run(&["screen", "--name", "Al Bo", "--dob", "1970-13"]).fails(2, &["dob: month 13"]);
     cli.run(&["screen", "--name", "Al Bo", "--dob", "1970-02-30"]).fails(2, &["dob: "]);
-    cli.run(&["screen", "--name", "Al Bo", "--nationality", "Atlantis"]).fails(2, &["nationality: is no country"]);
+    cli.run(&["screen", "--name", "Al Bo", "--nationality", "Atlantis"])
+        .fails(2, &["nationality: is not a known country"]);
     cli.run(&["screen", "--name", "Al Bo", "--limit", "101"]).fails(2, &["limit"]);
     cli.run(&["screen", "--name", "Al Bo", "--document", "pasport:AB123"]).fails(2, &["document: expected [KIND:]"]);
-    cli.run(&["screen"]).fails(2, &["a question needs a name"]);
+    cli.run(&["screen"]).fails(2, &["a query needs a name"]);
     let create = |name: &str, dob: &str| {
         cli.run(&["lookout", "create", "--name", name, "--dob", dob, "--action", "refer", "--reason", "r"])
     };

@@ -38,7 +38,8 @@ async fn voters_spread_over_new_regions_and_a_dead_one_is_replaced_without_a_fai
     let plan = cli.json(&["placement", "plan", "--add", &west, "--add", &east]);
     assert_eq!(plan["steps"][0], json!({ "group": "directory", "step": format!("add node 4 at {west} as a learner") }));
     assert_eq!(of_groups(&playground.cli_of(1).json(&["placement", "status"]), "voters"), vec![json!([1, 2, 3]); 4]);
-    cli.run(&["placement", "plan", "--voters", "5"]).fails(2, &["5 nodes are to vote, and 3 answer"]);
+    cli.run(&["placement", "plan", "--voters", "5"])
+        .fails(2, &["5 voters are required, but only 3 nodes are reachable"]);
 
     let load = tokio::spawn(load(playground.client(), &OVER));
     let spread = cli.json(&["placement", "apply", "--add", &west, "--add", &east]);

@@ -66,7 +66,7 @@ impl Terminal {
                 ["password", "--enrolment", &secret, "--new-password-file", &new, "--authenticator", &authenticator];
             self.at("officer", 1).run(&arguments)
         };
-        set("Password123456").fails(2, &["everybody tries first"]);
+        set("Password123456").fails(2, &["commonly guessed words"]);
         set(PASSWORD).ok();
         set(PASSWORD).fails(7, &["log-on-refused"]);
     }

@@ -133,7 +133,7 @@ fn f6_f7_f23_each_class_comes_from_json_is_changed_and_removed_and_what_an_offic
     assert_eq!(run("1").ok().json()["version"], 2);
     record["subject"]["narratives"] = json!([]);
     std::fs::write(&file, record.to_string()).unwrap();
-    run("2").fails(2, &["narratives[0]", "narratives are only added"]);
+    run("2").fails(2, &["narratives[0]", "narratives can only be appended"]);
     cli.json(&["subject", "update", &id, "--expected-version", "2", "--narrative", "I saw her later."]);
     let narratives = show(&cli, &id)["subject"]["narratives"].clone();
     assert_eq!((&narratives[0], narratives.as_array().unwrap().len()), (&told, 2));
@@ -152,7 +152,11 @@ async fn what_a_record_may_not_hold_is_refused_by_its_field_and_nothing_is_store
         (of("ghost"), "subject.subject", "unknown code; use one of person"),
         (v1::Subject { names: vec![], ..of("person") }, "subject.names", "needs a name"),
         (v1::Subject { names: name(&"x".repeat(10_000)), ..of("person") }, "subject.names[0].full", "at most"),
-        (v1::Subject { subject: "vessel".into(), ..person(Default::default()) }, "subject.person", "does not go with"),
+        (
+            v1::Subject { subject: "vessel".into(), ..person(Default::default()) },
+            "subject.person",
+            "is not allowed for",
+        ),
         (
             person(v1::PersonDetails { eyes: "BLUE".into(), ..Default::default() }),
             "subject.person.eyes",
@@ -182,7 +186,7 @@ async fn what_a_record_may_not_hold_is_refused_by_its_field_and_nothing_is_store
         (
             told(v1::Narrative { text: "t".into(), author: "supervisor".into(), ..Default::default() }),
             "subject.narratives[0].author",
-            "must be who writes it",
+            "must be the current user",
         ),
     ] {
         let message = v1::CreateSubjectRequest { subject: Some(subject), ..Default::default() };
@@ -195,7 +199,7 @@ async fn what_a_record_may_not_hold_is_refused_by_its_field_and_nothing_is_store
     // The command line says so before it asks anybody.
     let cli = playground.cli();
     for (fields, told) in [
-        (&["--subject", "vessel", "--name", "A", "--height", "510"][..], "person: does not go with"),
+        (&["--subject", "vessel", "--name", "A", "--height", "510"][..], "person: is not allowed for"),
         (&["--name", "A", "--violation", "undeclared watches"], "violation: expected CODE:DATE:PLACE:TEXT"),
         (&["--name", "A", "--document", "badge:1"], "document: expected [KIND:]NUMBER"),
     ] {

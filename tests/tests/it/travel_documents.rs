@@ -129,9 +129,9 @@ fn a_document_is_entered_by_hand_reported_stolen_and_its_history_stays() {
     for (flags, text) in [
         (&["--kind", "seal"][..], "kind: unknown code"),
         (&["--dob", "1974-13"], "birth_date: month 13"),
-        (&["--issued", "2999"], "issued: is to come"),
+        (&["--issued", "2999"], "issued: is in the future"),
         (&["--issued", "2020", "--expires", "2019"], "expires: is before the date of issue"),
-        (&["--visa-class", "B1"], "visa_class: is of a visa alone"),
+        (&["--visa-class", "B1"], "visa_class: applies only to visas"),
         (&["--name", "***"], "names[0]: holds no letter"),
     ] {
         add(flags).fails(2, &[text]);

@@ -210,11 +210,9 @@ mod tests {
         assert_eq!(import.kept, ["a", "b"]);
         assert_eq!(line(&import.summary.rejections[2]), "l.csv:7: names: y (entry b)");
         let text = import.summary.to_text();
-        assert!(
-            text.ends_with(
-                "3 rejected (1 of them without a readable reference: what they are about could not be kept)"
-            )
-        );
+        assert!(text.ends_with(
+            "3 rejected (1 of them without a readable reference: their existing records could not be kept)"
+        ));
     }
 
     #[test]

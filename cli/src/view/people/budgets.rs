@@ -54,12 +54,12 @@ mod tests {
         let put = v1::StampRecord { by: "head".into(), at: "2026-12-01T00:00:00.000Z".into() };
         let record = v1::BudgetsRecord { budgets, put: Some(put), version: 3, audit: None };
         let expected = "\
-Version 3, 2026-12-01T00:00:00.000Z by head. Distinct records within a day:
+Version 3, 2026-12-01T00:00:00.000Z by head. Distinct records per day:
   desk             2000
   roles steward    20000
 ";
         assert_eq!(InForce::from(record.clone()).to_text(), expected);
         let built_in = InForce::from(v1::BudgetsRecord { put: None, version: 0, ..record });
-        assert!(built_in.to_text().starts_with("Built in"));
+        assert!(built_in.to_text().starts_with("Built-in defaults"));
     }
 }

@@ -347,12 +347,12 @@ mod tests {
         let expected = "\
 officer  SUSPENDED
   Name             Ann M. Lee
-  By its parts     Lee, Ann
+  Name parts       Lee, Ann
   Social security  ***-**-6789
   Agency           CBP (general)
   Since            2026-01-02T03:04:05.000Z automatically
   Cause            auto
-  Agreed to lift   boss as supervisor; the other of the two must agree
+  Agreed to lift   boss as supervisor; a second approval is required
   May do nothing   R23 SUSPEND, R04 COURSE
   Investigation    bi, adjudicated, until u
   National         yes

@@ -83,7 +83,7 @@ impl Query {
             number(kind.code(), value)?;
         }
         if self.name.is_none() && self.numbers().is_empty() {
-            return Err(Invalid::new("name", "a query needs a name, document, plate or registration".into()));
+            return Err(Invalid::new("name", "a question needs a name, document, plate or registration".into()));
         }
         // Whoever is really called so has a date of birth, or a document.
         if self.birth_date.is_none() && self.numbers().is_empty() && self.name.as_deref().is_some_and(is_initials) {

@@ -218,7 +218,7 @@ mod tests {
         let cases = [
             (Question { dob: Some("1970-13".into()), ..named("Li") }, "dob: month 13"),
             (Question { nationality: Some("Atlantis".into()), ..named("Li") }, "nationality: is not a known country"),
-            (Question::default(), "a query needs a name"),
+            (Question::default(), "a question needs a name"),
             (named(&"x".repeat(100_000)), "name: has 100000 characters"),
             (named("a\u{7}b"), "control character U+0007"),
         ];

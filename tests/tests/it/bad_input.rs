@@ -180,7 +180,7 @@ fn wrong_flags_are_named_before_anything_is_sent() {
         .fails(2, &["nationality: is not a known country"]);
     cli.run(&["screen", "--name", "Al Bo", "--limit", "101"]).fails(2, &["limit"]);
     cli.run(&["screen", "--name", "Al Bo", "--document", "pasport:AB123"]).fails(2, &["document: expected [KIND:]"]);
-    cli.run(&["screen"]).fails(2, &["a query needs a name"]);
+    cli.run(&["screen"]).fails(2, &["a question needs a name"]);
     let create = |name: &str, dob: &str| {
         cli.run(&["lookout", "create", "--name", name, "--dob", dob, "--action", "refer", "--reason", "r"])
     };

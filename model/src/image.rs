@@ -70,7 +70,8 @@ impl Image {
             Ok(ImageType::Png) if content.starts_with(PNG_BEGINS) => MediaType::Png,
             _ => return Err(wrong("is neither JPEG nor PNG: convert it to one of them".into())),
         };
-        let size = imagesize::blob_size(content).map_err(|_| wrong(format!("is a damaged or cut {media_type}")))?;
+        let size =
+            imagesize::blob_size(content).map_err(|_| wrong(format!("is a damaged or truncated {media_type}")))?;
         let (width, height) = (size.width as u32, size.height as u32);
         // A few bytes can stand for more pixels than the memory of whoever looks at them holds.
         if !(1..=IMAGE_PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
@@ -120,8 +121,8 @@ mod tests {
             (&b""[..], "neither JPEG nor PNG"),
             (b"<svg xmlns='http://www.w3.org/2000/svg' onload='x()'/>", "neither JPEG nor PNG"),
             (b"\x89PNG<html><body>\0\0\0\x01\0\0\0\x01", "neither JPEG nor PNG"),
-            (&JPEG[..24], "damaged or cut image/jpeg"),
-            (&png(1, 1)[..20], "damaged or cut image/png"),
+            (&JPEG[..24], "damaged or truncated image/jpeg"),
+            (&png(1, 1)[..20], "damaged or truncated image/png"),
             (&png(0, 7), "0 by 7 pixels"),
             (&png(u32::MAX, u32::MAX), "pixels"),
             (&long, "more than 768 KiB"),

@@ -48,7 +48,7 @@ impl Password {
     pub fn check_new(&self, field: &str, user: &UserId) -> Result<(), Invalid> {
         let bad = |reason: &str| Err(Invalid::new(field, reason.to_string()));
         if self.0.chars().count() < PASSWORD_CHARS_MIN {
-            return bad("has fewer than 12 characters; several words that do not belong together are easy to keep");
+            return bad("has fewer than 12 characters; several unrelated words are easy to remember");
         }
         if self.0.chars().any(char::is_control) {
             return bad("holds a control character");
@@ -58,14 +58,14 @@ impl Password {
         different.sort_unstable();
         different.dedup();
         if different.len() < DIFFERENT_MIN || is_run(&lower) {
-            return bad("repeats itself, or runs along the alphabet or the numbers");
+            return bad("is repetitive or a simple sequence of letters or digits");
         }
         let text: String = lower.iter().collect();
         if user.as_str().len() >= NAME_CHARS_MIN && text.contains(&user.as_str().to_lowercase()) {
-            return bad("holds the name of its user");
+            return bad("contains the user name");
         }
         if is_made_of_words(&lower) {
-            return bad("is made of words that everybody tries first");
+            return bad("consists of commonly guessed words");
         }
         Ok(())
     }
@@ -129,18 +129,18 @@ mod tests {
     fn t12_what_everybody_tries_first_is_refused() {
         for (text, reason) in [
             ("short-one!", "fewer than 12"),
-            ("aaaaaaaaaaaaaaaa", "repeats"),
-            ("abababababababab", "repeats"),
-            ("123456789012", "runs"),
-            ("abcdefghijklmn", "runs"),
-            ("Password123456", "tries first"),
-            ("P@ssw0rd!2026#", "tries first"),
-            ("WelcomeWelcome1", "tries first"),
-            ("Summer2026Summer", "tries first"),
-            ("qwertyuiop[]12", "tries first"),
-            ("correct horse battery staple", "tries first"),
-            ("2026-11-27-19:39", "tries first"),
-            ("my officer-7 key", "name of its user"),
+            ("aaaaaaaaaaaaaaaa", "repetitive"),
+            ("abababababababab", "repetitive"),
+            ("123456789012", "simple sequence"),
+            ("abcdefghijklmn", "simple sequence"),
+            ("Password123456", "commonly guessed"),
+            ("P@ssw0rd!2026#", "commonly guessed"),
+            ("WelcomeWelcome1", "commonly guessed"),
+            ("Summer2026Summer", "commonly guessed"),
+            ("qwertyuiop[]12", "commonly guessed"),
+            ("correct horse battery staple", "commonly guessed"),
+            ("2026-11-27-19:39", "commonly guessed"),
+            ("my officer-7 key", "contains the user name"),
             ("tab\tin a password", "control"),
         ] {
             let refused = check(text).expect_err(text);

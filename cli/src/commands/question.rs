@@ -144,8 +144,9 @@ fn checked_threshold(threshold: f64) -> Result<f64, Invalid> {
 /// The alpha-3 code of a country given by code or name.
 pub fn country(field: &str, text: &str) -> Result<String, Invalid> {
     let code = model::country::code_of(text);
-    code.map(str::to_string)
-        .ok_or_else(|| Invalid::new(field, "is no country; use an ISO 3166-1 code or an English name".to_string()))
+    code.map(str::to_string).ok_or_else(|| {
+        Invalid::new(field, "is not a known country; use an ISO 3166-1 code or an English name".to_string())
+    })
 }
 
 #[cfg(test)]
@@ -216,7 +217,7 @@ mod tests {
     fn what_is_wrong_is_named_by_its_flag() {
         let cases = [
             (Question { dob: Some("1970-13".into()), ..named("Li") }, "dob: month 13"),
-            (Question { nationality: Some("Atlantis".into()), ..named("Li") }, "nationality: is no country"),
+            (Question { nationality: Some("Atlantis".into()), ..named("Li") }, "nationality: is not a known country"),
             (Question::default(), "a question needs a name"),
             (named(&"x".repeat(100_000)), "name: has 100000 characters"),
             (named("a\u{7}b"), "control character U+0007"),

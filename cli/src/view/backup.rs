@@ -53,7 +53,7 @@ impl Kept {
 impl Backups {
     /// A line for each node, and one more for what is wrong there.
     pub fn to_text(&self) -> String {
-        let mut text = format!("{:<5} {:<22} {:<16} {:<25} back to", "node", "address", "newest", "complete until");
+        let (mut rows, mut failures) = (Vec::new(), String::new());
         for Kept { endpoint, node, keeps, newest, complete_until, oldest, failure, .. } in &self.nodes {
             let lacking = if node.is_none() {
                 "DOES NOT ANSWER"
@@ -65,10 +65,12 @@ impl Backups {
             let (node, newest) =
                 (node.map_or("?".to_string(), |node| node.to_string()), newest.as_deref().unwrap_or(lacking));
             let [until, oldest] = [complete_until, oldest].map(|time| time.as_deref().unwrap_or("-"));
-            let _ = write!(text, "\n{node:<5} {endpoint:<22} {newest:<16} {until:<25} {oldest}");
-            failure.iter().for_each(|failure| text += &format!("\n      {failure}"));
+            if let Some(failure) = failure {
+                let _ = writeln!(failures, "node {node} ({endpoint}): {failure}");
+            }
+            rows.push(vec![node, endpoint.clone(), newest.to_string(), until.to_string(), oldest.to_string()]);
         }
-        text
+        [super::columns(&["node", "address", "newest", "complete until", "back to"], rows), failures].concat()
     }
 }
 
@@ -85,17 +87,17 @@ impl Approved {
         let Plan { cluster, wish, audit, may_be_lost, .. } = &self.plan;
         let members: Vec<String> = wish.members.iter().map(|(node, address)| format!("{node}={address}")).collect();
         let mut text = format!(
-            "Cluster {cluster} is to be made anew of backups, on {}.\nWhy: {:?}\n",
+            "Cluster {cluster} will be restored from backups, on {}.\nReason: {:?}\n",
             members.join(","),
             wish.reason
         );
-        let _ = writeln!(text, "Its audit log goes on after {} events. What may be lost:", audit.size);
+        let _ = writeln!(text, "Its audit log resumes after {} events. What may be lost:", audit.size);
         may_be_lost.iter().for_each(|sentence| text += &format!("  - {sentence}\n"));
         self.signed_by.iter().for_each(|name| text += &format!("Signed by {name}\n"));
         text + if self.signed_by.len() < 2 {
-            "It takes two who sign, each with --accept-the-loss."
+            "Two people must sign, each with --accept-the-loss."
         } else {
-            "Give every new node this very file."
+            "Give every new node an exact copy of this file."
         }
     }
 }

@@ -112,7 +112,7 @@ impl Explanation {
             let fields = supposed.fields.iter();
             let fields = fields.map(|field| format!("the {} {}", field.name(), field.value));
             let fields = fields.collect::<Vec<_>>().join(" and ");
-            let comes_up = if supposed.found { "and come up" } else { "and not come up either" };
+            let comes_up = if supposed.found { "and match" } else { "and still not match" };
             let _ =
                 writeln!(text, "  {:<12} With {fields} it would score {} % {comes_up}.", "", percent(supposed.score));
         }
@@ -125,7 +125,7 @@ impl Explanation {
         }
         let indexed = match self.indexed || self.outcome == "not-in-force" {
             true => "",
-            false => ", not indexed yet, which hides it from no question",
+            false => ", not indexed yet, but still searchable",
         };
         let _ = writeln!(text, "  {:<12} {} version {}{indexed}", "Record", self.record, self.version);
         text.push('\n');
@@ -174,22 +174,17 @@ fn bits(hundredths: i32) -> String {
     format!("{:+.1}", f64::from(hundredths) / 100.0)
 }
 
-/// Characters of a column at most, so that one long word does not push the others away.
-const COLUMN_MAX: usize = 36;
-
 fn write_table(text: &mut String, rows: Vec<Row>) {
     if rows.is_empty() {
         return;
     }
     let heads = ["asked", "found", "how", "bits"].map(str::to_string);
-    let rows: Vec<Row> = std::iter::once(heads).chain(rows).collect();
-    let widths: Vec<usize> = (0..3)
-        .map(|column| rows.iter().map(|row| row[column].chars().count()).max().unwrap_or(0).min(COLUMN_MAX))
-        .collect();
-    for (at, [asked, found, how, bits]) in rows.iter().enumerate() {
+    let rows = std::iter::once(heads)
+        .chain(rows)
+        .map(|[asked, found, how, bits]| vec![asked, found, how, format!("{bits:>5}")]);
+    for (at, line) in super::columns(&[], rows).lines().enumerate() {
         let label = if at == 0 { "Words" } else { "" };
-        let (one, two, three) = (widths[0], widths[1], widths[2]);
-        let _ = writeln!(text, "  {label:<12} {asked:<one$}  {found:<two$}  {how:<three$}  {bits:>5}");
+        let _ = writeln!(text, "  {label:<12} {line}");
     }
 }
 
@@ -261,7 +256,7 @@ mod tests {
         let expected = "\
 BELOW THRESHOLD            58 %  Ivan PETROV
   Why          It scores 0.58, 0.12 below the threshold 0.70.
-               With the date of birth 1970 it would score 96 % and come up.
+               With the date of birth 1970 it would score 96 % and match.
   Because      Name sounding alike (Petrow~Petrov).
                name: asked `Petrow Iwan`, found `Ivan Sergeevich Petrov`, 58 % alike, +0.58 (another spelling of the name)
   Words        asked   found       how                                   bits

@@ -17,10 +17,22 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     files.retain(|file| file.extension().is_some_and(|extension| extension == "proto"));
     files.sort();
     let (mut code, mut routes) = (String::new(), String::new());
-    for service in protox::compile(files, ["../proto"])?.file.iter().flat_map(|file| &file.service) {
+    let files = protox::compile(files, ["../proto"])?.file;
+    for message in files.iter().flat_map(|file| &file.message_type) {
+        let has =
+            |name: &str, kind: &str| message.field.iter().any(|it| it.name() == name && it.type_name().ends_with(kind));
+        if has("audit", ".AuditRef") {
+            let as_of = if has("as_of", ".AsOf") { "self.as_of = _as_of;" } else { "" };
+            writeln!(code, "impl crate::audit::Answer for proto::v1::{} {{", message.name())?;
+            writeln!(code, "fn attach(&mut self, _as_of: Option<proto::v1::AsOf>, audit: proto::v1::AuditRef) {{")?;
+            writeln!(code, "{as_of} self.audit = Some(audit); }} }}")?;
+        }
+    }
+    for service in files.iter().flat_map(|file| &file.service) {
         let (name, module) = (service.name(), service.name().to_snake_case() + "_server");
         writeln!(code, "pub mod {module} {{ use super::*;")?;
         writeln!(code, "#[tonic::async_trait] pub trait {name} {{")?;
+        let mut aliases = String::new();
         for call in &service.method {
             let (rpc, method) = (call.name(), call.name().to_snake_case());
             let [takes, gives] =
@@ -28,6 +40,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             let (gives, handler) = (format!("Released<{gives}>"), format!("{module}::{name}::r#{method}"));
             let (takes, gives, route) = match (call.client_streaming(), call.server_streaming()) {
                 (false, false) => {
+                    writeln!(aliases, "#[allow(dead_code)] pub mod r#{method} {{ use super::*;")?;
+                    writeln!(aliases, "pub type Takes = Request<{takes}>;")?;
+                    writeln!(aliases, "pub type Gives = Result<Response<{gives}>, Status>; }}")?;
                     (takes, gives, format!("unary(api, request, |api, it| wire::typed(it, |it| {handler}(api, it)))"))
                 }
                 (true, true) => {
@@ -43,7 +58,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
             )?;
             writeln!(routes, "\"/portcullis.v1.{name}/{rpc}\" => |api, request| wire::{route},")?;
         }
-        writeln!(code, "}} }}")?;
+        writeln!(code, "}} {aliases} }}")?;
     }
     writeln!(code, "pub fn route(path: &str) -> wire::Route<Api> {{ match path {{ {routes} _ => wire::unknown }} }}")?;
     Ok(std::fs::write(Path::new(&std::env::var("OUT_DIR")?).join("services.rs"), code)?)

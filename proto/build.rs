@@ -7,31 +7,11 @@ use std::fmt::Write;
 use heck::{ToShoutySnakeCase, ToSnakeCase};
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
-    let public = protox::compile(
-        [
-            "portcullis/v1/portcullis.proto",
-            "portcullis/v1/people.proto",
-            "portcullis/v1/sign_on.proto",
-            "portcullis/v1/disclosure.proto",
-            "portcullis/v1/subjects.proto",
-            "portcullis/v1/links.proto",
-            "portcullis/v1/notices.proto",
-            "portcullis/v1/documents.proto",
-            "portcullis/v1/reference.proto",
-            "portcullis/v1/primary.proto",
-            "portcullis/v1/inquiries.proto",
-            "portcullis/v1/loads.proto",
-            "portcullis/v1/images.proto",
-            "portcullis/v1/islands.proto",
-            "portcullis/v1/placement.proto",
-            "portcullis/v1/upgrades.proto",
-            "portcullis/v1/slots.proto",
-            "portcullis/v1/backups.proto",
-            "portcullis/v1/watch.proto",
-            "portcullis/v1/sources.proto",
-        ],
-        ["."],
-    )?;
+    let files = std::fs::read_dir("portcullis/v1")?.map(|file| Ok(file?.path()));
+    let mut files = files.collect::<std::io::Result<Vec<_>>>()?;
+    files.retain(|file| file.extension().is_some_and(|extension| extension == "proto"));
+    files.sort();
+    let public = protox::compile(files, ["."])?;
     let out = std::path::PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("portcullis.bin"), prost_types_encode(&public))?;
     // Which answers name their evidence, so that a client keeps receipts of calls that it knows nothing else of.

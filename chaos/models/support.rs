@@ -30,9 +30,9 @@ use model::people::Epochs;
 use model::record::{AccessLevel, Dataset, Draft, RecordKind, StoredRecord};
 use model::seal::Sealed;
 use model::slots::SlotMap;
+use model::storage::{self, MemoryRows, Reader, Slotted, Tables, Value, Visit, tables};
 use model::time::UnixMillis;
 use model::view::Write;
-use model::storage::{self, MemoryRows, Reader, Slotted, Tables, Value, Visit, tables};
 use stateright::{HasDiscoveries, Model};
 
 /// Log time at which every model begins.
@@ -344,9 +344,6 @@ impl Tables for Stock {}
 fn recorded(index: u64, leaf: &StoredLeaf) -> Recorded {
     Recorded::of(&leaf.open(index).expect("the leaf is whole").header)
 }
-
-
-
 
 /// The number-th request made at a time whose record lies in a slot.
 pub fn request(slot: SlotId, number: u8, at: UnixMillis) -> RequestId {

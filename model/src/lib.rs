@@ -2,72 +2,21 @@
 //!
 //! Nothing here does I/O, reads a clock, draws randomness or depends on the order of a hash map, so that every replica
 //! that applies the same log reaches the same state (promises `Linearizable`, `SameAnswer`, `Replayable`).
+//!
+//! Each folder uses only those before it: `base`, `crypto`, `identity`, `records`, `screening`, `access`, `audit`,
+//! `cluster`, `keys`, `storage`, `command`.
 
 pub mod access;
-pub mod admission;
-pub mod ailment;
 pub mod audit;
-pub mod backup;
-pub mod budget;
-pub mod calibration;
-pub mod certificate;
-pub mod check_digit;
-pub mod codec;
+pub mod base;
+pub mod cluster;
 pub mod command;
-pub mod country;
-pub mod crossing;
-pub mod data_key;
-pub mod date;
-pub mod decide;
-pub mod disclosure;
-pub mod envelope;
-mod envelope_v1;
-pub mod error;
-pub mod feed;
-pub mod identifiers;
-pub mod ids;
-pub mod image;
-pub mod island;
-pub mod justification;
-pub mod known_bugs;
-pub mod level;
-pub mod life;
-mod likeness;
-pub mod limits;
-pub mod link;
-pub mod lookout;
-mod lookout_v1;
-pub mod misuse;
-pub mod mrz;
-pub mod number;
-mod numbered;
-pub mod outbox;
-pub mod overrides;
-pub mod password;
-pub mod people;
-pub mod placement;
-mod plate_state;
-pub mod policy;
-pub mod primary;
-pub mod printable;
-pub mod record;
-mod record_v1;
-pub mod reference;
-pub mod root_key;
-pub mod root_register;
-pub mod scale;
-pub mod screen;
-pub mod seal;
-pub mod session;
-pub mod signed;
-pub mod slot_move;
-pub mod slots;
-pub mod source;
-pub mod ssn;
+pub mod crypto;
+pub mod identity;
+pub mod keys;
+mod paths;
+pub mod records;
+pub mod screening;
 pub mod storage;
-pub mod subject;
-pub mod time;
-pub mod totp;
-pub mod travel_document;
-pub mod view;
-pub mod written;
+
+pub use paths::*;

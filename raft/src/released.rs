@@ -4,38 +4,43 @@ use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use model::access::policy_bundle::{PolicyBundle, ProposedBundle};
-use model::audit::found_by::{FoundBy};
-use model::audit::groups::{AuditGroups};
-use model::audit::leaf::{StoredLeaf};
+use model::audit::found_by::FoundBy;
+use model::audit::groups::AuditGroups;
+use model::audit::leaf::StoredLeaf;
 use model::audit::merkle::{Hash, Node};
-use model::audit::published::{Published};
+use model::audit::published::Published;
 use model::audit::shard::{Shard, Shards};
-use model::audit::tiles::{Tile};
+use model::audit::tiles::Tile;
 use model::budget::{BudgetsInForce, Holder, Shown, Way};
-use model::command::{Remembered};
+use model::command::Remembered;
 use model::command::cluster::{ClusterInfo, NodeInfo};
-use model::command::import::{ImportState};
-use model::command::sweep::{Due};
-use model::data_key::{DataKey};
+use model::command::import::ImportState;
+use model::command::sweep::Due;
+use model::data_key::DataKey;
 use model::disclosure::{Accounting, DisclosureCase};
-use model::ids::{AgencyId, AgreementId, GroupId, MemorandumId, NodeId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList, Token, UserId};
-use model::image::{StoredImage};
+use model::ids::{
+    AgencyId, AgreementId, GroupId, MemorandumId, NodeId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList,
+    Token, UserId,
+};
+use model::image::StoredImage;
 use model::island::{Authorisation, Chain, Drill, Episode};
-use model::level::{Level};
-use model::life::{Mailbox};
+use model::level::Level;
+use model::life::Mailbox;
 use model::outbox::{Lane, Posted};
-use model::overrides::{StoredOverride};
-use model::people::{Agency, Agreement, Ceremony, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey};
-use model::placement::{Applied};
-use model::policy::{Policies};
+use model::overrides::StoredOverride;
+use model::people::{
+    Agency, Agreement, Ceremony, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey,
+};
+use model::placement::Applied;
+use model::policy::Policies;
 use model::record::{Dataset, StoredRecord};
 use model::reference::{Table, TableName};
-use model::root_register::{RootRegister};
+use model::root_register::RootRegister;
 use model::scale::{Moved, Row, Scale};
-use model::session::{Session};
-use model::slots::{SlotMap};
-use model::time::{UnixMillis};
-use model::view::{Timed};
+use model::session::Session;
+use model::slots::SlotMap;
+use model::time::UnixMillis;
+use model::view::Timed;
 
 use crate::machine::{BodyRow, Facts, Fed, Page, State};
 use crate::storage::Result;

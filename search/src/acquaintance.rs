@@ -1,5 +1,5 @@
 //! People on record, compared with what somebody asks, so that rules of misuse tell whether he asks about one of them
-//! (`model/src/misuse/`). The same likeness as of lookouts: typing errors, order, other scripts, dates of birth.
+//! (`model/src/audit/misuse/`). The same likeness as of lookouts: typing errors, order, other scripts, dates of birth.
 
 use std::borrow::Borrow;
 

@@ -1,4 +1,4 @@
-//! `lookout review`: what came of a lookout's referrals, and what is proposed for it (`model/src/life/hygiene.rs`).
+//! `lookout review`: what came of a lookout's referrals, and what is proposed for it (`model/src/records/life/hygiene.rs`).
 
 use client::{Client, v1};
 use model::access::function::Function;

@@ -32,11 +32,11 @@
 use crate::access::denial::Denial;
 use crate::access::function::Function;
 use crate::access::grants::{Grants, Sight, sight, why_hidden};
-use crate::access::labels::Labels;
-use crate::known_bugs::{KnownBug, planted};
-use crate::life::Presence;
-use crate::record::StoredRecord;
-use crate::time::UnixMillis;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::base::time::UnixMillis;
+use crate::records::labels::Labels;
+use crate::records::life::Presence;
+use crate::records::record::StoredRecord;
 
 /// What has labels.
 pub trait Labelled {

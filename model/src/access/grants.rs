@@ -4,10 +4,11 @@ use std::collections::BTreeSet;
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
-use crate::access::labels::{Label, Labels, Visibility};
-use crate::access::principal::{ClassId, Principal};
-use crate::ids::{AgencyId, UserId};
-use crate::record::Dataset;
+use crate::access::labels::ClassId;
+use crate::access::principal::Principal;
+use crate::base::ids::{AgencyId, UserId};
+use crate::records::labels::{Label, Labels, Visibility};
+use crate::records::record::Dataset;
 
 /// What a caller may see. There is no grant of everything (R30): each is a set.
 #[derive(Debug, Clone, PartialEq, Eq)]

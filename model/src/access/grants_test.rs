@@ -6,7 +6,7 @@ use super::*;
 use crate::access::admit::{Hidden, Labelled, Seen, admit, show, withhold};
 use crate::access::principal::AgreementScope;
 use crate::access::testing::{agency, officer, user};
-use crate::record::AccessLevel;
+use crate::records::record::AccessLevel;
 
 fn labels(owner: &str, level: AccessLevel, named: &[&str]) -> Labels {
     let named: Vec<String> = named.iter().map(ToString::to_string).collect();

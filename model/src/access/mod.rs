@@ -2,13 +2,18 @@
 //! standing, and the labels by which lists and searches are cut to what he may see. The gate's policies say the same in
 //! Cedar (`access/`); tests there hold both against each other.
 
+pub mod admission;
 pub mod admit;
+pub mod budget;
 pub mod denial;
 pub mod function;
 pub mod grants;
-pub mod labels;
+pub mod people;
 pub mod policy_bundle;
 pub mod principal;
+pub mod reference;
+pub mod session;
 pub mod standing;
 #[cfg(test)]
 pub(crate) mod testing;
+pub use crate::records::labels;

@@ -4,11 +4,11 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::codec::Stored;
-use crate::error::Invalid;
-use crate::ids::UserId;
-use crate::limits::ACCESS_POLICIES_BYTES_MAX;
-use crate::record::Stamp;
+use crate::base::codec::Stored;
+use crate::base::error::Invalid;
+use crate::base::ids::UserId;
+use crate::base::limits::ACCESS_POLICIES_BYTES_MAX;
+use crate::records::record::Stamp;
 
 /// One version of the access policies. Every version is kept as long as the audit, so that any decision can be made again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -102,7 +102,7 @@ fn check(version: u64, text: &str, cedar_language: &str) -> Result<(), Invalid> 
     if text.trim().is_empty() {
         return Err(Invalid::new("text", "is empty: without policies nothing is allowed to anybody".into()));
     }
-    crate::ids::check_code("cedar_language", cedar_language)
+    crate::base::ids::check_code("cedar_language", cedar_language)
 }
 
 impl PolicyBundle {
@@ -131,7 +131,7 @@ impl PolicyBundle {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::codec::{decode, encode};
+    use crate::base::codec::{decode, encode};
 
     fn bundle() -> PolicyBundle {
         PolicyBundle {

@@ -7,8 +7,8 @@
 use crate::access::denial::Denial;
 use crate::access::function::Function;
 use crate::access::principal::{Category, Principal};
-use crate::ids::PortId;
-use crate::time::UnixMillis;
+use crate::base::ids::PortId;
+use crate::base::time::UnixMillis;
 
 crate::coded! {
     /// What stays open to somebody whose course or certification lapsed, so that he can renew it; and the end of a session,

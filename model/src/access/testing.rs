@@ -2,10 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use crate::access::principal::{BackgroundKind, ClassId, Principal};
-use crate::ids::{AgencyId, PortId, UserId};
-use crate::record::Dataset;
-use crate::time::UnixMillis;
+use crate::access::labels::ClassId;
+use crate::access::principal::{BackgroundKind, Principal};
+use crate::base::ids::{AgencyId, PortId, UserId};
+use crate::base::time::UnixMillis;
+use crate::records::record::Dataset;
 
 /// The time of these tests.
 pub const NOW: UnixMillis = UnixMillis(1_800_000_000_000);

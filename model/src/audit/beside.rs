@@ -5,7 +5,7 @@ use minicbor::bytes::ByteArray;
 use minicbor::{Decode, Decoder, Encode, Encoder, decode, encode};
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{RecordId, RequestId};
+use crate::base::ids::{RecordId, RequestId};
 
 /// What an answer told of, in no version in particular and without a score.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]

@@ -3,7 +3,7 @@
 
 use super::merkle::Hash;
 use super::note::{Note, SignerKey, from_base64, to_base64};
-use crate::ids::{ClusterId, GroupId};
+use crate::base::ids::{ClusterId, GroupId};
 
 /// The text of a checkpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::audit::merkle::Hash;
+use crate::crypto::merkle::Hash;
 
 /// How the audit names a session: by this nobody goes on with it.
 pub type SessionName = [u8; 16];

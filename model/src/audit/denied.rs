@@ -8,9 +8,9 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
-use crate::ids::RecordId;
-use crate::limits::DENIED_MAX;
-use crate::screen::Score;
+use crate::base::ids::RecordId;
+use crate::base::limits::DENIED_MAX;
+use crate::screening::screen::Score;
 
 /// Bytes of the code of a rule, the rest of them zero.
 const CODE_BYTES: usize = 8;

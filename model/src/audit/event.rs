@@ -11,15 +11,16 @@ use serde::{Deserialize, Serialize};
 use crate::audit::beside::{Beside, Inspected};
 use crate::audit::circumstances::Circumstances;
 use crate::audit::denied::Denied;
-pub use crate::audit::kinds::{ChangeKind, EventKind, ReleasedBy, Verdict};
-use crate::codec::Stored;
-use crate::disclosure::Disclosure;
-use crate::envelope::Caller;
-use crate::ids::{RecordId, RequestId, Token, to_hex};
-use crate::island::Late;
-use crate::limits::AUDIT_CHANGES_MAX;
-use crate::seal::Sealed;
-use crate::time::UnixMillis;
+use crate::audit::disclosure::Disclosure;
+pub use crate::audit::kinds::{EventKind, ReleasedBy, Verdict};
+use crate::audit::offline::Late;
+use crate::base::caller::Caller;
+use crate::base::codec::Stored;
+use crate::base::ids::{RecordId, RequestId, Token, to_hex};
+use crate::base::limits::AUDIT_CHANGES_MAX;
+use crate::base::time::UnixMillis;
+use crate::crypto::sealed::Sealed;
+pub use crate::records::change::ChangeKind;
 
 /// A changed record, by id.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
@@ -255,7 +256,7 @@ pub struct Window {
 /// next one.
 pub const TRAVELLER: &str = "traveller";
 
-/// The field of what spoke for referring somebody, as [`crate::primary::Ground`] writes it.
+/// The field of what spoke for referring somebody, as [`crate::screening::primary::Ground`] writes it.
 pub const GROUND: &str = "ground";
 
 /// The field of what could not be checked fully.
@@ -459,7 +460,7 @@ fn to_cbor<T: Encode<()>>(value: &T) -> Vec<u8> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::ids::{AgencyId, NodeId, PortId, Purpose, UserId};
+    use crate::base::ids::{AgencyId, NodeId, PortId, Purpose, UserId};
     use proptest::prelude::*;
 
     pub fn caller() -> Caller {
@@ -498,16 +499,16 @@ mod tests {
         let first = EventHeader { version: 1, ..header.clone() };
         let circumstances = Circumstances { session: Some([3; 16]), profile_version: 4, ..Circumstances::default() };
         let second = EventHeader { circumstances: Some(circumstances), ..header };
-        let bytes = crate::codec::encode(&Two(first.clone(), second.clone(), 9)).expect("encodes");
-        let Two(read, after, last) = crate::codec::decode(&bytes).expect("decodes");
+        let bytes = crate::base::codec::encode(&Two(first.clone(), second.clone(), 9)).expect("encodes");
+        let Two(read, after, last) = crate::base::codec::decode(&bytes).expect("decodes");
         assert_eq!((read, after, last), (first.clone(), second, 9));
         // Its bytes are those of its fields and of nothing else, as they were written when the layout was derived.
-        let alone = crate::codec::bytes_of(&first).expect("encodes");
+        let alone = crate::base::codec::bytes_of(&first).expect("encodes");
         let written = concat!(
             "0105050505050505050505050505050505040101010432343034076f66666963657203434250077072696d617279",
             "0000000100"
         );
-        assert_eq!(crate::ids::to_hex(&alone), written);
+        assert_eq!(crate::base::ids::to_hex(&alone), written);
     }
 
     #[test]

@@ -2,7 +2,7 @@
 
 use super::circumstances::SessionName;
 use super::event::EventDraft;
-use crate::ids::{RecordId, Token};
+use crate::base::ids::{RecordId, Token};
 
 /// One way to an event.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]

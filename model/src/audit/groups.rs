@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::codec::Stored;
-use crate::ids::{GroupId, NodeId};
+use crate::base::codec::Stored;
+use crate::base::ids::{GroupId, NodeId};
 
 /// The one that every cluster has.
 pub const FIRST: GroupId = GroupId::Audit(0);

@@ -172,27 +172,6 @@ crate::coded! {
 }
 
 crate::coded! {
-    /// What a change did to a record.
-    pub enum ChangeKind {
-        1 "created" => Created,
-        2 "updated" => Updated,
-        3 "removed" => Removed,
-        /// From here on the content stays as it is: steps of a lookout's life (`life/stage.rs`), and holds.
-        4 "submitted" => Submitted,
-        5 "approved" => Approved,
-        6 "recertified" => Recertified,
-        7 "off-primary" => OffPrimary,
-        8 "satisfied" => Satisfied,
-        9 "expired" => Expired,
-        /// It takes another person to remove it.
-        10 "removal-requested" => RemovalRequested,
-        11 "removal-refused" => RemovalRefused,
-        12 "held" => Held,
-        13 "released" => Released,
-    }
-}
-
-crate::coded! {
     /// What made the event durable before the answer left.
     pub enum ReleasedBy {
         1 "quorum" => Quorum,

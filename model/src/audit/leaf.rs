@@ -8,12 +8,12 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::audit::event::{EventDraft, EventHeader};
-use crate::audit::merkle::{self, Hash};
+use crate::audit::offline::Spooled;
 use crate::audit::shard::YearEnd;
-use crate::codec::{self, CodecError, Stored};
-use crate::island::Spooled;
-use crate::seal::Sealed;
-use crate::time::UnixMillis;
+use crate::base::codec::{self, CodecError, Stored};
+use crate::base::time::UnixMillis;
+use crate::crypto::merkle::{self, Hash};
+use crate::crypto::sealed::Sealed;
 
 /// What a leaf's bytes say: a canonical CBOR array.
 #[derive(Debug, Clone, PartialEq, Eq, Encode, Decode)]
@@ -108,11 +108,6 @@ pub struct StoredLeaf {
 
 impl Stored for StoredLeaf {
     const TAG: u16 = 8;
-    const VERSION: u8 = 1;
-}
-
-impl Stored for Sealed {
-    const TAG: u16 = 9;
     const VERSION: u8 = 1;
 }
 

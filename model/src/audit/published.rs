@@ -5,8 +5,8 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
 use super::merkle::Hash;
-use crate::codec::Stored;
-use crate::ids::NodeId;
+use crate::base::codec::Stored;
+use crate::base::ids::NodeId;
 
 /// A signed checkpoint, as it is handed out.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

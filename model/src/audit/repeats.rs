@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, VecDeque};
 
 use super::leaf::Leaf;
 use super::merkle::Hash;
-use crate::limits::{REPEATED_WITHIN_MS, REPEATS_KEPT_MAX};
-use crate::time::UnixMillis;
+use crate::base::limits::{REPEATED_WITHIN_MS, REPEATS_KEPT_MAX};
+use crate::base::time::UnixMillis;
 
 /// The event of an answer, by what tells it from others.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

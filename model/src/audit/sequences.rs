@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 
 use super::circumstances::SessionName;
 use super::leaf::Leaf;
-use crate::session::TOTAL_MAX_MS;
-use crate::time::UnixMillis;
+use crate::access::session::TOTAL_MAX_MS;
+use crate::base::time::UnixMillis;
 
 /// A session's number is forgotten so long after its first event: the session has ended by then, and what waited for the log since has
 /// been delivered a day ago.
@@ -118,9 +118,10 @@ mod tests {
     use super::*;
     use crate::audit::circumstances::Circumstances;
     use crate::audit::event::EventDraft;
+    use crate::command::Command;
     use crate::command::append::AppendEvents;
     use crate::command::testing::*;
-    use crate::command::{Command, Outcome};
+    use crate::storage::outcome::Outcome;
     use proptest::prelude::*;
 
     fn event_of(session: Option<u8>, port: &str) -> EventDraft {

@@ -6,13 +6,9 @@ use minicbor::{Decode, Encode};
 use serde::{Deserialize, Serialize};
 
 use super::merkle::{Frontier, Hash};
-use crate::codec::Stored;
-use crate::time::UnixMillis;
-
-/// All that was recorded up to the end of this year is one tree, under an origin without a year, as it was before there were years: a
-/// replica that applies such events by this program makes the log that an earlier one made. What an earlier program recorded later still is
-/// in it as well.
-pub const FIRST_YEAR: u16 = 2026;
+use crate::base::codec::Stored;
+use crate::base::time::UnixMillis;
+pub use crate::crypto::origin::{FIRST_YEAR, named, split};
 
 /// How a year ended: what the first event of the next one commits to.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, Encode, Decode)]
@@ -52,22 +48,6 @@ impl Default for Shard {
 /// The year that an event of this log time belongs to, in UTC.
 pub fn year_of(time: UnixMillis) -> u16 {
     time.year().max(FIRST_YEAR)
-}
-
-/// The log's origin, and the year, of the origin of a year.
-pub fn split(origin: &str) -> (&str, u16) {
-    let year = |text: &str| {
-        let year = text.parse().ok().filter(|_| text.len() == 4 && text.bytes().all(|byte| byte.is_ascii_digit()));
-        year.filter(|year| *year > FIRST_YEAR)
-    };
-    let parts = origin.rsplit_once('/').and_then(|(log, text)| Some((log, year(text)?)));
-    parts.unwrap_or((origin, FIRST_YEAR))
-}
-
-/// The origin, or any name, of a year of a log.
-pub fn named(log: &str, year: u16) -> String {
-    let (log, _) = split(log);
-    if year <= FIRST_YEAR { log.to_string() } else { format!("{log}/{year}") }
 }
 
 /// The years of a log that have events, in order; there is at least one. Sizes are numbers of events of the whole log.
@@ -143,14 +123,14 @@ impl Shards {
 mod tests {
     use super::*;
     use crate::audit::leaf::Leaf;
-    use crate::audit::merkle::{
-        Node, check_consistency, check_inclusion, consistency_proof, inclusion_proof, leaf_hash, root_at,
-    };
     use crate::audit::sequences::Sequences;
     use crate::command::Command;
     use crate::command::append::AppendEvents;
     use crate::command::testing::*;
-    use crate::view::View;
+    use crate::crypto::merkle::{
+        Node, check_consistency, check_inclusion, consistency_proof, inclusion_proof, leaf_hash, root_at,
+    };
+    use crate::storage::view::View;
     use proptest::prelude::*;
 
     fn at(text: &str) -> UnixMillis {

@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 
 use sha2::{Digest, Sha256};
-use unicode_normalization::UnicodeNormalization;
 
 use super::event::{EventPayload, TRAVELLER};
-use crate::date::BirthDate;
-use crate::ids::RecordId;
-use crate::mrz;
-use crate::number::{Number, NumberKind, normalise_number, plate_with_state};
-use crate::time::UnixMillis;
+use crate::base::date::BirthDate;
+use crate::base::ids::RecordId;
+use crate::base::time::UnixMillis;
+use crate::identity::fields::sorted_words;
+use crate::identity::mrz;
+use crate::identity::number::{Number, NumberKind, normalise_number, plate_with_state};
 
 /// What an event is found by.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -27,21 +27,15 @@ pub enum Subject {
     Born(String),
 }
 
-/// Words of a name at most; the rest tells nobody apart.
-const WORDS_MAX: usize = 16;
-
 impl Subject {
     /// A name as somebody writes it; `None` where nothing of it is a letter or digit.
     pub fn name(text: &str) -> Option<Self> {
-        let folded: String = text.nfkc().flat_map(char::to_lowercase).collect();
-        let words: BTreeSet<&str> =
-            folded.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).take(WORDS_MAX).collect();
-        if words.is_empty() { None } else { Some(Self::Name(words.into_iter().collect::<Vec<_>>().join(" "))) }
+        sorted_words(text).map(Self::Name)
     }
 
     /// A number; `None` where nothing of it is left, or where it was masked before it was written down.
     pub fn number(text: &str) -> Option<Self> {
-        let number = normalise_number(crate::written::number_in(text));
+        let number = normalise_number(crate::identity::written::number_in(text));
         if number.is_empty() || text.contains('*') { None } else { Some(Self::Number(number)) }
     }
 
@@ -102,8 +96,8 @@ mod tests {
     use crate::access::denial::Denial;
     use crate::audit::denied::{Denied, DeniedRecord};
     use crate::audit::event::{ResultRef, Term};
-    use crate::limits::DENIED_MAX;
-    use crate::screen::Score;
+    use crate::base::limits::DENIED_MAX;
+    use crate::screening::screen::Score;
     use proptest::prelude::*;
 
     fn payload(terms: &[(&str, &str)]) -> EventPayload {

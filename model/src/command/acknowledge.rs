@@ -2,10 +2,10 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::limits::OUTBOX_BATCH_MAX;
+use crate::cluster::outbox::Lane;
 use crate::command::Outcome;
-use crate::limits::OUTBOX_BATCH_MAX;
-use crate::outbox::Lane;
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Acknowledge {

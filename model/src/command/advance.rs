@@ -4,15 +4,15 @@
 use serde::{Deserialize, Serialize};
 
 use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{RecordId, Token, UserId};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{once, replace, stamp};
 use crate::command::update::{current, own};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{RecordId, Token, UserId};
-use crate::life::Step;
-use crate::record::{Dataset, RecordKind, StoredRecord};
-use crate::view::{Effects, Read, View};
+use crate::records::life::Step;
+use crate::records::record::{Dataset, RecordKind, StoredRecord};
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AdvanceLookout {

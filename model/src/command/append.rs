@@ -7,15 +7,15 @@ use serde::{Deserialize, Serialize};
 use crate::audit::event::{EventDraft, WITH_CIRCUMSTANCES};
 use crate::audit::found_by::ways;
 use crate::audit::leaf::{Numbers, StoredLeaf};
-use crate::audit::merkle::{Frontier, Hash};
+use crate::audit::offline::Spooled;
 use crate::audit::sequences::{Last, SESSION_KEPT_MS, Scope};
+use crate::base::error::RefusalCode;
+use crate::base::ids::GroupId;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::command::decide::Context;
 use crate::command::{Appended, Outcome};
-use crate::decide::Context;
-use crate::error::RefusalCode;
-use crate::ids::GroupId;
-use crate::island::Spooled;
-use crate::known_bugs::{KnownBug, planted};
-use crate::view::{Effects, Read, View, ViewError, Write};
+use crate::crypto::merkle::{Frontier, Hash};
+use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// Numbers of sessions that one entry forgets at most.
 const FORGOTTEN_MAX: usize = 8;

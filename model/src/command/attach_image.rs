@@ -3,18 +3,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::RecordId;
 use crate::command::Changed;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{changed, once, put, stamp};
 use crate::command::update::{current, own};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::RecordId;
-use crate::image::{StoredImage, may_have_images};
-use crate::record::{Draft, RecordHeader, RecordKind, RecordState, StoredRecord};
-use crate::seal::Sealed;
-use crate::view::{Effects, Read, View, Write};
+use crate::crypto::sealed::Sealed;
+use crate::records::change::ChangeKind;
+use crate::records::image::{StoredImage, may_have_images};
+use crate::records::record::{Draft, RecordHeader, RecordKind, RecordState, StoredRecord};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AttachImage {
@@ -65,11 +66,11 @@ fn belongs(image: &Draft, record: &RecordHeader) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::ids::{AgencyId, Token};
     use crate::command::reseal::{Body, Reseal, Resealed};
     use crate::command::testing::*;
     use crate::command::{Command, Outcome};
-    use crate::ids::{AgencyId, Token};
-    use crate::record::{AccessLevel, Dataset};
+    use crate::records::record::{AccessLevel, Dataset};
 
     fn id_of(record: RecordId) -> RecordId {
         RecordId::of_image(record, Token([4; 16]))

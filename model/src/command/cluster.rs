@@ -1,42 +1,11 @@
 //! The cluster's constants, slots and nodes.
 
-use serde::{Deserialize, Serialize};
-
-use crate::codec::Stored;
+use crate::base::error::RefusalCode;
+pub use crate::cluster::info::{ClusterInfo, NodeInfo};
+use crate::cluster::level::Level;
+use crate::cluster::slots::SlotMap;
 use crate::command::Outcome;
-use crate::error::RefusalCode;
-use crate::ids::{ClusterId, NodeId};
-use crate::slots::SlotMap;
-use crate::level::Level;
-use crate::view::{Effects, Read, View, Write};
-
-/// What a cluster is, and how many groups it has; kept in the directory.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ClusterInfo {
-    pub cluster: ClusterId,
-    pub records_groups: u16,
-    /// That it was founded with. Those that were added take no command of a caller, and so need no floors.
-    pub audit_groups: u16,
-}
-
-impl Stored for ClusterInfo {
-    const TAG: u16 = 14;
-    const VERSION: u8 = 1;
-}
-
-/// A node's labels and addresses; kept in the directory.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct NodeInfo {
-    pub node: NodeId,
-    pub address: String,
-    pub region: String,
-    pub port: String,
-}
-
-impl Stored for NodeInfo {
-    const TAG: u16 = 15;
-    const VERSION: u8 = 1;
-}
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// Sets the constants, once.
 pub fn initialise(view: &dyn View, info: &ClusterInfo) -> Read<Effects> {
@@ -67,4 +36,3 @@ pub fn raise(view: &dyn View, level: Level) -> Read<Effects> {
     let writes = if level > view.level()? { vec![Write::PutLevel(level)] } else { Vec::new() };
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
-

@@ -2,14 +2,15 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::access::labels;
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{changed, once, put, stamp};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::record::{AccessLevel, Draft, Stamp, StoredRecord};
-use crate::view::{Effects, Read, View};
+use crate::records::change::ChangeKind;
+use crate::records::labels;
+use crate::records::record::{AccessLevel, Draft, Stamp, StoredRecord};
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateRecord {
@@ -60,11 +61,11 @@ fn begin(
 mod tests {
     use super::*;
     use crate::audit::event::Verdict;
+    use crate::base::ids::RequestId;
+    use crate::base::limits::REQUEST_ID_MEMORY_MS;
+    use crate::base::time::UnixMillis;
     use crate::command::testing::*;
     use crate::command::{Command, Outcome};
-    use crate::ids::RequestId;
-    use crate::limits::REQUEST_ID_MEMORY_MS;
-    use crate::time::UnixMillis;
 
     #[test]
     fn a_retry_is_answered_and_not_applied_again() {
@@ -118,7 +119,7 @@ mod tests {
             let Command::CreateRecord(command) = &mut envelope.command else { unreachable!() };
             command.draft.labels = labels.iter().map(|label| (*label).to_string()).collect();
             let id = command.draft.id;
-            (code(&world.apply(&envelope)), world.record(crate::record::Dataset::Tecs, id).expect("reads"))
+            (code(&world.apply(&envelope)), world.record(crate::records::record::Dataset::Tecs, id).expect("reads"))
         };
         let (refused, record) = create(AccessLevel::Three, &["C:CBP/gangs"]);
         assert_eq!((refused, record.map(|record| record.header.labels)), (None, Some(vec!["C:CBP/gangs".to_string()])));
@@ -173,7 +174,7 @@ mod tests {
         let mut envelope = world.create(1, "content");
         world.apply(&envelope);
         let Command::CreateRecord(command) = &mut envelope.command else { unreachable!() };
-        command.draft.content = crate::ids::Token([9; 16]);
+        command.draft.content = crate::base::ids::Token([9; 16]);
         assert_eq!(code(&world.apply(&envelope)), Some(RefusalCode::RequestIdReused));
     }
 }

@@ -3,16 +3,17 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::RecordId;
+use crate::cluster::outbox::Message;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{changed, once, post_to_slots, put, stamp};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::RecordId;
-use crate::link::Told;
-use crate::outbox::Message;
-use crate::record::{AccessLevel, Draft, RecordKind, StoredRecord};
-use crate::view::{Effects, Read, View, Write};
+use crate::records::change::ChangeKind;
+use crate::records::link::Told;
+use crate::records::record::{AccessLevel, Draft, RecordKind, StoredRecord};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CreateLink {

@@ -3,18 +3,18 @@
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
+use crate::access::people::{Floor, Party};
 use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::GroupId;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::cluster::outbox::{Destination, Lane, Message, Posted};
 use crate::command::Outcome;
 use crate::command::append::{append, refused_after_split};
+use crate::command::decide::Context;
 use crate::command::remember::misplaced;
-use crate::decide::Context;
-use crate::error::RefusalCode;
-use crate::ids::GroupId;
-use crate::known_bugs::{KnownBug, planted};
-use crate::link::Told;
-use crate::outbox::{Destination, Lane, Message, Posted};
-use crate::people::{Floor, Party};
-use crate::view::{Effects, Read, View, Write};
+use crate::records::link::Told;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Deliver {

@@ -2,18 +2,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::RecordId;
+use crate::base::known_bugs::{KnownBug, planted};
 use crate::command::Changed;
 use crate::command::create_link::tell;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{changed, once, put, stamp};
 use crate::command::update::own;
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::RecordId;
-use crate::known_bugs::{KnownBug, planted};
-use crate::record::{Dataset, RecordKind, RecordState};
-use crate::view::{Effects, Read, View, Write};
+use crate::records::change::ChangeKind;
+use crate::records::record::{Dataset, RecordKind, RecordState};
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// Ends of a link.
 const ENDS: usize = 2;

@@ -2,15 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{OverrideId, RecordId, Token};
 use crate::command::Changed;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{once, stamp};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{OverrideId, RecordId, Token};
-use crate::record::Dataset;
-use crate::view::{Effects, Read, View, Write};
+use crate::records::change::ChangeKind;
+use crate::records::record::Dataset;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct EndOverride {

@@ -3,18 +3,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{MatterId, RecordId, Token};
+use crate::base::limits::HOLDS_MAX;
 use crate::command::Changed;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{once, replace, stamp};
 use crate::command::update::{current, own};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{MatterId, RecordId, Token};
-use crate::life::Hold;
-use crate::limits::HOLDS_MAX;
-use crate::record::Dataset;
-use crate::view::{Effects, Read, View};
+use crate::records::change::ChangeKind;
+use crate::records::life::Hold;
+use crate::records::record::Dataset;
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeHold {
@@ -61,7 +62,7 @@ mod tests {
     use super::*;
     use crate::command::testing::*;
     use crate::command::{Command, Outcome};
-    use crate::record::RecordState;
+    use crate::records::record::RecordState;
 
     fn hold(world: &mut World, id: RecordId, matter: &str, placed: bool) -> Outcome {
         let matter = MatterId::new(matter).expect("a code");

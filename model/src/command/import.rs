@@ -8,35 +8,19 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, Verdict};
-use crate::codec::Stored;
+use crate::audit::event::{ChangedRecord, EventDraft, Verdict};
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{ImportId, RecordId, SlotId, SourceList};
+use crate::base::limits::IMPORT_SWEEP_MAX;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{is_on_its_way, misplaced_among, post, put, stamp, told};
 use crate::command::undo_import::journal;
 use crate::command::{Imported, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{ImportId, RecordId, SlotId, SourceList};
-use crate::limits::IMPORT_SWEEP_MAX;
-use crate::record::{Dataset, Draft, RecordState, StoredRecord};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
-
-/// The latest import of a source, as a records group knows it.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ImportState {
-    pub import: ImportId,
-    pub begun: UnixMillis,
-    /// When the sweep was through; None while it runs or if it broke off.
-    pub ended: Option<UnixMillis>,
-    /// Entries that it named in this group; one that was sent twice counts twice.
-    pub named: u64,
-}
-
-impl Stored for ImportState {
-    const TAG: u16 = 13;
-    const VERSION: u8 = 1;
-}
+use crate::records::change::ChangeKind;
+use crate::records::record::{Dataset, Draft, RecordState, StoredRecord};
+pub use crate::records::source::ImportState;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ImportBegin {
@@ -62,7 +46,7 @@ pub struct ImportBatch {
 pub struct Seen {
     pub dataset: Dataset,
     pub id: RecordId,
-    pub content: crate::ids::Token,
+    pub content: crate::base::ids::Token,
 }
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -305,7 +289,7 @@ mod tests {
         let remove = world.remove(source_id("b"), None);
         world.apply(&remove);
         let of_another = |mut envelope: Envelope| {
-            envelope.caller.as_mut().expect("a caller").agency = crate::ids::AgencyId::new("IRS").expect("code");
+            envelope.caller.as_mut().expect("a caller").agency = crate::base::ids::AgencyId::new("IRS").expect("code");
             envelope
         };
         let begin = of_another(world.import_begin(2));

@@ -5,18 +5,18 @@ use std::collections::BTreeSet;
 
 use proptest::prelude::*;
 
+use crate::base::error::RefusalCode;
+use crate::base::ids::{AgencyId, RecordId};
+use crate::cluster::outbox::{Destination, Message, Posted};
 use crate::command::acknowledge::Acknowledge;
 use crate::command::create_link::CreateLink;
 use crate::command::deliver::Deliver;
 use crate::command::end_link::EndLink;
+use crate::command::envelope::Envelope;
 use crate::command::testing::{World, code, draft, event, system};
 use crate::command::{Command, Outcome};
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{AgencyId, RecordId};
-use crate::outbox::{Destination, Message, Posted};
-use crate::record::{AccessLevel, Dataset, Draft, RecordKind};
-use crate::view::View;
+use crate::records::record::{AccessLevel, Dataset, Draft, RecordKind};
+use crate::storage::view::View;
 
 const GROUPS: u16 = 2;
 

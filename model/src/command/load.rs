@@ -5,16 +5,17 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft};
+use crate::audit::event::{ChangedRecord, EventDraft};
+use crate::base::error::RefusalCode;
+use crate::base::time::UnixMillis;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::import::tell;
 use crate::command::remember::{misplaced_among, put, stamp};
 use crate::command::{Imported, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::record::{AccessLevel, Draft, RecordKind, StoredRecord};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View};
+use crate::records::change::ChangeKind;
+use crate::records::record::{AccessLevel, Draft, RecordKind, StoredRecord};
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct LoadRecords {

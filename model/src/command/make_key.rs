@@ -3,13 +3,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::base::limits::DATA_KEYS_MAX;
 use crate::command::Outcome;
-use crate::data_key::{Bucket, DATA_KEY_FIRST, DataKey, newest};
-use crate::decide::Context;
-use crate::known_bugs::{KnownBug, planted};
-use crate::limits::DATA_KEYS_MAX;
-use crate::seal::{Sealed, WRAPPED_KEY_BYTES};
-use crate::view::{Effects, Read, View, Write};
+use crate::command::decide::Context;
+use crate::crypto::sealed::Sealed;
+use crate::keys::data_key::{Bucket, DATA_KEY_FIRST, DataKey, newest};
+use crate::keys::seal::WRAPPED_KEY_BYTES;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MakeKey {
@@ -40,8 +41,8 @@ mod tests {
     use super::*;
     use crate::command::Command;
     use crate::command::testing::*;
-    use crate::data_key::{KeySet, Month};
-    use crate::seal::AES_256_GCM;
+    use crate::keys::data_key::{KeySet, Month};
+    use crate::keys::seal::AES_256_GCM;
 
     fn make(id: u32, expires: u16, replaces: Option<u32>) -> Command {
         let wrapped = Sealed { algorithm: AES_256_GCM, key: 1, nonce: [0; 12], ciphertext: vec![0; WRAPPED_KEY_BYTES] };

@@ -1,15 +1,12 @@
 //! Commands that change the matching policies.
 
-
-
+use crate::base::error::RefusalCode;
 use crate::command::Outcome;
-use crate::error::RefusalCode;
-use serde::{Deserialize, Serialize};
-use crate::policy::Policies;
-use crate::calibration::ListSize;
+use crate::screening::calibration::ListSize;
+use crate::screening::policy::Policies;
 use crate::storage::tables::LIST_SIZE;
-use crate::view::{Effects, Read, View, Write};
-
+use crate::storage::view::{Effects, Read, View, Write};
+use serde::{Deserialize, Serialize};
 
 /// Puts the next version in force. Said again, it changes nothing.
 pub fn put(view: &dyn View, policies: &Policies) -> Read<Effects> {
@@ -28,7 +25,6 @@ pub fn put(view: &dyn View, policies: &Policies) -> Read<Effects> {
     Ok(Effects { writes: vec![Write::PutPolicies(policies.clone())], outcome: Outcome::Done(()) })
 }
 
-
 /// Makes the next policy version: the same policies, calibrated for another list size.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Calibrate {
@@ -45,4 +41,3 @@ pub fn calibrate(view: &dyn View, command: &Calibrate) -> Read<Effects> {
     }
     Ok(effects)
 }
-

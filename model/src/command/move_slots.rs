@@ -1,4 +1,4 @@
-//! The steps of slots that move, as the groups that they leave and come to take them ([`crate::slot_move`]).
+//! The steps of slots that move, as the groups that they leave and come to take them ([`crate::cluster::slot_move`]).
 //!
 //! A taker stores the rows where they will stay; until it adopts the slot no question reads them, and nothing else changes them. So every
 //! entry is bounded, however large the slot.
@@ -7,16 +7,16 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::merkle::Hash;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{GroupId, SlotId};
+use crate::base::limits::SLOTS;
+use crate::base::time::UnixMillis;
+use crate::cluster::scale::{Held, Row};
+use crate::cluster::slot_move::{MoveId, NotTaken, Role};
 use crate::command::Outcome;
-use crate::decide::Context;
-use crate::error::RefusalCode;
-use crate::ids::{GroupId, SlotId};
-use crate::limits::SLOTS;
-use crate::scale::{Held, Row};
-use crate::slot_move::{MoveId, NotTaken, Role};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, ViewError, Write};
+use crate::command::decide::Context;
+use crate::crypto::merkle::Hash;
+use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// One step each of some slots, in their order: all are taken, or none.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::ids::{PortId, RecordId, RequestId, UserId};
+use crate::base::limits::NOTICES_BATCH_MAX;
+use crate::base::time::UnixMillis;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::{Changed, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::ids::{PortId, RecordId, RequestId, UserId};
-use crate::life::{Mailbox, Notice, NoticeKind};
-use crate::limits::NOTICES_BATCH_MAX;
-use crate::record::{Dataset, RecordHeader, RecordKind, StoredRecord};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::records::life::{Mailbox, Notice, NoticeKind};
+use crate::records::record::{Dataset, RecordHeader, RecordKind, StoredRecord};
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// Questions that met lookouts whose owners wish to hear of it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -124,9 +124,9 @@ pub fn of_change(
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::limits::NOTICES_MAX;
     use crate::command::Command;
     use crate::command::testing::*;
-    use crate::limits::NOTICES_MAX;
 
     fn officer() -> UserId {
         caller().user

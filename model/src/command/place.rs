@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::error::RefusalCode;
+use crate::base::ids::RequestId;
+use crate::cluster::placement::{Applied, Placement};
 use crate::command::Outcome;
-use crate::error::RefusalCode;
-use crate::ids::RequestId;
-use crate::placement::{Applied, Placement};
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutPlacement {

@@ -5,15 +5,15 @@
 use serde::{Deserialize, Serialize};
 
 use crate::audit::checkpoint::Checkpoint;
-use crate::audit::merkle::{Hash, root_at};
-use crate::audit::note::Note;
 use crate::audit::published::{Noted, Published, Verdict, judge};
 use crate::audit::shard::Shards;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{GroupId, NodeId};
 use crate::command::Outcome;
-use crate::decide::Context;
-use crate::error::RefusalCode;
-use crate::ids::{GroupId, NodeId};
-use crate::view::{Effects, Read, View, ViewError, Write};
+use crate::command::decide::Context;
+use crate::crypto::merkle::{Hash, root_at};
+use crate::crypto::note::Note;
+use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// What the group's leader found and signed.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -127,10 +127,10 @@ fn cosign(published: &mut Published, shards: &Shards, (size, root): (u64, Hash),
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::audit::note::{SignatureKind, SignerKey};
     use crate::command::Command;
     use crate::command::append::AppendEvents;
     use crate::command::testing::*;
+    use crate::crypto::note::{SignatureKind, SignerKey};
 
     fn world(leaves: usize) -> World {
         let mut world = World::audit();

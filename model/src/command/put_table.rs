@@ -2,14 +2,14 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::reference::{Entry, Table, TableName, validate};
 use crate::audit::event::EventDraft;
+use crate::base::ids::RecordId;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Stop, content, directory, version};
 use crate::command::remember::stamp;
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::ids::RecordId;
-use crate::reference::{Entry, Table, TableName, validate};
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutTable {
@@ -37,9 +37,9 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::error::RefusalCode;
     use crate::command::testing::{World, code, event};
     use crate::command::{Changed, Command, Outcome};
-    use crate::error::RefusalCode;
 
     fn put(world: &mut World, codes: &[&str], expected_version: u64) -> Envelope {
         let entries = codes.iter().map(|code| Entry::new(*code, "a port")).collect();

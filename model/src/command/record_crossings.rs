@@ -4,17 +4,18 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, Verdict};
+use crate::audit::event::{ChangedRecord, EventDraft, Verdict};
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{RecordId, Token};
+use crate::base::limits::TRAVELLERS_MAX;
+use crate::cluster::outbox::Message;
 use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{AUDIT, Decided, changed, misplaced, once_here, put, stamp, told};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{RecordId, Token};
-use crate::limits::TRAVELLERS_MAX;
-use crate::outbox::Message;
-use crate::record::{AccessLevel, Draft, RecordKind, StoredRecord};
-use crate::view::{Effects, Read, View};
+use crate::records::change::ChangeKind;
+use crate::records::record::{AccessLevel, Draft, RecordKind, StoredRecord};
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordCrossings {
@@ -91,9 +92,9 @@ fn refusal(view: &dyn View, envelope: &Envelope, drafts: &[Draft]) -> Read<Optio
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::ids::AgencyId;
     use crate::command::Command;
     use crate::command::testing::*;
-    use crate::ids::AgencyId;
 
     fn crossings(world: &mut World, contents: &[&str]) -> Envelope {
         let mut envelope = world.envelope(Command::Tick(()));

@@ -2,18 +2,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::RecordId;
+use crate::base::limits::OVERRIDES_MAX;
+use crate::base::time::UnixMillis;
 use crate::command::Changed;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{once, stamp};
 use crate::command::update::current;
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::RecordId;
-use crate::limits::OVERRIDES_MAX;
-use crate::overrides::{OverrideDraft, OverrideHeader, StoredOverride, check_expiry};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::records::change::ChangeKind;
+use crate::screening::overrides::{OverrideDraft, OverrideHeader, StoredOverride, check_expiry};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordOverride {
@@ -81,11 +82,11 @@ fn recorded(context: Context, envelope: &Envelope, command: &RecordOverride) -> 
 mod tests {
     use super::*;
     use crate::audit::event::Verdict;
+    use crate::base::ids::OverrideId;
+    use crate::base::limits::OVERRIDE_VALID_MAX_MS;
     use crate::command::testing::*;
     use crate::command::{Command, Outcome};
-    use crate::ids::OverrideId;
-    use crate::limits::OVERRIDE_VALID_MAX_MS;
-    use crate::record::Dataset;
+    use crate::records::record::Dataset;
 
     fn there(world: &World, lookout: RecordId) -> Vec<StoredOverride> {
         world.overrides(Dataset::Tecs, lookout).expect("reads")
@@ -119,7 +120,7 @@ mod tests {
         let mut record = world.record_override(lookout, 1, 1_000);
         world.apply(&record);
         let Command::RecordOverride(command) = &mut record.command else { unreachable!() };
-        command.draft.content = crate::ids::Token([9; 16]);
+        command.draft.content = crate::base::ids::Token([9; 16]);
         assert_eq!(code(&world.apply(&record)), Some(RefusalCode::RequestIdReused));
     }
 

@@ -2,21 +2,22 @@
 
 use std::collections::BTreeMap;
 
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, EventKind, ReleasedBy, Verdict};
+use crate::audit::event::{ChangedRecord, EventDraft, EventKind, ReleasedBy, Verdict};
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{GroupId, RecordId, SlotId, Token};
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::base::limits::{REQUEST_ID_MEMORY_MS, SLOTS};
+use crate::cluster::outbox::{Destination, Lane, Message, Posted};
+use crate::cluster::scale::Held;
+use crate::cluster::slot_move::Answer;
+use crate::command::decide::{Context, outdated};
+use crate::command::envelope::Envelope;
+use crate::command::signed::{self, SignatureFault};
 use crate::command::{Changed, Outcome, Remembered, notices};
-use crate::decide::{Context, outdated};
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::feed::Change;
-use crate::ids::{GroupId, RecordId, SlotId, Token};
-use crate::known_bugs::{KnownBug, planted};
-use crate::limits::{REQUEST_ID_MEMORY_MS, SLOTS};
-use crate::outbox::{Destination, Lane, Message, Posted};
-use crate::record::{RecordKind, Stamp, StoredRecord};
-use crate::scale::Held;
-use crate::signed::{self, SignatureFault};
-use crate::slot_move::Answer;
-use crate::view::{Effects, Read, Timed, View, Write};
+use crate::records::change::ChangeKind;
+use crate::records::feed::Change;
+use crate::records::record::{RecordKind, Stamp, StoredRecord};
+use crate::storage::view::{Effects, Read, Timed, View, Write};
 
 /// Remembered requests that one write forgets at most, so that the memory shrinks as fast as it grows.
 const FORGET_MAX: usize = 4;

@@ -4,17 +4,17 @@
 use serde::{Deserialize, Serialize};
 
 use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::RecordId;
 use crate::command::Changed;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{once, replace, stamp};
 use crate::command::remove::{gone, held, is_second};
 use crate::command::update::{current, own};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::RecordId;
-use crate::life::Step;
-use crate::record::Dataset;
-use crate::view::{Effects, Read, View};
+use crate::records::life::Step;
+use crate::records::record::Dataset;
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestRemoval {
@@ -53,10 +53,10 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::audit::event::ChangeKind;
     use crate::command::testing::*;
     use crate::command::{Command, Outcome};
-    use crate::record::{AccessLevel, RecordKind, RecordState};
+    use crate::records::change::ChangeKind;
+    use crate::records::record::{AccessLevel, RecordKind, RecordState};
 
     fn change(outcome: &Outcome) -> Option<ChangeKind> {
         match outcome {

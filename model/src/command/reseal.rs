@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::people::Credential;
+use crate::base::ids::UserId;
 use crate::command::Outcome;
 use crate::command::remember::is_on_its_way;
-use crate::data_key::Bucket;
-use crate::ids::{OverrideId, RecordId, UserId};
-use crate::people::{Credential, Party};
-use crate::record::Dataset;
-use crate::seal::{Scope, Sealed};
-use crate::view::{Effects, Read, View, Write};
+use crate::crypto::sealed::Sealed;
+pub use crate::keys::body::Body;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Reseal {
@@ -25,51 +24,6 @@ pub struct Resealed {
     /// Key and nonce of the body that was opened: another one that stands there by now is left alone.
     pub from: (u32, [u8; 12]),
     pub sealed: Sealed,
-}
-
-crate::numbered! {
-    /// A body that is sealed anew.
-    #[derive(Debug, Clone, PartialEq, Eq)]
-    pub enum Body {
-        1 => Version((Dataset, RecordId, u64)),
-        2 => Override((Dataset, RecordId, OverrideId)),
-        /// A key of data: it, its id and its bucket stay, and another root key wraps it.
-        3 => DataKey((u32, Bucket)),
-        /// The personal data of an account.
-        4 => Account(UserId),
-        /// The hash of its password.
-        5 => Password(UserId),
-        /// The secret of its codes.
-        6 => Codes(UserId),
-        7 => DisclosureCase(RecordId),
-        /// The bytes of an image.
-        8 => Image((Dataset, RecordId)),
-    }
-}
-
-impl Body {
-    /// What it is sealed for.
-    pub fn scope(&self) -> Scope {
-        let account = |user: &UserId| Party::User(user.clone()).object();
-        match self {
-            Self::Version((dataset, id, _)) => Scope::Record(*dataset, *id),
-            Self::Override((dataset, lookout, id)) => Scope::Override(*dataset, *lookout, *id),
-            Self::Image((dataset, id)) => Scope::Image(*dataset, *id),
-            Self::DataKey((id, bucket)) => Scope::DataKey(*id, *bucket),
-            Self::Account(user) => Scope::Account(account(user)),
-            Self::Password(user) => Scope::Password(account(user)),
-            Self::Codes(user) => Scope::Codes(account(user)),
-            Self::DisclosureCase(id) => Scope::DisclosureCase(*id),
-        }
-    }
-
-    /// The dataset under whose keys it is sealed; none of what is sealed under a root key.
-    pub fn dataset(&self) -> Option<Dataset> {
-        match self {
-            Self::Version((dataset, ..)) | Self::Override((dataset, ..)) | Self::Image((dataset, _)) => Some(*dataset),
-            _ => None,
-        }
-    }
 }
 
 impl Resealed {
@@ -158,15 +112,18 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::storage::tables::{CREDENTIALS};
+    use crate::access::people::Profile;
+    use crate::access::people::credential::Factors;
+    use crate::base::ids::OverrideId;
+    use crate::base::time::UnixMillis;
     use crate::command::Command;
     use crate::command::make_key::MakeKey;
     use crate::command::testing::*;
-    use crate::data_key::{DATA_KEY_FIRST, KeySet, Month};
-    use crate::people::Profile;
-    use crate::people::credential::Factors;
-    use crate::seal::WRAPPED_KEY_BYTES;
-    use crate::time::UnixMillis;
+    use crate::keys::data_key::Bucket;
+    use crate::keys::data_key::{DATA_KEY_FIRST, KeySet, Month};
+    use crate::keys::seal::WRAPPED_KEY_BYTES;
+    use crate::records::record::Dataset;
+    use crate::storage::tables::CREDENTIALS;
 
     fn of(sealed: &Sealed) -> (u32, [u8; 12]) {
         (sealed.key, sealed.nonce)
@@ -176,7 +133,7 @@ mod tests {
         Sealed { algorithm: 1, key: 16, nonce: [byte; 12], ciphertext: vec![byte] }
     }
 
-    fn reseal(body: Body, from: &Sealed, byte: u8) -> crate::envelope::Envelope {
+    fn reseal(body: Body, from: &Sealed, byte: u8) -> crate::command::envelope::Envelope {
         system(Command::Reseal(Reseal { bodies: vec![Resealed { body, from: of(from), sealed: anew(byte) }] }))
     }
 
@@ -240,7 +197,9 @@ mod tests {
         assert_eq!((after.password, after.codes, after.set), (anew(7), anew(7), UnixMillis(0)));
         assert_eq!(world.account("officer"), Profile { personal: anew(7), ..before });
 
-        world.edit_row(CREDENTIALS, officer.clone(), |it| it.factors.as_mut().expect("factors").codes = sealed("other codes"));
+        world.edit_row(CREDENTIALS, officer.clone(), |it| {
+            it.factors.as_mut().expect("factors").codes = sealed("other codes")
+        });
         let after = of_account(&mut world, 8);
         assert_eq!((after.password, after.codes), (anew(7), anew(8)));
     }
@@ -255,6 +214,6 @@ mod tests {
         let key = |world: &World| world.data_key(DATA_KEY_FIRST).expect("reads").expect("made");
         let before = key(&world);
         world.apply(&reseal(Body::DataKey((DATA_KEY_FIRST, bucket)), &wrapped, 7));
-        assert_eq!(key(&world), crate::data_key::DataKey { wrapped: anew(7), ..before });
+        assert_eq!(key(&world), crate::keys::data_key::DataKey { wrapped: anew(7), ..before });
     }
 }

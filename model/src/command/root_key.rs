@@ -7,12 +7,12 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{GroupId, NodeId};
+use crate::command::decide::Context;
 use crate::command::{Command, Outcome};
-use crate::decide::Context;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{GroupId, NodeId};
-use crate::root_register::{RootMark, RootRegister};
-use crate::view::{Effects, Read, View, Write};
+use crate::keys::root_register::{RootMark, RootRegister};
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// A node says what it was started with.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -106,18 +106,17 @@ pub fn outdated(view: &dyn View, command: &Command) -> Read<Option<Refusal>> {
     Ok(Some(Refusal::new(RefusalCode::KeyReplaced, text)))
 }
 
-
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::command::people::user::UserChange;
-    use crate::seal::Sealed;
+    use crate::base::ids::Token;
     use crate::command::make_key::MakeKey;
     use crate::command::people::user::SealedPersonal;
+    use crate::command::people::user::UserChange;
     use crate::command::testing::*;
-    use crate::data_key::{Bucket, DATA_KEY_FIRST, KeySet, Month};
-    use crate::ids::Token;
-    use crate::seal::WRAPPED_KEY_BYTES;
+    use crate::crypto::sealed::Sealed;
+    use crate::keys::data_key::{Bucket, DATA_KEY_FIRST, KeySet, Month};
+    use crate::keys::seal::WRAPPED_KEY_BYTES;
 
     fn mark(id: u32) -> RootMark {
         RootMark { id, check: Token([id as u8; 16]) }

@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::groups::Added;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{GroupId, NodeId, RequestId};
+use crate::base::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
+use crate::cluster::scale::{Order, Scale};
 use crate::command::Outcome;
 use crate::command::cluster::ClusterInfo;
+use crate::command::decide::Context;
 use crate::command::people::ground::at_home;
-use crate::decide::Context;
-use crate::error::RefusalCode;
-use crate::ids::{GroupId, NodeId, RequestId};
-use crate::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
-use crate::scale::{Order, Scale};
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddGroup {
@@ -133,12 +133,12 @@ fn change(view: &dyn View, id: RequestId, change: impl FnOnce(Order) -> Order) -
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::ids::Token;
+    use crate::cluster::slots::SlotSet;
     use crate::command::Command;
     use crate::command::root_key::ReplaceRootKey;
     use crate::command::testing::{World, code};
-    use crate::ids::Token;
-    use crate::root_register::RootMark;
-    use crate::slots::SlotSet;
+    use crate::keys::root_register::RootMark;
 
     fn apply(world: &mut World, command: Command) -> Option<RefusalCode> {
         let envelope = world.envelope(command);
@@ -164,7 +164,7 @@ mod tests {
         assert_eq!(add(1, group("east", 1)), refused);
         assert!((2..AUDIT_GROUPS_MAX).all(|number| add(number, group("east", 1)).is_none()));
         assert_eq!(add(AUDIT_GROUPS_MAX, group("east", 1)), refused);
-        assert_eq!(crate::scale::SlotView::audit_groups(world).expect("reads").0[&1], group("west", 1));
+        assert_eq!(crate::storage::view::SlotView::audit_groups(world).expect("reads").0[&1], group("west", 1));
     }
 
     #[test]

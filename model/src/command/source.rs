@@ -3,17 +3,17 @@
 use serde::{Deserialize, Serialize};
 
 use crate::audit::event::EventDraft;
+use crate::base::error::{Invalid, Refusal, RefusalCode};
+use crate::base::ids::{ImportId, RecordId, SourceList};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, Stop, content, directory, unfit};
 use crate::command::remember::stamp;
 use crate::command::{Changed, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Invalid, Refusal, RefusalCode};
-use crate::ids::{ImportId, RecordId, SourceList};
-use crate::record::Stamp;
-use crate::source::{ImportChange, LARGE_PERCENT, Plan, Run, SourceState, Validator, check_urls};
+use crate::records::record::Stamp;
+use crate::records::source::{ImportChange, LARGE_PERCENT, Plan, Run, SourceState, Validator, check_urls};
 use crate::storage::tables::SOURCES;
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// A user's change to a source of their agency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -80,7 +80,7 @@ fn load(
 ) -> Read<Option<(SourceState, Stamp)>> {
     let Some((caller, stamp)) = envelope.caller.as_ref().zip(stamp(context, envelope).ok()) else { return Ok(None) };
     let new = || SourceState::new(caller.agency.clone(), source.clone(), context.time);
-    Ok(Some((view.state().source(&caller.agency, source)?.unwrap_or_else(new), stamp)))
+    Ok(Some((SOURCES.read(view, &(caller.agency.clone(), source.clone()))?.unwrap_or_else(new), stamp)))
 }
 
 fn without_caller() -> Effects {

@@ -7,11 +7,11 @@ use super::source::{ChangeSource, ImportStep, SourceChange, TrackImport};
 use super::testing::*;
 use super::undo_import::{BeginRun, UndoImport};
 use super::{Command, Outcome};
-use crate::error::RefusalCode;
-use crate::ids::ImportId;
-use crate::record::{Dataset, RecordState};
-use crate::source::{ImportChange, RunNumber, SourceState};
-use crate::view::View;
+use crate::base::error::RefusalCode;
+use crate::base::ids::ImportId;
+use crate::records::record::{Dataset, RecordState};
+use crate::records::source::{ImportChange, RunNumber, SourceState};
+use crate::storage::view::View;
 
 const REFERENCES: [&str; 5] = ["a", "b", "c", "d", "e"];
 const HELD: Option<RefusalCode> = Some(RefusalCode::ImportHeld);

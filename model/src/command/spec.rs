@@ -4,16 +4,16 @@ use self::Disk::{Bulk, Small};
 use self::Retry::{Reapplied, Remembered};
 use crate::access::function::Function;
 use crate::audit::event::EventDraft;
+use crate::cluster::level::Level;
 use crate::command::Command;
 use crate::command::move_slots::{MoveSlots, Step};
 use crate::command::notices::TellOwners;
 use crate::command::people::founding::Found;
 use crate::command::people::policy_bundle::PolicyStep;
 use crate::command::people::user::{Grant, UserChange};
-use crate::level::Level;
-use crate::life::NoticeKind;
-use crate::seal::Sealed;
-use crate::signed::Act;
+use crate::command::signed::Act;
+use crate::crypto::sealed::Sealed;
+use crate::records::life::NoticeKind;
 
 /// What the cluster must know about a command besides its rule.
 #[derive(Debug)]
@@ -47,10 +47,18 @@ pub enum Disk {
 }
 
 macro_rules! signature {
-    (act unsigned) => { None };
-    (act signed($act:expr)) => { $act.into() };
-    (event unsigned $it:ident) => { None };
-    (event signed $it:ident) => { Some(&mut $it.event) };
+    (act unsigned) => {
+        None
+    };
+    (act signed($act:expr)) => {
+        $act.into()
+    };
+    (event unsigned $it:ident) => {
+        None
+    };
+    (event signed $it:ident) => {
+        Some(&mut $it.event)
+    };
 }
 
 macro_rules! specify {
@@ -208,7 +216,10 @@ fn of_functions<'a>(functions: impl IntoIterator<Item = &'a Function>) -> Level 
 
 fn of_founding(Found { founding, .. }: &Found) -> Level {
     let of_roles = founding.roles.iter().flat_map(|role| &role.functions);
-    let of_founders = founding.founders.iter().flat_map(|it| it.functions.keys().chain(it.assign.iter().map(|right| &right.function)));
+    let of_founders = founding
+        .founders
+        .iter()
+        .flat_map(|it| it.functions.keys().chain(it.assign.iter().map(|right| &right.function)));
     of_functions(of_roles.chain(of_founders))
 }
 
@@ -218,7 +229,21 @@ fn of_user_change(change: &UserChange) -> Level {
         U::Grant(Grant::Function(function)) | U::Revoke(Grant::Function(function)) => Level::of_function(*function),
         U::OpenTransaction(assigned) | U::CloseTransaction(assigned) => Level::of_function(assigned.function),
         U::Assign(rights) => of_functions(rights.iter().map(|right| &right.function)),
-        U::Grant(Grant::Role(_)) | U::Revoke(Grant::Role(_)) | U::Approve(()) | U::Standing(_) | U::Certify(()) | U::Reinstate(()) | U::Close(()) | U::Unlock(()) | U::Enrol(_) | U::SigningKey(_) | U::Superiors(_) | U::Stations(_) | U::Affirm(()) | U::Suspend(_) | U::Personal(_) => Level::FIRST,
+        U::Grant(Grant::Role(_))
+        | U::Revoke(Grant::Role(_))
+        | U::Approve(())
+        | U::Standing(_)
+        | U::Certify(())
+        | U::Reinstate(())
+        | U::Close(())
+        | U::Unlock(())
+        | U::Enrol(_)
+        | U::SigningKey(_)
+        | U::Superiors(_)
+        | U::Stations(_)
+        | U::Affirm(())
+        | U::Suspend(_)
+        | U::Personal(_) => Level::FIRST,
     }
 }
 

@@ -5,32 +5,25 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, Verdict};
-use crate::command::Outcome;
-use crate::command::notices;
+use crate::audit::event::{ChangedRecord, EventDraft, Verdict};
+use crate::base::ids::{RecordId, RequestId};
+use crate::base::limits::SWEEP_MAX;
+use crate::base::time::UnixMillis;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{is_on_its_way, post, put, stamp, told};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::ids::{RecordId, RequestId};
-use crate::life::{Notice, NoticeKind, Stage, Step};
-use crate::limits::SWEEP_MAX;
-use crate::record::{Dataset, StoredRecord};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::command::{Outcome, notices};
+use crate::records::change::ChangeKind;
+pub use crate::records::life::Due;
+use crate::records::life::{Notice, NoticeKind, Stage, Step};
+use crate::records::record::StoredRecord;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SweepDeadlines {
     /// At most `SWEEP_MAX` are looked at.
     pub due: Vec<Due>,
     pub event: EventDraft,
-}
-
-/// A deadline of a record.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub struct Due {
-    pub at: UnixMillis,
-    pub dataset: Dataset,
-    pub id: RecordId,
 }
 
 /// Lookouts whose time on primary is over go off it, and stay records. Of those whose term ends soon who created them

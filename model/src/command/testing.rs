@@ -2,16 +2,24 @@
 
 use std::collections::BTreeMap;
 
-use crate::ids::*;
-use crate::storage::tables::*;
+use crate::access::people::{Epochs, Floor};
 use crate::audit::event::{EventDraft, EventHeader, EventKind};
 use crate::audit::found_by::FoundBy;
 use crate::audit::leaf::StoredLeaf;
 use crate::audit::published::Published;
+use crate::base::caller::{Caller, Decision};
+use crate::base::error::RefusalCode;
+use crate::base::ids::*;
+use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
+use crate::cluster::outbox::{Destination, Lane, Message, Posted};
+use crate::cluster::slots::SlotMap;
 use crate::command::advance::AdvanceLookout;
 use crate::command::cluster::ClusterInfo;
 use crate::command::create::CreateRecord;
+use crate::command::decide::{Context, decide};
 use crate::command::end_override::EndOverride;
+use crate::command::envelope::Envelope;
 use crate::command::import::{ImportBatch, ImportBegin, ImportSweep};
 use crate::command::record_override::RecordOverride;
 use crate::command::removal::RequestRemoval;
@@ -19,21 +27,14 @@ use crate::command::remove::RemoveRecord;
 use crate::command::sweep::SweepDeadlines;
 use crate::command::update::UpdateRecord;
 use crate::command::{Command, Outcome};
-use crate::decide::{Context, decide};
-use crate::envelope::{Caller, Decision, Envelope};
-use crate::error::RefusalCode;
-use crate::level::Level;
-use crate::life::Step;
-use crate::lookout::SubjectKind;
-use crate::outbox::{Destination, Lane, Message, Posted};
-use crate::overrides::OverrideDraft;
-use crate::people::{Epochs, Floor};
-use crate::record::{AccessLevel, Dataset, Draft, RecordKind, Source};
+use crate::crypto::sealed::Sealed;
+use crate::records::life::Step;
+use crate::records::lookout::SubjectKind;
+use crate::records::record::{AccessLevel, Dataset, Draft, RecordKind, Source};
+use crate::screening::overrides::OverrideDraft;
+use crate::storage::tables::*;
+use crate::storage::view::{Read, View, Write};
 use crate::storage::{Before, Key, MemoryRows, Overlay, Table, Tables, Value};
-use crate::seal::Sealed;
-use crate::slots::SlotMap;
-use crate::time::UnixMillis;
-use crate::view::{Read, View, Write};
 
 pub struct World {
     group: GroupId,
@@ -157,7 +158,9 @@ impl World {
 
     /// The records that a token finds newest first, in order of id.
     pub fn timed(&self, token: Token) -> Vec<RecordId> {
-        let mut ids = TIMED.under(self, &(token,)).keys(usize::MAX, |(_, place)| place.id).expect("reads"); ids.sort(); ids
+        let mut ids = TIMED.under(self, &(token,)).keys(usize::MAX, |(_, place)| place.id).expect("reads");
+        ids.sort();
+        ids
     }
 
     /// What was published of a year when the next one was.

@@ -3,18 +3,19 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft};
+use crate::audit::event::{ChangedRecord, EventDraft};
+use crate::base::ids::{ImportId, RecordId, SourceList};
+use crate::base::limits::IMPORT_BATCH_MAX;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::import::{self, ImportBegin, ImportState};
 use crate::command::remember::{misplaced_among, put, stamp};
 use crate::command::{Imported, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::ids::{ImportId, RecordId, SourceList};
-use crate::limits::IMPORT_BATCH_MAX;
-use crate::record::{Dataset, RecordState, StoredRecord};
-use crate::source::{JournalEntry, RunNumber};
+use crate::records::change::ChangeKind;
+use crate::records::record::{Dataset, RecordState, StoredRecord};
+use crate::records::source::{JournalEntry, RunNumber};
 use crate::storage::tables::{IMPORT_RUNS, JOURNAL};
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// Begins an import whose changes are journalled.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -44,10 +45,10 @@ pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &B
 
 /// The journal entries for the changes of an import's batch or sweep.
 pub(super) fn journal(view: &dyn View, source: &SourceList, changes: &[ChangedRecord]) -> Read<Vec<Write>> {
-    let Some(RunNumber(run)) = IMPORT_RUNS.get(view.state(), source)? else { return Ok(Vec::new()) };
+    let Some(RunNumber(run)) = IMPORT_RUNS.read(view, source)? else { return Ok(Vec::new()) };
     let entry = |change: &ChangedRecord| {
         let (id, previous) = (RecordId(change.id), change.version - 1);
-        let earlier = if previous == 0 { None } else { JOURNAL.get(view.state(), &(source.clone(), id))? };
+        let earlier = if previous == 0 { None } else { JOURNAL.read(view, &(source.clone(), id))? };
         let before = earlier.filter(|it| it.run == run && it.after == previous).map_or(previous, |it| it.before);
         JOURNAL.put(&(source.clone(), id), &JournalEntry { run, before, after: change.version })
     };
@@ -88,7 +89,9 @@ pub fn undo(view: &dyn View, context: Context, envelope: &Envelope, command: &Un
     let mut writes = vec![Write::PutImport(source.clone(), ImportState { ended: Some(context.time), ..state })];
     let (mut changes, mut outcome) = (Vec::new(), Imported::default());
     for &id in ids.iter().take(IMPORT_BATCH_MAX) {
-        let Some(entry) = JOURNAL.get(view.state(), &(source.clone(), id))?.filter(|entry| entry.run == *run) else { continue };
+        let Some(entry) = JOURNAL.read(view, &(source.clone(), id))?.filter(|entry| entry.run == *run) else {
+            continue;
+        };
         let Some(current) = view.record(Dataset::Tecs, id)? else { continue };
         if import::foreign(envelope, Some(&current)) {
             return Ok(import::of_another(source));

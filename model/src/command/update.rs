@@ -2,15 +2,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::known_bugs::{KnownBug, planted};
 use crate::command::Changed;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{once, replace, stamp};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::known_bugs::{KnownBug, planted};
-use crate::record::{Draft, RecordState, StoredRecord};
-use crate::view::{Effects, Read, View};
+use crate::records::change::ChangeKind;
+use crate::records::record::{Draft, RecordState, StoredRecord};
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UpdateRecord {
@@ -46,8 +47,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 /// The record in force, at the version that the writer expects.
 pub fn current(
     view: &dyn View,
-    dataset: crate::record::Dataset,
-    id: crate::ids::RecordId,
+    dataset: crate::records::record::Dataset,
+    id: crate::base::ids::RecordId,
     expected: Option<u64>,
 ) -> Read<Result<StoredRecord, Refusal>> {
     let record = view.record(dataset, id)?.filter(|record| record.header.state == RecordState::Active);
@@ -80,10 +81,10 @@ pub fn own(envelope: &Envelope, record: Result<StoredRecord, Refusal>) -> Result
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::base::ids::AgencyId;
     use crate::command::Outcome;
     use crate::command::testing::*;
-    use crate::ids::AgencyId;
-    use crate::record::{AccessLevel, Dataset};
+    use crate::records::record::{AccessLevel, Dataset};
 
     #[test]
     fn r20_only_the_owner_changes_and_removes_and_the_refusal_is_an_event() {
@@ -141,7 +142,7 @@ mod tests {
     #[test]
     fn what_is_not_there_and_what_was_removed_read_the_same() {
         let mut world = World::default();
-        let missing = world.update(crate::ids::RecordId([9; 16]), 1, "x");
+        let missing = world.update(crate::base::ids::RecordId([9; 16]), 1, "x");
         let id = world.created("one");
         world.removed_by_two(id);
         let removed = world.update(id, 3, "x");

@@ -1,17 +1,20 @@
 //! Keys and values as bytes. Numbers are big-endian and codes end with a zero byte, so keys sort by their parts.
 
 use super::rows::{Result, StorageError, damaged};
-use crate::codec::{self, CodecError, Stored};
-use crate::audit::merkle::{Hash, Node};
-use crate::audit::sequences::{Last};
-use crate::budget::{Holder, Way};
-use crate::ids::{AgencyId, AgreementId, GroupId, ImportId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList, Token, UserId};
-use crate::outbox::{Destination, Lane};
-use crate::people::{CertificateKey, Party};
-use crate::record::{Dataset};
-use crate::reference::{TableName};
-use crate::time::{UnixMillis};
-use crate::view::{Timed};
+use crate::access::budget::{Holder, Way};
+use crate::access::people::{CertificateKey, Party};
+use crate::access::reference::TableName;
+use crate::audit::sequences::Last;
+use crate::base::codec::{self, CodecError, Stored};
+use crate::base::ids::{
+    AgencyId, AgreementId, GroupId, ImportId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId,
+    SlotId, SourceList, Token, UserId,
+};
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::{Destination, Lane};
+use crate::crypto::merkle::{Hash, Node};
+use crate::records::record::Dataset;
+use crate::storage::view::Timed;
 
 /// A key, or a part of one. Keys hold ids, tokens and codes, never personal data.
 pub trait Key: Sized {
@@ -128,7 +131,8 @@ impl Key for () {
 }
 
 fn party((number, code): (u16, String)) -> Option<Party> {
-    let readings = [UserId::new(&code).map(Party::User), AgencyId::new(&code).map(Party::Agency), Ok(Party::Everyone(()))];
+    let readings =
+        [UserId::new(&code).map(Party::User), AgencyId::new(&code).map(Party::Agency), Ok(Party::Everyone(()))];
     readings.into_iter().flatten().find(|party| party.number() == number)
 }
 

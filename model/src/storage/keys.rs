@@ -3,21 +3,24 @@
 
 use super::encoding::{Key, after_tag, read_whole};
 use super::{Slotted, Unterminated, tables as t};
-use crate::known_bugs::{KnownBug, planted};
-use crate::audit::circumstances::{SessionName};
-use crate::audit::found_by::{FoundBy};
-use crate::audit::merkle::{Hash, Node};
-use crate::audit::sequences::{Scope};
-use crate::audit::shard::{FIRST_YEAR};
-use crate::budget::{Holder, Way};
-use crate::command::sweep::{Due};
-use crate::ids::{AgencyId, AgreementId, GroupId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList, Token, UserId};
-use crate::outbox::{Lane};
-use crate::people::{CertificateKey, Party};
-use crate::record::{Dataset};
-use crate::reference::{TableName};
-use crate::time::{UnixMillis};
-use crate::view::{Timed};
+use crate::access::budget::{Holder, Way};
+use crate::access::people::{CertificateKey, Party};
+use crate::access::reference::TableName;
+use crate::audit::circumstances::SessionName;
+use crate::audit::found_by::FoundBy;
+use crate::audit::sequences::Scope;
+use crate::base::ids::{
+    AgencyId, AgreementId, GroupId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId,
+    SourceList, Token, UserId,
+};
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::Lane;
+use crate::crypto::merkle::{Hash, Node};
+use crate::crypto::origin::FIRST_YEAR;
+use crate::records::life::Due;
+use crate::records::record::Dataset;
+use crate::storage::view::Timed;
 
 /// Of a spool: whose it is, and up to where it was uploaded.
 pub const SPOOL_HEAD: &[u8] = &[0x05];
@@ -181,7 +184,7 @@ pub fn of_slot(slot: SlotId) -> Vec<Vec<u8>> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::outbox::Destination;
+    use crate::cluster::outbox::Destination;
     use proptest::prelude::*;
 
     #[test]

@@ -3,7 +3,9 @@
 
 mod encoding;
 pub mod keys;
+pub mod outcome;
 mod overlay;
+pub mod people_view;
 mod reads;
 mod rows;
 mod schema;
@@ -13,6 +15,7 @@ mod table_view;
 pub mod tables;
 #[cfg(test)]
 mod tables_test;
+pub mod view;
 mod writes;
 
 pub use encoding::{Key, Opaque, Prefix, Slotted, Unterminated, Value};

@@ -4,8 +4,8 @@ use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
 use super::{Batch, Key, Op, Reader, Result, RowChange, Table, Tables, Value, Visit, after_prefix, tables};
-use crate::scale::Moved;
-use crate::view::Read;
+use crate::cluster::scale::Moved;
+use crate::storage::view::Read;
 
 /// Tables that nodes cache; a change must invalidate the caches.
 const CACHED: [&[u8]; 9] = [
@@ -78,7 +78,8 @@ fn merge<'a>(
     let (mut changes, mut more) = (changes.peekable(), true);
     scan(&mut |key, value| {
         let mut replaced = false;
-        while more && let Some((changed, value)) = changes.next_if(|(changed, _)| changed.as_slice().cmp(key) != later) {
+        while more && let Some((changed, value)) = changes.next_if(|(changed, _)| changed.as_slice().cmp(key) != later)
+        {
             replaced = changed == key;
             more = value.as_ref().is_none_or(|value| visit(changed, value));
         }

@@ -1,8 +1,10 @@
 //! Ordered rows of bytes: what a storage engine provides, and why it can fail.
 
+use std::borrow::Borrow;
 use std::collections::BTreeMap;
+use std::ops::Bound;
 
-use crate::codec::CodecError;
+use crate::base::codec::CodecError;
 
 /// One change of a batch.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -118,18 +120,32 @@ impl MemoryRows {
     }
 }
 
-impl Reader for MemoryRows {
+impl Before for MemoryRows {
+    type Behind = BTreeMap<Vec<u8>, Vec<u8>>;
+
+    fn behind(&self) -> &Self::Behind {
+        &self.0
+    }
+}
+
+impl<B: Borrow<[u8]> + Ord + Send + Sync> Reader for BTreeMap<B, B> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        Ok(self.0.get(key).cloned())
+        Ok(BTreeMap::get(self, key).map(|value| value.borrow().to_vec()))
     }
 
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        self.0.range(from.to_vec()..to.max(from).to_vec()).all(|(key, value)| visit(key, value));
+        if from < to {
+            let bounds = (Bound::Included(from), Bound::Excluded(to));
+            self.range::<[u8], _>(bounds).all(|(key, value)| visit(key.borrow(), value.borrow()));
+        }
         Ok(())
     }
 
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        self.0.range(from.to_vec()..to.max(from).to_vec()).rev().all(|(key, value)| visit(key, value));
+        if from < to {
+            let bounds = (Bound::Included(from), Bound::Excluded(to));
+            self.range::<[u8], _>(bounds).rev().all(|(key, value)| visit(key.borrow(), value.borrow()));
+        }
         Ok(())
     }
 }

@@ -2,12 +2,11 @@
 
 use super::encoding::{Key, after_tag};
 use super::rows::Result;
-use crate::command::reseal::{Body};
-use crate::ids::{RecordId, SlotId};
-use crate::outbox::{Destination};
-use crate::record::{Dataset, RecordHeader};
-use crate::reference::{Table};
-use crate::seal::{Sealed};
+use crate::base::ids::{RecordId, SlotId};
+use crate::cluster::outbox::Destination;
+use crate::crypto::sealed::Sealed;
+use crate::keys::body::Body;
+use crate::records::record::{Dataset, RecordHeader};
 
 /// The declaration of a table.
 pub struct Schema {

@@ -3,16 +3,13 @@
 use super::rows::damaged;
 use super::tables::{ALL, FEED, OUTBOX, verify_row};
 use super::{Overlay, Page, Reader, Result, Slot, State, Value, Visit, after_prefix, keys};
-use crate::known_bugs::{KnownBug, planted};
-use crate::view::Read;
-use crate::feed::{Change};
-use crate::ids::{SlotId};
-use crate::record::{RecordKind, StoredRecord};
-use crate::scale::{Row};
-use crate::slots::{SlotSet};
-
-
-
+use crate::base::ids::SlotId;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::cluster::scale::Row;
+use crate::cluster::slots::SlotSet;
+use crate::records::feed::Change;
+use crate::records::record::{RecordKind, StoredRecord};
+use crate::storage::view::{Read, unreadable};
 
 /// What belongs to a row and is not stored under its slot; nothing but of a record's newest version.
 #[derive(Default)]
@@ -44,7 +41,11 @@ impl Elsewhere {
                 Slot::Group | Slot::Leading | Slot::AfterDataset | Slot::Addressed => {}
             }
         }
-        of.change = (header.kind == RecordKind::Lookout).then_some(Change { dataset: header.dataset, id: header.id, version: header.version });
+        of.change = (header.kind == RecordKind::Lookout).then_some(Change {
+            dataset: header.dataset,
+            id: header.id,
+            version: header.version,
+        });
         Ok(of)
     }
 
@@ -71,10 +72,6 @@ impl State<'_> {
         Elsewhere::of(key, &value)?.row((key.to_vec(), value), self).map(Some)
     }
 
-
-
-
-
     /// The rows of a slot after a key, in order: so many at most, of so many bytes unless the first alone has more.
     pub fn slot_rows(&self, slot: SlotId, after: &[u8], (limit, bytes_max): (usize, usize)) -> Result<Page<Row>> {
         let (mut found, mut bytes, mut cut) = (Vec::new(), 0, false);
@@ -100,11 +97,10 @@ impl State<'_> {
     }
 }
 
-
 impl Overlay<'_> {
     /// Stores a row that came, by the entry at an index, which has told search of so many changes.
     pub(super) fn put_row(&mut self, Row { key, value, beside }: Row, fed: (u64, &mut u32)) -> Read<()> {
-        let Elsewhere { tokens, change, .. } = Elsewhere::of(&key, &value)?;
+        let Elsewhere { tokens, change, .. } = Elsewhere::of(&key, &value).map_err(unreadable)?;
         let tokens = tokens.into_iter().filter(|_| !planted(KnownBug::TokensStayBehind)).map(|key| (key, Vec::new()));
         self.changes.extend(tokens.chain(beside).chain([(key, value)]).map(|(key, value)| (key, Some(value))));
         self.tell_search(change, fed)
@@ -112,8 +108,8 @@ impl Overlay<'_> {
 
     /// The other way round.
     pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: (u64, &mut u32)) -> Read<()> {
-        let Some(value) = self.get(&key)? else { return Ok(()) };
-        let Elsewhere { tokens, beside, change } = Elsewhere::of(&key, &value)?;
+        let Some(value) = self.get(&key).map_err(unreadable)? else { return Ok(()) };
+        let Elsewhere { tokens, beside, change } = Elsewhere::of(&key, &value).map_err(unreadable)?;
         self.changes.extend(tokens.into_iter().chain(beside).chain([key]).map(|key| (key, None)));
         self.tell_search(change.map(|change| Change { version: Change::GONE, ..change }), fed)
     }
@@ -124,9 +120,7 @@ impl Overlay<'_> {
         *fed += 1;
         self.put(FEED, &(index, *fed - 1), &change)
     }
-
 }
-
 
 /// A state without the rows of other slots than these.
 pub struct Among<'a>(pub &'a dyn Reader, pub &'a SlotSet);

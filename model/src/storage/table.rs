@@ -2,11 +2,11 @@
 
 use std::marker::PhantomData;
 
+use super::State;
 use super::encoding::{Key, Prefix, Value, after_tag, read_whole};
 use super::rows::{Result, after_prefix, damaged};
-use super::State;
-use crate::limits::PAGE_BYTES_MAX;
-use crate::view::{Read, ViewError, Write};
+use crate::base::limits::PAGE_BYTES_MAX;
+use crate::storage::view::{Read, View, ViewError, Write, unreadable};
 
 /// A table with keys `K` and values `V`. Only [`tables`](super::tables) makes one, so none lacks a declaration.
 pub struct Table<K, V> {
@@ -50,6 +50,11 @@ impl<K: Key, V: Value> Table<K, V> {
     pub fn get(&self, state: &State<'_>, key: &K) -> Result<Option<V>> {
         let key = self.key(key);
         state.get(&key)?.map(|bytes| V::from_row(&key, &bytes)).transpose()
+    }
+
+    /// Reads one row in a rule.
+    pub fn read(&self, view: &dyn View, key: &K) -> Read<Option<V>> {
+        self.get(view.state(), key).map_err(unreadable)
     }
 
     /// Scans the whole table.

@@ -3,39 +3,44 @@
 use super::reads::of_source;
 use super::tables::*;
 use super::{Reader, Slotted, State, slot_rows};
-use crate::people::PeopleView;
-use crate::scale::SlotView;
-use crate::view::{Read, View};
+use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
+use crate::access::people::{
+    Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
+    SigningKey,
+};
 use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
-use crate::audit::circumstances::{SessionName};
-use crate::audit::groups::{AuditGroups};
-use crate::audit::merkle::{Frontier, Hash, Node};
-use crate::audit::published::{Published};
+use crate::access::reference::{Table, TableName};
+use crate::access::session::Session;
+use crate::audit::circumstances::SessionName;
+use crate::audit::disclosure::{Accounting, DisclosureCase};
+use crate::audit::groups::AuditGroups;
+use crate::audit::published::Published;
 use crate::audit::sequences::{Last, Scope};
-use crate::audit::shard::{Shards};
-use crate::budget::{BudgetsInForce, Holder, Shown, Way};
-use crate::command::{Remembered};
-use crate::command::cluster::{ClusterInfo};
-use crate::command::import::{ImportState};
-use crate::data_key::{DataKey};
-use crate::disclosure::{Accounting, DisclosureCase};
-use crate::ids::{AgencyId, AgreementId, ImportId, MemorandumId, NodeId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList, UserId};
-use crate::image::{StoredImage};
-use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
-use crate::level::{Level};
-use crate::life::{Mailbox};
-use crate::outbox::{Lane};
-use crate::overrides::{StoredOverride};
-use crate::people::{Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey};
-use crate::placement::{Applied};
-use crate::policy::{Policies};
-use crate::record::{Dataset, StoredRecord};
-use crate::reference::{Table, TableName};
-use crate::root_register::{RootRegister};
-use crate::scale::{Held, Row, Scale};
-use crate::session::{Session};
-use crate::slots::{SlotMap};
-use crate::time::{UnixMillis};
+use crate::audit::shard::Shards;
+use crate::base::ids::{
+    AgencyId, AgreementId, ImportId, MemorandumId, NodeId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList,
+    UserId,
+};
+use crate::base::time::UnixMillis;
+use crate::cluster::info::ClusterInfo;
+use crate::cluster::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::cluster::level::Level;
+use crate::cluster::outbox::Lane;
+use crate::cluster::placement::Applied;
+use crate::cluster::scale::{Held, Row, Scale};
+use crate::cluster::slots::SlotMap;
+use crate::crypto::merkle::{Frontier, Hash, Node};
+use crate::keys::data_key::DataKey;
+use crate::keys::root_register::RootRegister;
+use crate::records::image::StoredImage;
+use crate::records::life::Mailbox;
+use crate::records::record::{Dataset, StoredRecord};
+use crate::records::source::ImportState;
+use crate::screening::overrides::StoredOverride;
+use crate::screening::policy::Policies;
+use crate::storage::outcome::Remembered;
+use crate::storage::people_view::PeopleView;
+use crate::storage::view::{Read, SlotView, View, unreadable};
 
 /// Marks rows that hold a group's state, and so makes them a [`View`].
 pub trait Tables: Reader {}
@@ -44,7 +49,7 @@ macro_rules! reads {
     ($state:ident; $($name:ident($($argument:ident: $type:ty),*) -> $result:ty = $read:expr;)+) => { $(
         fn $name(&self, $($argument: $type),*) -> Read<$result> {
             let $state: &State<'_> = self;
-            Ok($read?)
+            $read.map_err(unreadable)
         }
     )+ };
 }

@@ -7,45 +7,51 @@ use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebui
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
 use super::table::Range;
 use super::{Opaque, Slotted, State, Table, Unterminated, Value};
-use crate::codec;
-use crate::reference::Table as ReferenceTable;
+use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
+use crate::access::people::{
+    Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
+    SigningKey,
+};
 use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
-use crate::audit::circumstances::{SessionName};
-use crate::audit::groups::{AuditGroups};
-use crate::audit::leaf::{StoredLeaf};
-use crate::audit::merkle::{Frontier, Hash, Node};
-use crate::audit::published::{Published};
-use crate::audit::sequences::{Last};
-use crate::audit::shard::{Shard};
-use crate::budget::{BudgetsInForce, Holder, Shown, Way};
-use crate::calibration::{ListSize};
-use crate::command::{Remembered};
-use crate::command::cluster::{ClusterInfo, NodeInfo};
-use crate::command::import::{ImportState};
-use crate::command::reseal::{Body};
-use crate::data_key::{DataKey};
-use crate::disclosure::{Accounting, DisclosureCase};
-use crate::feed::{Change};
-use crate::ids::{AgencyId, AgreementId, GroupId, ImportId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList, Token, UserId};
-use crate::image::{StoredImage};
-use crate::island::{Authorisation, Chain, Drill, Episode, Unjudged};
-use crate::level::{Level};
-use crate::life::{Mailbox};
-use crate::outbox::{Destination, Lane, Posted};
-use crate::overrides::{StoredOverride};
-use crate::people::{Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey};
-use crate::placement::{Applied};
-use crate::policy::{Policies};
-use crate::record::{Dataset, RecordHeader, StoredRecord};
-use crate::reference::{TableName};
-use crate::root_register::{RootRegister};
-use crate::scale::{Held, Scale};
-use crate::seal::{Sealed};
-use crate::session::{Session};
-use crate::slots::{SlotMap};
-use crate::source::{JournalEntry, RunNumber, SourceState};
-use crate::time::{UnixMillis};
-use crate::view::{Timed};
+use crate::access::reference::Table as ReferenceTable;
+use crate::access::reference::TableName;
+use crate::access::session::Session;
+use crate::audit::circumstances::SessionName;
+use crate::audit::disclosure::{Accounting, DisclosureCase};
+use crate::audit::groups::AuditGroups;
+use crate::audit::leaf::StoredLeaf;
+use crate::audit::published::Published;
+use crate::audit::sequences::Last;
+use crate::audit::shard::Shard;
+use crate::base::codec;
+use crate::base::ids::{
+    AgencyId, AgreementId, GroupId, ImportId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId,
+    SlotId, SourceList, Token, UserId,
+};
+use crate::base::time::UnixMillis;
+use crate::cluster::info::{ClusterInfo, NodeInfo};
+use crate::cluster::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::cluster::level::Level;
+use crate::cluster::outbox::{Destination, Lane, Posted};
+use crate::cluster::placement::Applied;
+use crate::cluster::scale::{Held, Scale};
+use crate::cluster::slots::SlotMap;
+use crate::crypto::merkle::{Frontier, Hash, Node};
+use crate::crypto::sealed::Sealed;
+use crate::keys::body::Body;
+use crate::keys::data_key::DataKey;
+use crate::keys::root_register::RootRegister;
+use crate::records::feed::Change;
+use crate::records::image::StoredImage;
+use crate::records::life::Mailbox;
+use crate::records::record::{Dataset, RecordHeader, StoredRecord};
+use crate::records::source::ImportState;
+use crate::records::source::{JournalEntry, RunNumber, SourceState};
+use crate::screening::calibration::ListSize;
+use crate::screening::overrides::StoredOverride;
+use crate::screening::policy::Policies;
+use crate::storage::outcome::Remembered;
+use crate::storage::view::Timed;
 
 declare! {
     /// The last applied log entry, with its membership and log time.

@@ -5,23 +5,28 @@ use proptest::prelude::*;
 
 use super::keys::*;
 use super::{MemoryRows, Overlay, Reader, tables};
-use crate::ids::to_hex;
-use crate::audit::found_by::{FoundBy};
-use crate::audit::merkle::{Node};
-use crate::audit::sequences::{Scope};
-use crate::budget::{Holder, Way};
-use crate::ids::{AgencyId, AgreementId, GroupId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList, Token, UserId};
-use crate::outbox::{Destination, Lane};
-use crate::people::{CertificateKey, Party};
-use crate::record::{Dataset};
-use crate::reference::{TableName};
-use crate::time::{UnixMillis};
-use crate::view::{Timed};
+use crate::access::budget::{Holder, Way};
+use crate::access::people::{CertificateKey, Party};
+use crate::access::reference::TableName;
+use crate::audit::found_by::FoundBy;
+use crate::audit::sequences::Scope;
+use crate::base::ids::to_hex;
+use crate::base::ids::{
+    AgencyId, AgreementId, GroupId, MemorandumId, NodeId, OverrideId, PortId, RecordId, RequestId, RoleId, SlotId,
+    SourceList, Token, UserId,
+};
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::{Destination, Lane};
+use crate::crypto::merkle::Node;
+use crate::records::record::Dataset;
+use crate::storage::view::Timed;
 
 #[test]
 fn keys_checksums_and_slots_match_the_fixture() {
     macro_rules! code {
-        ($type:ident) => { $type::new(stringify!($type)).expect("a code") };
+        ($type:ident) => {
+            $type::new(stringify!($type)).expect("a code")
+        };
     }
     macro_rules! named {
         ($($name:ident $(($($argument:expr),*))?,)+) => { [$((stringify!($name), $name $(($($argument),*))?.to_vec())),+] };
@@ -63,7 +68,9 @@ fn keys_checksums_and_slots_match_the_fixture() {
     let all = keys.into_iter().chain(of_slot(SlotId(5)).into_iter().map(|prefix| ("of_slot", prefix)));
     let slot = |slot: Option<SlotId>| slot.map_or("-".into(), |slot| slot.0.to_string());
     let lines: Vec<String> = all
-        .map(|(name, key)| format!("{name} {} {} {} {}", to_hex(&key), is_framed(&key), slot(stored_under(&key)), slot(slot_of(&key))))
+        .map(|(name, key)| {
+            format!("{name} {} {} {} {}", to_hex(&key), is_framed(&key), slot(stored_under(&key)), slot(slot_of(&key)))
+        })
         .collect();
     assert_eq!(lines, include_str!("../../../formats/keys.txt").lines().collect::<Vec<_>>());
 }

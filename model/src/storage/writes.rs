@@ -2,13 +2,13 @@
 
 use super::tables::*;
 use super::{Overlay, RowChange, Slotted, Unterminated};
-use crate::view::{Read, Write};
-use crate::audit::found_by::{FoundBy};
-use crate::audit::sequences::{Scope};
-use crate::audit::shard::{FIRST_YEAR};
-use crate::ids::{NodeId};
-use crate::level::{Level};
-use crate::record::{StoredRecord};
+use crate::audit::found_by::FoundBy;
+use crate::audit::sequences::Scope;
+use crate::base::ids::NodeId;
+use crate::cluster::level::Level;
+use crate::crypto::origin::FIRST_YEAR;
+use crate::records::record::StoredRecord;
+use crate::storage::view::{Read, Write};
 
 impl Overlay<'_> {
     /// Applies the writes of the entry at a log index, in a group at a feature level.
@@ -40,7 +40,9 @@ impl Overlay<'_> {
             Write::DeleteToken(token, dataset, id) => self.delete(TOKENS, &(token, dataset, id)),
             Write::PutTimed(token, timed) => self.put(TIMED, &(token, timed), &()),
             Write::DeleteTimed(token, timed) => self.delete(TIMED, &(token, timed)),
-            Write::PutOverride(it) => self.put(OVERRIDES, &(it.header.dataset, Slotted(it.header.lookout), it.header.id), &it),
+            Write::PutOverride(it) => {
+                self.put(OVERRIDES, &(it.header.dataset, Slotted(it.header.lookout), it.header.id), &it)
+            }
             Write::DeleteOverride(dataset, lookout, id) => self.delete(OVERRIDES, &(dataset, Slotted(lookout), id)),
             Write::PutImage(it) => self.put(IMAGES, &(it.dataset, Slotted(it.id)), &it),
             Write::PutDeadline(at, dataset, id) => self.put(DEADLINES, &(at, dataset, id), &()),

@@ -17,7 +17,7 @@ use raft::outbox::of_the_cluster;
 use tokio::time::Instant;
 
 use super::AuditError;
-use crate::island::ALONE;
+use crate::audit::island::ALONE;
 
 /// How long an entry of events may take; the answers wait no longer.
 const DEADLINE: Duration = Duration::from_secs(8);

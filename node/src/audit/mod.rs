@@ -2,15 +2,16 @@
 //! [`Released`], the only thing that can be encoded (NoUnauditedAnswer).
 
 mod home;
+pub(crate) mod island;
 mod pipeline;
 mod publish;
 mod released;
-mod steps;
+pub(crate) mod started;
 mod witness;
 
+pub use crate::runtime::steps::{Step, Steps};
 pub(crate) use home::is_in_reach;
 pub(crate) use pipeline::Keeping;
 pub use pipeline::{AuditError, AuditMetrics, Pipeline, Receipt, digest_of};
 pub use publish::{PublishMetrics, Publisher, Witnesses};
 pub use released::{Answer, NoRecordData, Released, Unreleased};
-pub use steps::{Step, Steps};

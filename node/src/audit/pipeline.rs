@@ -11,7 +11,7 @@ use model::audit::subject::subjects;
 use model::codec;
 use model::disclosure::ledger::ways;
 use model::ids::{GroupId, PortId, to_hex};
-use model::island::{Closed, Mode};
+use model::island::Mode;
 use model::known_bugs::{KnownBug, planted};
 use model::limits::{AUDIT_BATCH_MAX, AUDIT_LINGER_MS, AUDIT_QUEUE_MAX, COMMAND_BYTES_MAX};
 use model::time::{Entropy, UnixMillis};
@@ -25,9 +25,10 @@ use tokio::time::Instant;
 
 use super::home::Home;
 use super::released::{Answer, Released, Unreleased};
-use super::steps::{Step, Steps};
-use crate::island::Island;
+use crate::audit::island::Island;
 use crate::keys::Keys;
+pub use crate::runtime::error::AuditError;
+use crate::runtime::steps::{Step, Steps};
 
 /// The longest wait of a busy node for company.
 const LINGER_MAX: Duration = Duration::from_millis(15);
@@ -57,21 +58,6 @@ impl Kept {
     fn spooled(receipt: Receipt) -> Self {
         Self { receipt, by: ReleasedBy::Spool, group: FIRST }
     }
-}
-
-/// Why an event did not become durable; its answer stays here.
-#[derive(Debug, Clone, thiserror::Error)]
-pub enum AuditError {
-    #[error("the audit queue is full; retry later")]
-    Full,
-    #[error("the audit log is not available: {0}")]
-    Unavailable(String),
-    #[error("timed out writing the audit event")]
-    Late,
-    #[error("cannot encrypt the audit event: {0}")]
-    Seal(String),
-    #[error("this node is cut off, and its island is closed: {}", .0.text())]
-    Closed(Closed),
 }
 
 /// What is to make an event durable.

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
 use super::witness::{Answer, Place, WitnessError};
-use crate::env::Network;
+use crate::runtime::env::Network;
 
 /// Between two checkpoints of a log that grows.
 const EVERY: Duration = Duration::from_secs(1);

@@ -8,7 +8,7 @@ use prost::Message;
 use proto::{metadata, v1};
 
 use super::pipeline::{Kept, Receipt};
-use crate::error::ApiError;
+use crate::runtime::error::ApiError;
 
 /// An answer whose event is durable, or that holds no record data at all.
 ///
@@ -86,7 +86,8 @@ impl<T: Answer> Unreleased<T> {
     }
 }
 
-/// An answer that can carry its positions and the reference to its evidence.
+/// An answer that can carry its positions and the reference to its evidence. The build script implements it for every
+/// message with an `audit` field.
 pub trait Answer: Message {
     /// Sets what the digest does not cover.
     fn attach(&mut self, as_of: Option<v1::AsOf>, audit: v1::AuditRef);
@@ -202,79 +203,3 @@ impl Released<v1::BatchResponse> {
         Self(v1::BatchResponse { row, error: error.to_string(), code: error.code().to_string(), field, answer: None })
     }
 }
-
-macro_rules! positioned {
-    ($($name:ident),+) => { $(
-        impl Answer for v1::$name {
-            fn attach(&mut self, as_of: Option<v1::AsOf>, audit: v1::AuditRef) {
-                self.as_of = as_of;
-                self.audit = Some(audit);
-            }
-        }
-    )+ };
-}
-
-positioned!(ScreenResponse, CompareResponse, ExplainResponse, InspectResponse);
-
-macro_rules! audited {
-    ($($name:ident),+) => { $(
-        impl Answer for v1::$name {
-            fn attach(&mut self, _: Option<v1::AsOf>, audit: v1::AuditRef) {
-                self.audit = Some(audit);
-            }
-        }
-    )+ };
-}
-
-audited!(
-    LookoutRecord,
-    ListLookoutsResponse,
-    HistoryResponse,
-    ListOverridesResponse,
-    ListNoticesResponse,
-    ReadNoticesResponse,
-    ReadAuditResponse,
-    WhoAmIResponse,
-    ListSessionsResponse,
-    ExportAuditResponse,
-    ProveResponse,
-    ProveAllResponse,
-    ShownResponse,
-    SearchAuditResponse,
-    FindingsResponse,
-    LinksResponse,
-    LateHitsResponse,
-    ImportProgress,
-    ListSourcesResponse,
-    PreviewResponse,
-    UndoImportResponse,
-    UserRecord,
-    ListUsersResponse,
-    AgencyRecord,
-    ListAgenciesResponse,
-    RoleRecord,
-    ListRolesResponse,
-    AgreementRecord,
-    ListAgreementsResponse,
-    MemorandumRecord,
-    ListMemorandaResponse,
-    AccessPoliciesResponse,
-    BudgetsRecord,
-    ListDisclosuresResponse,
-    DisclosureCaseRecord,
-    ListDisclosureCasesResponse,
-    DisclosureScopeRecord,
-    CrossingsResponse,
-    QueriesResponse,
-    FindResponse,
-    SubjectRecord,
-    ListSubjectsResponse,
-    SubjectHistoryResponse,
-    ListDiscrepanciesResponse,
-    ListImagesResponse,
-    GetImageResponse,
-    TravelDocumentRecord,
-    DocumentHistoryResponse,
-    FindDocumentsResponse,
-    CheckDocumentResponse
-);

@@ -12,7 +12,7 @@ use model::audit::note::{NOTE_BYTES_MAX, Note, Signature};
 use model::audit::trust;
 use model::audit::witness::AddCheckpoint;
 
-use crate::env::Network;
+use crate::runtime::env::Network;
 
 /// A witness answers within this time.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
@@ -78,7 +78,7 @@ impl Place {
 
     /// Whether an unsigned answer, such as a refusal, is known to come from the witness.
     pub fn is_authenticated(&self) -> bool {
-        self.https || crate::config::is_loopback(&self.address)
+        self.https || crate::runtime::topology::is_loopback(&self.address)
     }
 
     /// Asks for a cosignature.

@@ -22,9 +22,9 @@ use serde_json::json;
 use super::restore::{NO_SIGNERS, can_be_approved};
 use super::take::Writer;
 use super::{Archive, BackupError, Directory, Found, Result, carry_out, pick, refused, rehearse};
-use crate::config::members_of;
-use crate::env::{SystemClock, Work};
-use crate::identity::Identity;
+use crate::runtime::env::{SystemClock, Work};
+use crate::runtime::identity::Identity;
+use crate::runtime::topology::members_of;
 
 /// Mebibytes for the stores that are read or made.
 const MEMORY_MIB: u32 = 256;

@@ -20,8 +20,8 @@ use tokio_util::sync::CancellationToken;
 use super::take::{Writer, beside, ends};
 use super::{Archive, Result, Schedule, Vault, refused};
 use crate::audit::{Pipeline, is_in_reach};
-use crate::env::Work;
 use crate::keys::Keys;
+use crate::runtime::env::Work;
 
 /// How long a group may take to say what it has committed.
 const DEADLINE: Duration = Duration::from_secs(10);

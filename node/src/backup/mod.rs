@@ -4,10 +4,11 @@
 mod archive;
 #[cfg(feature = "rocksdb")]
 pub mod command;
+#[cfg(feature = "rocksdb")]
+pub mod inspect;
 mod keeper;
 mod restore;
 mod take;
-mod vault;
 
 use std::time::Duration;
 
@@ -15,13 +16,13 @@ use raft::error::GroupError;
 use raft::restore::RestoreError;
 use raft::storage::StorageError;
 
+#[cfg(feature = "rocksdb")]
+pub use crate::runtime::vault::Directory;
+pub use crate::runtime::vault::Vault;
 pub use archive::{Archive, Found};
 pub(crate) use keeper::{BackupMetrics, Backups, Keeper};
 pub(crate) use restore::{NO_SIGNERS, can_be_approved};
 pub use restore::{Picks, carry_out, pick, rehearse};
-#[cfg(feature = "rocksdb")]
-pub use vault::Directory;
-pub use vault::Vault;
 
 /// How often a node backs up, and how much it keeps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

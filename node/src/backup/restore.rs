@@ -20,7 +20,7 @@ use raft::restore::{Losses, Restoring};
 use raft::storage::Engine;
 
 use super::{Found, Result, refused};
-use crate::identity::Identity;
+use crate::runtime::identity::Identity;
 
 /// What an operator is told where [`can_be_approved`] says no.
 pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two eligible users with \
@@ -109,7 +109,7 @@ pub async fn rehearse(
     }
     let (cluster, added, nodes) =
         restoring.read(GroupId::Directory, |state| Ok((state.cluster()?, state.added()?, state.nodes()?)))?;
-    let groups = crate::config::groups_of(cluster.map_or(0, |cluster| cluster.records_groups));
+    let groups = crate::runtime::topology::groups_of(cluster.map_or(0, |cluster| cluster.records_groups));
     for group in
         groups.iter().chain(added.keys()).copied().filter(|it| !picks.contains_key(it)).collect::<BTreeSet<_>>()
     {
@@ -219,7 +219,8 @@ pub async fn carry_out(
     register.fault(&ring.root_marks()).map_or(Ok(()), |fault| Err(refused(fault)))?;
     ring.put_in_force(register.in_force);
     let first = plan.wish.members.keys().next().copied().unwrap_or(node);
-    let mut callers = vec![crate::of_the_node(first, crate::config::NO_PORT).map_err(refused)?];
+    let mut callers =
+        vec![crate::runtime::topology::of_the_node(first, crate::runtime::topology::NO_PORT).map_err(refused)?];
     let signers = approved_by(&restoring, &plan, note)?;
     if !signers.is_empty() {
         callers =

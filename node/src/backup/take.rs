@@ -10,7 +10,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::archive::{Archive, OBJECTS};
 use super::{BackupError, Result, refused};
-use crate::env::Work;
+use crate::runtime::env::Work;
 
 /// Writes into one backup, a mebibyte at a time.
 pub(super) struct Writer<'a> {

@@ -28,7 +28,7 @@ use super::authority::Proof;
 use super::brake::Brakes;
 use super::need::Need;
 use crate::audit::Pipeline;
-use crate::error::ApiError;
+use crate::runtime::error::ApiError;
 
 /// Calls about people, sessions and the cluster that are served at a time.
 const CONTROL_PLACES: usize = 64;

@@ -6,7 +6,7 @@ use tonic::metadata::MetadataMap;
 
 use super::super::Gate;
 use super::*;
-use crate::env::{SystemClock, SystemEntropy};
+use crate::runtime::env::{SystemClock, SystemEntropy};
 
 const A_WHILE: Duration = Duration::from_millis(500);
 

@@ -32,7 +32,7 @@ use super::known::{Callers, Known, Unknown};
 use super::need::Need;
 use super::second::{Second, SecondLooks};
 use super::seen::Seen;
-use crate::error::ApiError;
+use crate::runtime::error::ApiError;
 
 /// A replica of the directory that has heard nothing for longer decides nothing: what was taken away since is not known to it.
 const FRESH: Duration = Duration::from_millis(DECISION_VALID_MS);

@@ -21,7 +21,7 @@ use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
 use crate::audit::Pipeline;
-use crate::gather::gather;
+use crate::runtime::gather::gather;
 
 /// Wait for company after the first denial (SECURITY.md 1.6).
 const LINGER: Duration = Duration::from_millis(100);

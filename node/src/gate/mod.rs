@@ -6,6 +6,7 @@ mod admission;
 mod alone;
 mod authority;
 mod brake;
+pub mod cut;
 mod denials;
 mod known;
 mod need;
@@ -47,8 +48,8 @@ pub use second::Second;
 pub use seen::Seen;
 pub use spending::{Charged, Spending, SpendingMetrics};
 
-use crate::cut::{Cut, Cuts};
-use crate::error::ApiError;
+use crate::gate::cut::{Cut, Cuts};
+use crate::runtime::error::ApiError;
 
 /// Time kept back of a deadline to answer in.
 const ANSWER_MARGIN: Duration = Duration::from_millis(20);
@@ -482,7 +483,7 @@ fn timeout(text: &str) -> Option<Duration> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::env::{SystemClock, SystemEntropy};
+    use crate::runtime::env::{SystemClock, SystemEntropy};
 
     #[test]
     fn a_request_without_identity_is_told_what_is_missing() {

@@ -36,7 +36,7 @@ use tokio_util::sync::CancellationToken;
 use super::Admitted;
 use super::admission::{lock, nanos};
 use super::authority::Proof;
-use crate::error::{ApiError, BUSY};
+use crate::runtime::error::{ApiError, BUSY};
 
 /// Wait for company where nobody waits for an answer.
 const LINGER: Duration = Duration::from_millis(100);

@@ -2,6 +2,7 @@
 //! one is missing, and replaced when an administrator says so, as the root key is. `reseal.rs` seals anew what stands
 //! under those that were replaced.
 
+pub mod passwords;
 mod reseal;
 
 use std::collections::BTreeSet;
@@ -29,8 +30,8 @@ use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 use zeroize::Zeroizing;
 
-use crate::env::{SystemClock, SystemEntropy};
-use crate::error::ApiError;
+use crate::runtime::env::{SystemClock, SystemEntropy};
+use crate::runtime::error::ApiError;
 
 /// Between two looks at whether the keys of this month and of the next are there.
 const LOOK: Duration = Duration::from_secs(60);
@@ -110,7 +111,7 @@ impl Keys {
     #[cfg(test)]
     pub fn for_records(root: Keyring) -> Self {
         let (id, made) = (DATA_KEY_FIRST, SystemClock.now());
-        let bucket = Bucket::of_record(crate::records::DATASET, made);
+        let bucket = Bucket::of_record(Dataset::Tecs, made);
         let wrapped = root.wrap(id, bucket, [0; 12], &[6; 32]).expect("wraps");
         Self::fixed(root.with([&DataKey { id, bucket, made, wrapped }]).expect("opens")).expect("registers")
     }
@@ -286,7 +287,7 @@ impl Keys {
     /// What must be there at any time: the buckets of this month and of the next, so that for a month nobody misses the directory.
     fn ahead(&self) -> Vec<Bucket> {
         let now = self.0.clock.now();
-        let of_records = crate::records::DATASETS.map(|dataset| Bucket::of_record(dataset, now));
+        let of_records = Dataset::in_use().map(|dataset| Bucket::of_record(dataset, now));
         let of_now = of_records.into_iter().chain([Bucket::of_event(now)]);
         of_now.flat_map(|bucket| [bucket, bucket.next()]).collect()
     }

@@ -19,19 +19,17 @@ use raft::error::GroupError;
 use raft::group::Group;
 use raft::machine::State;
 use raft::storage::StorageError;
-use tonic::{Request, Response, Status};
 
 use super::audit_cut::Sights;
 use super::audit_prove::{PROVE, PROVE_ALL, payload_of};
 use super::audit_search::SEARCH;
 use super::audit_shown::SHOWN;
 use super::findings::FINDINGS;
-use super::v1::audit_server::Audit;
 use super::{Api, Call, page_size};
 use crate::audit::{Receipt, Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::open_event;
+use crate::runtime::error::ApiError;
 
 const READ: Call = Call { name: "audit_read", kind: EventKind::AuditRead, need: Need::Function(Function::AuditRead) };
 const EXPORT: Call =
@@ -105,9 +103,11 @@ impl Api {
             return Err(ApiError::NoRecord);
         }
         let mut sights = Sights::new(self, admitted);
-        let events: Result<Vec<_>, _> =
-            leaves.iter().map(|(index, leaf)| self.event((group.id(), *index), leaf, &mut sights)).collect();
-        let body = message::ReadAuditResponse { events: events?, size, audit: None };
+        let mut events = Vec::new();
+        for (index, leaf) in &leaves {
+            events.push(self.event((group.id(), *index), leaf, &mut sights).await?);
+        }
+        let body = message::ReadAuditResponse { events, size, audit: None };
         // Who reads a record's words here has looked at it, and is found by who asks for that.
         let payload = EventPayload { results: sights.told(), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, admitted.event(READ.kind), payload)).await
@@ -122,7 +122,7 @@ impl Api {
     }
 
     /// An event as the API gives it, its payload opened as far as its reader sees the records that it is about.
-    pub(super) fn event(
+    pub(super) async fn event(
         &self,
         (group, index): (GroupId, u64),
         stored: &StoredLeaf,
@@ -132,7 +132,7 @@ impl Api {
         let payload_destroyed = payload.is_none();
         let mut payload = payload.unwrap_or_default();
         let Leaf { recorded_ms, header, session_sequence, port_sequence, spooled, .. } = leaf;
-        sights.cut(&header, &mut payload)?;
+        sights.cut(&header, &mut payload).await?;
         // Which answer lacked a lookout would tell of the lookout.
         let is_told = |late: &Late| !payload.results.is_empty() || !late.documents.is_empty() || header.code.is_some();
         if let Some(late) = payload.late.take().filter(is_told) {
@@ -347,68 +347,16 @@ pub(super) fn leaf_of(
     }
 }
 
-#[tonic::async_trait]
-impl Audit for Api {
-    async fn search(
-        &self,
-        request: Request<message::SearchAuditRequest>,
-    ) -> Result<Response<Released<message::SearchAuditResponse>>, Status> {
-        self.serve(SEARCH, request, async |admitted, request| self.search_audit(admitted, request).await).await
-    }
-
-    async fn findings(
-        &self,
-        request: Request<message::FindingsRequest>,
-    ) -> Result<Response<Released<message::FindingsResponse>>, Status> {
-        self.serve(FINDINGS, request, async |admitted, request| self.find_misuse(admitted, request).await).await
-    }
-
-    async fn read(
-        &self,
-        request: Request<message::ReadAuditRequest>,
-    ) -> Result<Response<Released<message::ReadAuditResponse>>, Status> {
-        self.serve(READ, request, async |admitted, request| self.read_audit(admitted, request).await).await
-    }
-
-    async fn export(
-        &self,
-        request: Request<message::ExportAuditRequest>,
-    ) -> Result<Response<Released<message::ExportAuditResponse>>, Status> {
-        self.serve(EXPORT, request, async |admitted, request| self.export_audit(admitted, request).await).await
-    }
-
-    async fn published(
-        &self,
-        request: Request<message::PublishedRequest>,
-    ) -> Result<Response<Released<message::PublishedResponse>>, Status> {
-        self.serve(PUBLISHED, request, async |admitted, request| Api::published(self, admitted, request).await).await
-    }
-
-    async fn prove(
-        &self,
-        request: Request<message::ProveRequest>,
-    ) -> Result<Response<Released<message::ProveResponse>>, Status> {
-        self.serve(PROVE, request, async |admitted, request| self.prove_leaf(admitted, request).await).await
-    }
-
-    async fn prove_all(
-        &self,
-        request: Request<message::ProveAllRequest>,
-    ) -> Result<Response<Released<message::ProveAllResponse>>, Status> {
-        self.serve(PROVE_ALL, request, async |admitted, request| self.prove_leaves(admitted, request).await).await
-    }
-
-    async fn shown(
-        &self,
-        request: Request<message::ShownRequest>,
-    ) -> Result<Response<Released<message::ShownResponse>>, Status> {
-        self.serve(SHOWN, request, async |admitted, request| self.show_again(admitted, request).await).await
-    }
-
-    async fn checkpoint(
-        &self,
-        request: Request<message::CheckpointRequest>,
-    ) -> Result<Response<Released<message::CheckpointResponse>>, Status> {
-        self.serve(CHECKPOINT, request, async |admitted, request| Api::checkpoint(self, admitted, request).await).await
+serve! {
+    audit_server::Audit {
+        search: SEARCH => search_audit,
+        findings: FINDINGS => find_misuse,
+        read: READ => read_audit,
+        export: EXPORT => export_audit,
+        published: PUBLISHED => published,
+        prove: PROVE => prove_leaf,
+        prove_all: PROVE_ALL => prove_leaves,
+        shown: SHOWN => show_again,
+        checkpoint: CHECKPOINT => checkpoint,
     }
 }

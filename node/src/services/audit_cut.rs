@@ -19,10 +19,9 @@ use model::travel_document::TravelDocumentKind;
 
 use super::Api;
 use super::people::result_of;
-use crate::cut::Cut;
-use crate::error::ApiError;
 use crate::gate::Admitted;
-use crate::records::found;
+use crate::gate::cut::Cut;
+use crate::runtime::error::ApiError;
 
 /// Terms of a change that say nothing of what a record holds, nor who may see it.
 const HARMLESS: [&str; 4] = ["id", "lookout", "expected_version", "expires"];
@@ -51,7 +50,7 @@ impl<'a> Sights<'a> {
 
     /// Leaves out of a payload what it tells of records that are hidden from the reader: names and reasons that a
     /// change wrote, why somebody was refused one, and which records were found or shown.
-    pub fn cut(&mut self, header: &EventHeader, payload: &mut EventPayload) -> Result<(), ApiError> {
+    pub async fn cut(&mut self, header: &EventHeader, payload: &mut EventPayload) -> Result<(), ApiError> {
         if self.cut.is_ungated() {
             return Ok(());
         }
@@ -59,7 +58,7 @@ impl<'a> Sights<'a> {
         if let Some(denied) = payload.denied.take() {
             let mut told = Vec::new();
             for record in denied.records() {
-                if self.sees(record.id())? {
+                if self.sees(record.id()).await? {
                     told.push(record.clone());
                 }
             }
@@ -68,24 +67,24 @@ impl<'a> Sights<'a> {
         let (kind, at) = (header.kind(), UnixMillis(header.at_ms));
         let named = NAMING.iter().find_map(|name| payload.terms.iter().find(|term| term.field == *name));
         let named = named.and_then(|term| term.value.parse().ok());
-        let sees_named = named.map(|id| self.sees(id)).transpose()?;
+        let sees_named = if let Some(id) = named { Some(self.sees(id).await?) } else { None };
         match kind {
             Some(kind) if kind.writes() => {
                 let about = named.or(header.changes.first().map(|changed| RecordId(changed.id)));
                 // What was refused was never a record that anybody may see.
-                let shown = about.map_or(Ok(false), |id| self.sees(id))?;
+                let shown = if let Some(id) = about { self.sees(id).await? } else { false };
                 let says_something = payload.terms.iter().any(|term| !HARMLESS.contains(&term.field.as_str()));
                 match shown {
                     true => self.told.extend(about.filter(|_| says_something)),
                     false => payload.terms.retain(|term| HARMLESS.contains(&term.field.as_str())),
                 }
                 if kind == EventKind::Dispose {
-                    self.cut_documents(payload, at)?;
+                    self.cut_documents(payload, at).await?;
                 }
             }
-            Some(EventKind::Inspect) => self.cut_inspection(payload, at)?,
-            Some(EventKind::DocumentView) => self.cut_documents(payload, at)?,
-            Some(EventKind::LinkCreate) if !self.sees_ends(payload)? => payload.terms.clear(),
+            Some(EventKind::Inspect) => self.cut_inspection(payload, at).await?,
+            Some(EventKind::DocumentView) => self.cut_documents(payload, at).await?,
+            Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
             // Whom somebody held against a hidden record tells whom it is about.
             Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {
                 payload.terms.retain(|term| !NAMING.contains(&term.field.as_str()));
@@ -109,17 +108,17 @@ impl<'a> Sights<'a> {
             Some(false) => payload.text = None,
             None => {}
         }
-        self.cut_beside(sees_named, payload)?;
-        self.cut_results(kind, sees_named, payload)
+        self.cut_beside(sees_named, payload).await?;
+        self.cut_results(kind, sees_named, payload).await
     }
 
     /// Leaves out what else an answer told of; all of it, where that was found by a record that is hidden.
-    fn cut_beside(&mut self, sees_named: Option<bool>, payload: &mut EventPayload) -> Result<(), ApiError> {
+    async fn cut_beside(&mut self, sees_named: Option<bool>, payload: &mut EventPayload) -> Result<(), ApiError> {
         payload.inspected = None;
         let Some(beside) = payload.beside.take().filter(|_| sees_named != Some(false)) else { return Ok(()) };
         let mut records = Vec::new();
         for id in beside.records {
-            if self.sees(id)? {
+            if self.sees(id).await? {
                 records.push(id);
             }
         }
@@ -128,14 +127,14 @@ impl<'a> Sights<'a> {
     }
 
     /// Leaves out which records an event found or showed. Whatever a new kind names is taken for records.
-    fn cut_results(
+    async fn cut_results(
         &mut self,
         kind: Option<EventKind>,
         sees_named: Option<bool>,
         payload: &mut EventPayload,
     ) -> Result<(), ApiError> {
         if kind == Some(EventKind::LinkShow) {
-            self.cut_walk(payload)?;
+            self.cut_walk(payload).await?;
         }
         match kind {
             // Accounts, powers and cases.
@@ -148,7 +147,7 @@ impl<'a> Sights<'a> {
             _ => {
                 let mut shown = Vec::new();
                 for result in std::mem::take(&mut payload.results) {
-                    if self.sees(RecordId(result.id))? {
+                    if self.sees(RecordId(result.id)).await? {
                         shown.push(result);
                     }
                 }
@@ -160,10 +159,10 @@ impl<'a> Sights<'a> {
     }
 
     /// Of a walk along links that met a hidden record only its start is left: the others may be joined by that record alone.
-    fn cut_walk(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
+    async fn cut_walk(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
         let mut is_whole = true;
         for result in &payload.results {
-            is_whole &= self.sees(RecordId(result.id))?;
+            is_whole &= self.sees(RecordId(result.id)).await?;
         }
         if !is_whole {
             payload.results.truncate(1);
@@ -172,10 +171,11 @@ impl<'a> Sights<'a> {
     }
 
     /// Whether the reader sees all records that an event was asked by: to anybody else nothing joins them.
-    fn sees_ends(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
+    async fn sees_ends(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
         let ends = payload.terms.iter().filter(|term| NAMING.contains(&term.field.as_str()));
-        for end in ends.filter_map(|term| term.value.parse().ok()) {
-            if !self.sees(end)? {
+        let ends: Vec<RecordId> = ends.filter_map(|term| term.value.parse().ok()).collect();
+        for end in ends {
+            if !self.sees(end).await? {
                 return Ok(false);
             }
         }
@@ -183,7 +183,7 @@ impl<'a> Sights<'a> {
     }
 
     /// Whether the reader may find an event by a record that it names: not where a hidden one led to that.
-    pub fn finds_by(
+    pub async fn finds_by(
         &mut self,
         record: RecordId,
         header: &EventHeader,
@@ -192,10 +192,10 @@ impl<'a> Sights<'a> {
         let api = self.api;
         let opened = || api.opened(index, stored).map(|(_, payload)| payload.unwrap_or_default());
         match header.kind() {
-            Some(EventKind::LinkCreate | EventKind::LookBack) => self.sees_ends(&opened()?),
+            Some(EventKind::LinkCreate | EventKind::LookBack) => self.sees_ends(&opened()?).await,
             Some(EventKind::LinkShow) => {
                 let mut payload = opened()?;
-                self.cut_walk(&mut payload)?;
+                self.cut_walk(&mut payload).await?;
                 Ok(subjects(&payload, UnixMillis(header.at_ms)).contains(&Subject::Record(record)))
             }
             _ => Ok(true),
@@ -204,12 +204,12 @@ impl<'a> Sights<'a> {
 
     /// Leaves out of an inspection the grounds that hidden lookouts gave, and documents that are asked about at primary
     /// alone (R19).
-    fn cut_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+    async fn cut_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         let mut terms = Vec::new();
         for term in std::mem::take(&mut payload.terms) {
             let ground = if term.field == GROUND { term.value.parse::<Ground>().ok() } else { None };
             let hidden = match ground.and_then(|ground| ground.record) {
-                Some(record) => !self.sees(record)?,
+                Some(record) => !self.sees(record).await?,
                 None => false,
             };
             if !hidden {
@@ -217,18 +217,18 @@ impl<'a> Sights<'a> {
             }
         }
         payload.terms = terms;
-        self.cut_documents(payload, at)
+        self.cut_documents(payload, at).await
     }
 
     /// Leaves out documents that are asked about at primary alone, and what was found of them (R19).
-    fn cut_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
+    async fn cut_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         if self.sees_enhanced {
             return Ok(());
         }
         let (mut terms, mut whose) = (Vec::new(), BTreeSet::new());
         for of_one in payload.terms.chunk_by(|_, next| next.field != TRAVELLER) {
             terms.extend_from_slice(of_one);
-            if self.tells_of_enhanced(of_one, at)? {
+            if self.tells_of_enhanced(of_one, at).await? {
                 // Whatever the officer took it for.
                 let value = TravelDocumentKind::EnhancedLicence.to_string();
                 terms.push(Term { field: DOCUMENT_KIND.to_string(), value });
@@ -244,13 +244,13 @@ impl<'a> Sights<'a> {
     }
 
     /// Whether terms tell of such a document: by its kind as it was typed, or by its number as its issuer has it.
-    fn tells_of_enhanced(&self, terms: &[Term], at: UnixMillis) -> Result<bool, ApiError> {
+    async fn tells_of_enhanced(&self, terms: &[Term], at: UnixMillis) -> Result<bool, ApiError> {
         if terms.iter().any(|term| term.field == DOCUMENT_KIND && is_enhanced(&term.value)) {
             return Ok(true);
         }
         for subject in subjects(&EventPayload { terms: terms.to_vec(), ..EventPayload::default() }, at) {
             if let Subject::Number(number) = subject
-                && self.api.is_for_the_lane_alone(&number)?
+                && self.api.is_for_the_lane_alone(&number).await?
             {
                 return Ok(true);
             }
@@ -259,13 +259,13 @@ impl<'a> Sights<'a> {
     }
 
     /// Whether an event tells the reader of these names and numbers, once documents are left out that he may not see.
-    pub fn tells_of(&self, index: u64, stored: &StoredLeaf, asked: &[Subject]) -> Result<bool, ApiError> {
+    pub async fn tells_of(&self, index: u64, stored: &StoredLeaf, asked: &[Subject]) -> Result<bool, ApiError> {
         if self.sees_enhanced {
             return Ok(true);
         }
         let (leaf, Some(mut payload)) = self.api.opened(index, stored)? else { return Ok(false) };
         let at = UnixMillis(leaf.header.at_ms);
-        self.cut_documents(&mut payload, at)?;
+        self.cut_documents(&mut payload, at).await?;
         let told = subjects(&payload, at);
         Ok(asked.iter().all(|subject| told.contains(subject)))
     }
@@ -277,16 +277,16 @@ impl<'a> Sights<'a> {
     }
 
     /// Whether the reader may see a record.
-    pub fn sees(&mut self, id: RecordId) -> Result<bool, ApiError> {
-        Ok(self.cut.is_ungated() || self.maker(id)?.is_some())
+    pub async fn sees(&mut self, id: RecordId) -> Result<bool, ApiError> {
+        Ok(self.cut.is_ungated() || self.maker(id).await?.is_some())
     }
 
     /// Who made a record, if the reader may see it.
-    pub fn maker(&mut self, id: RecordId) -> Result<Option<UserId>, ApiError> {
+    pub async fn maker(&mut self, id: RecordId) -> Result<Option<UserId>, ApiError> {
         if let Some(maker) = self.seen.get(&id) {
             return Ok(maker.clone());
         }
-        let record = self.api.local(id, |state| found(state, id, 0))?;
+        let record = self.api.0.store.any(id, 0).await?;
         let seen = record.and_then(|record| self.cut.admit(Hidden::new(record)).ok());
         let maker = seen.map(|record| record.get().header.created.by.clone());
         self.seen.insert(id, maker.clone());

@@ -18,8 +18,8 @@ use raft::storage;
 use super::audit::{leaf_of, read_receipt, wanted_year};
 use super::{Api, Call};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 
 pub(super) const PROVE: Call =
     Call { name: "audit_prove", kind: EventKind::AuditRead, need: Need::Function(Function::AuditRead) };

@@ -12,14 +12,15 @@ use model::ids::{PortId, RecordId, UserId, from_hex};
 use model::limits::PAGE_BYTES_MAX;
 use model::time::UnixMillis;
 use proto::v1 as message;
+use raft::group::Group;
 use raft::machine::State;
 use raft::storage::StorageError;
 
 use super::audit_cut::Sights;
 use super::{Api, Call, page_size};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 
 pub(super) const SEARCH: Call =
     Call { name: "audit_search", kind: EventKind::AuditRead, need: Need::Function(Function::AuditRead) };
@@ -63,18 +64,20 @@ impl Api {
         let limit = page_size(request.limit)?;
         let group = self.audit_group(&request.group)?;
         let mut sights = Sights::new(self, admitted);
-        let wanted = self.wanted(&request, &mut sights)?;
+        let wanted = self.wanted(&request, &mut sights).await?;
         group.linearize(admitted.left()?).await?;
         let from = request.from.unwrap_or(0);
-        let found = group.read(|state| Ok(wanted.find(state, from, limit, &mut sights)))??;
-        let events: Result<Vec<_>, _> =
-            found.leaves.iter().map(|(index, leaf)| self.event((group.id(), *index), leaf, &mut sights)).collect();
-        let body = message::SearchAuditResponse { events: events?, next: found.next, size: found.size, audit: None };
+        let found = wanted.find(group, from, limit, &mut sights).await?;
+        let mut events = Vec::new();
+        for (index, leaf) in &found.leaves {
+            events.push(self.event((group.id(), *index), leaf, &mut sights).await?);
+        }
+        let body = message::SearchAuditResponse { events, next: found.next, size: found.size, audit: None };
         let payload = EventPayload { results: sights.told(), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, admitted.event(SEARCH.kind), payload)).await
     }
 
-    fn wanted(&self, request: &message::SearchAuditRequest, sights: &mut Sights<'_>) -> Result<Wanted, ApiError> {
+    async fn wanted(&self, request: &message::SearchAuditRequest, sights: &mut Sights<'_>) -> Result<Wanted, ApiError> {
         let given = |text: &str| Some(text.trim().to_string()).filter(|text| !text.is_empty());
         let ring = self.0.records.keys().ring();
         let mut also: Vec<Vec<FoundBy>> = Vec::new();
@@ -84,7 +87,7 @@ impl Api {
         if let Some(id) = record {
             let mut ways = vec![FoundBy::Changed(id)];
             // That a question found a record, or was denied it, is told to whoever may see the record.
-            if sights.sees(id)? {
+            if sights.sees(id).await? {
                 let subjects = [Subject::Record(id), Subject::Denied(id)];
                 ways.extend(subjects.iter().map(|subject| FoundBy::Token(ring.asked(subject))));
             }
@@ -130,19 +133,16 @@ fn numbers(field: &str, codes: &[String], number: impl Fn(&str) -> Option<u16>) 
 }
 
 impl Wanted {
-    fn find(&self, state: State<'_>, from: u64, limit: usize, sights: &mut Sights<'_>) -> Result<Found, ApiError> {
-        let size = state.shards()?.size();
-        let mut next = match self.since {
-            Some(since) => from.max(state.first_leaf_at(since)?),
-            None => from,
-        };
-        let end = match self.until {
-            Some(until) => state.end_of_leaves_before(until)?,
-            None => size,
-        };
+    async fn find(&self, group: &Group, from: u64, limit: usize, sights: &mut Sights<'_>) -> Result<Found, ApiError> {
+        // The log only grows, so later reads below `end` agree with this one.
+        let (size, mut next, end) = group.read(|state| {
+            let size = state.shards()?.size();
+            let first = self.since.map_or(Ok(0), |since| state.first_leaf_at(since))?;
+            Ok((size, from.max(first), self.until.map_or(Ok(size), |until| state.end_of_leaves_before(until))?))
+        })?;
         let (mut leaves, mut looked_at, mut bytes) = (Vec::new(), 0, 0);
         while next < end {
-            let (candidates, more) = self.candidates(state, next, end)?;
+            let (candidates, more) = group.read(|state| self.candidates(state, next, end))?;
             for (index, leaf) in candidates {
                 let full = leaves.len() == limit || (bytes >= PAGE_BYTES_MAX && !leaves.is_empty());
                 if full || looked_at == LOOKED_AT_MAX {
@@ -150,7 +150,7 @@ impl Wanted {
                 }
                 looked_at += 1;
                 next = index + 1;
-                if self.is(state, index, &leaf, sights)? {
+                if self.is(group, index, &leaf, sights).await? {
                     bytes += leaf.bytes.len() + leaf.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
                     leaves.push((index, leaf));
                 }
@@ -189,7 +189,13 @@ impl Wanted {
         Ok((leaves, more && !ends))
     }
 
-    fn is(&self, state: State<'_>, index: u64, leaf: &StoredLeaf, sights: &mut Sights<'_>) -> Result<bool, ApiError> {
+    async fn is(
+        &self,
+        group: &Group,
+        index: u64,
+        leaf: &StoredLeaf,
+        sights: &mut Sights<'_>,
+    ) -> Result<bool, ApiError> {
         let opened = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
         let (in_time, header) = (opened.is_within(self.since, self.until), opened.header);
         let session = header.circumstances.as_ref().and_then(|it| it.session);
@@ -206,12 +212,11 @@ impl Wanted {
         // that he is shown, he must not find the change either.
         let tells = header.kind().is_some_and(EventKind::writes);
         if !self.words.is_empty() && tells {
-            let mut records = header.changes.iter().map(|changed| RecordId(changed.id)).peekable();
-            if records.peek().is_none() {
+            if header.changes.is_empty() {
                 return Ok(false);
             }
-            for record in records {
-                if !sights.sees(record)? {
+            for changed in &header.changes {
+                if !sights.sees(RecordId(changed.id)).await? {
                     return Ok(false);
                 }
             }
@@ -220,17 +225,17 @@ impl Wanted {
         let of_documents = [EventKind::Inspect, EventKind::Dispose, EventKind::DocumentView];
         if !self.words.is_empty()
             && header.kind().is_some_and(|kind| of_documents.contains(&kind))
-            && !sights.tells_of(index, leaf, &self.words)?
+            && !sights.tells_of(index, leaf, &self.words).await?
         {
             return Ok(false);
         }
         if let Some(record) = self.record
-            && !sights.finds_by(record, &header, (index, leaf))?
+            && !sights.finds_by(record, &header, (index, leaf)).await?
         {
             return Ok(false);
         }
         for ways in &self.also {
-            if state.leaves_found(ways, index, 1)?.rows.first() != Some(&index) {
+            if group.read(|state| state.leaves_found(ways, index, 1))?.rows.first() != Some(&index) {
                 return Ok(false);
             }
         }

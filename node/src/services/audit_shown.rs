@@ -29,11 +29,11 @@ use super::lookouts::sighted;
 use super::screening::answer_of;
 use super::{Api, Call};
 use crate::audit::{Released, Unreleased, digest_of};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::question::{Question, Rules};
 use crate::records::DATASET;
-use crate::replica::Again;
+use crate::runtime::error::ApiError;
+use crate::screening::question::{Question, Rules};
+use crate::screening::replica::Again;
 
 pub(super) const SHOWN: Call =
     Call { name: "audit_shown", kind: EventKind::AuditRead, need: Need::Function(Function::AuditRead) };
@@ -111,7 +111,7 @@ impl Api {
         let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
         let (index, stored) = self.named_leaf(admitted, group, (&request.receipt, request.index)).await?;
         let mut sights = Sights::new(self, admitted);
-        let event = self.event((group.id(), index), &stored, &mut sights)?;
+        let event = self.event((group.id(), index), &stored, &mut sights).await?;
         let (Leaf { header, .. }, payload) = self.opened(index, &stored)?;
         let destroyed = payload.is_none();
         let payload = payload.unwrap_or_default();
@@ -148,9 +148,8 @@ impl Api {
     async fn record_again(&self, admitted: &Admitted, given: &Given<'_>) -> Result<Built, ApiError> {
         let [result] = given.payload.results.as_slice() else { return Ok(Built::nothing("its event names no record")) };
         let id = RecordId(result.id);
-        let read = self
-            .fresh(admitted, id, |state| Ok((state.record(DATASET, id)?, state.version(DATASET, id, result.version)?)));
-        let (newest, version) = read.await?;
+        let store = self.fresh(admitted, id).await?;
+        let (newest, version) = (store.get(DATASET, id).await?, store.version(DATASET, id, result.version).await?);
         let is_another = |record: &StoredRecord| record.header.kind != RecordKind::Lookout;
         if let Some(record) = newest.clone().filter(is_another)
             && admitted.cut.admit(Hidden::new(record)).is_ok()
@@ -189,7 +188,7 @@ impl Api {
         let rules = given.rules(policies.clone(), purpose.clone());
         let question = asks.question(at, &rules, &admitted.cut, &self.0.tables).with_possible();
         let reported = match payload.inspected.iter().flatten().next() {
-            Some(kept) => match self.standing_again(admitted, kept)? {
+            Some(kept) => match self.standing_again(admitted, kept).await? {
                 None => return Ok(Built::nothing(NOT_THERE)),
                 standing => standing,
             },

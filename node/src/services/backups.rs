@@ -11,8 +11,8 @@ use super::v1::backups_server::Backups;
 use super::{Api, Call};
 use crate::audit::Released;
 use crate::backup::{NO_SIGNERS, can_be_approved};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 
 pub(super) const STATUS: Call = Call { name: "backup_status", kind: EventKind::Administration, need: Need::Status };
 const TAKE: Call = Call {

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use model::audit::event::{EventHeader, EventKind, EventPayload, Verdict};
-use model::calibration::Calibrate;
+use model::command::matching::Calibrate;
 use model::command::{Command, Outcome};
 use model::envelope::Caller;
 use model::ids::{GroupId, Purpose};
@@ -11,8 +11,8 @@ use model::level::Level;
 use raft::outbox::of_the_cluster;
 
 use super::Api;
-use crate::error::ApiError;
-use crate::question::Rules;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Rules;
 
 const CHECK_INTERVAL: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(3);

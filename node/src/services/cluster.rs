@@ -20,11 +20,10 @@ use raft::routing::Share;
 use tonic::{Request, Response, Status};
 
 use super::screening::LOCAL_AGE_MAX;
-use super::v1::cluster_server::Cluster;
 use super::{Api, Call, REFUSAL_DEADLINE, known_of, recorded_as};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 
 pub(super) const STATUS: Call = Call { name: "cluster_status", kind: EventKind::Administration, need: Need::Status };
 const ADD: Call = Call {
@@ -446,8 +445,16 @@ fn node_id(field: &str, node: u64) -> Result<NodeId, ApiError> {
     }
 }
 
-#[tonic::async_trait]
-impl Cluster for Api {
+serve! {
+    cluster_server::Cluster {
+        add_node: ADD => add_node,
+        remove_node: REMOVE => remove_node,
+        transfer_leader: TRANSFER => transfer_leader,
+        snapshot: SNAPSHOT => snapshot,
+        rotate_root: ROTATE_ROOT => rotate_root,
+        rotate_keys: ROTATE_KEYS => rotate_keys,
+    }
+
     async fn status(
         &self,
         request: Request<message::StatusRequest>,
@@ -455,55 +462,10 @@ impl Cluster for Api {
         self.serve(STATUS, request, async |_, _| Api::status(self).await).await
     }
 
-    async fn add_node(
-        &self,
-        request: Request<message::AddNodeRequest>,
-    ) -> Result<Response<Released<message::MembershipResponse>>, Status> {
-        self.serve(ADD, request, async |admitted, request| Api::add_node(self, admitted, request).await).await
-    }
-
-    async fn remove_node(
-        &self,
-        request: Request<message::RemoveNodeRequest>,
-    ) -> Result<Response<Released<message::MembershipResponse>>, Status> {
-        self.serve(REMOVE, request, async |admitted, request| Api::remove_node(self, admitted, request).await).await
-    }
-
-    async fn transfer_leader(
-        &self,
-        request: Request<message::TransferLeaderRequest>,
-    ) -> Result<Response<Released<message::TransferLeaderResponse>>, Status> {
-        self.serve(TRANSFER, request, async |admitted, request| Api::transfer_leader(self, admitted, request).await)
-            .await
-    }
-
-    async fn snapshot(
-        &self,
-        request: Request<message::SnapshotRequest>,
-    ) -> Result<Response<Released<message::SnapshotResponse>>, Status> {
-        self.serve(SNAPSHOT, request, async |admitted, request| Api::snapshot(self, admitted, request).await).await
-    }
-
     async fn list_keys(
         &self,
         request: Request<message::ListKeysRequest>,
     ) -> Result<Response<Released<message::KeysResponse>>, Status> {
         self.serve(LIST_KEYS, request, async |admitted, _| Api::list_keys(self, admitted).await).await
-    }
-
-    async fn rotate_root(
-        &self,
-        request: Request<message::RotateRootRequest>,
-    ) -> Result<Response<Released<message::KeysResponse>>, Status> {
-        self.serve(ROTATE_ROOT, request, async |admitted, request| Api::rotate_root(self, admitted, request).await)
-            .await
-    }
-
-    async fn rotate_keys(
-        &self,
-        request: Request<message::RotateKeysRequest>,
-    ) -> Result<Response<Released<message::KeysResponse>>, Status> {
-        self.serve(ROTATE_KEYS, request, async |admitted, request| Api::rotate_keys(self, admitted, request).await)
-            .await
     }
 }

@@ -12,13 +12,12 @@ use model::disclosure::{Basis, Condition, DisclosedRecord, Disclosure, Inquiry, 
 use model::ids::{GroupId, RecordId};
 
 use super::Api;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Authorised};
-use crate::records::found;
+use crate::runtime::error::ApiError;
 
 impl Api {
     /// The entries that an answer is. None where nobody is shown anybody's record, or it is not accounted for.
-    pub(super) fn disclosed(
+    pub(super) async fn disclosed(
         &self,
         admitted: &Admitted,
         (header, payload): (&EventHeader, &EventPayload),
@@ -41,7 +40,7 @@ impl Api {
         let Some(condition) = accounted(on.known.agency.external, everybody)? else { return Ok(None) };
         let mut records = Vec::new();
         for (id, version) in shown {
-            records.extend(self.disclosed_record(admitted, id, version)?);
+            records.extend(self.disclosed_record(admitted, id, version).await?);
         }
         if records.is_empty() {
             return Ok(None);
@@ -60,13 +59,13 @@ impl Api {
     }
 
     /// A person's record as the caller is shown it; None for what is no record of a person, or shows him its action on primary alone.
-    fn disclosed_record(
+    async fn disclosed_record(
         &self,
         admitted: &Admitted,
         id: RecordId,
         version: u64,
     ) -> Result<Option<DisclosedRecord>, ApiError> {
-        let found = self.local(id, |state| found(state, id, version))?;
+        let found = self.0.store.any(id, version).await?;
         let Some(record) = found.filter(|record| is_of_a_person(&record.header)) else { return Ok(None) };
         let Ok(record) = admitted.cut.admit(Hidden::new(record)) else { return Ok(None) };
         Ok(Some(DisclosedRecord::new(&record.get().header, &self.0.records.whom(record.get())?)))

@@ -18,10 +18,10 @@ use super::input::Asks;
 use super::screening::{Answered, evidence_message, overridden_message};
 use super::{Api, Call};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::question::Question;
-use crate::replica::RecordExplained;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Question;
+use crate::screening::replica::RecordExplained;
 
 pub(super) const EXPLAIN: Call =
     Call { name: "explain", kind: EventKind::Explain, need: Need::Function(Function::SubjectQuery) };

@@ -1,4 +1,4 @@
-//! Signs of misuse (T01, F61, F80): the rules of `model/src/misuse/` over the audit logs as one, person by person, since a rule needs what one
+//! Signs of misuse (T01, F61, F80): the rules of `model/src/audit/misuse/` over the audit logs as one, person by person, since a rule needs what one
 //! person did before. Nothing is stored: each search computes its findings from the log.
 //!
 //! Who asks hears nothing of himself, and nothing that tells that there is something: his own events are not even looked at. No metric
@@ -31,10 +31,10 @@ use super::audit_cut::Sights;
 use super::logs::{Logs, Met, Order};
 use super::{Api, Call};
 use crate::audit::{Receipt, Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::near::{Circle, Circles};
 use crate::records::DATASET;
+use crate::records::near::{Circle, Circles};
+use crate::runtime::error::ApiError;
 
 pub(super) const FINDINGS: Call =
     Call { name: "audit_findings", kind: EventKind::FindingsRead, need: Need::Function(Function::FindingsRead) };
@@ -90,11 +90,11 @@ impl Api {
         let (mut ends, behind) = (place.end.clone().into_iter(), logs.told_behind());
         let searches = self.0.searches.enter(admitted.left()?).await?;
         let (api, asker) = (self.clone(), admitted.clone());
-        let look = move || {
+        let look = async move {
             let _searches = searches;
-            api.look(&asker, &logs, &wanted, place)
+            api.look(&asker, &logs, &wanted, place).await
         };
-        let looked = self.0.work.run(look).await;
+        let looked = self.0.work.drive(Box::pin(look)).await;
         let (findings, next) =
             looked.unwrap_or_else(|| Err(ApiError::Internal("a search for misuse panicked".into())))?;
         let body = message::FindingsResponse {
@@ -109,7 +109,7 @@ impl Api {
     }
 
     /// Looks at users from a place on, until there is enough for one answer.
-    fn look(
+    async fn look(
         &self,
         asker: &Admitted,
         logs: &Logs,
@@ -145,7 +145,7 @@ impl Api {
                 continue;
             }
             let goes_on = at.as_ref().filter(|(user, _)| *user == profile.user);
-            let left = look.at(logs, &profile, goes_on.map_or(&from, |(_, next)| next), &end)?;
+            let left = look.at(logs, &profile, goes_on.map_or(&from, |(_, next)| next), &end).await?;
             if left.is_some() || look.is_enough() {
                 let at = Some((profile.user, left.unwrap_or_else(|| end.clone())));
                 return Ok((look.found, Some(Place { from, end, at })));
@@ -256,7 +256,13 @@ impl Look<'_> {
     }
 
     /// Looks at the events of a user, in each log from one on and before another. Returns from where on some are left.
-    fn at(&mut self, logs: &Logs, profile: &Profile, from: &[u64], end: &[u64]) -> Result<Option<Vec<u64>>, ApiError> {
+    async fn at(
+        &mut self,
+        logs: &Logs,
+        profile: &Profile,
+        from: &[u64],
+        end: &[u64],
+    ) -> Result<Option<Vec<u64>>, ApiError> {
         let ways = [FoundBy::User(profile.user.to_string())];
         let read =
             |from: &[u64]| logs.read(&ways, from.iter().zip(end).map(|(from, end)| *from..*end), Order::OldestFirst);
@@ -278,13 +284,13 @@ impl Look<'_> {
                 return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));
             }
             let is_due = from.get(log).is_some_and(|from| index >= *from);
-            self.event(&mut watch, &circle, (group, index, &stored), is_due)?;
+            self.event(&mut watch, &circle, (group, index, &stored), is_due).await?;
             has_got_on |= is_due;
         }
     }
 
     /// Hands an event to the rules as the asker sees it; one of before the time that is looked at is passed.
-    fn event(
+    async fn event(
         &mut self,
         watch: &mut Watch<'_>,
         circle: &Circle,
@@ -293,10 +299,12 @@ impl Look<'_> {
     ) -> Result<(), ApiError> {
         let (leaf, payload) = self.api.opened(index, stored)?;
         let mut payload = payload.unwrap_or_default();
-        self.sights.cut(&leaf.header, &mut payload)?;
-        let of_others = self.of_others(&leaf, &payload)?;
-        let about =
-            record_of(&leaf.header, &payload).filter(|_| is_due).map(|id| self.described(id)).transpose()?.flatten();
+        self.sights.cut(&leaf.header, &mut payload).await?;
+        let of_others = self.of_others(&leaf, &payload).await?;
+        let about = match record_of(&leaf.header, &payload) {
+            Some(id) if is_due => self.described(id).await?,
+            _ => None,
+        };
         let event = Event {
             receipt: stored.hash(),
             leaf: &leaf,
@@ -317,12 +325,12 @@ impl Look<'_> {
     }
 
     /// Whom a record is about, if the asker sees it: as it is today, like the people that it is compared with.
-    fn described(&mut self, id: RecordId) -> Result<Option<Described>, ApiError> {
-        if !self.sights.sees(id)? {
+    async fn described(&mut self, id: RecordId) -> Result<Option<Described>, ApiError> {
+        if !self.sights.sees(id).await? {
             return Ok(None);
         }
         let records = &self.api.0.records;
-        let record = self.api.local(id, |state| state.record(DATASET, id))?;
+        let record = self.api.0.store.get(DATASET, id).await?;
         let Some(record) = record else { return Ok(None) };
         let (likeness, addresses) = match record.header.kind {
             RecordKind::Lookout => (records.open(&record)?, Vec::new()),
@@ -334,7 +342,7 @@ impl Look<'_> {
     }
 
     /// Records that an event found or looked at, that the asker sees and that somebody else made than whoever did it.
-    fn of_others(&mut self, leaf: &Leaf, payload: &EventPayload) -> Result<Vec<RecordId>, ApiError> {
+    async fn of_others(&mut self, leaf: &Leaf, payload: &EventPayload) -> Result<Vec<RecordId>, ApiError> {
         if self.rules.returning.is_none() || at_the_lane(&leaf.header) {
             return Ok(Vec::new());
         }
@@ -344,7 +352,7 @@ impl Look<'_> {
         let found = payload.records().filter(|_| !reads_log).map(|(id, _)| id);
         let mut others = Vec::new();
         for record in found.chain(looked_at).collect::<BTreeSet<_>>() {
-            let maker = self.sights.maker(record)?;
+            let maker = self.sights.maker(record).await?;
             others.extend(maker.filter(|maker| maker.as_str() != leaf.header.user).map(|_| record));
         }
         Ok(others)

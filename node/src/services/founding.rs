@@ -1,4 +1,4 @@
-//! The founding ceremony: the first accounts of a cluster, by who has the one-time secret (model/src/people/founding.rs). The node
+//! The founding ceremony: the first accounts of a cluster, by who has the one-time secret (model/src/access/people/founding.rs). The node
 //! proposes what he signed and can change none of it.
 
 use model::audit::event::EventKind;
@@ -10,14 +10,12 @@ use model::people::Personal;
 use model::record::Stamp;
 use proto::convert::founding::{founding_from, name_of};
 use proto::v1 as message;
-use tonic::{Request, Response, Status};
 
-use super::lookouts::change_answer;
-use super::v1::founding_server::Founding;
+use super::writing::change_answer;
 use super::{Api, Call, request_id};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 
 const FOUND: Call = Call { name: "founding_found", kind: EventKind::Founding, need: Need::Identity };
 
@@ -42,12 +40,8 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Founding for Api {
-    async fn found(
-        &self,
-        request: Request<message::FoundRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(FOUND, request, async |admitted, request| Api::found(self, admitted, request).await).await
+serve! {
+    founding_server::Founding {
+        found: FOUND => found,
     }
 }

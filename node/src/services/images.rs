@@ -10,24 +10,20 @@ use model::command::Command;
 use model::command::attach_image::AttachImage;
 use model::command::remove::{RemoveRecord, held};
 use model::error::Invalid;
-use model::ids::{RecordId, to_hex};
+use model::ids::RecordId;
 use model::image::{Image, may_have_images};
-use model::limits::{IMAGES_MAX, PAGE_MAX};
+use model::limits::IMAGES_MAX;
 use model::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use model::seal::Scope;
 use model::ssn;
 use proto::v1 as message;
-use raft::machine::State;
-use raft::storage;
-use tonic::{Request, Response, Status};
 
-use super::lookouts::{change_answer, sighted_as};
-use super::v1::images_server::Images;
+use super::writing::{change_answer, sighted_as};
 use super::{Api, Call, request_id};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::records::{DATASET, Heading, unopened};
+use crate::records::{DATASET, Heading, RecordType, unopened};
+use crate::runtime::error::ApiError;
 
 const ATTACH: Call =
     Call { name: "image_attach", kind: EventKind::ImageWrite, need: Need::Function(Function::RecordUpdate) };
@@ -40,27 +36,11 @@ fn id_of(field: &str, text: &str) -> Result<RecordId, Invalid> {
     text.parse().map_err(|_| Invalid::new(field, "expected 32 hexadecimal digits".into()))
 }
 
-fn image_message(header: &RecordHeader, image: Image) -> message::Image {
-    let Image { record: _, caption, media_type, width, height, bytes, sha256 } = image;
-    message::Image {
-        id: header.id.to_string(),
-        state: header.state.to_string(),
-        caption,
-        media_type: media_type.to_string(),
-        width,
-        height,
-        bytes,
-        sha256: to_hex(&sha256),
-        attached_at: header.created.at.rfc3339(),
-        attached_by: header.created.by.to_string(),
-    }
-}
-
 impl Api {
     /// A record that may have images, as of everything acknowledged before, if the caller sees it.
     async fn pictured(&self, admitted: &Admitted, record: &str) -> Result<Visible<StoredRecord>, ApiError> {
         let id = id_of("record", record)?;
-        let record = self.fresh(admitted, id, |state| state.record(DATASET, id)).await?;
+        let record = self.fresh(admitted, id).await?.get(DATASET, id).await?;
         // Any other kind is missing, and a document for the lane alone is hidden (R19).
         let kind = record.as_ref().map(|record| record.header.kind).filter(|kind| may_have_images(*kind));
         sighted_as(&admitted.cut, kind.unwrap_or(RecordKind::TravelDocument), record)
@@ -84,30 +64,15 @@ impl Api {
         Ok(record)
     }
 
-    /// Reads in the group of a record, which holds its images too.
-    fn read_beside<T>(
-        &self,
-        record: &RecordHeader,
-        read: impl FnOnce(State<'_>) -> storage::Result<T>,
-    ) -> Result<T, ApiError> {
-        self.local(record.id, read)
-    }
-
     /// The images of a record that are attached, the oldest first.
-    fn images_of(&self, record: &RecordHeader) -> Result<Vec<StoredRecord>, ApiError> {
-        let token = self.0.records.keys().ring().pictured(record.id);
-        let mut images = self.read_beside(record, |state| {
-            let ids = state.with_token(token, PAGE_MAX)?.into_iter();
-            ids.filter_map(|(dataset, id)| state.record(dataset, id).transpose()).collect::<storage::Result<Vec<_>>>()
-        })?;
-        images.sort_by_key(|image| (image.header.created.at, image.header.id));
-        Ok(images)
+    async fn images_of(&self, record: &RecordHeader) -> Result<Vec<StoredRecord>, ApiError> {
+        self.0.store.attached(record.id, self.0.records.keys().ring().pictured(record.id)).await
     }
 
     /// An image of this record; that of another one is missing.
-    fn image_of(&self, record: &RecordHeader, image: &str) -> Result<(RecordHeader, Image), ApiError> {
+    async fn image_of(&self, record: &RecordHeader, image: &str) -> Result<(RecordHeader, Image), ApiError> {
         let id = id_of("image", image)?;
-        let stored = self.read_beside(record, |state| state.record(DATASET, id))?;
+        let stored = self.0.store.get(DATASET, id).await?;
         let stored = stored.filter(|stored| stored.header.kind == RecordKind::Image).ok_or(ApiError::NoRecord)?;
         let image: Image = self.0.records.open_as(&stored)?;
         if image.record != record.id {
@@ -126,14 +91,13 @@ impl Api {
         let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &request.content)?;
         let keys = self.0.records.keys();
         let id = RecordId::of_image(record.id, keys.ring().content(&image.sha256));
-        let there = self.images_of(&record)?;
+        let there = self.images_of(&record).await?;
         if there.len() >= IMAGES_MAX && there.iter().all(|other| other.header.id != id) {
             return Err(Invalid::new("record", format!("has {IMAGES_MAX} images: detach one first")).into());
         }
         let heading = Heading::beside(&record, id, RecordKind::Image);
         keys.ready_for(DATASET, admitted.left()?).await?;
-        let mut draft = self.0.records.draft_of(heading, &image, &[])?;
-        draft.tokens.push(keys.ring().pictured(record.id));
+        let draft = self.0.records.encrypt(heading, &image)?;
         let content = keys.seal_record(DATASET, Scope::Image(DATASET, id), &request.content);
         let content = content.map_err(|error| unopened("a new image", &error))?;
         let event = self.change_event(admitted, ATTACH.kind, own)?;
@@ -148,7 +112,7 @@ impl Api {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let own = request_id(&request.request_id)?;
         let record = self.pictured_to_change(admitted, &request.record).await?;
-        let (RecordHeader { id, state, .. }, _) = self.image_of(&record.header, &request.image)?;
+        let (RecordHeader { id, state, .. }, _) = self.image_of(&record.header, &request.image).await?;
         // Of one that is off already the log says whether this request did it.
         if state == RecordState::Active {
             if record.header.state != RecordState::Active {
@@ -169,8 +133,8 @@ impl Api {
     ) -> Result<Released<message::ListImagesResponse>, ApiError> {
         let record = self.pictured_to_read(admitted, &request.record).await?;
         let mut images = Vec::new();
-        for image in self.images_of(&record.get().header)? {
-            images.push(image_message(&image.header, self.0.records.open_as(&image)?));
+        for image in self.images_of(&record.get().header).await? {
+            images.push(self.0.records.open_as::<Image>(&image)?.message(&image.header));
         }
         self.release_showing(admitted, LIST, &[record], message::ListImagesResponse { images, audit: None }).await
     }
@@ -181,43 +145,21 @@ impl Api {
         request: message::GetImageRequest,
     ) -> Result<Released<message::GetImageResponse>, ApiError> {
         let record = self.pictured_to_read(admitted, &request.record).await?;
-        let (header, image) = self.image_of(&record.get().header, &request.image)?;
-        let stored = self.read_beside(&header, |state| state.image(DATASET, header.id))?;
+        let (header, image) = self.image_of(&record.get().header, &request.image).await?;
+        let stored = self.0.store.image(DATASET, header.id).await?;
         let stored = stored.ok_or_else(|| ApiError::Internal(format!("image {} has no bytes", header.id)))?;
         let content = self.0.records.keys().open(Scope::Image(DATASET, header.id), &stored.sealed);
         let content = content.map_err(|error| unopened(&format!("image {}", header.id), &error))?;
-        let body = message::GetImageResponse { image: Some(image_message(&header, image)), content, audit: None };
+        let body = message::GetImageResponse { image: Some(image.message(&header)), content, audit: None };
         self.release_showing(admitted, GET, &[record], body).await
     }
 }
 
-#[tonic::async_trait]
-impl Images for Api {
-    async fn attach(
-        &self,
-        request: Request<message::AttachImageRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(ATTACH, request, async |admitted, request| self.attach_image(admitted, request).await).await
-    }
-
-    async fn detach(
-        &self,
-        request: Request<message::DetachImageRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(DETACH, request, async |admitted, request| self.detach_image(admitted, request).await).await
-    }
-
-    async fn list(
-        &self,
-        request: Request<message::ListImagesRequest>,
-    ) -> Result<Response<Released<message::ListImagesResponse>>, Status> {
-        self.serve(LIST, request, async |admitted, request| self.list_images(admitted, request).await).await
-    }
-
-    async fn get(
-        &self,
-        request: Request<message::GetImageRequest>,
-    ) -> Result<Response<Released<message::GetImageResponse>>, Status> {
-        self.serve(GET, request, async |admitted, request| self.get_image(admitted, request).await).await
+serve! {
+    images_server::Images {
+        attach: ATTACH => attach_image,
+        detach: DETACH => detach_image,
+        list: LIST => list_images,
+        get: GET => get_image,
     }
 }

@@ -28,9 +28,9 @@ use super::sources::{Compared, RunTally, Tally};
 use super::v1::imports_server::Imports;
 use super::{Api, Call, until_idle};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
+use crate::runtime::error::ApiError;
 
 const IMPORT: Call = Call { name: "import", kind: EventKind::Import, need: Need::Function(Function::ListImport) };
 /// The level of what a list names.
@@ -269,11 +269,10 @@ impl Api {
         kept: Vec<(Dataset, RecordId)>,
     ) -> Result<Imported, ApiError> {
         for attempt in 0..ATTEMPTS {
-            let known = self.0.groups.get(group)?.read(|state| {
-                share.iter().map(|draft| state.record(DATASET, draft.id)).collect::<Result<Vec<_>, _>>()
-            })?;
             let (mut fresh, mut seen) = (Vec::new(), Vec::new());
-            for (draft, known) in share.iter().zip(known) {
+            for draft in share {
+                // A record that cannot be read now, because its slot is moving, is sent whole.
+                let known = self.0.store.get(DATASET, draft.id).await.unwrap_or_default();
                 let same = known.is_some_and(|record| record.header.is_as_listed(draft.content));
                 // After a clash everything goes whole: the log decides what is unchanged.
                 if same && attempt == 0 {

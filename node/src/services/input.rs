@@ -8,8 +8,8 @@ use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
 
-use crate::cut::Cut;
-use crate::question::{Question, Rules};
+use crate::gate::cut::Cut;
+use crate::screening::question::{Question, Rules};
 
 /// How fresh an answer must be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

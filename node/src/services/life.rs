@@ -11,12 +11,12 @@ use model::life::Step;
 use model::people::duty;
 use proto::v1 as message;
 
-use super::lookouts::{change_answer, codes, record_id};
+use super::writing::{change_answer, codes, record_id};
 use super::{Api, Call, request_id};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
+use crate::runtime::error::ApiError;
 
 const ADVANCE: Call =
     Call { name: "lookout_advance", kind: EventKind::Advance, need: Need::Function(Function::LookoutUpdate) };

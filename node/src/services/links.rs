@@ -14,20 +14,18 @@ use model::command::end_link::EndLink;
 use model::error::Invalid;
 use model::ids::RecordId;
 use model::limits::{LINK_DEPTH_MAX, LINKS_SHOWN_MAX, PAGE_DEFAULT};
-use model::link::{Link, Step, may_be_linked, walk};
+use model::link::{Link, Step, Walker, may_be_linked};
 use model::record::{AccessLevel, RecordKind, RecordState, StoredRecord};
 use proto::convert::links::{link_from, link_to};
 use proto::v1 as message;
-use tonic::{Request, Response, Status};
 
-use super::lookouts::{change_answer, sighted_as};
 use super::people::result_of;
-use super::v1::links_server::Links;
+use super::writing::{change_answer, sighted_as};
 use super::{Api, Call, request_id};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::records::{DATASET, Heading, found};
+use crate::records::{DATASET, Heading};
+use crate::runtime::error::ApiError;
 
 const CREATE: Call =
     Call { name: "link_create", kind: EventKind::LinkCreate, need: Need::Function(Function::RecordCreate) };
@@ -69,8 +67,8 @@ impl Api {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let id = request_id(&request.request_id)?;
         let link = link_from(&request, admitted.at)?;
-        let from = linkable(admitted, self.fresh(admitted, link.from, |state| found(state, link.from, 0)).await?)?;
-        linkable(admitted, self.fresh(admitted, link.to, |state| found(state, link.to, 0)).await?)?;
+        let from = linkable(admitted, self.fresh(admitted, link.from).await?.any(link.from, 0).await?)?;
+        linkable(admitted, self.fresh(admitted, link.to).await?.any(link.to, 0).await?)?;
         let (owner, level) = (admitted.caller.agency.clone(), AccessLevel::One);
         self.may_make(admitted, DATASET, level, &[])?;
         self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
@@ -98,10 +96,10 @@ impl Api {
         request: message::EndLinkRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let (request_id, id) = (request_id(&request.request_id)?, request.id.parse::<RecordId>()?);
-        let record = self.fresh(admitted, id, |state| state.record(DATASET, id)).await?;
+        let record = self.fresh(admitted, id).await?.get(DATASET, id).await?;
         let record = sighted_as(&admitted.cut, RecordKind::Link, record)?;
         for end in self.0.records.open_as::<Link>(record.get())?.ends() {
-            linkable(admitted, self.fresh(admitted, end, |state| found(state, end, 0)).await?)?;
+            linkable(admitted, self.fresh(admitted, end).await?.any(end, 0).await?)?;
         }
         self.0.gate.may(admitted, Act::Remove, Object::of(&record.get().header))?;
         let event = self.change_event(admitted, END.kind, request_id)?;
@@ -119,10 +117,14 @@ impl Api {
         let limit = bounded("limit", request.limit as usize, PAGE_DEFAULT, LINKS_SHOWN_MAX)?;
         // A link may lead into any of them.
         self.current(admitted).await?;
-        let start = linkable(admitted, self.stored(id)?)?;
+        let start = linkable(admitted, self.0.store.any(id, 0).await?)?;
         self.readable(admitted, &start)?;
         let mut opened = Opened { records: BTreeMap::from([(id, start)]), ..Opened::default() };
-        let graph = walk(id, depth, limit, |record, after| self.next_link(admitted, record, after, &mut opened))?;
+        let mut walker = Walker::new(id, depth, limit);
+        while let Some((record, after)) = walker.wanted() {
+            walker.take(self.next_link(admitted, record, after, &mut opened).await?);
+        }
+        let graph = walker.graph;
         let Opened { records, links } = &opened;
         let (mut nodes, mut results) = (Vec::new(), Vec::new());
         for (id, distance) in &graph.records {
@@ -145,24 +147,19 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(SHOW.kind), payload)).await
     }
 
-    /// A record of any kind, as this node's replica has it.
-    fn stored(&self, id: RecordId) -> Result<Option<StoredRecord>, ApiError> {
-        self.local(id, |state| found(state, id, 0))
-    }
-
     /// The next link of a record after another one that is in force, and that the caller sees with the record at its
     /// other end.
-    fn next_link(
+    async fn next_link(
         &self,
         admitted: &Admitted,
         record: RecordId,
         mut after: Option<RecordId>,
         opened: &mut Opened,
     ) -> Result<Option<Step>, ApiError> {
-        while let Some(link) = self.local(record, |state| state.next_link(record, after))? {
+        while let Some(link) = self.0.store.next_link(record, after).await? {
             admitted.left()?;
             after = Some(link);
-            if let Some(to) = self.open_link(admitted, (record, link), opened)? {
+            if let Some(to) = self.open_link(admitted, (record, link), opened).await? {
                 return Ok(Some(Step { link, to }));
             }
         }
@@ -171,7 +168,7 @@ impl Api {
 
     /// Opens a link that was found at a record, and the record at its other end, which is returned. None where either
     /// is hidden.
-    fn open_link(
+    async fn open_link(
         &self,
         admitted: &Admitted,
         (record, link): (RecordId, RecordId),
@@ -181,12 +178,12 @@ impl Api {
             return Ok(known.other(record));
         }
         let in_force = |stored: &StoredRecord| stored.header.state == RecordState::Active;
-        let stored = self.stored(link)?.filter(in_force);
+        let stored = self.0.store.any(link, 0).await?.filter(in_force);
         let Ok(stored) = sighted_as(&admitted.cut, RecordKind::Link, stored) else { return Ok(None) };
         let content = self.0.records.open_as::<Link>(stored.get())?;
         let Some(to) = content.other(record) else { return Ok(None) };
         if let Entry::Vacant(place) = opened.records.entry(to) {
-            let Ok(other) = linkable(admitted, self.stored(to)?) else { return Ok(None) };
+            let Ok(other) = linkable(admitted, self.0.store.any(to, 0).await?) else { return Ok(None) };
             place.insert(other);
         }
         opened.links.insert(link, (stored, content));
@@ -194,26 +191,10 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Links for Api {
-    async fn create(
-        &self,
-        request: Request<message::CreateLinkRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(CREATE, request, async |admitted, request| self.create_link(admitted, request).await).await
-    }
-
-    async fn end(
-        &self,
-        request: Request<message::EndLinkRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(END, request, async |admitted, request| self.end_link(admitted, request).await).await
-    }
-
-    async fn show(
-        &self,
-        request: Request<message::ShowLinksRequest>,
-    ) -> Result<Response<Released<message::LinksResponse>>, Status> {
-        self.serve(SHOW, request, async |admitted, request| self.show_links(admitted, request).await).await
+serve! {
+    links_server::Links {
+        create: CREATE => create_link,
+        end: END => end_link,
+        show: SHOW => show_links,
     }
 }

@@ -23,9 +23,9 @@ use super::reference::Codes;
 use super::subjects::writer;
 use super::v1::loads_server::Loads;
 use super::{Api, Call};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::{CROSSINGS, DATASET, Heading};
+use crate::runtime::error::ApiError;
 
 const LOAD: Call = Call { name: "load", kind: EventKind::Load, need: Need::Function(Function::ListImport) };
 
@@ -110,10 +110,8 @@ impl Api {
             (Some(subject), None) => {
                 let body = subject_from(subject, &writer(admitted, admitted.request))?;
                 check_narratives(&body.narratives, &[], &admitted.caller.user)?;
-                let (kind, subject, level) = (RecordKind::Subject, body.details.subject(), AccessLevel::One);
-                let (id, dataset, labels) = (id(kind), DATASET, Vec::new());
-                let heading = Heading { id, kind, subject, dataset, owner, level, labels, source, expires: None };
-                Ok(Loaded { draft: self.0.records.subject_draft(heading, &body)?, at: None })
+                let heading = Heading { source, ..Heading::new(id(RecordKind::Subject), &body, owner) };
+                Ok(Loaded { draft: self.0.records.encrypt(heading, &body)?, at: None })
             }
             (None, Some(past)) => {
                 let id = id(RecordKind::Crossing);
@@ -149,7 +147,7 @@ impl Api {
         // What says something else than it did must not pass for unchanged.
         self.0.groups.get(group)?.linearize(admitted.left()?).await?;
         for (row, Loaded { draft, .. }) in share {
-            let first = self.local(draft.id, |state| state.version(draft.dataset, draft.id, 1))?;
+            let first = self.0.store.version(draft.dataset, draft.id, 1).await?;
             if first.is_some_and(|first| first.header.content != draft.content) {
                 let reason = format!("was loaded with another content as record {}; a load only adds", draft.id);
                 progress.rejected.push(message::ImportRejection { row: *row, field: "ref".into(), reason });

@@ -15,8 +15,8 @@ use raft::group::Group;
 
 use super::Api;
 use crate::audit::is_in_reach;
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 
 /// Rows that are read at a time.
 const ROWS: usize = 512;

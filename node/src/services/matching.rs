@@ -11,16 +11,14 @@ use model::ids::{GroupId, Purpose};
 use model::policy::Policies;
 use proto::convert::{policies_from, policies_to};
 use proto::v1 as message;
-use tonic::{Request, Response, Status};
 
 use super::input::Asks;
 use super::screening::{Answered, hit_message, results};
-use super::v1::matching_server::Matching;
 use super::{Api, Call};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::question::{Question, Rules};
+use crate::runtime::error::ApiError;
+use crate::screening::question::{Question, Rules};
 
 const GET: Call = Call { name: "matching_get_policies", kind: EventKind::Administration, need: Need::Session };
 const PUT: Call = Call {
@@ -131,26 +129,10 @@ fn released(policies: &Policies) -> Released<message::PoliciesResponse> {
     Released::without_record_data(message::PoliciesResponse { policies: Some(policies_to(policies)) })
 }
 
-#[tonic::async_trait]
-impl Matching for Api {
-    async fn get_policies(
-        &self,
-        request: Request<message::GetPoliciesRequest>,
-    ) -> Result<Response<Released<message::PoliciesResponse>>, Status> {
-        self.serve(GET, request, async |admitted, request| Api::get_policies(self, admitted, request).await).await
-    }
-
-    async fn put_policies(
-        &self,
-        request: Request<message::PutPoliciesRequest>,
-    ) -> Result<Response<Released<message::PoliciesResponse>>, Status> {
-        self.serve(PUT, request, async |admitted, request| Api::put_policies(self, admitted, request).await).await
-    }
-
-    async fn compare(
-        &self,
-        request: Request<message::CompareRequest>,
-    ) -> Result<Response<Released<message::CompareResponse>>, Status> {
-        self.serve(COMPARE, request, async |admitted, request| Api::compare(self, admitted, request).await).await
+serve! {
+    matching_server::Matching {
+        get_policies: GET => get_policies,
+        put_policies: PUT => put_policies,
+        compare: COMPARE => compare,
     }
 }

@@ -1,6 +1,22 @@
 //! The public API, one file per service: convert, call, release. Each call goes through [`Api::serve`], which lets the
 //! request in, audits refusals, counts and times.
 
+/// Implements a service. Each row names a method, its [`Call`] and its handler; other methods follow the rows.
+macro_rules! serve {
+    ($module:ident::$service:ident { $($method:ident: $call:expr => $handler:ident,)+ } $($others:tt)*) => {
+        #[tonic::async_trait]
+        impl $crate::services::v1::$module::$service for Api {
+            $(async fn $method(
+                &self,
+                request: $crate::services::v1::$module::$method::Takes,
+            ) -> $crate::services::v1::$module::$method::Gives {
+                self.serve($call, request, async |admitted, request| Api::$handler(self, admitted, request).await).await
+            })+
+            $($others)*
+        }
+    };
+}
+
 mod asked;
 mod audit;
 mod audit_cut;
@@ -12,10 +28,13 @@ mod bands;
 mod calibration;
 mod cluster;
 mod disclosed;
+mod document_status;
 mod documents;
 mod explain;
 mod findings;
 mod founding;
+mod handlers;
+pub mod http;
 mod images;
 mod imports;
 mod input;
@@ -27,6 +46,7 @@ mod loads;
 mod logs;
 mod lookouts;
 mod matching;
+pub mod metrics;
 mod notices;
 pub mod other_world;
 mod overrides;
@@ -45,6 +65,8 @@ mod sources;
 mod subjects;
 mod upgrades;
 mod watch;
+pub mod wire;
+mod writing;
 
 /// The generated server: its answers are `Released`.
 pub mod v1 {
@@ -53,7 +75,7 @@ pub mod v1 {
 
     use super::Api;
     use crate::audit::Released;
-    use crate::wire;
+    use crate::services::wire;
 
     include!(concat!(env!("OUT_DIR"), "/services.rs"));
 }
@@ -91,20 +113,21 @@ use tonic::{Request, Status};
 use tracing::field::Empty;
 use tracing::{Instrument, Span, debug_span};
 
-use crate::audit::{Answer, AuditError, Keeping, Pipeline, Released, Unreleased};
+use crate::audit::island::{ALONE, Island};
+use crate::audit::{Answer, Keeping, Pipeline, Released, Unreleased};
 use crate::backup::Backups;
-use crate::env::Work;
-use crate::error::ApiError;
+use crate::cluster::scale::Replicas;
 use crate::gate::{Admission, Admitted, Denials, Gate, Need, OpenStream, Spending, counts_as};
-use crate::island::{ALONE, Island};
-use crate::journal::Journal;
-use crate::metrics::Metrics;
-use crate::near::Colleagues;
-use crate::notices::Notices;
-use crate::passwords::Passwords;
+use crate::keys::passwords::Passwords;
 use crate::records::Records;
-use crate::scale::Replicas;
-use crate::searches::Searches;
+use crate::records::near::Colleagues;
+use crate::records::notices::Notices;
+use crate::records::store::RecordStore;
+use crate::runtime::env::Work;
+use crate::runtime::error::{ApiError, AuditError};
+use crate::runtime::journal::Journal;
+use crate::runtime::searches::Searches;
+use crate::services::metrics::Metrics;
 pub use inquiries::{INQUIRIES_MAX, LooksBack};
 
 /// Decisions made for one command at most.
@@ -148,6 +171,7 @@ pub struct Parts {
     pub backups: Option<Backups>,
     pub journal: Journal,
     pub records: Records,
+    pub store: Box<dyn RecordStore>,
     pub passwords: Passwords,
     pub metrics: Metrics,
     pub tables: Arc<search::Tables>,
@@ -336,7 +360,7 @@ impl Api {
     /// Releases an answer, within the request's time: what it then waits for is the audit log, and the caller reads that.
     async fn release<T: Answer>(&self, admitted: &Admitted, answer: Unreleased<T>) -> Result<Released<T>, ApiError> {
         self.charge(admitted, answer.told().1).await?;
-        let disclosure = self.disclosed(admitted, answer.told())?;
+        let disclosure = self.disclosed(admitted, answer.told()).await?;
         let answer = answer.accounted(disclosure);
         admitted.tell();
         let left = admitted.left()?;

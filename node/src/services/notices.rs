@@ -13,15 +13,13 @@ use model::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
 use model::time::UnixMillis;
 use proto::v1 as message;
 use raft::storage;
-use tonic::{Request, Response, Status};
 
 use super::lookouts::sighted;
 use super::reading::result_of;
-use super::v1::notices_server::Notices;
 use super::{Api, Call, page_size};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 
 const LIST: Call =
     Call { name: "notice_list", kind: EventKind::NoticeList, need: Need::Function(Function::RecordList) };
@@ -71,17 +69,19 @@ impl Api {
         let (found, dropped) = self.notices_for(admitted, request.read).await?;
         let found = found.into_iter().filter(|one| !request.own || one.owner == admitted.caller.user);
         let reads_history = self.0.gate.also_as(admitted, Function::QueryHistory).is_some();
-        let found = found.filter(|one| {
-            reads_history || !matches!(one.notice.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete)
-        });
+        let found: Vec<Found> = found
+            .filter(|one| {
+                reads_history || !matches!(one.notice.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete)
+            })
+            .collect();
         let (mut notices, mut results, mut more) = (Vec::new(), Vec::<ResultRef>::new(), false);
-        for (number, one) in found.enumerate() {
+        for (number, one) in found.into_iter().enumerate() {
             if number >= LIST_LOOKED_AT_MAX {
                 more = true;
                 break;
             }
             let (dataset, record) = (one.notice.dataset, one.notice.record);
-            let read = self.local(record, |state| state.record(dataset, record))?;
+            let read = self.0.store.get(dataset, record).await?;
             // Of what he does not see he hears nothing, whoever created it; not even that there is more.
             let Ok(record) = sighted(&admitted.cut, read) else { continue };
             if notices.len() >= size {
@@ -158,19 +158,9 @@ fn place_of(id: &str) -> Option<(GroupId, u64)> {
     Some((group, number.parse().ok()?))
 }
 
-#[tonic::async_trait]
-impl Notices for Api {
-    async fn list(
-        &self,
-        request: Request<message::ListNoticesRequest>,
-    ) -> Result<Response<Released<message::ListNoticesResponse>>, Status> {
-        self.serve(LIST, request, async |admitted, request| self.list_notices(admitted, request).await).await
-    }
-
-    async fn read(
-        &self,
-        request: Request<message::ReadNoticesRequest>,
-    ) -> Result<Response<Released<message::ReadNoticesResponse>>, Status> {
-        self.serve(READ, request, async |admitted, request| self.read_notices(admitted, request).await).await
+serve! {
+    notices_server::Notices {
+        list: LIST => list_notices,
+        read: READ => read_notices,
     }
 }

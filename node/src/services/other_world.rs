@@ -21,12 +21,12 @@ use tokio::time::Instant;
 use super::bands::Bands;
 use super::input::Asks;
 use super::screening::answer_of;
-use crate::cut::Cut;
-use crate::error::ApiError;
+use crate::gate::cut::Cut;
 use crate::keys::Keys;
-use crate::question::Rules;
 use crate::records::Records;
-use crate::replica::{Judge, Kept};
+use crate::runtime::error::ApiError;
+use crate::screening::question::Rules;
+use crate::screening::replica::{Judge, Kept};
 
 /// Nobody waits for these answers.
 const PATIENCE: Duration = Duration::from_secs(3_600);

@@ -16,15 +16,14 @@ use model::ssn;
 use model::time::UnixMillis;
 use proto::convert::override_from;
 use proto::v1 as message;
-use tonic::{Request, Response, Status};
 
-use super::lookouts::{change_answer, sighted};
-use super::v1::overrides_server::Overrides;
+use super::lookouts::sighted;
+use super::writing::change_answer;
 use super::{Api, Call, request_id};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
+use crate::runtime::error::ApiError;
 
 const RECORD: Call =
     Call { name: "override_record", kind: EventKind::OverrideRecord, need: Need::Function(Function::OverrideRecord) };
@@ -46,16 +45,15 @@ impl Api {
         let id = request_id(&request.request_id)?;
         let lookout = lookout_id(&request.lookout)?;
         let content = override_from(&request)?;
-        let (record, remembered) = self
-            .fresh(admitted, lookout, |state| Ok((state.record(DATASET, lookout)?, state.request(lookout.slot(), id)?)))
-            .await?;
+        let store = self.fresh(admitted, lookout).await?;
+        let (record, remembered) = (store.get(DATASET, lookout).await?, store.remembers(lookout, id).await?);
         let record = sighted(&admitted.cut, record)?;
         self.0.gate.may(admitted, Act::Override, Object::of(&record.get().header))?;
         let RecordHeader { state, version, .. } = record.get().header;
         let seen_version = if request.expected_version == 0 { version } else { request.expected_version };
         // What took place is answered from the log's memory, whatever the lookout and the clock say by now. What the log
         // refuses by itself, a lookout that is out of force or has another version, is refused and audited there.
-        if remembered.is_none() {
+        if !remembered {
             check_expiry(content.expires, admitted.at)?;
             if state == RecordState::Active && version == seen_version {
                 content.check_distinct(&self.0.records.open(record.get())?)?;
@@ -89,9 +87,8 @@ impl Api {
         request: message::ListOverridesRequest,
     ) -> Result<Released<message::ListOverridesResponse>, ApiError> {
         let lookout = lookout_id(&request.lookout)?;
-        let (record, there) = self
-            .fresh(admitted, lookout, |state| Ok((state.record(DATASET, lookout)?, state.overrides(DATASET, lookout)?)))
-            .await?;
+        let store = self.fresh(admitted, lookout).await?;
+        let (there, record) = (store.overrides(DATASET, lookout).await?, store.get(DATASET, lookout).await?);
         let record = sighted(&admitted.cut, record)?;
         self.readable(admitted, &record)?;
         let opened = self.0.records.open(record.get())?;
@@ -148,26 +145,10 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Overrides for Api {
-    async fn record(
-        &self,
-        request: Request<message::RecordOverrideRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(RECORD, request, async |admitted, request| self.record_override(admitted, request).await).await
-    }
-
-    async fn end(
-        &self,
-        request: Request<message::EndOverrideRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(END, request, async |admitted, request| self.end_override(admitted, request).await).await
-    }
-
-    async fn list(
-        &self,
-        request: Request<message::ListOverridesRequest>,
-    ) -> Result<Response<Released<message::ListOverridesResponse>>, Status> {
-        self.serve(LIST, request, async |admitted, request| self.list_overrides(admitted, request).await).await
+serve! {
+    overrides_server::Overrides {
+        record: RECORD => record_override,
+        end: END => end_override,
+        list: LIST => list_overrides,
     }
 }

@@ -1,4 +1,4 @@
-//! Placement, as an operator plans, applies and watches it. The steps are taken by `crate::placement`.
+//! Placement, as an operator plans, applies and watches it. The steps are taken by `crate::cluster::placement`.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -16,12 +16,11 @@ use model::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, fore
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
-use super::v1::placement_server::Placement;
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::error::ApiError;
+use crate::cluster::placement::Survey;
 use crate::gate::{Admitted, Need};
-use crate::placement::Survey;
+use crate::runtime::error::ApiError;
 
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 const PLAN: Call = Call { name: "placement_plan", kind: EventKind::Administration, need: ADMINISTRATION };
@@ -210,20 +209,11 @@ fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<mes
     Released::without_record_data(body)
 }
 
-#[tonic::async_trait]
-impl Placement for Api {
-    async fn plan(
-        &self,
-        request: Request<message::PlacementRequest>,
-    ) -> Result<Response<Released<message::PlacementResponse>>, Status> {
-        self.serve(PLAN, request, async |admitted, request| self.plan_placement(admitted, request).await).await
-    }
-
-    async fn apply(
-        &self,
-        request: Request<message::PlacementRequest>,
-    ) -> Result<Response<Released<message::PlacementResponse>>, Status> {
-        self.serve(APPLY, request, async |admitted, request| self.apply_placement(admitted, request).await).await
+serve! {
+    placement_server::Placement {
+        plan: PLAN => plan_placement,
+        apply: APPLY => apply_placement,
+        add_audit_group: ADD_AUDIT_GROUP => add_audit_group,
     }
 
     async fn status(
@@ -231,15 +221,5 @@ impl Placement for Api {
         request: Request<message::PlacementStatusRequest>,
     ) -> Result<Response<Released<message::PlacementResponse>>, Status> {
         self.serve(STATUS, request, async |_, _| self.placement_status().await).await
-    }
-
-    async fn add_audit_group(
-        &self,
-        request: Request<message::AddAuditGroupRequest>,
-    ) -> Result<Response<Released<message::AddAuditGroupResponse>>, Status> {
-        self.serve(ADD_AUDIT_GROUP, request, async |admitted, request| {
-            Api::add_audit_group(self, admitted, request).await
-        })
-        .await
     }
 }

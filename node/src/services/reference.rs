@@ -13,11 +13,10 @@ use proto::convert::reference::{entry_from, entry_to, table_to};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
-use super::v1::reference_server::Reference;
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 
 const LIST: Call = Call { name: "table_list", kind: EventKind::Administration, need: Need::Session };
 const GET: Call = Call { name: "table_get", kind: EventKind::Administration, need: Need::Session };
@@ -123,26 +122,16 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Reference for Api {
+serve! {
+    reference_server::Reference {
+        get: GET => get_table,
+        put: PUT => put_table,
+    }
+
     async fn list(
         &self,
         request: Request<message::ListTablesRequest>,
     ) -> Result<Response<Released<message::ListTablesResponse>>, Status> {
         self.serve(LIST, request, async |admitted, _| self.list_tables(admitted).await).await
-    }
-
-    async fn get(
-        &self,
-        request: Request<message::GetTableRequest>,
-    ) -> Result<Response<Released<message::ReferenceTable>>, Status> {
-        self.serve(GET, request, async |admitted, request| self.get_table(admitted, request).await).await
-    }
-
-    async fn put(
-        &self,
-        request: Request<message::PutTableRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(PUT, request, async |admitted, request| self.put_table(admitted, request).await).await
     }
 }

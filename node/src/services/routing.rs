@@ -8,13 +8,12 @@ use model::command::{Command, Outcome};
 use model::error::RefusalCode;
 use model::ids::{RecordId, RequestId, SlotId};
 use raft::error::GroupError;
-use raft::machine::State;
 use raft::routing::Routing;
-use raft::storage;
 
 use super::Api;
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::records::store::RecordStore;
+use crate::runtime::error::ApiError;
 
 /// Between two looks at a slot that is between two groups.
 const LOOK: Duration = Duration::from_millis(10);
@@ -30,23 +29,14 @@ impl Api {
         Ok(self.0.groups.linearize(admitted.left()?).await?)
     }
 
-    /// Reads the slot of a record, as this node has it.
-    pub(super) fn local<T>(
-        &self,
-        id: RecordId,
-        read: impl FnOnce(State<'_>) -> storage::Result<T>,
-    ) -> Result<T, ApiError> {
-        Ok(self.routing()?.holder(id.slot())?.read(read)?)
-    }
-
-    /// The same, as of everything acknowledged before.
-    pub(super) async fn fresh<T>(
+    /// The store, once it has every acknowledged write to the slot of a record.
+    pub(super) async fn fresh(
         &self,
         admitted: &Admitted,
         id: RecordId,
-        read: impl FnOnce(State<'_>) -> storage::Result<T>,
-    ) -> Result<T, ApiError> {
-        Ok(self.0.groups.linearize_slot(id.slot(), admitted.left()?).await?.read(read)?)
+    ) -> Result<&(dyn RecordStore + 'static), ApiError> {
+        self.0.store.catch_up(Some(id), admitted.left()?).await?;
+        Ok(&*self.0.store)
     }
 
     /// Where the slots are, once none of these is between two groups.

@@ -31,14 +31,13 @@ use super::asked::Asked;
 use super::bands::{Bands, more, only_possible};
 use super::explain::EXPLAIN;
 use super::input::{Asks, Freshness};
-use super::v1::screening_server::Screening;
 use super::{Api, Call, DENIED_TICK, tick_after, until_idle};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::notices;
-use crate::question::Question;
-use crate::replica::GroupHits;
+use crate::records::notices;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Question;
+use crate::screening::replica::GroupHits;
 
 /// Rows of a batch stream that are asked at a time.
 const BATCH_CONCURRENCY: usize = 8;
@@ -82,7 +81,7 @@ impl Api {
         let answered = self.ask(admitted, &Arc::new(vec![question.telling_denied()]), asks.freshness).await?;
         let as_of = self.as_of(admitted, &answered.positions, answered.age);
         let Answered { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
-        let reported = match self.first_reported(admitted, &asks.presented.documents) {
+        let reported = match self.first_reported(admitted, &asks.presented.documents).await {
             Err(ApiError::Group(_)) if partial => None,
             reported => reported?,
         };
@@ -332,21 +331,17 @@ fn word_message(word: WordMet) -> message::WordMet {
     message::WordMet { asked, found, how: how.to_string(), edits, bits, swapped }
 }
 
-#[tonic::async_trait]
-impl Screening for Api {
+serve! {
+    screening_server::Screening {
+        explain: EXPLAIN => explain,
+    }
+
     async fn screen(
         &self,
         request: Request<message::ScreenRequest>,
     ) -> Result<Response<Released<message::ScreenResponse>>, Status> {
         self.serve(SCREEN, request, async |admitted, request| Api::screen(self, SCREEN.kind, admitted, request).await)
             .await
-    }
-
-    async fn explain(
-        &self,
-        request: Request<message::ExplainRequest>,
-    ) -> Result<Response<Released<message::ExplainResponse>>, Status> {
-        self.serve(EXPLAIN, request, async |admitted, request| Api::explain(self, admitted, request).await).await
     }
 
     type BatchStream = Pin<Box<dyn Stream<Item = Result<Released<message::BatchResponse>, Status>> + Send>>;

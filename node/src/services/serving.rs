@@ -16,8 +16,8 @@ use tracing::{Instrument, Span, debug_span};
 use super::asked::Asked;
 use super::{Api, Call, Counted, DENIED_TICK, TICK, TICKED_MIN, tick_after, unanswered};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Place};
+use crate::runtime::error::ApiError;
 
 /// Added to a request's deadline, so that a write can itself report that its outcome is unknown.
 const GRACE: Duration = Duration::from_millis(15);

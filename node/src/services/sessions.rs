@@ -18,13 +18,12 @@ use proto::v1::set_password_request::By;
 use sha2::{Digest, Sha256};
 use tonic::{Request, Response, Status};
 
-use super::lookouts::change_answer;
-use super::v1::sessions_server::Sessions;
+use super::writing::change_answer;
 use super::{Api, Call, request_id};
 use crate::audit::{Receipt, Released, Unreleased};
-use crate::error::{ApiError, BUSY};
 use crate::gate::{Admitted, Need};
-use crate::passwords::NewPassword;
+use crate::keys::passwords::NewPassword;
+use crate::runtime::error::{ApiError, BUSY};
 
 /// Of whom an authenticator shows codes.
 const ISSUER: &str = "Portcullis";
@@ -317,8 +316,17 @@ fn row(session: &Session, now: UnixMillis) -> message::SessionRow {
     }
 }
 
-#[tonic::async_trait]
-impl Sessions for Api {
+serve! {
+    sessions_server::Sessions {
+        log_on: LOG_ON => log_on,
+        set_password: SET_PASSWORD => set_password,
+        lock: LOCK => lock,
+        prove: PROVE => prove,
+        log_off: LOG_OFF => log_off,
+        end: END => end_others,
+        list: LIST => list_sessions,
+    }
+
     async fn banner(
         &self,
         request: Request<message::BannerRequest>,
@@ -327,60 +335,10 @@ impl Sessions for Api {
         self.serve(BANNER_READ, request, async |_, _| Ok(Released::without_record_data(banner))).await
     }
 
-    async fn log_on(
-        &self,
-        request: Request<message::LogOnRequest>,
-    ) -> Result<Response<Released<message::LogOnResponse>>, Status> {
-        self.serve(LOG_ON, request, async |admitted, request| Api::log_on(self, admitted, request).await).await
-    }
-
-    async fn set_password(
-        &self,
-        request: Request<message::SetPasswordRequest>,
-    ) -> Result<Response<Released<message::SetPasswordResponse>>, Status> {
-        self.serve(SET_PASSWORD, request, async |admitted, request| Api::set_password(self, admitted, request).await)
-            .await
-    }
-
-    async fn lock(
-        &self,
-        request: Request<message::LockSessionRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(LOCK, request, async |admitted, request| Api::lock(self, admitted, request).await).await
-    }
-
-    async fn prove(
-        &self,
-        request: Request<message::ProveSessionRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(PROVE, request, async |admitted, request| Api::prove(self, admitted, request).await).await
-    }
-
-    async fn log_off(
-        &self,
-        request: Request<message::LogOffRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(LOG_OFF, request, async |admitted, request| Api::log_off(self, admitted, request).await).await
-    }
-
     async fn who_am_i(
         &self,
         request: Request<message::WhoAmIRequest>,
     ) -> Result<Response<Released<message::WhoAmIResponse>>, Status> {
         self.serve(WHO_AM_I, request, async |admitted, _| Api::who_am_i(self, admitted).await).await
-    }
-
-    async fn end(
-        &self,
-        request: Request<message::EndSessionsRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(END, request, async |admitted, request| self.end_others(admitted, request).await).await
-    }
-
-    async fn list(
-        &self,
-        request: Request<message::ListSessionsRequest>,
-    ) -> Result<Response<Released<message::ListSessionsResponse>>, Status> {
-        self.serve(LIST, request, async |admitted, request| self.list_sessions(admitted, request).await).await
     }
 }

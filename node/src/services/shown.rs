@@ -10,8 +10,8 @@ use model::screen::Hit;
 use search::sentence;
 
 use super::Api;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Charged};
+use crate::runtime::error::ApiError;
 
 impl Api {
     /// Charges an answer. What a lane shows is charged as its hits are made.

@@ -1,4 +1,4 @@
-//! Groups and their slots, as an operator watches, adds and moves them. The steps are taken by `crate::scale`.
+//! Groups and their slots, as an operator watches, adds and moves them. The steps are taken by `crate::cluster::scale`.
 
 use std::cmp::Reverse;
 use std::collections::BTreeMap;
@@ -15,12 +15,11 @@ use model::slots::SlotSet;
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
-use super::v1::slots_server::Slots;
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::error::ApiError;
+use crate::cluster::scale::hindrance;
 use crate::gate::{Admitted, Need};
-use crate::scale::hindrance;
+use crate::runtime::error::ApiError;
 
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 pub(super) const STATUS: Call = Call { name: "slots_status", kind: EventKind::Administration, need: Need::Status };
@@ -133,27 +132,17 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Slots for Api {
+serve! {
+    slots_server::Slots {
+        add_group: ADD => add_group,
+        r#move: MOVE => move_slots,
+    }
+
     async fn status(
         &self,
         request: Request<message::SlotsStatusRequest>,
     ) -> Result<Response<Released<message::SlotsResponse>>, Status> {
         self.serve(STATUS, request, async |_, _| self.slots(None).await).await
-    }
-
-    async fn add_group(
-        &self,
-        request: Request<message::AddGroupRequest>,
-    ) -> Result<Response<Released<message::SlotsResponse>>, Status> {
-        self.serve(ADD, request, async |admitted, request| Api::add_group(self, admitted, request).await).await
-    }
-
-    async fn r#move(
-        &self,
-        request: Request<message::MoveSlotsRequest>,
-    ) -> Result<Response<Released<message::SlotsResponse>>, Status> {
-        self.serve(MOVE, request, async |admitted, request| self.move_slots(admitted, request).await).await
     }
 
     async fn stop(

@@ -2,34 +2,27 @@
 //! what differs (F10). A note is a record beside the one that it is about: its owner's, with his labels, and found by
 //! the record's token.
 
-use model::access::admit::{Hidden, Visible};
+use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::audit::event::EventKind;
-use model::command::Command;
-use model::command::create::CreateRecord;
-use model::command::update::UpdateRecord;
 use model::error::Invalid;
 use model::ids::{RecordId, RequestId, Token};
-use model::limits::{NOTES_MAX, PAGE_MAX};
+use model::limits::NOTES_MAX;
 use model::lookout;
 use model::number::{Number, NumberForm, NumberKind};
-use model::record::{RecordHeader, RecordKind, StoredRecord};
+use model::record::{RecordHeader, RecordKind};
 use model::subject::{Discrepancy, SubjectRecord, check_narratives};
-use proto::convert::subjects::{Writer, discrepancy_from, discrepancy_shown, subject_from};
-use proto::convert::{unmask, warnings_to};
+use proto::convert::subjects::{Writer, discrepancy_from, subject_from};
+use proto::convert::unmask;
 use proto::v1 as message;
-use raft::machine::State;
-use raft::storage;
-use tonic::{Request, Response, Status};
 
-use super::lookouts::{change_answer, present, record_id, sighted_as};
-use super::reading::Walk;
-use super::v1::subjects_server::Subjects;
+use super::writing::{present, record_id, sighted_as};
 use super::{Api, Call, page_size, request_id};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::records::{DATASET, Heading};
+use crate::records::walk::Walk;
+use crate::records::{DATASET, Heading, RecordType};
+use crate::runtime::error::ApiError;
 
 const CREATE: Call =
     Call { name: "subject_create", kind: EventKind::Create, need: Need::Function(Function::RecordCreate) };
@@ -53,24 +46,6 @@ pub(super) fn writer(admitted: &Admitted, request: RequestId) -> Writer {
     Writer { user: caller.user.clone(), agency: caller.agency.clone(), written: request.time(), now: admitted.at }
 }
 
-fn note_message(header: &RecordHeader, note: &Discrepancy) -> message::DiscrepancyNote {
-    message::DiscrepancyNote {
-        id: header.id.to_string(),
-        noted_at: header.created.at.rfc3339(),
-        noted_by: header.created.by.to_string(),
-        ..discrepancy_shown(note)
-    }
-}
-
-/// The notes on a record that are not settled; `token` is that by which they are found.
-fn notes(state: State<'_>, token: Token) -> storage::Result<Vec<StoredRecord>> {
-    let mut notes = Vec::new();
-    for (dataset, id) in state.with_token(token, PAGE_MAX)? {
-        notes.extend(state.record(dataset, id)?);
-    }
-    Ok(notes)
-}
-
 impl Api {
     async fn create_subject(
         &self,
@@ -82,25 +57,7 @@ impl Api {
         let subject = subject
             .and_then(|subject| check_narratives(&subject.narratives, &[], &admitted.caller.user).map(|()| subject))
             .map_err(|error| error.within("subject"))?;
-        let level = self.may_create(admitted, &request.level, &request.labels)?;
-        let heading = Heading {
-            id: RecordId::of_request(id),
-            kind: RecordKind::Subject,
-            subject: subject.details.subject(),
-            dataset: DATASET,
-            owner: admitted.caller.agency.clone(),
-            level,
-            labels: request.labels,
-            source: None,
-            expires: None,
-        };
-        let record = heading.id;
-        self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        let draft = self.0.records.subject_draft(heading, &subject)?;
-        let event = self.change_event(admitted, CREATE.kind, id)?;
-        let command = Command::CreateRecord(CreateRecord { draft, event });
-        let outcome = self.propose_about(record, admitted, id, command).await?;
-        change_answer(outcome, warnings_to(subject.warnings()))
+        self.handlers(CREATE, admitted).create(id, (&request.level, request.labels), &subject).await
     }
 
     async fn update_subject(
@@ -108,33 +65,24 @@ impl Api {
         admitted: &Admitted,
         request: message::UpdateSubjectRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        let id = request_id(&request.request_id)?;
-        let record = record_id(&request.id)?;
-        let mut subject = present("subject", request.subject)?;
-        let (seen, changed) = self.changing(admitted, RecordKind::Subject, record, request.expected_version).await?;
-        let changed = changed.map(|changed| self.0.records.open_as::<SubjectRecord>(&changed)).transpose()?;
-        if let Some(changed) = &changed {
-            unmask(&mut subject.documents, &changed.documents);
-        }
-        let subject = subject_from(subject, &writer(admitted, id)).map_err(|error| error.within("subject"))?;
-        // Without such a version, the log refuses the change.
-        if let Some(changed) = changed {
-            check_narratives(&subject.narratives, &changed.narratives, &admitted.caller.user)
-                .map_err(|error| error.within("subject"))?;
-        }
-        let RecordHeader { dataset, owner, level, labels, source, expires, .. } = seen.header;
-        let (kind, class) = (RecordKind::Subject, subject.details.subject());
-        if class != seen.header.subject {
-            let reason = format!("is {class}, and the record is of a {}: create another one", seen.header.subject);
-            return Err(Invalid::new("subject.subject", reason).into());
-        }
-        let heading = Heading { id: record, kind, subject: class, dataset, owner, level, labels, source, expires };
-        self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        let draft = self.0.records.subject_draft(heading, &subject)?;
-        let event = self.change_event(admitted, UPDATE.kind, id)?;
-        let command = Command::UpdateRecord(UpdateRecord { draft, expected_version: request.expected_version, event });
-        let outcome = self.propose_about(record, admitted, id, command).await?;
-        change_answer(outcome, warnings_to(subject.warnings()))
+        let (id, mut subject) = (request_id(&request.request_id)?, present("subject", request.subject)?);
+        let edit = |header: &RecordHeader, before: Option<SubjectRecord>| {
+            if let Some(before) = &before {
+                unmask(&mut subject.documents, &before.documents);
+            }
+            let subject = subject_from(subject, &writer(admitted, id)).map_err(|error| error.within("subject"))?;
+            if let Some(before) = before {
+                check_narratives(&subject.narratives, &before.narratives, &admitted.caller.user)
+                    .map_err(|error| error.within("subject"))?;
+            }
+            if subject.subject() != header.subject {
+                let reason =
+                    format!("is {}, and the record is of a {}: create another one", subject.subject(), header.subject);
+                return Err(Invalid::new("subject.subject", reason).into());
+            }
+            Ok(subject)
+        };
+        self.handlers(UPDATE, admitted).change(id, (&request.id, request.expected_version), edit).await
     }
 
     async fn remove_subject(
@@ -152,8 +100,8 @@ impl Api {
         request: message::GetSubjectRequest,
     ) -> Result<Released<message::SubjectRecord>, ApiError> {
         let record = self.read_record(admitted, RecordKind::Subject, &request.id, request.version).await?;
-        let notes = self.notes_on(admitted, &record.get().header)?;
-        let body = message::SubjectRecord { notes, ..self.0.records.subject_message(&record)? };
+        let notes = self.notes_on(admitted, &record.get().header).await?;
+        let body = message::SubjectRecord { notes, ..self.message::<SubjectRecord>(&record)? };
         self.release_showing(admitted, GET, &[record], body).await
     }
 
@@ -162,10 +110,12 @@ impl Api {
         admitted: &Admitted,
         request: message::HistoryRequest,
     ) -> Result<Released<message::SubjectHistoryResponse>, ApiError> {
-        let (records, next_before_version) = self.read_versions(admitted, RecordKind::Subject, &request).await?;
-        let versions: Result<Vec<_>, _> = records.iter().map(|record| self.0.records.subject_message(record)).collect();
-        let body = message::SubjectHistoryResponse { versions: versions?, next_before_version, audit: None };
-        self.release_showing(admitted, HISTORY, &records, body).await
+        let answer = |versions, next_before_version| message::SubjectHistoryResponse {
+            versions,
+            next_before_version,
+            audit: None,
+        };
+        self.handlers(HISTORY, admitted).history::<SubjectRecord, _>(&request, answer).await
     }
 
     async fn list_subjects(
@@ -179,10 +129,9 @@ impl Api {
         };
         let all = Walk::all(RecordKind::Subject, page_size(request.page_size)?);
         let walk = Walk { number, removed: request.removed, ..all };
-        let (records, next_page_token) = self.read_list(admitted, &walk, &request.page_token).await?;
-        let subjects: Result<Vec<_>, _> = records.iter().map(|record| self.0.records.subject_message(record)).collect();
-        let body = message::ListSubjectsResponse { subjects: subjects?, next_page_token, audit: None };
-        self.release_showing(admitted, LIST, &records, body).await
+        let answer =
+            |subjects, next_page_token| message::ListSubjectsResponse { subjects, next_page_token, audit: None };
+        self.handlers(LIST, admitted).list::<SubjectRecord, _>(&walk, &request.page_token, answer).await
     }
 
     /// The tokens of a number as it is written, whatever it is the number of.
@@ -194,16 +143,18 @@ impl Api {
     }
 
     /// The notes on a record that the caller's agency is told of, the oldest first.
-    fn notes_on(&self, admitted: &Admitted, record: &RecordHeader) -> Result<Vec<message::DiscrepancyNote>, ApiError> {
+    async fn notes_on(
+        &self,
+        admitted: &Admitted,
+        record: &RecordHeader,
+    ) -> Result<Vec<message::DiscrepancyNote>, ApiError> {
         let token = self.0.records.keys().ring().noted(record.id);
-        let mut stored = self.local(record.id, |state| notes(state, token))?;
-        stored.sort_by_key(|note| (note.header.created.at, note.header.id));
         let mut told = Vec::new();
-        for note in stored {
+        for note in self.0.store.attached(record.id, token).await? {
             let Ok(note) = admitted.cut.admit(Hidden::new(note)) else { continue };
             let content: Discrepancy = self.0.records.open_as(note.get())?;
             if content.is_told_to(&admitted.caller.agency, &record.owner) {
-                told.push(note_message(&note.get().header, &content));
+                told.push(content.message(&note.get().header));
             }
         }
         Ok(told)
@@ -217,11 +168,8 @@ impl Api {
         let own = request_id(&request.request_id)?;
         let id = record_id(&request.id)?;
         let token = self.0.records.keys().ring().noted(id);
-        let read = self.fresh(admitted, id, |state| {
-            let (newest, read) = (state.record(DATASET, id)?, state.version(DATASET, id, request.version)?);
-            Ok((newest, read, state.request(id.slot(), own)?, notes(state, token)?.len()))
-        });
-        let (newest, read, remembered, there) = read.await?;
+        let store = self.fresh(admitted, id).await?;
+        let (newest, read) = (store.get(DATASET, id).await?, store.version(DATASET, id, request.version).await?);
         let kind = match newest.as_ref().map(|record| record.header.kind) {
             Some(kind @ (RecordKind::Lookout | RecordKind::TravelDocument)) => kind,
             _ => RecordKind::Subject,
@@ -236,19 +184,14 @@ impl Api {
         let name = self.0.records.whom(read.get())?;
         let note = discrepancy_from(&request, id, &name, &admitted.caller.agency)?;
         // What took place is answered from the log's memory, however many there are by now.
-        if remembered.is_none() && there >= NOTES_MAX {
+        if store.attached(id, token).await?.len() >= NOTES_MAX && !store.remembers(id, own).await? {
             // How many there are would tell of those of others.
             let owner = &header.owner;
             let reason = format!("has {NOTES_MAX} notes that {owner} has not settled; contact that agency directly");
             return Err(Invalid::new("id", reason).into());
         }
         let heading = Heading::beside(header, RecordId::of_note(id, own), RecordKind::Note);
-        self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        let mut draft = self.0.records.draft_of(heading, &note, &[])?;
-        draft.tokens.push(token);
-        let event = self.change_event(admitted, NOTE.kind, own)?;
-        let command = Command::CreateRecord(CreateRecord { draft, event });
-        change_answer(self.propose_about(id, admitted, own, command).await?, Vec::new())
+        self.handlers(NOTE, admitted).write(own, (heading, None), &note).await
     }
 
     async fn list_notes(
@@ -258,13 +201,9 @@ impl Api {
     ) -> Result<Released<message::ListDiscrepanciesResponse>, ApiError> {
         let all = Walk::all(RecordKind::Note, page_size(request.page_size)?);
         let walk = Walk { owner: Some(admitted.caller.agency.clone()), ..all };
-        let (records, next_page_token) = self.read_list(admitted, &walk, &request.page_token).await?;
-        let mut notes = Vec::new();
-        for record in records.iter().map(Visible::get) {
-            notes.push(note_message(&record.header, &self.0.records.open_as(record)?));
-        }
-        let body = message::ListDiscrepanciesResponse { notes, next_page_token, audit: None };
-        self.release_showing(admitted, NOTES, &records, body).await
+        let answer =
+            |notes, next_page_token| message::ListDiscrepanciesResponse { notes, next_page_token, audit: None };
+        self.handlers(NOTES, admitted).list::<Discrepancy, _>(&walk, &request.page_token, answer).await
     }
 
     async fn settle_note(
@@ -276,68 +215,16 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Subjects for Api {
-    async fn create(
-        &self,
-        request: Request<message::CreateSubjectRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(CREATE, request, async |admitted, request| self.create_subject(admitted, request).await).await
-    }
-
-    async fn get(
-        &self,
-        request: Request<message::GetSubjectRequest>,
-    ) -> Result<Response<Released<message::SubjectRecord>>, Status> {
-        self.serve(GET, request, async |admitted, request| self.get_subject(admitted, request).await).await
-    }
-
-    async fn update(
-        &self,
-        request: Request<message::UpdateSubjectRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(UPDATE, request, async |admitted, request| self.update_subject(admitted, request).await).await
-    }
-
-    async fn remove(
-        &self,
-        request: Request<message::RemoveSubjectRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(REMOVE, request, async |admitted, request| self.remove_subject(admitted, request).await).await
-    }
-
-    async fn list(
-        &self,
-        request: Request<message::ListSubjectsRequest>,
-    ) -> Result<Response<Released<message::ListSubjectsResponse>>, Status> {
-        self.serve(LIST, request, async |admitted, request| self.list_subjects(admitted, request).await).await
-    }
-
-    async fn history(
-        &self,
-        request: Request<message::HistoryRequest>,
-    ) -> Result<Response<Released<message::SubjectHistoryResponse>>, Status> {
-        self.serve(HISTORY, request, async |admitted, request| self.subject_history(admitted, request).await).await
-    }
-
-    async fn note(
-        &self,
-        request: Request<message::NoteDiscrepancyRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(NOTE, request, async |admitted, request| self.note_discrepancy(admitted, request).await).await
-    }
-
-    async fn notes(
-        &self,
-        request: Request<message::ListDiscrepanciesRequest>,
-    ) -> Result<Response<Released<message::ListDiscrepanciesResponse>>, Status> {
-        self.serve(NOTES, request, async |admitted, request| self.list_notes(admitted, request).await).await
-    }
-
-    async fn settle(
-        &self,
-        request: Request<message::SettleDiscrepancyRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(SETTLE, request, async |admitted, request| self.settle_note(admitted, request).await).await
+serve! {
+    subjects_server::Subjects {
+        create: CREATE => create_subject,
+        get: GET => get_subject,
+        update: UPDATE => update_subject,
+        remove: REMOVE => remove_subject,
+        list: LIST => list_subjects,
+        history: HISTORY => subject_history,
+        note: NOTE => note_discrepancy,
+        notes: NOTES => list_notes,
+        settle: SETTLE => settle_note,
     }
 }

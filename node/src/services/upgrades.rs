@@ -1,4 +1,4 @@
-//! The feature level, as an operator reads and raises it. `crate::level` carries it from the directory to all groups.
+//! The feature level, as an operator reads and raises it. `crate::cluster::level` carries it from the directory to all groups.
 
 use std::time::Duration;
 
@@ -12,12 +12,11 @@ use proto::v1 as message;
 use raft::outbox::of_the_cluster;
 use tonic::{Request, Response, Status};
 
-use super::v1::upgrades_server::Upgrades;
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::error::ApiError;
+use crate::cluster::placement::Survey;
 use crate::gate::{Admitted, Need};
-use crate::placement::Survey;
+use crate::runtime::error::ApiError;
 
 pub(super) const STATUS: Call = Call { name: "upgrade_status", kind: EventKind::Administration, need: Need::Status };
 const RAISE: Call = Call {
@@ -98,20 +97,16 @@ fn hindrance(survey: &Survey, level: Level) -> Option<String> {
     })
 }
 
-#[tonic::async_trait]
-impl Upgrades for Api {
+serve! {
+    upgrades_server::Upgrades {
+        raise: RAISE => raise_level,
+    }
+
     async fn status(
         &self,
         request: Request<message::UpgradeStatusRequest>,
     ) -> Result<Response<Released<message::UpgradeResponse>>, Status> {
         self.serve(STATUS, request, async |_, _| self.programs(&Survey::of(&self.0.groups, &[], STATUS_WAIT).await?))
             .await
-    }
-
-    async fn raise(
-        &self,
-        request: Request<message::RaiseLevelRequest>,
-    ) -> Result<Response<Released<message::UpgradeResponse>>, Status> {
-        self.serve(RAISE, request, async |admitted, request| self.raise_level(admitted, request).await).await
     }
 }

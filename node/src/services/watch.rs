@@ -10,9 +10,9 @@ use tonic::{Request, Response, Status};
 use super::v1::watch_server::Watch;
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::Need;
-use crate::replica::Replica;
+use crate::runtime::error::ApiError;
+use crate::screening::replica::Replica;
 
 pub(super) const REPORT: Call = Call { name: "watch_report", kind: EventKind::Administration, need: Need::Status };
 pub(super) const EVENTS: Call = Call { name: "watch_events", kind: EventKind::Administration, need: Need::Status };

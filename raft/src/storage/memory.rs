@@ -5,7 +5,6 @@
 //! of its bytes; what is read back of them ends at the first frame that is cut off or does not have its checksum.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::ops::Bound;
 use std::sync::{Arc, Mutex, MutexGuard, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use bytes::Bytes;
@@ -335,28 +334,6 @@ impl Reader for MemoryStore {
     fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
         let table = self.seen().clone();
         table.scan_back(from, to, visit)
-    }
-}
-
-impl Reader for Table {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        Ok(Table::get(self, key).map(|value| value.to_vec()))
-    }
-
-    fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        if from < to {
-            let bounds = (Bound::Included(from), Bound::Excluded(to));
-            self.range::<[u8], _>(bounds).all(|(key, value)| visit(key, value));
-        }
-        Ok(())
-    }
-
-    fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
-        if from < to {
-            let bounds = (Bound::Included(from), Bound::Excluded(to));
-            self.range::<[u8], _>(bounds).rev().all(|(key, value)| visit(key, value));
-        }
-        Ok(())
     }
 }
 

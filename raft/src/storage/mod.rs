@@ -12,11 +12,9 @@ pub mod rocks;
 
 use std::sync::Arc;
 
-pub use model::storage::{Batch, Before, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix, keys};
 use model::ids::GroupId;
+pub use model::storage::{Batch, Before, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix, keys};
 use proto::transport::BoxFuture;
-
-
 
 /// Rows that a [`deletion`] names one by one at most.
 const DELETED_SINGLY_MAX: usize = 4_096;
@@ -32,12 +30,6 @@ pub(crate) fn deletion(store: &dyn Reader, from: Vec<u8>, to: Vec<u8>) -> Result
     Ok(if singly.len() <= DELETED_SINGLY_MAX { singly } else { vec![Op::DeleteRange(from, to)] })
 }
 
-
-
-
-
-
-
 /// A store of ordered keys.
 pub trait Store: Reader + 'static {
     /// Makes a batch visible at once. It survives a crash when `sync` (of a log) or `flush` (of a state) came after it.
@@ -47,8 +39,6 @@ pub trait Store: Reader + 'static {
     /// Reads the store as it is now, whatever is written meanwhile.
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()>;
 }
-
-
 
 /// A file of a snapshot.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -151,4 +141,3 @@ pub trait Engine: Send + Sync + 'static {
     /// Where the node's data lies, for messages.
     fn place(&self) -> String;
 }
-

@@ -71,9 +71,9 @@ const WITHOUT_STATICS: [&str; 9] = ["model", "access", "raft", "search", "node",
 /// What is declared `static` all the same, with the reason.
 const STATICS: [(&str, &str); 4] = [
     // The same table for everybody, never changed.
-    ("model/src/country.rs", "static COUNTRIES: "),
+    ("model/src/identity/country.rs", "static COUNTRIES: "),
     // A bug is planted for the whole process, in programs that can be given one at all.
-    ("model/src/known_bugs.rs", "static PLANTED: "),
+    ("model/src/base/known_bugs.rs", "static PLANTED: "),
     // There is one allocator a process.
     ("node/src/main.rs", "static ALLOCATOR: "),
     // The key of a `task_local!`: its value belongs to the tasks of one node.
@@ -81,7 +81,7 @@ const STATICS: [(&str, &str); 4] = [
 ];
 
 /// Files that decide what every replica must decide alike.
-const DECIDES: [&str; 3] = ["model/src/command/", "model/src/decide.rs", "raft/src/machine/"];
+const DECIDES: [&str; 3] = ["model/src/command/", "model/src/storage/", "raft/src/machine/"];
 
 /// Documents that say by which tests each of their rows is shown, and how many they name at least.
 const SHOWN_BY_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
@@ -111,7 +111,7 @@ impl Source {
 
     /// Lines of the product: without files of tests, and without what follows `#[cfg(test)]` up to the end of that item.
     fn product(&self) -> Vec<(usize, &str)> {
-        let of_tests = ["_test.rs", "/tests.rs", "/test_support.rs", "/fake.rs", "/conformance.rs"];
+        let of_tests = ["_test.rs", "/tests.rs", "/test_support.rs", "/fake.rs", "/conformance.rs", "/testing.rs"];
         if !self.path.contains("/src/") || of_tests.iter().any(|ending| self.path.ends_with(ending)) {
             return Vec::new();
         }
@@ -193,7 +193,7 @@ fn nowhere(found: Vec<String>, what: &str) {
 /// Records are opened without a look at their labels in one place alone, on a node that has no gate.
 #[test]
 fn records_are_opened_without_a_gate_in_one_place() {
-    let may = ["model/src/access/admit.rs", "node/src/cut.rs"];
+    let may = ["model/src/access/admit.rs", "node/src/gate/cut.rs"];
     let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
     let own = |source: &Source| !source.path.ends_with("tidy.rs");
     nowhere(others.filter(own).flat_map(|source| source.names("without_gate")).collect(), "opened in `cut.rs` alone");
@@ -202,7 +202,7 @@ fn records_are_opened_without_a_gate_in_one_place() {
 /// What somebody was denied is opened where the audit is told of it, and that answers nobody.
 #[test]
 fn what_was_denied_is_opened_for_the_audit_in_one_place() {
-    let may = ["model/src/access/admit.rs", "model/src/access/grants_test.rs", "node/src/replica/denied.rs"];
+    let may = ["model/src/access/admit.rs", "model/src/access/grants_test.rs", "node/src/screening/replica/denied.rs"];
     let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
     let own = |source: &Source| !source.path.ends_with("tidy.rs");
     let found = others.filter(own).flat_map(|source| source.names("for_the_audit")).collect();
@@ -247,6 +247,48 @@ fn dependencies_between_our_crates_point_down_only() {
     }
 }
 
+/// The folders of a crate, each of which may use only those before it.
+const LAYERS: [(&str, &str); 2] = [
+    ("model/src/", "base crypto identity records screening access audit cluster keys storage command"),
+    ("node/src/", "runtime keys audit gate records screening cluster backup services server"),
+];
+
+#[test]
+fn dependencies_between_folders_point_down_only() {
+    let (sources, mut wrong, mut checked) = (sources(), Vec::new(), 0);
+    for (root, layers) in LAYERS {
+        let rank = |name: &str| layers.split(' ').position(|layer| layer == name);
+        for source in &sources {
+            let Some(path) = source.path.strip_prefix(root) else { continue };
+            if ["lib.rs", "main.rs", "paths.rs"].contains(&path) {
+                continue;
+            }
+            let own = rank(path.split('/').next().unwrap()).unwrap_or_else(|| panic!("{root}{path} is in no layer"));
+            let to_root = "super::".repeat(path.split('/').count() - usize::from(path.ends_with("mod.rs")));
+            for (at, line) in source.product() {
+                for rest in line.split("crate::").skip(1).chain(line.split(&to_root).skip(1)) {
+                    let name = rest.split(|c: char| !c.is_alphanumeric() && c != '_').next().unwrap();
+                    let is_macro = rest[name.len()..].starts_with('!');
+                    checked += 1;
+                    if !is_macro && rank(name).is_none_or(|used| used > own) {
+                        wrong.push(format!("{}:{at}: {}", source.path, line.trim()));
+                    }
+                }
+            }
+        }
+    }
+    assert!(checked > 1000, "only {checked} paths were found");
+    nowhere(wrong, "a later folder, or a path that bypasses the folders");
+}
+
+#[test]
+fn services_read_records_through_the_store() {
+    let services = sources().into_iter().filter(|source| source.path.starts_with("node/src/services/"));
+    let reads = ["record", "records", "version", "history", "with_token", "timed", "image", "next_link", "overrides"];
+    let found = services.flat_map(|source| reads.map(|read| source.names(&format!("state.{read}"))).concat());
+    nowhere(found.collect(), "use `RecordStore`");
+}
+
 #[test]
 fn each_foreign_engine_is_named_in_its_one_place() {
     let sources = sources();
@@ -260,7 +302,7 @@ fn each_foreign_engine_is_named_in_its_one_place() {
     nowhere(outside("rocksdb::", &|source| source.path == "raft/src/storage/rocks.rs"), "rocksdb");
     nowhere(outside("cedar_policy::", &|source| source.crate_dir() == "access"), "cedar-policy");
     nowhere(outside("tantivy::", &|source| source.crate_dir() == "search"), "tantivy");
-    nowhere(outside("bincode::", &|source| source.path == "model/src/codec.rs"), "bincode");
+    nowhere(outside("bincode::", &|source| source.path == "model/src/base/codec.rs"), "bincode");
     // The search finds what it looks for.
     assert!(!outside("rocksdb::", &|_| false).is_empty() && !outside("bincode::", &|_| false).is_empty());
 }
@@ -315,7 +357,7 @@ fn nothing_that_replicas_decide_is_a_float() {
     };
     assert!(decides.clone().count() > 10, "the rules have moved");
     nowhere(decides.by_ref().flat_map(floats).collect(), "floats in what replicas decide");
-    let scores = sources.iter().find(|source| source.path == "model/src/screen.rs").unwrap();
+    let scores = sources.iter().find(|source| source.path == "model/src/screening/screen.rs").unwrap();
     assert!(!floats(scores).is_empty(), "the search finds what it looks for");
 }
 
@@ -389,7 +431,8 @@ fn the_node_is_built_with_storage_and_without_known_bugs() {
 
     let others =
         sources().into_iter().filter(|source| source.crate_dir() != "chaos" && !source.path.ends_with("tidy.rs"));
-    let users = others.filter(|source| source.path != "model/src/known_bugs.rs" && source.text.contains("known_bugs"));
+    let users =
+        others.filter(|source| source.path != "model/src/base/known_bugs.rs" && source.text.contains("known_bugs"));
     nowhere(users.flat_map(|source| source.names("plant")).collect(), "only the simulation injects a bug");
 
     // scripts/package relies on this list.

@@ -2,8 +2,13 @@
 
 use crate::access::function::Function::*;
 use crate::access::principal::Category::{ControlOfficer, General};
+use crate::audit::disclosure::DisclosureCase as Case;
+use crate::audit::disclosure::{Accounting, Basis, CaseStage, Condition};
 use crate::audit::event::Verdict;
-use crate::codec;
+use crate::base::codec;
+use crate::base::ids::{RecordId, Token};
+use crate::base::limits::DISCLOSURE_CASE_VALID_MS;
+use crate::base::time::UnixMillis;
 use crate::command::disclosure::decide_case::DecideDisclosure;
 use crate::command::disclosure::record::RecordDisclosure;
 use crate::command::disclosure::request_case::RequestDisclosure;
@@ -12,12 +17,7 @@ use crate::command::disclosure::use_case::UseDisclosure;
 use crate::command::people::testing::{an_account, done, rule, user};
 use crate::command::testing::{World, event, sealed};
 use crate::command::{Command, Outcome};
-use crate::disclosure::DisclosureCase as Case;
-use crate::disclosure::{Accounting, Basis, CaseStage, Condition};
-use crate::ids::{RecordId, Token};
-use crate::limits::DISCLOSURE_CASE_VALID_MS;
 use crate::storage::tables::{ACCOUNTING, AGREEMENTS, DISCLOSURE_CASES, PROFILES};
-use crate::time::UnixMillis;
 
 const RECORD: RecordId = RecordId([7; 16]);
 
@@ -160,7 +160,7 @@ fn a_stored_case_reads_for_ever() {
     if let Some(decided) = &mut case.decided {
         decided.by.at = UnixMillis(2);
     }
-    let payload = crate::ids::to_hex(&codec::bytes_of(&case).expect("encodes"));
+    let payload = crate::base::ids::to_hex(&codec::bytes_of(&case).expect("encodes"));
     assert_eq!(payload, CASE);
     assert_eq!(codec::decode::<Case>(&codec::encode(&case).expect("encodes")), Ok(case));
 }

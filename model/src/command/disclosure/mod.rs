@@ -10,13 +10,13 @@ pub mod use_case;
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::audit::disclosure::DisclosureCase;
+use crate::base::error::RefusalCode;
+use crate::base::ids::RecordId;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Actor, Step, actor, denied, unfit};
-use crate::decide::Context;
-use crate::disclosure::DisclosureCase;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::RecordId;
-use crate::view::View;
+use crate::storage::view::View;
 
 /// Who answers for a disclosure: somebody of the department, whoever the recipient is.
 fn discloser(view: &dyn View, context: Context, envelope: &Envelope, function: Function) -> Step<Actor> {

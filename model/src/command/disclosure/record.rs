@@ -3,14 +3,15 @@
 use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::audit::event::EventDraft;
+use crate::base::ids::{RecordId, Token};
 use crate::command::Changed;
+use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, directory};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::ids::{RecordId, Token};
-use crate::view::{Effects, Read, View};
+use crate::records::change::ChangeKind;
+use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordDisclosure {

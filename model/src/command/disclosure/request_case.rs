@@ -3,15 +3,15 @@
 use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
+use crate::audit::disclosure::DisclosureCase;
 use crate::audit::event::EventDraft;
+use crate::base::ids::{RecordId, Token};
+use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, directory};
-use crate::decide::Context;
-use crate::disclosure::DisclosureCase;
-use crate::envelope::Envelope;
-use crate::ids::{RecordId, Token};
-use crate::seal::Sealed;
-use crate::view::{Effects, Read, View, Write};
+use crate::crypto::sealed::Sealed;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RequestDisclosure {

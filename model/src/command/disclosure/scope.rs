@@ -3,14 +3,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
+use crate::audit::disclosure::Accounting;
 use crate::audit::event::EventDraft;
+use crate::base::ids::RecordId;
+use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, content, directory, version};
-use crate::decide::Context;
-use crate::disclosure::Accounting;
-use crate::envelope::Envelope;
-use crate::ids::RecordId;
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct SetAccounting {

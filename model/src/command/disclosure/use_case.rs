@@ -5,16 +5,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::audit::disclosure::case::CaseUse;
+use crate::audit::disclosure::{CaseStage, DisclosureCase};
 use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::RecordId;
+use crate::command::decide::Context;
 use crate::command::disclosure::{discloser, known};
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, content, denied, directory};
-use crate::decide::Context;
-use crate::disclosure::case::CaseUse;
-use crate::disclosure::{CaseStage, DisclosureCase};
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::RecordId;
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct UseDisclosure {

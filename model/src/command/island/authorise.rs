@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 use crate::access::function::Function;
 use crate::access::standing;
 use crate::audit::event::EventDraft;
+use crate::base::error::{Invalid, RefusalCode};
+use crate::base::ids::{PortId, RecordId};
+use crate::base::limits::ISLAND_HOURS_MAX;
+use crate::base::time::UnixMillis;
+use crate::cluster::island::Authorisation;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, actor, content, denied, directory};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Invalid, RefusalCode};
-use crate::ids::{PortId, RecordId};
-use crate::island::Authorisation;
-use crate::limits::ISLAND_HOURS_MAX;
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// Who asks says the end by his own clock, which may be so far ahead.
 const CLOCK_SLACK_MS: u64 = 5 * 60 * 1_000;

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+use crate::base::error::RefusalCode;
+use crate::base::ids::{NodeId, RequestId};
+use crate::base::limits::{DRILL_LEAD_IN_MS, DRILL_MAX_MS};
+use crate::cluster::island::Drill;
 use crate::command::Outcome;
-use crate::decide::Context;
-use crate::error::RefusalCode;
-use crate::ids::{NodeId, RequestId};
-use crate::island::Drill;
-use crate::limits::{DRILL_LEAD_IN_MS, DRILL_MAX_MS};
-use crate::view::{Effects, Read, View, Write};
+use crate::command::decide::Context;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct StartDrill {

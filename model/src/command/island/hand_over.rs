@@ -6,15 +6,17 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::event::EventKind;
+use crate::audit::offline::Spooled;
+use crate::base::ids::NodeId;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::base::limits::ISLAND_GAPS_MAX;
+use crate::base::time::UnixMillis;
+use crate::cluster::island::{Chain, Episode, Place, ReadChain, SpooledEvent, Taken, Unjudged, is_judged, take};
 use crate::command::Outcome;
 use crate::command::append::{append_from, refused_elsewhere};
-use crate::decide::Context;
-use crate::ids::NodeId;
-use crate::island::{Chain, Episode, Place, ReadChain, Spooled, SpooledEvent, Taken, Unjudged, is_judged, take};
-use crate::known_bugs::{KnownBug, planted};
-use crate::limits::ISLAND_GAPS_MAX;
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, ViewError, Write};
+use crate::command::decide::Context;
+pub use crate::storage::outcome::HandedOver;
+use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// The oldest events that a node's spools hold, in the order of its chain. A node sends no later ones before these are taken,
 /// so what is missing before one of them is on none of its devices.
@@ -29,15 +31,6 @@ impl HandOver {
     pub fn is_all_of(&self, node: NodeId) -> bool {
         self.node == node && self.events.iter().all(|spooled| spooled.event.header.node == node.0)
     }
-}
-
-/// All of them stand in the log now.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct HandedOver {
-    /// Those that did not before.
-    pub new: u64,
-    /// Of these, those after a gap or a fork.
-    pub incidents: u64,
 }
 
 /// A chain, with those of the places in question that were taken.

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::audit::event::EventDraft;
+use crate::cluster::island::Unjudged;
 use crate::command::Outcome;
 use crate::command::append::{append, refused_elsewhere};
-use crate::decide::Context;
-use crate::island::Unjudged;
-use crate::view::{Effects, Read, View, Write};
+use crate::command::decide::Context;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct JudgeAnswers {

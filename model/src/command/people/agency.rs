@@ -4,15 +4,15 @@
 use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
+use crate::access::people::floor::{Floor, Party};
+use crate::access::people::{AccountState, Agency};
 use crate::access::principal::Category;
 use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, actor, content, directory, known, unfit, version};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::people::floor::{Floor, Party};
-use crate::people::{AccountState, Agency};
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutAgency {

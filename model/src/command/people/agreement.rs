@@ -5,17 +5,18 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::access::people::agreement::{Agreement, AgreementStage, AgreementTerms};
+use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{AgencyId, AgreementId, RecordId};
+use crate::base::limits::AGREEMENTS_MAX;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{
     Actor, Done, Step, actor, agency, content, denied, directory, raise_agency, unfit, version,
 };
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{AgencyId, AgreementId, RecordId};
-use crate::limits::AGREEMENTS_MAX;
-use crate::people::agreement::{Agreement, AgreementStage, AgreementTerms};
-use crate::view::{Effects, Read, View, Write};
+use crate::records::change::ChangeKind;
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// A new agreement, or other terms of one: then all of its steps are to be taken again.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -3,19 +3,20 @@
 use std::collections::BTreeSet;
 
 use crate::access::function::Function;
-use crate::access::principal::{Category, ClassId};
+use crate::access::labels::ClassId;
+use crate::access::people::agreement::{Agreement, AgreementStage};
+use crate::access::people::memorandum::{Grantee, MemorandumStage, MemorandumSubject, MemorandumTerms};
+use crate::access::people::{AgreementKind, Party, SystemPrincipal, principal};
+use crate::access::principal::Category;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{AgreementId, MemorandumId};
+use crate::base::time::UnixMillis;
 use crate::command::people::agreement::{AdvanceAgreement, AgreementStep, DraftAgreement};
 use crate::command::people::memorandum::{AdvanceMemorandum, DraftMemorandum, MemorandumStep};
 use crate::command::people::testing::*;
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
-use crate::error::RefusalCode;
-use crate::ids::{AgreementId, MemorandumId};
-use crate::people::agreement::{Agreement, AgreementStage};
-use crate::people::memorandum::{Grantee, MemorandumStage, MemorandumSubject, MemorandumTerms};
-use crate::people::{AgreementKind, Party, SystemPrincipal, principal};
 use crate::storage::tables::{AGENCIES, AGREEMENTS, MEMORANDA, PROFILES};
-use crate::time::UnixMillis;
 
 use AgreementStep::{AnnualReview, Approve, End, Review};
 

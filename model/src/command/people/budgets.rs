@@ -2,13 +2,13 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::budget::{Budgets, BudgetsInForce};
 use crate::access::function::Function;
 use crate::audit::event::EventDraft;
-use crate::budget::{Budgets, BudgetsInForce};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, actor, content, directory, version};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutBudgets {

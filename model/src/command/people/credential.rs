@@ -1,14 +1,14 @@
 //! What a control officer does for the log-on of an account: opens what failures or disuse shut, issues the secret by which its holder
 //! sets his factors, and puts the key on record by which he signs.
 
-use crate::audit::note::is_key;
+use crate::access::people::credential::{ENROLMENT_MS, Enrolment};
+use crate::access::people::profile::Profile;
+use crate::access::people::{Agency, Credential, Signatures, SigningKey};
+use crate::base::error::{Invalid, RefusalCode};
 use crate::command::people::ground::{Actor, Step, unfit};
 use crate::command::people::user::UserChange;
-use crate::error::{Invalid, RefusalCode};
-use crate::people::credential::{ENROLMENT_MS, Enrolment};
-use crate::people::profile::Profile;
-use crate::people::{Agency, Credential, Signatures, SigningKey};
-use crate::view::{Read, View, Write};
+use crate::crypto::note::is_key;
+use crate::storage::view::{Read, View, Write};
 
 /// By the account's control officer, or a national one. The account counts as used from now on.
 pub fn unlock(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile> {

@@ -5,20 +5,21 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, EventKind, Verdict};
+use crate::access::people::floor::{Floor, Party};
+use crate::access::people::profile::{AccountState, Cause, Profile, Suspension};
+use crate::access::people::scores::{DenialKind, Scores};
+use crate::audit::event::{ChangedRecord, EventDraft, EventKind, Verdict};
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{RecordId, UserId};
+use crate::base::limits::DENIALS_MAX;
+use crate::cluster::outbox::Message;
 use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{at_home, content, floor_posts};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{RecordId, UserId};
-use crate::limits::DENIALS_MAX;
-use crate::outbox::Message;
-use crate::people::floor::{Floor, Party};
-use crate::people::profile::{AccountState, Cause, Profile, Suspension};
-use crate::people::scores::{DenialKind, Scores};
-use crate::view::{Effects, Read, View, Write};
+use crate::records::change::ChangeKind;
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// One denial. It counts at the time of the entry, so that no node's clock can move it out of a window.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

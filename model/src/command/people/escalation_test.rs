@@ -6,15 +6,15 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 
 use crate::access::function::Function;
+use crate::access::people::profile::{Cause, Profile, Transaction};
+use crate::access::people::{AssignRight, Role};
 use crate::access::principal::Category;
+use crate::base::time::UnixMillis;
 use crate::command::Outcome;
 use crate::command::people::testing::*;
 use crate::command::people::user::{Assignment, Grant, Superiors, UserChange};
 use crate::command::testing::World;
-use crate::people::profile::{Cause, Profile, Transaction};
-use crate::people::{AssignRight, Role};
-use crate::storage::tables::{AGENCIES, PROFILES, ROLES};
-use crate::time::UnixMillis;
+use crate::storage::tables::{self, PROFILES, ROLES};
 
 use Function::*;
 
@@ -116,7 +116,7 @@ fn world(starts: &[Start], users: &[(usize, usize)]) -> World {
         world.set(PROFILES, one.user.clone(), one);
     }
     // s0 is national for ICE: he may put accounts under others, as far as the rules let him.
-    world.edit_row(AGENCIES, agency("ICE"), |it| it.national = BTreeSet::from([user("s0")]));
+    world.edit_row(tables::AGENCIES, agency("ICE"), |it| it.national = BTreeSet::from([user("s0")]));
     for (id, functions) in [("lane", [PrimaryQuery, SubjectQuery]), ("out", [Export, NcicQuery])] {
         let functions = functions.into_iter().collect();
         let role = Role { id: role_id(id), functions, put: by("head", now), version: 1 };
@@ -153,7 +153,7 @@ fn change(act: &Act, start: UnixMillis) -> Option<UserChange> {
 /// Every function that an account holds at any time, by whatever it was granted.
 fn held(world: &World, profile: &Profile) -> BTreeSet<Function> {
     let roles = world.all(ROLES);
-let of_roles = profile.roles.keys().filter_map(|id| roles.get(id));
+    let of_roles = profile.roles.keys().filter_map(|id| roles.get(id));
     let of_roles = of_roles.flat_map(|role| role.functions.iter().copied());
     let of_transactions = profile.transactions.iter().map(|one| one.function);
     of_roles.chain(profile.functions.keys().copied()).chain(of_transactions).collect()

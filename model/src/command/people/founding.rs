@@ -6,26 +6,27 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
+use crate::access::people::CertificateKey;
+use crate::access::people::agency::check_count;
+use crate::access::people::principal::principal;
+use crate::access::people::profile::{AccountState, Profile};
+use crate::access::people::{Agency, Ceremony, Party, Role, Signatures, SigningKey};
 use crate::access::principal::Category;
 use crate::access::standing::standing;
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft};
-use crate::audit::note::is_key;
+use crate::audit::event::{ChangedRecord, EventDraft};
+use crate::base::error::RefusalCode;
+use crate::base::ids::{GroupId, RecordId, UserId};
+use crate::base::limits::{ASSIGN_MAX, FOUNDERS_MAX, FUNCTIONS_MAX};
+use crate::base::time::UnixMillis;
 use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, content, denied, directory, unfit};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{GroupId, RecordId, UserId};
-use crate::limits::{ASSIGN_MAX, FOUNDERS_MAX, FUNCTIONS_MAX};
-use crate::people::agency::check_count;
-use crate::people::principal::principal;
-use crate::people::profile::{AccountState, Profile};
-use crate::people::view::CertificateKey;
-use crate::people::{Agency, Ceremony, Party, Role, Signatures, SigningKey};
-use crate::record::Stamp;
-use crate::signed::{Act, Statement};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::command::signed::{Act, Statement};
+use crate::crypto::note::is_key;
+use crate::records::change::ChangeKind;
+use crate::records::record::Stamp;
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// The founders: whole accounts of the agency that runs the system, with their roles and what they may assign. One
 /// alone can do nothing that takes two; name at least two national control officers, a supervisor, and who approves

@@ -5,18 +5,18 @@ use std::collections::BTreeSet;
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::access::people::Role;
+use crate::access::people::agency::check_count;
+use crate::access::people::duty::may_hold;
+use crate::access::people::profile::{AssignRight, Profile, ProposedAssign, Transaction};
 use crate::access::principal::Category;
+use crate::base::error::{Invalid, RefusalCode};
+use crate::base::ids::RoleId;
+use crate::base::limits::{ASSIGN_MAX, TRANSACTION_MAX_MS};
+use crate::base::time::UnixMillis;
 use crate::command::people::ground::{Actor, Step, agency, denied, facts, unfit};
 use crate::command::people::user::{Assignment, Grant};
-use crate::error::{Invalid, RefusalCode};
-use crate::ids::RoleId;
-use crate::limits::{ASSIGN_MAX, TRANSACTION_MAX_MS};
-use crate::people::Role;
-use crate::people::agency::check_count;
-use crate::people::duty::may_hold;
-use crate::people::profile::{AssignRight, Profile, ProposedAssign, Transaction};
-use crate::time::UnixMillis;
-use crate::view::View;
+use crate::storage::view::View;
 
 pub fn grant(view: &dyn View, actor: &Actor, before: &Profile, grant: &Grant) -> Step<Profile> {
     takes_grants(actor, before)?;

@@ -3,19 +3,19 @@
 use std::collections::BTreeSet;
 
 use crate::access::function::Function;
+use crate::access::people::Party;
+use crate::access::people::profile::Transaction;
 use crate::access::principal::Category;
+use crate::base::error::RefusalCode;
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::Destination;
 use crate::command::people::role::PutRole;
 use crate::command::people::testing::*;
 use crate::command::people::user::{Assignment, Grant, Superiors, UserChange};
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
-use crate::error::RefusalCode;
-use crate::outbox::Destination;
-use crate::people::Party;
-use crate::people::profile::Transaction;
-use crate::record::Dataset;
+use crate::records::record::Dataset;
 use crate::storage::tables::{AGENCIES, FLOORS, ROLE_VERSIONS};
-use crate::time::UnixMillis;
 
 use Function::{PrimaryQuery, RecordView, SubjectQuery};
 
@@ -49,8 +49,11 @@ fn r21_an_sco_assigns_only_to_users_of_his_own_and_over_his_agencies_and_dataset
     assert_eq!(rule(&world.change("sco", "officer", grant(PrimaryQuery))), refused, "over another dataset");
     world.edit("sco", |sco| {
         sco.assign = ["CBP"].iter().flat_map(|of| rights(&[PrimaryQuery], of)).collect();
-        let right =
-            crate::people::AssignRight { function: PrimaryQuery, agency: agency("CBP"), dataset: Dataset::Apis };
+        let right = crate::access::people::AssignRight {
+            function: PrimaryQuery,
+            agency: agency("CBP"),
+            dataset: Dataset::Apis,
+        };
         sco.assign.insert(right);
     });
     assert_eq!(rule(&world.change("sco", "officer", grant(PrimaryQuery))), refused, "he uses only the other dataset");
@@ -96,7 +99,11 @@ fn r11_a_role_is_granted_if_each_of_its_functions_could_be() {
     assert_eq!(rule(&world.change("sco", "officer", lane.clone())), "not-entitled R21 DELEG");
     done(put(&mut world, "head", &[PrimaryQuery], 1));
     done(world.change("sco", "officer", lane));
-    assert_eq!(world.all(ROLE_VERSIONS).keys().filter(|(id, _)| *id == role_id("lane")).count(), 2, "earlier versions stay");
+    assert_eq!(
+        world.all(ROLE_VERSIONS).keys().filter(|(id, _)| *id == role_id("lane")).count(),
+        2,
+        "earlier versions stay"
+    );
     // Who holds a role does not widen it.
     let account = world.account("officer");
     world.edit("head", |head| head.roles = account.roles);
@@ -174,7 +181,7 @@ fn a_revocation_raises_the_epoch_and_the_floor_of_every_group() {
     done(world.change("sco", "officer", UserChange::Revoke(Grant::Function(PrimaryQuery))));
     let floors = world.floors();
     let to: Vec<Destination> = floors.iter().map(|(to, _)| *to).collect();
-    use crate::ids::GroupId::{Audit, Records};
+    use crate::base::ids::GroupId::{Audit, Records};
     let mut expected = vec![Records(0), Records(1), Audit(0)].into_iter().map(Destination::Group).collect::<Vec<_>>();
     expected.sort();
     assert_eq!(to, expected);
@@ -185,7 +192,7 @@ fn a_revocation_raises_the_epoch_and_the_floor_of_every_group() {
 
 #[test]
 fn r21_another_control_officer_freezes_the_grants_until_he_answers_for_them() {
-    use crate::people::principal;
+    use crate::access::people::principal;
     let mut world = World::with_people();
     done(world.change("sco", "officer", grant(PrimaryQuery)));
     let superiors = |id: &str| {
@@ -228,7 +235,8 @@ fn r21_rights_to_assign_take_two_national_control_officers_of_the_operator_and_n
     let general = world.change("root", "officer", assign(&wanted));
     assert_eq!(code(&general), Some(RefusalCode::WrongState));
     done(world.change("second", "sco", assign(&wanted)));
-    world.edit("second", |second| second.state = crate::people::AccountState::Closed(by("root", UnixMillis(1))));
+    world
+        .edit("second", |second| second.state = crate::access::people::AccountState::Closed(by("root", UnixMillis(1))));
     done(world.change("root", "sco", assign(&wanted)));
     assert_ne!(world.account("sco").assign, wanted, "who proposed it is gone");
 }

@@ -6,25 +6,26 @@ use sha2::{Digest, Sha256};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::access::people::duty::may_act;
+use crate::access::people::floor::{Floor, Party};
+use crate::access::people::principal::principal;
+use crate::access::people::{Agency, Profile};
 use crate::access::principal::Principal;
 use crate::access::standing;
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, Verdict};
-use crate::codec;
+use crate::audit::event::{ChangedRecord, EventDraft, Verdict};
+use crate::base::codec;
+use crate::base::error::{Invalid, Refusal, RefusalCode};
+use crate::base::ids::{AgencyId, GroupId, RecordId, Token, UserId};
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::Message;
 use crate::command::cluster::ClusterInfo;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::{Changed, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Invalid, Refusal, RefusalCode};
-use crate::ids::{AgencyId, GroupId, RecordId, Token, UserId};
-use crate::outbox::Message;
-use crate::people::duty::may_act;
-use crate::people::floor::{Floor, Party};
-use crate::people::principal::principal;
-use crate::people::{Agency, Profile};
-use crate::record::Stamp;
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, ViewError, Write};
+use crate::records::change::ChangeKind;
+use crate::records::record::Stamp;
+use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// Why a step goes no further: the state cannot be read, or the caller is refused.
 #[derive(Debug)]

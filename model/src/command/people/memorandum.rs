@@ -5,19 +5,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
-use crate::audit::event::{ChangeKind, EventDraft};
+use crate::access::people::duty::owns;
+use crate::access::people::floor::{Floor, Party};
+use crate::access::people::memorandum::{Grantee, Memorandum, MemorandumStage, MemorandumTerms};
+use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{AgencyId, MemorandumId, RecordId};
+use crate::base::limits::MEMORANDA_MAX;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{
     Actor, Done, Step, actor, agency, content, denied, directory, known, raise_agency, unfit, version,
 };
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{AgencyId, MemorandumId, RecordId};
-use crate::limits::MEMORANDA_MAX;
-use crate::people::duty::owns;
-use crate::people::floor::{Floor, Party};
-use crate::people::memorandum::{Grantee, Memorandum, MemorandumStage, MemorandumTerms};
-use crate::view::{Effects, Read, View, Write};
+use crate::records::change::ChangeKind;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct DraftMemorandum {

@@ -5,15 +5,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::access::people::floor::{Floor, Party};
 use crate::access::policy_bundle::{PolicyDraft, ProposedBundle};
 use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::RecordId;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Actor, Done, Step, actor, content, denied, directory, unfit, version};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::RecordId;
-use crate::people::floor::{Floor, Party};
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutPolicyBundle {

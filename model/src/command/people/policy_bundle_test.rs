@@ -1,15 +1,15 @@
 //! Two persons put access policies in force; everything else is refused and changes nothing.
 
 use crate::access::function::Function;
+use crate::access::people::Party;
 use crate::access::policy_bundle::PolicyDraft;
 use crate::access::principal::Category;
+use crate::base::error::RefusalCode;
 use crate::command::people::policy_bundle::{PolicyApproval, PolicyStep, PutPolicyBundle};
 use crate::command::people::testing::*;
 use crate::command::testing::{World, code, event};
 use crate::command::{Command, Outcome};
-use crate::error::RefusalCode;
 use crate::storage::tables::{FLOORS, POLICY_BUNDLE, POLICY_BUNDLE_VERSIONS, PROFILES, PROPOSED_BUNDLE};
-use crate::people::Party;
 
 fn draft(version: u64, text: &str) -> PolicyDraft {
     PolicyDraft {
@@ -106,7 +106,7 @@ fn who_approves_approves_what_he_read_and_the_version_that_follows() {
 fn a_proposal_of_who_is_suspended_since_does_not_come_into_force() {
     let mut world = world();
     done(propose(&mut world, "head", 1, "one"));
-    world.edit("head", |head| head.state = crate::people::AccountState::Closed(by("root", head.last_activity)));
+    world.edit("head", |head| head.state = crate::access::people::AccountState::Closed(by("root", head.last_activity)));
     assert_eq!(code(&approve(&mut world, "jurist", 1, "one")), Some(RefusalCode::WrongState));
     done(propose(&mut world, "jurist", 1, "one"));
     assert_eq!(rule(&approve(&mut world, "jurist", 1, "one")), "separation-of-duties R22 APPROVE");

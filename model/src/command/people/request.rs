@@ -7,19 +7,19 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::access::people::CertificateKey;
+use crate::access::people::profile::{AccountState, Profile, Standing};
+use crate::access::people::{Agency, Party};
 use crate::access::principal::Category;
 use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{AgencyId, PortId, RecordId, Token, UserId};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Actor, Done, Step, actor, agency, content, denied, directory, known, unfit};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{AgencyId, PortId, RecordId, Token, UserId};
-use crate::people::profile::{AccountState, Profile, Standing};
-use crate::people::view::CertificateKey;
-use crate::people::{Agency, Party};
-use crate::record::Dataset;
-use crate::seal::Sealed;
-use crate::view::{Effects, Read, View, Write};
+use crate::crypto::sealed::Sealed;
+use crate::records::record::Dataset;
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// What is asked for.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
+use crate::access::people::Role;
+use crate::access::people::agency::check_count;
+use crate::access::people::floor::{Floor, Party};
 use crate::audit::event::EventDraft;
+use crate::base::ids::{RecordId, RoleId};
+use crate::base::limits::FUNCTIONS_MAX;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, actor, content, directory, version};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::ids::{RecordId, RoleId};
-use crate::limits::FUNCTIONS_MAX;
-use crate::people::Role;
-use crate::people::agency::check_count;
-use crate::people::floor::{Floor, Party};
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutRole {

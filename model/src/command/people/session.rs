@@ -5,19 +5,20 @@ use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::access::session::{LogOnPath, Session, banner_digest, displaced, may_begin};
 use crate::access::standing::{self, Remedy};
-use crate::audit::event::{ChangeKind, EventDraft};
-use crate::audit::merkle::Hash;
+use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{PortId, RecordId, UserId};
+use crate::base::limits::SEEN_MAX;
+use crate::base::time::UnixMillis;
 use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, actor, at_home, content, denied, directory, facts, unfit};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{PortId, RecordId, UserId};
-use crate::limits::SEEN_MAX;
-use crate::session::{LogOnPath, Session, banner_digest, displaced, may_begin};
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::crypto::merkle::Hash;
+use crate::records::change::ChangeKind;
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// Begins a session of the caller. What his certificate or password proves was checked by the node.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,20 +1,20 @@
 //! Sessions in the directory: who begins one, which ones end.
 
 use crate::access::function::Function;
+use crate::access::people::profile::Cause;
 use crate::access::principal::Category;
-use crate::audit::merkle::Hash;
+use crate::access::session::{IDLE_MAX_MS, LogOnPath, banner_digest};
+use crate::base::error::RefusalCode;
+use crate::base::ids::PortId;
+use crate::base::time::UnixMillis;
+use crate::command::envelope::Envelope;
 use crate::command::people::session::{BeginSession, EndSession, SeenSessions};
 use crate::command::people::testing::*;
 use crate::command::people::user::UserChange;
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::PortId;
-use crate::people::profile::Cause;
-use crate::session::{IDLE_MAX_MS, LogOnPath, banner_digest};
+use crate::crypto::merkle::Hash;
 use crate::storage::tables::{PROFILES, SESSIONS};
-use crate::time::UnixMillis;
 
 fn begin(number: u8, station: &str, banner: Hash) -> Command {
     Command::BeginSession(BeginSession {

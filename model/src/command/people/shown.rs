@@ -6,19 +6,19 @@ use std::collections::btree_map::Entry;
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::budget::{Budgets, Holder, Mark, Shown, Way};
 use crate::audit::event::{EventDraft, Verdict};
-use crate::budget::{Budgets, Holder, Mark, Shown, Way};
+use crate::base::error::RefusalCode;
+use crate::base::ids::AgencyId;
+use crate::base::limits::{SHOWN_BATCH_MAX, SHOWN_MARKS_MAX};
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::Message;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::at_home;
 use crate::command::remember::{AUDIT, post_here, told};
 use crate::command::{Counted, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::AgencyId;
-use crate::limits::{SHOWN_BATCH_MAX, SHOWN_MARKS_MAX};
-use crate::outbox::Message;
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// The code of the event that an account or system has spent its budget.
 pub const BUDGET_SPENT: &str = "budget-spent";

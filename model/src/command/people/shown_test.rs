@@ -4,20 +4,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 
+use crate::access::budget::{Allowance, Budgets, Holder, Mark, Way};
 use crate::audit::event::{EventHeader, EventKind, Verdict};
-use crate::budget::{Allowance, Budgets, Holder, Mark, Way};
+use crate::base::caller::Caller;
+use crate::base::error::RefusalCode;
+use crate::base::ids::RequestId;
+use crate::base::limits::{SHOWN_BATCH_MAX, SHOWN_MARKS_MAX};
+use crate::base::time::UnixMillis;
+use crate::command::envelope::Envelope;
 use crate::command::people::budgets::PutBudgets;
 use crate::command::people::shown::{AGENCY_BUDGET_SPENT, BUDGET_SPENT, RecordShown, Told};
 use crate::command::people::testing::*;
 use crate::command::testing::*;
 use crate::command::{Command, Counted, Outcome};
-use crate::envelope::{Caller, Envelope};
-use crate::error::RefusalCode;
-use crate::ids::RequestId;
-use crate::limits::{SHOWN_BATCH_MAX, SHOWN_MARKS_MAX};
-use crate::people::PeopleView;
-use crate::storage::tables::{SHOWN};
-use crate::time::UnixMillis;
+use crate::storage::people_view::PeopleView;
+use crate::storage::tables::SHOWN;
 
 const SMALL: Allowance = Allowance { own: 10, agency: Some(30), sparing: 4 };
 

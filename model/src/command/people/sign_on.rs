@@ -4,22 +4,23 @@
 use serde::{Deserialize, Serialize};
 
 use crate::access::denial::Denial;
-use crate::audit::event::{ChangeKind, ChangedRecord, EventDraft, EventKind, Verdict};
-use crate::audit::merkle::Hash;
+use crate::access::people::credential::LOG_ON_REFUSED;
+use crate::access::people::{Credential, LogOnFault, Party, Profile, Proven};
+use crate::access::session::{LogOnPath, Session};
+use crate::audit::event::{ChangedRecord, EventDraft, EventKind, Verdict};
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{RecordId, Token, UserId};
+use crate::cluster::outbox::Message;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Done, Step, at_home, content, denied, directory, settle, unfit};
 use crate::command::people::session::{BeginSession, begun, object};
 use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::{Changed, Outcome};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::error::{Refusal, RefusalCode};
-use crate::ids::{RecordId, Token, UserId};
-use crate::outbox::Message;
-use crate::people::credential::LOG_ON_REFUSED;
-use crate::people::{Credential, LogOnFault, Party, Profile, Proven};
-use crate::seal::Sealed;
-use crate::session::{LogOnPath, Session};
-use crate::view::{Effects, Read, View, Write};
+use crate::crypto::merkle::Hash;
+use crate::crypto::sealed::Sealed;
+use crate::records::change::ChangeKind;
+use crate::storage::view::{Effects, Read, View, Write};
 
 /// Begins a session of who proved a password and a code.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]

@@ -2,23 +2,23 @@
 
 use proptest::prelude::*;
 
+use crate::access::people::founding::proof;
+use crate::access::people::profile::{Cause, INACTIVE_MS};
+use crate::access::people::{Ceremony, Credential, LogOnFault, Proven};
 use crate::access::principal::Category;
+use crate::access::session::{FACTOR_FRESH_MS, IDLE_MAX_MS, LogOnPath, banner_digest};
 use crate::audit::event::EventKind;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{PortId, Token};
+use crate::base::time::UnixMillis;
 use crate::command::people::session::BeginSession;
 use crate::command::people::sign_on::{BeginPasswordSession, FailLogOn, LockSession, ProveSession, SetBy, SetPassword};
 use crate::command::people::testing::*;
 use crate::command::people::user::UserChange;
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
-use crate::error::RefusalCode;
-use crate::ids::{PortId, Token};
-use crate::people::founding::proof;
-use crate::people::profile::{Cause, INACTIVE_MS};
-use crate::people::{Ceremony, Credential, LogOnFault, Proven};
-use crate::session::{FACTOR_FRESH_MS, IDLE_MAX_MS, LogOnPath, banner_digest};
-use crate::time::UnixMillis;
+use crate::crypto::totp::{STEP_MS, step_of};
 use crate::storage::tables::{CREDENTIALS, SESSIONS};
-use crate::totp::{STEP_MS, step_of};
 
 fn begin(number: u8, station: &str, proven: Proven) -> Command {
     let session = BeginSession {
@@ -161,7 +161,7 @@ fn t12_failures_lock_the_path_of_the_password_alone_and_the_control_officer_open
     let good = now(&world, 0);
     assert_eq!(code(world.ask("officer", begin(1, "2404", good))), "log-on-refused", "locked");
     done(world.ask("officer", by_certificate(2)));
-    assert!(matches!(world.account("officer").state, crate::people::AccountState::Active(_)));
+    assert!(matches!(world.account("officer").state, crate::access::people::AccountState::Active(_)));
     assert_eq!(rule(&world.change("boss", "officer", UserChange::Unlock(()))), "not-entitled R11 FUNC");
     done(world.change("sco", "officer", UserChange::Unlock(())));
     done(world.ask("officer", begin(3, "2404", good)));

@@ -4,14 +4,23 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use proptest::prelude::*;
 
+use crate::access::budget::Budgets;
 use crate::access::function::Function;
+use crate::access::labels::ClassId;
+use crate::access::people::founding::{proof, signer};
+use crate::access::people::memorandum::{Grantee, MemorandumSubject, MemorandumTerms};
+use crate::access::people::profile::Cause;
+use crate::access::people::signing::key_name;
+use crate::access::people::{Ceremony, Signatures, SigningKey};
 use crate::access::policy_bundle::PolicyDraft;
-use crate::access::principal::ClassId;
 use crate::audit::event::EventKind;
-use crate::audit::note::{Note, SignatureKind, SignerKey};
-use crate::budget::Budgets;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{AgreementId, ClusterId, MemorandumId, PortId, RecordId, UserId, to_hex};
+use crate::base::limits::SIGNATURE_VALID_MS;
+use crate::base::time::UnixMillis;
 use crate::command::disclosure::decide_case::DecideDisclosure;
 use crate::command::disclosure::scope::SetAccounting;
+use crate::command::envelope::Envelope;
 use crate::command::people::agency::PutAgency;
 use crate::command::people::agreement::{AdvanceAgreement, AgreementStep, DraftAgreement};
 use crate::command::people::budgets::PutBudgets;
@@ -23,20 +32,11 @@ use crate::command::people::role::PutRole;
 use crate::command::people::standing_test::draft;
 use crate::command::people::testing::*;
 use crate::command::people::user::{Assignment, ChangeUser, Grant, StandingFact, Superiors, UserChange};
+use crate::command::signed::{Act, Signature, Statement};
 use crate::command::testing::{World, code, event, sealed, system};
 use crate::command::{Command, Outcome};
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{AgreementId, ClusterId, MemorandumId, PortId, RecordId, UserId, to_hex};
-use crate::limits::SIGNATURE_VALID_MS;
-use crate::people::founding::{proof, signer};
-use crate::people::memorandum::{Grantee, MemorandumSubject, MemorandumTerms};
-use crate::people::profile::Cause;
-use crate::people::signing::key_name;
-use crate::people::{Ceremony, Signatures, SigningKey};
-use crate::signed::{Act, Signature, Statement};
+use crate::crypto::note::{Note, SignatureKind, SignerKey};
 use crate::storage::tables::{AGENCIES, PROFILES, SIGNATURES, SIGNING_KEYS};
-use crate::time::UnixMillis;
 
 const CLUSTER: ClusterId = ClusterId([1; 16]);
 
@@ -243,7 +243,7 @@ fn t16_a_signed_request_is_too_old_once_nobody_remembers_it() {
     let mut world = world();
     let good = signed(&mut world, "sco", change("officer", UserChange::Certify(())));
     done(world.apply(&good));
-    world.time = world.time.after(crate::limits::REQUEST_ID_MEMORY_MS + 100);
+    world.time = world.time.after(crate::base::limits::REQUEST_ID_MEMORY_MS + 100);
     assert_eq!(code(&world.apply(&good)), Some(RefusalCode::RequestTooOld));
 }
 
@@ -380,7 +380,7 @@ proptest! {
     #[test]
     fn acts_that_differ_in_a_text_have_other_lines_and_as_many(one: String, other: String) {
         let act = |name: &String| {
-            let agency = crate::people::Agency { name: name.clone(), ..an_agency("NEW") };
+            let agency = crate::access::people::Agency { name: name.clone(), ..an_agency("NEW") };
             Act::put_agency(&agency, 0)
         };
         let (first, second) = (act(&one), act(&other));

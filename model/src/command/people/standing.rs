@@ -1,14 +1,14 @@
 //! What keeps an account in standing: approval, facts, certification.
 
 use crate::access::denial::Denial;
+use crate::access::people::profile::{AccountState, Profile};
 use crate::access::principal::Principal;
 use crate::access::standing::standing;
+use crate::base::error::{Invalid, RefusalCode};
+use crate::base::time::UnixMillis;
 use crate::command::people::ground::{Actor, Step, denied, facts, unfit};
 use crate::command::people::user::{SealedPersonal, StandingFact};
-use crate::error::{Invalid, RefusalCode};
-use crate::people::profile::{AccountState, Profile};
-use crate::time::UnixMillis;
-use crate::view::View;
+use crate::storage::view::View;
 
 /// The operator checks investigation, course and need, and opens the account (F37): not who asked for it, nor its
 /// holder.

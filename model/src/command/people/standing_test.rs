@@ -5,21 +5,21 @@ use std::collections::BTreeSet;
 use proptest::prelude::*;
 
 use crate::access::function::Function;
+use crate::access::people::memorandum::{Grantee, MemorandumSubject, MemorandumTerms};
+use crate::access::people::profile::{AccountState, Background, Cause, Profile, Suspension, Transaction};
 use crate::access::principal::{BackgroundKind, Category};
 use crate::audit::event::Verdict;
+use crate::base::error::RefusalCode;
+use crate::base::ids::{AgreementId, MemorandumId, PortId, Token, UserId};
+use crate::base::time::UnixMillis;
 use crate::command::people::memorandum::DraftMemorandum;
 use crate::command::people::request::{AccountDraft, RequestUser};
 use crate::command::people::testing::*;
 use crate::command::people::user::{Nationality, StandingFact, UserChange};
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
-use crate::error::RefusalCode;
-use crate::ids::{AgreementId, MemorandumId, PortId, Token, UserId};
-use crate::people::memorandum::{Grantee, MemorandumSubject, MemorandumTerms};
-use crate::people::profile::{AccountState, Background, Cause, Profile, Suspension, Transaction};
-use crate::record::Dataset;
+use crate::records::record::Dataset;
 use crate::storage::tables::{AGENCIES, AGREEMENTS, PROFILES};
-use crate::time::UnixMillis;
 
 /// Root's ordinary duty: the certification of an account under him.
 fn acts(world: &mut World) -> Outcome {
@@ -189,7 +189,7 @@ fn r12_t18_a_transaction_carries_its_function_from_its_first_millisecond_to_befo
 fn memorandum(world: &mut World, id: &str) -> Outcome {
     let terms = MemorandumTerms {
         owner: agency("FBI"),
-        subject: MemorandumSubject::Class(crate::access::principal::ClassId::members(&agency("FBI"))),
+        subject: MemorandumSubject::Class(crate::access::labels::ClassId::members(&agency("FBI"))),
         grantee: Grantee::Agency(agency("CBP")),
         verbs: BTreeSet::from([Function::RecordView]),
         from: world.time,
@@ -202,9 +202,9 @@ fn memorandum(world: &mut World, id: &str) -> Outcome {
 #[test]
 fn r06_t19_outside_the_department_nobody_acts_without_an_agreement_in_force_that_names_the_function() {
     let key = (agency("FBI"), AgreementId::new("moa").expect("code"));
-    let with = |change: &dyn Fn(&mut crate::people::Agreement), time: Option<UnixMillis>| {
+    let with = |change: &dyn Fn(&mut crate::access::people::Agreement), time: Option<UnixMillis>| {
         let mut world = World::with_people();
-        world.edit_row(AGREEMENTS, key, change);
+        world.edit_row(AGREEMENTS, key.clone(), change);
         if let Some(time) = time {
             world.time = time.before(1);
             let lately = time.before(DAY_MS);
@@ -218,7 +218,7 @@ fn r06_t19_outside_the_department_nobody_acts_without_an_agreement_in_force_that
     done(with(&|_| {}, None));
     let refused = "not-entitled R06 MOA";
     assert_eq!(rule(&with(&|moa| moa.terms.functions.retain(|one| *one != Function::AgreementDraft), None)), refused);
-    for stage in [crate::people::AgreementStage::Drafted, crate::people::AgreementStage::Reviewed] {
+    for stage in [crate::access::people::AgreementStage::Drafted, crate::access::people::AgreementStage::Reviewed] {
         assert_eq!(rule(&with(&|moa| moa.stage = stage, None)), refused);
     }
     let begun = World::with_people().time;
@@ -228,7 +228,7 @@ fn r06_t19_outside_the_department_nobody_acts_without_an_agreement_in_force_that
     assert_eq!(rule(&with(&|_| {}, Some(expires))), refused);
     // It is not reviewed for a year.
     let reviewed = begun.years_later(1);
-    let lasts = |moa: &mut crate::people::Agreement| moa.terms.expires = UnixMillis(u64::MAX);
+    let lasts = |moa: &mut crate::access::people::Agreement| moa.terms.expires = UnixMillis(u64::MAX);
     done(with(&lasts, Some(reviewed.before(1))));
     assert_eq!(rule(&with(&lasts, Some(reviewed))), refused);
 }
@@ -373,7 +373,7 @@ fn a_request_is_applied_once_and_a_reused_request_id_is_refused() {
         expected_version: before.version,
         event: event(),
     };
-    let late = crate::envelope::Envelope { command: Command::ChangeUser(late), ..change };
+    let late = crate::command::envelope::Envelope { command: Command::ChangeUser(late), ..change };
     assert_eq!(code(&world.apply(&late)), Some(RefusalCode::RequestTooOld));
     assert_eq!(world.account("officer"), before);
 }
@@ -382,7 +382,7 @@ fn a_request_is_applied_once_and_a_reused_request_id_is_refused() {
 fn personal_data_are_recorded_anew_by_another_and_once() {
     use crate::command::people::user::{ChangeUser, SealedPersonal};
     let mut world = World::with_people();
-    let personal = |text: &str| SealedPersonal { content: crate::ids::Token([7; 16]), sealed: sealed(text) };
+    let personal = |text: &str| SealedPersonal { content: crate::base::ids::Token([7; 16]), sealed: sealed(text) };
     assert_eq!(rule(&world.change("opr", "opr", UserChange::Personal(personal("x")))), "separation-of-duties R09 DUTY");
     assert!(code(&world.change("officer", "boss", UserChange::Personal(personal("x")))).is_some());
     let expected_version = world.account("officer").version;
@@ -445,7 +445,7 @@ proptest! {
     fn r22_whoever_approves_is_another_supervisor_of_the_same_agency(
         same in any::<bool>(), at in 0usize..5, own in any::<bool>(),
     ) {
-        use crate::people::{duty, principal};
+        use crate::access::people::{duty, principal};
         let category = Category::ALL[at];
         let now = UnixMillis(1_800_000_000_000);
         let approver = an_account("approver", if own { "CBP" } else { "ICE" }, category, &[], now);

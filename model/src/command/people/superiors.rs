@@ -3,13 +3,13 @@
 use std::collections::BTreeSet;
 
 use crate::access::denial::Denial;
+use crate::access::people::profile::Profile;
+use crate::base::error::RefusalCode;
+use crate::base::ids::PortId;
 use crate::command::people::ground::{Actor, Step, agency, denied};
 use crate::command::people::request;
 use crate::command::people::user::Superiors;
-use crate::error::RefusalCode;
-use crate::ids::PortId;
-use crate::people::profile::Profile;
-use crate::view::View;
+use crate::storage::view::View;
 
 /// By a national control officer. Another control officer freezes what was granted, until he has affirmed it (1.6).
 pub fn set(view: &dyn View, actor: &Actor, before: &Profile, superiors: &Superiors) -> Step<Profile> {

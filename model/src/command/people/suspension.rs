@@ -5,12 +5,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::access::denial::Denial;
 use crate::access::function::Function;
+use crate::access::people::profile::{AccountState, Capacity, Cause, Profile, Suspension};
 use crate::access::principal::Category;
+use crate::base::error::RefusalCode;
+use crate::base::ids::UserId;
 use crate::command::people::ground::{Actor, Step, denied, unfit};
-use crate::error::RefusalCode;
-use crate::ids::UserId;
-use crate::people::profile::{AccountState, Capacity, Cause, Profile, Suspension};
-use crate::view::View;
+use crate::storage::view::View;
 
 pub fn suspend(view: &dyn View, actor: &Actor, before: &Profile, cause: Cause) -> Step<Profile> {
     match cause {

@@ -3,9 +3,18 @@
 use std::collections::BTreeSet;
 
 use crate::access::function::Function;
+use crate::access::people::founding::proof;
+use crate::access::people::profile::{AccountState, Cause};
+use crate::access::people::scores::{DenialKind, SHORT_WINDOW_MS};
+use crate::access::people::{Ceremony, Epochs, Floor, Party};
 use crate::access::principal::Category;
 use crate::audit::event::{EventKind, Verdict};
+use crate::base::error::RefusalCode;
+use crate::base::ids::{GroupId, RecordId, SlotId};
+use crate::base::limits::DENIALS_MAX;
+use crate::cluster::outbox::{Destination, Lane, Message, Posted};
 use crate::command::deliver::Deliver;
+use crate::command::envelope::Envelope;
 use crate::command::people::agency::PutAgency;
 use crate::command::people::denials::{Denied, RecordDenials};
 use crate::command::people::founding::Bootstrap;
@@ -13,16 +22,7 @@ use crate::command::people::testing::*;
 use crate::command::people::user::{Superiors, UserChange};
 use crate::command::testing::*;
 use crate::command::{Command, Outcome};
-use crate::envelope::Envelope;
-use crate::error::RefusalCode;
-use crate::ids::{GroupId, RecordId, SlotId};
-use crate::limits::DENIALS_MAX;
-use crate::outbox::{Destination, Lane, Message, Posted};
-use crate::people::founding::proof;
-use crate::people::profile::{AccountState, Cause};
-use crate::people::scores::{DenialKind, SHORT_WINDOW_MS};
 use crate::storage::tables::{AGENCIES, CEREMONY, FLOORS, PROFILES, SCORES};
-use crate::people::{Ceremony, Epochs, Floor, Party};
 
 fn denials(world: &mut World, denied: &[(&str, DenialKind)]) -> Envelope {
     let one = |(id, kind): &(&str, DenialKind)| Denied { user: user(id), kind: *kind };
@@ -189,7 +189,7 @@ fn a_suspension_is_for_the_control_officer_above_and_for_opr() {
 fn asked_at(world: &mut World, epochs: Epochs, directory_index: u64) -> Envelope {
     let mut envelope = world.create(1, "content");
     let decision = decision(world.time);
-    envelope.decision = Some(crate::envelope::Decision { epochs, directory_index, ..decision });
+    envelope.decision = Some(crate::base::caller::Decision { epochs, directory_index, ..decision });
     envelope
 }
 
@@ -253,7 +253,7 @@ fn records_groups_take_floors_and_no_events_and_the_directory_takes_nothing() {
 #[test]
 fn a_shut_agency_raises_its_floor_and_the_operator_is_never_shut() {
     let mut world = World::with_people();
-    let mut put = |id: &str, change: &dyn Fn(&mut crate::people::Agency)| {
+    let mut put = |id: &str, change: &dyn Fn(&mut crate::access::people::Agency)| {
         let mut agency = world.all(AGENCIES)[&agency(id)].clone();
         change(&mut agency);
         let expected_version = agency.version;

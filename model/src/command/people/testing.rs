@@ -7,24 +7,22 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::access::function::Function;
+use crate::access::people::agreement::AgreementTerms;
+use crate::access::people::profile::{AccountState, AssignRight, Background, Profile, Standing};
+use crate::access::people::{Agency, Agreement, AgreementKind, AgreementStage};
 use crate::access::principal::{BackgroundKind, Category};
+use crate::base::caller::Caller;
+use crate::base::ids::{AgencyId, AgreementId, RoleId, UserId};
+use crate::base::time::UnixMillis;
+use crate::command::envelope::Envelope;
 use crate::command::people::user::{ChangeUser, UserChange};
 use crate::command::testing::{World, caller, event, sealed};
 use crate::command::{Command, Outcome};
-use crate::envelope::{Caller, Envelope};
-use crate::ids::{AgencyId, AgreementId, RoleId, UserId};
-use crate::people::agreement::AgreementTerms;
-use crate::people::profile::{AccountState, AssignRight, Background, Profile, Standing};
-use crate::people::view::PeopleView;
-use crate::people::{Agency, Agreement, AgreementKind, AgreementStage};
-use crate::record::{AccessLevel, Dataset, Stamp};
-use crate::time::UnixMillis;
+use crate::records::record::{AccessLevel, Dataset, Stamp};
+use crate::storage::people_view::PeopleView;
 use crate::storage::tables::{AGENCIES, AGREEMENTS, PROFILES};
 
 pub const DAY_MS: u64 = 24 * 60 * 60 * 1000;
-
-
-
 
 pub fn user(text: &str) -> UserId {
     UserId::new(text).expect("code")
@@ -130,8 +128,8 @@ pub fn an_agreement(id: &str, of: &str, terms: AgreementTerms, now: UnixMillis) 
     }
 }
 
-use Function::*;
 use Category::{ControlOfficer, General, Supervisor};
+use Function::*;
 
 /// What a control officer's duties take.
 pub const KEEPING: [Function; 6] = [UserRequest, UserCertify, UserSuspend, UserReinstate, UserClose, FunctionGrant];

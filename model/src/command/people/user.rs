@@ -5,18 +5,19 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
-use crate::audit::event::{ChangeKind, EventDraft};
-use crate::audit::merkle::Hash;
+use crate::access::people::profile::{AssignRight, Background, Cause, Profile};
+use crate::access::people::{Party, Scores};
+use crate::audit::event::EventDraft;
+use crate::base::ids::{PortId, RoleId, Token, UserId};
+use crate::base::time::UnixMillis;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Step, actor, content, directory, put_profile, target};
 use crate::command::people::{credential, grants, standing, superiors, suspension};
-use crate::decide::Context;
-use crate::envelope::Envelope;
-use crate::ids::{PortId, RoleId, Token, UserId};
-use crate::people::profile::{AssignRight, Background, Cause, Profile};
-use crate::people::{Party, Scores};
-use crate::seal::Sealed;
-use crate::time::UnixMillis;
-use crate::view::{Effects, Read, View, Write};
+use crate::crypto::merkle::Hash;
+use crate::crypto::sealed::Sealed;
+use crate::records::change::ChangeKind;
+use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChangeUser {

@@ -3,16 +3,17 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 
-use crate::storage::tables::*;
+use crate::audit::found_by::FoundBy;
+use crate::audit::leaf::StoredLeaf;
+use crate::audit::published::Published;
+use crate::audit::shard::{Shard, Shards};
+use crate::audit::tiles::Tile;
+use crate::base::time::UnixMillis;
+use crate::crypto::merkle::{self, Hash, Node, ProofError, ReadNode};
+use crate::crypto::origin::FIRST_YEAR;
 use crate::storage::rows::damaged;
+use crate::storage::tables::*;
 use crate::storage::{Page, Result, State, after_prefix, keys};
-use crate::audit::found_by::{FoundBy};
-use crate::audit::leaf::{StoredLeaf};
-use crate::audit::merkle::{self, Hash, Node, ProofError, ReadNode};
-use crate::audit::published::{Published};
-use crate::audit::shard::{Shard, Shards, FIRST_YEAR};
-use crate::audit::tiles::{Tile};
-use crate::time::{UnixMillis};
 
 impl State<'_> {
     /// The years of the audit log, and how many events they have.
@@ -158,5 +159,4 @@ impl State<'_> {
             None => computed.map_err(|error| damaged(keys::FRONTIER, error.to_string())),
         }
     }
-
 }

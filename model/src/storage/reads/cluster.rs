@@ -2,21 +2,21 @@
 
 use std::collections::BTreeMap;
 
-use crate::storage::tables::*;
+use crate::access::reference::{Table, TableName};
+use crate::audit::groups::AuditGroups;
+use crate::base::ids::{GroupId, NodeId};
+use crate::cluster::info::{ClusterInfo, NodeInfo};
+use crate::cluster::level::Level;
+use crate::cluster::placement::Applied;
+use crate::cluster::scale::{Moved, Scale};
+use crate::cluster::slots::SlotMap;
+use crate::keys::data_key::DataKey;
+use crate::keys::root_register::RootRegister;
+use crate::screening::calibration::ListSize;
+use crate::screening::policy::Policies;
 use crate::storage::table::Range;
+use crate::storage::tables::*;
 use crate::storage::{BodyRow, Encryption, Result, State, after_prefix};
-use crate::audit::groups::{AuditGroups};
-use crate::calibration::{ListSize};
-use crate::command::cluster::{ClusterInfo, NodeInfo};
-use crate::data_key::{DataKey};
-use crate::ids::{GroupId, NodeId};
-use crate::level::{Level};
-use crate::placement::{Applied};
-use crate::policy::{Policies};
-use crate::reference::{Table, TableName};
-use crate::root_register::{RootRegister};
-use crate::scale::{Moved, Scale};
-use crate::slots::{SlotMap};
 
 impl State<'_> {
     /// The map that the cluster was founded with.
@@ -68,17 +68,18 @@ impl State<'_> {
     /// on from. None: there is no further row.
     pub fn bodies(&self, from: &[u8], limit: usize) -> Result<(Vec<BodyRow>, Option<Vec<u8>>)> {
         let mut tables: Vec<_> = ALL.iter().collect();
-tables.sort_by_key(|table| table.tag);
-for table in tables {
-let Encryption::Rotated(bodies) = table.encryption else { continue };
-let rest = Range { state: self, from: from.max(table.tag).to_vec(), to: after_prefix(table.tag), reversed: false };
-let rows = rest.page(limit, &mut |key, value| Ok((key.to_vec(), bodies(key, value)?)))?.rows;
-if let Some((last, _)) = rows.last() {
-let next = [last.as_slice(), &[0]].concat();
-return Ok((rows.into_iter().flat_map(|(_, bodies)| bodies).collect(), Some(next)));
- }
- }
-Ok((Vec::new(), None))
+        tables.sort_by_key(|table| table.tag);
+        for table in tables {
+            let Encryption::Rotated(bodies) = table.encryption else { continue };
+            let rest =
+                Range { state: self, from: from.max(table.tag).to_vec(), to: after_prefix(table.tag), reversed: false };
+            let rows = rest.page(limit, &mut |key, value| Ok((key.to_vec(), bodies(key, value)?)))?.rows;
+            if let Some((last, _)) = rows.last() {
+                let next = [last.as_slice(), &[0]].concat();
+                return Ok((rows.into_iter().flat_map(|(_, bodies)| bodies).collect(), Some(next)));
+            }
+        }
+        Ok((Vec::new(), None))
     }
 
     /// The group's feature level.
@@ -117,5 +118,4 @@ Ok((Vec::new(), None))
     pub fn moved(&self) -> Result<Moved> {
         Ok(HELD.scan(self).rows(usize::MAX, |slot, held| (slot, held))?.into_iter().collect())
     }
-
 }

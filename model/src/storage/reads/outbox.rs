@@ -2,12 +2,9 @@
 
 use std::ops::RangeInclusive;
 
+use crate::cluster::outbox::{Lane, Posted};
 use crate::storage::tables::*;
 use crate::storage::{Result, State, Value, after_prefix, keys};
-use crate::outbox::{Lane, Posted};
-
-
-
 
 impl State<'_> {
     /// The oldest messages of the outbox in lanes that are wanted. Those of others are passed over unread, however many
@@ -59,7 +56,7 @@ impl State<'_> {
     /// The messages of a lane with these numbers that are in the outbox, so many at most.
     pub fn posted_between(&self, lane: Lane, numbers: RangeInclusive<u64>, limit: usize) -> Result<Vec<Posted>> {
         let key = |sequence| (lane.from, lane.to, sequence);
-OUTBOX.scan(self).from(&key(*numbers.start())).before(&key(numbers.end().saturating_add(1))).values(limit)
+        OUTBOX.scan(self).from(&key(*numbers.start())).before(&key(numbers.end().saturating_add(1))).values(limit)
     }
 
     /// The number of the last message that was taken of a lane.
@@ -76,5 +73,4 @@ OUTBOX.scan(self).from(&key(*numbers.start())).before(&key(numbers.end().saturat
     pub fn all_posted(&self) -> Result<Vec<(Lane, u64)>> {
         POSTED.scan(self).rows(usize::MAX, |lane, sequence| (lane, sequence))
     }
-
 }

@@ -1,20 +1,21 @@
 //! Reads of agencies, accounts and their privileges.
 
-use crate::storage::tables::*;
-use crate::access::principal::Principal;
-use crate::people::principal;
-use crate::storage::{Page, Result, State};
+use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
+use crate::access::people::principal;
+use crate::access::people::{
+    Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
+    SigningKey,
+};
 use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
-use crate::audit::merkle::{Hash};
-use crate::budget::{BudgetsInForce, Holder, Shown, Way};
-use crate::disclosure::{Accounting, DisclosureCase};
-use crate::ids::{AgencyId, AgreementId, MemorandumId, RecordId, RoleId, UserId};
-use crate::limits::{AGREEMENTS_MAX, MEMORANDA_MAX, SESSIONS_READ_MAX};
-use crate::people::{Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey};
-use crate::session::{Session};
-use crate::time::{UnixMillis};
-
-
+use crate::access::principal::Principal;
+use crate::access::session::Session;
+use crate::audit::disclosure::{Accounting, DisclosureCase};
+use crate::base::ids::{AgencyId, AgreementId, MemorandumId, RecordId, RoleId, UserId};
+use crate::base::limits::{AGREEMENTS_MAX, MEMORANDA_MAX, SESSIONS_READ_MAX};
+use crate::base::time::UnixMillis;
+use crate::crypto::merkle::Hash;
+use crate::storage::tables::*;
+use crate::storage::{Page, Result, State};
 
 /// A caller with what he was made of.
 pub struct Facts {
@@ -59,9 +60,12 @@ impl State<'_> {
     /// All memoranda for a member of an agency: those that name him, and those for the agency.
     pub fn memoranda_for(&self, user: &UserId, agency: &AgencyId) -> Result<Vec<Memorandum>> {
         let mut found = Vec::new();
-for grantee in [Party::User(user.clone()), Party::Agency(agency.clone())] {
-for id in MEMORANDA_BY_GRANTEE.under(self, &(grantee,)).keys(MEMORANDA_MAX, |(_, id)| id.0)? { found.extend(self.memorandum(&id)?); } }
-Ok(found)
+        for grantee in [Party::User(user.clone()), Party::Agency(agency.clone())] {
+            for id in MEMORANDA_BY_GRANTEE.under(self, &(grantee,)).keys(MEMORANDA_MAX, |(_, id)| id.0)? {
+                found.extend(self.memorandum(&id)?);
+            }
+        }
+        Ok(found)
     }
 
     /// The newest version of a role.
@@ -112,7 +116,7 @@ Ok(found)
     /// The sessions of a user, those that are over with them.
     pub fn sessions_of(&self, user: &UserId) -> Result<Vec<Session>> {
         let handles = SESSIONS_BY_USER.under(self, &(user.clone(),)).keys(SESSIONS_READ_MAX, |(_, handle)| handle)?;
-handles.iter().filter_map(|handle| self.session(handle).transpose()).collect()
+        handles.iter().filter_map(|handle| self.session(handle).transpose()).collect()
     }
 
     /// The path of a password of an account.
@@ -193,5 +197,4 @@ handles.iter().filter_map(|handle| self.session(handle).transpose()).collect()
     pub fn budgets(&self) -> Result<Option<BudgetsInForce>> {
         BUDGETS.get(self, &())
     }
-
 }

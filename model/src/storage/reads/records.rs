@@ -1,26 +1,18 @@
 //! Reads of records and their indexes.
 
+use crate::base::ids::{RecordId, RequestId, SlotId, Token, UserId};
+use crate::base::limits::OVERRIDES_MAX;
+use crate::base::time::UnixMillis;
+use crate::records::feed::Change;
+use crate::records::image::StoredImage;
+use crate::records::life::Due;
+use crate::records::life::Mailbox;
+use crate::records::record::{Dataset, StoredRecord};
+use crate::screening::overrides::StoredOverride;
+use crate::storage::outcome::Remembered;
 use crate::storage::tables::*;
+use crate::storage::view::Timed;
 use crate::storage::{Page, Result, Slotted, State};
-use crate::command::{Remembered};
-use crate::command::sweep::{Due};
-use crate::feed::{Change};
-use crate::ids::{RecordId, RequestId, SlotId, Token, UserId};
-use crate::image::{StoredImage};
-use crate::life::{Mailbox};
-use crate::limits::{OVERRIDES_MAX};
-use crate::overrides::{StoredOverride};
-use crate::record::{Dataset, StoredRecord};
-use crate::time::{UnixMillis};
-use crate::view::{Timed};
-
-
-
-
-
-
-
-
 
 /// One change of the feed, with the log index that made it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -30,10 +22,6 @@ pub struct Fed {
 }
 
 impl State<'_> {
-
-
-
-
     /// The newest version of a record.
     pub fn record(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredRecord>> {
         RECORDS.get(self, &(dataset, Slotted(id)))
@@ -47,9 +35,8 @@ impl State<'_> {
     /// Versions of a record, newest first, below `before` (0: from the newest).
     pub fn history(&self, dataset: Dataset, id: RecordId, before: u64, limit: usize) -> Result<Page<StoredRecord>> {
         let end = (dataset, Slotted(id), if before == 0 { u64::MAX } else { before });
-VERSIONS.under(self, &(dataset, Slotted(id))).before(&end).reversed().page(limit)
+        VERSIONS.under(self, &(dataset, Slotted(id))).before(&end).reversed().page(limit)
     }
-
 
     /// The overrides of a record, in order of id: all of them, since their number is bounded where they are recorded.
     pub fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>> {
@@ -64,7 +51,7 @@ VERSIONS.under(self, &(dataset, Slotted(id))).before(&end).reversed().page(limit
     /// Deadlines that have passed at a time, the oldest first.
     pub fn due(&self, now: UnixMillis, limit: usize) -> Result<Vec<Due>> {
         let end = (now.after(1), Dataset::Tecs, RecordId([0; 16]));
-DEADLINES.scan(self).before(&end).keys(limit, |(at, dataset, id)| Due { at, dataset, id })
+        DEADLINES.scan(self).before(&end).keys(limit, |(at, dataset, id)| Due { at, dataset, id })
     }
 
     /// The notices for somebody.
@@ -75,15 +62,13 @@ DEADLINES.scan(self).before(&end).keys(limit, |(at, dataset, id)| Due { at, data
     /// The first link of a record after another one, by id.
     pub fn next_link(&self, record: RecordId, after: Option<RecordId>) -> Result<Option<RecordId>> {
         let links = LINKED.under(self, &(Slotted(record),)).after(after.map(|link| (Slotted(record), link)));
-Ok(links.keys(1, |(_, link)| link)?.pop())
+        Ok(links.keys(1, |(_, link)| link)?.pop())
     }
 
     /// What is remembered of a request.
     pub fn request(&self, slot: SlotId, request: RequestId) -> Result<Option<Remembered>> {
         REQUESTS.get(self, &(slot, request))
     }
-
-
 
     /// Records that carry a token.
     pub fn with_token(&self, token: Token, limit: usize) -> Result<Vec<(Dataset, RecordId)>> {
@@ -100,8 +85,6 @@ Ok(links.keys(1, |(_, link)| link)?.pop())
         RECORDS.under(self, &(dataset,)).after(after.map(|id| (dataset, Slotted(id)))).page(limit)
     }
 
-
-
     /// Changes for search above a log index, oldest first; never half an entry's unless `limit` alone cuts it.
     pub fn feed(&self, above: u64, limit: usize) -> Result<Vec<Fed>> {
         FEED.scan(self).from(&(above.saturating_add(1), 0)).rows(limit, |(index, _), change| Fed { index, change })
@@ -111,37 +94,4 @@ Ok(links.keys(1, |(_, link)| link)?.pop())
     pub fn feed_trimmed(&self) -> Result<u64> {
         Ok(FEED_TRIMMED.get(self, &())?.unwrap_or(0))
     }
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
-
 }
-
-
-
-
-

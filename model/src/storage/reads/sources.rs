@@ -1,19 +1,22 @@
 //! Reads of sources, their marks and their journals.
 
+use crate::base::ids::{AgencyId, ImportId, RecordId, SourceList};
+use crate::records::source::ImportState;
+use crate::records::source::{JournalEntry, SourceState};
 use crate::storage::tables::*;
 use crate::storage::{Page, Result, Scan, State, Value};
-use crate::command::import::{ImportState};
-use crate::ids::{AgencyId, ImportId, RecordId, SourceList};
-use crate::source::{JournalEntry, SourceState};
-
-
 
 /// Marks or journal entries that are read at a time.
 const PAGE: usize = 2048;
 
 /// The rows of a source after a record.
-pub(in crate::storage) fn of_source<'a, V: Value>(table: crate::storage::Table<(SourceList, RecordId), V>, state: &'a State<'a>, source: &SourceList, after: Option<RecordId>) -> Scan<'a, (SourceList, RecordId), V> {
-table.under(state, &(source.clone(),)).after(after.map(|id| (source.clone(), id)))
+pub(in crate::storage) fn of_source<'a, V: Value>(
+    table: crate::storage::Table<(SourceList, RecordId), V>,
+    state: &'a State<'a>,
+    source: &SourceList,
+    after: Option<RecordId>,
+) -> Scan<'a, (SourceList, RecordId), V> {
+    table.under(state, &(source.clone(),)).after(after.map(|id| (source.clone(), id)))
 }
 
 impl State<'_> {
@@ -56,5 +59,4 @@ impl State<'_> {
     pub fn journal(&self, source: &SourceList, after: Option<RecordId>) -> Result<Page<(RecordId, JournalEntry)>> {
         of_source(JOURNAL, self, source, after).page_of(PAGE, |(_, id), entry| (id, entry))
     }
-
 }

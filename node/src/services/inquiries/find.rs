@@ -17,21 +17,20 @@ use model::subject::SubjectRecord;
 use model::time::UnixMillis;
 use model::travel_document::TravelDocument;
 use proto::v1 as message;
-use raft::routing::Share;
 use search::PreparedQuery;
 use tokio::time::Instant;
 
 use super::{Alike, Findings, Kind, NEWEST_QUERIES, OLDER_PASSAGES, Row};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
-use crate::question::{Question, Rules};
 use crate::records::DATASET;
-use crate::replica::denied_record;
+use crate::runtime::error::ApiError;
+use crate::screening::question::{Question, Rules};
+use crate::screening::replica::denied_record;
 use crate::services::input::{Asks, Freshness};
-use crate::services::lookouts::{codes, present};
 use crate::services::primary::time;
 use crate::services::screening::Answered;
+use crate::services::writing::{codes, present};
 use crate::services::{Api, Call, TICK, tick_after};
 
 pub(super) const FIND: Call =
@@ -85,12 +84,12 @@ impl Api {
             findings.rows.extend(hits.pop().into_iter().flatten().map(Row::from));
             findings.unchecked.extend(shortened.map(|_| MORE_LOOKOUTS));
         }
-        let others = move |api: &Self, admitted: &Admitted| {
+        let others = move |api: Self, admitted: Admitted| async move {
             for question in asked.iter() {
                 if kinds.contains(&Kind::Subject) || kinds.contains(&Kind::TravelDocument) {
-                    api.find_records(admitted, question, &kinds, &mut findings)?;
+                    api.find_records(&admitted, question, &kinds, &mut findings).await?;
                 }
-                api.find_passages(admitted, question, (&kinds, from), &mut findings)?;
+                api.find_passages(&admitted, question, (&kinds, from), &mut findings).await?;
             }
             Ok(findings)
         };
@@ -101,7 +100,7 @@ impl Api {
     }
 
     /// Subject records and travel documents.
-    fn find_records(
+    async fn find_records(
         &self,
         admitted: &Admitted,
         question: &Question,
@@ -118,35 +117,31 @@ impl Api {
             Ok::<_, ApiError>(Alike::of((&query, &prepared), &whom, &self.0.tables))
         };
         let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
-        for share in self.routing()?.shares() {
-            for id in self.candidates(admitted, share, &query, &prepared)? {
-                admitted.left()?;
-                let Some(record) = self.local(id, |state| state.record(DATASET, id))? else { continue };
-                let (kind, version) = match record.header.kind {
-                    RecordKind::Subject => (Kind::Subject, record.header.version),
-                    RecordKind::TravelDocument => (Kind::TravelDocument, record.header.version),
-                    _ => continue,
-                };
-                if !kinds.contains(&kind) {
-                    continue;
-                }
-                let Ok(seen) = admitted.cut.admit(Hidden::new(record.clone())) else {
-                    hidden += 1;
-                    if hidden > HIDDEN_SCORED_MAX {
-                        continue;
-                    }
-                    denied.extend(denied_record(question, Hidden::new(record), |record| {
-                        Some(alike(record).ok()??.score)
-                    }));
-                    continue;
-                };
-                opened += 1;
-                if opened > LIST_LOOKED_AT_MAX {
-                    let reason = "matches too many records: add more of the name, a date of birth or a number";
-                    return Err(Invalid::new("name", reason.into()).into());
-                }
-                findings.rows.extend(alike(seen.get())?.map(|alike| Row { kind, id, version, alike, stood: None }));
+        for id in self.candidates(admitted, &query, &prepared).await? {
+            admitted.left()?;
+            let Some(record) = self.0.store.get(DATASET, id).await? else { continue };
+            let (kind, version) = match record.header.kind {
+                RecordKind::Subject => (Kind::Subject, record.header.version),
+                RecordKind::TravelDocument => (Kind::TravelDocument, record.header.version),
+                _ => continue,
+            };
+            if !kinds.contains(&kind) {
+                continue;
             }
+            let Ok(seen) = admitted.cut.admit(Hidden::new(record.clone())) else {
+                hidden += 1;
+                if hidden > HIDDEN_SCORED_MAX {
+                    continue;
+                }
+                denied.extend(denied_record(question, Hidden::new(record), |record| Some(alike(record).ok()??.score)));
+                continue;
+            };
+            opened += 1;
+            if opened > LIST_LOOKED_AT_MAX {
+                let reason = "matches too many records: add more of the name, a date of birth or a number";
+                return Err(Invalid::new("name", reason.into()).into());
+            }
+            findings.rows.extend(alike(seen.get())?.map(|alike| Row { kind, id, version, alike, stood: None }));
         }
         if let Some(of_lookouts) = findings.denied.take() {
             findings.denied = Some(Denied::of(of_lookouts.records().cloned().chain(denied).collect()));
@@ -154,11 +149,10 @@ impl Api {
         Ok(())
     }
 
-    /// The records of a group that have a number of a question, or enough of its clues.
-    fn candidates(
+    /// The records that have a number of a question, or enough of its clues.
+    async fn candidates(
         &self,
         admitted: &Admitted,
-        share: &Share,
         query: &Query,
         prepared: &PreparedQuery,
     ) -> Result<Vec<RecordId>, ApiError> {
@@ -166,17 +160,19 @@ impl Api {
         let enough = clues.len().clamp(1, CLUES_SHARED);
         let numbers = prepared.number_keys().iter().map(|key| (ring.token(key), enough));
         let mut shared: BTreeMap<RecordId, usize> = BTreeMap::new();
-        for (token, counts) in numbers.chain(clues.into_iter().map(|clue| (clue, 1))) {
+        let tokens: Vec<_> = numbers.chain(clues.into_iter().map(|clue| (clue, 1))).collect();
+        for (token, counts) in tokens {
             admitted.left()?;
-            for (_, id) in share.read(|state| state.with_token(token, usize::MAX))? {
-                *shared.entry(id).or_default() += counts;
+            // Missing slots are reported by the search for lookouts that goes with this one.
+            for (_, ids) in self.0.store.find(DATASET, token).await?.groups {
+                ids?.into_iter().for_each(|id| *shared.entry(id).or_default() += counts);
             }
         }
         Ok(shared.into_iter().filter(|(_, count)| *count >= enough).map(|(id, _)| id).collect())
     }
 
     /// Crossings and primary queries, for who may read their history.
-    fn find_passages(
+    async fn find_passages(
         &self,
         admitted: &Admitted,
         question: &Question,
@@ -195,9 +191,9 @@ impl Api {
             let passages = if kind == Kind::Crossing {
                 let by_name_alone = whom.birth_dates.is_empty() && whom.documents.is_empty() && whom.plates.is_empty();
                 findings.unchecked.extend(by_name_alone.then_some(NAME_ALONE));
-                self.crossings_like(reader, &whom, from)?
+                self.crossings_like(reader, &whom, from).await?
             } else {
-                self.queries_like(reader, &whom, from)?
+                self.queries_like(reader, &whom, from).await?
             };
             findings.unchecked.extend(passages.is_cut.then_some(OLDER_PASSAGES));
             findings.rows.extend(passages.all.iter().filter_map(|passage| Row::of_passage(passage, alike)));

@@ -24,10 +24,10 @@ use tokio::sync::mpsc;
 
 use super::{Alike, Findings, NEWEST_QUERIES, OLDER_PASSAGES, Page, Row};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need, PRIMARY};
-use crate::question::Question;
 use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Question;
 use crate::services::lookouts::sighted;
 use crate::services::{Api, Call};
 
@@ -77,7 +77,9 @@ impl Api {
         let quoted = Some(record.header.id);
         let has_registrations = !self.0.records.open(&record)?.registrations.is_empty();
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
-        let (missed, is_cut) = self.aside(admitted, move |api, admitted| api.missed(admitted, &record, days)).await?;
+        let (missed, is_cut) = self
+            .aside(admitted, move |api, admitted| async move { api.missed(&admitted, &record, days).await })
+            .await?;
         let rows = missed.into_iter().map(|(_, row)| row).collect();
         let unchecked = [(is_cut, OLDER_PASSAGES), (is_behind, NEWEST_QUERIES), (has_registrations, REGISTRATIONS)];
         let unchecked = unchecked.into_iter().filter_map(|(is_so, what)| is_so.then_some(what));
@@ -87,7 +89,7 @@ impl Api {
 
     /// The encounters of so many days that a lookout would have hit and did not, each by its crossing where there is
     /// one; and whether there were more than were looked at.
-    fn missed(
+    async fn missed(
         &self,
         reader: &Admitted,
         record: &StoredRecord,
@@ -111,8 +113,8 @@ impl Api {
             let best = answers.max_by_key(|alike| alike.score)?;
             Some(Alike { name: who.likeness().display_name().to_string(), ..best })
         };
-        let crossings = self.crossings_like(reader, &lookout, from)?;
-        let queries = self.queries_like(reader, &lookout, from)?;
+        let crossings = self.crossings_like(reader, &lookout, from).await?;
+        let queries = self.queries_like(reader, &lookout, from).await?;
         let hit = queries.all.iter().filter(|query| query.hits.contains(&record.header.id));
         let mut known: BTreeSet<RequestId> = hit.map(|query| query.encounter).collect();
         let all = crossings.all.iter().chain(&queries.all);
@@ -157,15 +159,16 @@ impl Api {
     /// Notices go to who created a lookout, so they are of what he himself may read, and of what he wrote himself.
     async fn tell_missed(&self, writer: &Admitted, id: RecordId) -> Result<(), ApiError> {
         let Some(mut reader) = self.0.gate.also_as(writer, Function::QueryHistory) else { return Ok(()) };
-        let record = self.local(id, |state| state.record(DATASET, id))?;
+        let record = self.0.store.get(DATASET, id).await?;
         let record = sighted(&writer.cut, record)?.into_inner();
         let header = &record.header;
         if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {
             return Ok(());
         }
         let version = header.version;
-        let (mut missed, is_cut) =
-            self.aside(&reader, move |api, reader| api.missed(reader, &record, LOOK_BACK_DAYS)).await?;
+        let (mut missed, is_cut) = self
+            .aside(&reader, move |api, reader| async move { api.missed(&reader, &record, LOOK_BACK_DAYS).await })
+            .await?;
         if missed.is_empty() && !is_cut {
             return Ok(());
         }
@@ -179,7 +182,7 @@ impl Api {
         let mut met: Vec<Met> = met.collect();
         // When and where somebody crossed is charged, accounted for and audited as if he had asked, before he is told.
         reader.request = self.0.gate.request_id();
-        if is_shortened && self.local(id, |state| state.level())? >= Level::CALIBRATION {
+        if is_shortened && self.routing()?.holder(id.slot())?.read(|state| state.level())? >= Level::CALIBRATION {
             let (at, port, kind) = (writer.at, writer.caller.port.clone(), NoticeKind::LookBackIncomplete);
             met.push(Met { dataset: DATASET, id, version, at, port, kind, question: reader.request });
         }

@@ -12,21 +12,18 @@ use model::audit::event::{EventPayload, ResultRef};
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, RequestId};
 use model::lookout::Lookout;
-use model::screen::Query;
-use model::screen::Score;
+use model::screen::{Query, Score};
 use model::time::UnixMillis;
 use proto::v1 as message;
 use search::{PreparedQuery, PreparedRecord, Scored, Tables, WordTeller, score, sentence};
-use tonic::{Request, Response, Status};
 
 use super::logs::Logs;
 use super::people::result_of;
 use super::primary::Passage;
-use super::v1::inquiries_server::Inquiries;
 use super::{Api, Call, page_size};
 use crate::audit::{Released, Unreleased};
-use crate::error::{ApiError, BUSY};
 use crate::gate::Admitted;
+use crate::runtime::error::{ApiError, BUSY};
 pub use look_back::LooksBack;
 
 model::coded! {
@@ -133,22 +130,19 @@ impl Api {
     }
 
     /// Reads and scores beside the threads that carry Raft and the lanes.
-    async fn aside<T: Send + 'static>(
+    async fn aside<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
         &self,
         admitted: &Admitted,
-        work: impl FnOnce(&Self, &Admitted) -> Result<T, ApiError> + Send + 'static,
+        work: impl FnOnce(Self, Admitted) -> F,
     ) -> Result<T, ApiError> {
         let place = tokio::time::timeout(admitted.left()?, self.0.inquiries.clone().acquire_owned()).await;
         let place = place.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })?;
-        let (api, admitted) = (self.clone(), admitted.clone());
-        let done = self
-            .0
-            .work
-            .run(move || {
-                let _place = place;
-                work(&api, &admitted)
-            })
-            .await;
+        let work = work(self.clone(), admitted.clone());
+        let with_permit = async move {
+            let _place = place;
+            work.await
+        };
+        let done = self.0.work.drive(Box::pin(with_permit)).await;
         done.unwrap_or_else(|| Err(ApiError::Internal("an inquiry panicked".into())))
     }
 
@@ -181,22 +175,9 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Inquiries for Api {
-    async fn find(
-        &self,
-        request: Request<message::FindRequest>,
-    ) -> Result<Response<Released<message::FindResponse>>, Status> {
-        self.serve(find::FIND, request, async |admitted, request| Api::find(self, admitted, request).await).await
-    }
-
-    async fn look_back(
-        &self,
-        request: Request<message::LookBackRequest>,
-    ) -> Result<Response<Released<message::FindResponse>>, Status> {
-        self.serve(look_back::LOOK_BACK, request, async |admitted, request| {
-            Api::look_back(self, admitted, request).await
-        })
-        .await
+serve! {
+    inquiries_server::Inquiries {
+        find: find::FIND => find,
+        look_back: look_back::LOOK_BACK => look_back,
     }
 }

@@ -24,12 +24,12 @@ use raft::outbox::of_the_cluster;
 use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 
-use crate::cut::Cut;
-use crate::error::ApiError;
 use crate::gate::PRIMARY;
-use crate::question::Question;
+use crate::gate::cut::Cut;
 use crate::records::DATASET;
-use crate::replica::Lasted;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Question;
+use crate::screening::replica::Lasted;
 use crate::services::Api;
 use crate::services::asked::question_of;
 use crate::services::audit_shown::Given;
@@ -140,7 +140,10 @@ impl Api {
             self.judge_in((&routing, share), &mut cases, &questions).await?;
         }
         self.tell_owners(&cases).await?;
-        let answers = cases.iter().map(|case| self.judged(node, case)).collect::<Result<Vec<_>, _>>()?;
+        let mut answers = Vec::new();
+        for case in &cases {
+            answers.push(self.judged(node, case).await?);
+        }
         let late_hits: u64 = answers.iter().map(|judged| u64::from(judged.late_hits)).sum();
         let envelope = of_the_cluster(Command::JudgeAnswers(JudgeAnswers { answers }));
         if let Outcome::Refused(refusal) = audit.propose(&envelope, DEADLINE).await? {
@@ -196,7 +199,7 @@ impl Api {
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
-            for missed in self.missed_in((routing, id), case, of_case, judged_at)? {
+            for missed in self.missed_in((routing, id), case, of_case, judged_at).await? {
                 let known = case.late.entry(RecordId(missed.result.id)).or_insert(missed.clone());
                 // An override may clear one traveller of a party and not another.
                 let is_more_severe = known.result.version == missed.result.version && missed.priority < known.priority;
@@ -209,7 +212,7 @@ impl Api {
     }
 
     /// Of what an answer's questions meet in a group, what it lacked, each with its question.
-    fn missed_in(
+    async fn missed_in(
         &self,
         (routing, group): (&Routing, GroupId),
         case: &Case,
@@ -224,7 +227,7 @@ impl Api {
                     // He passed by an override that was ended since, which makes no new version.
                     if result.overridden && hit.overridden.is_none() && until.is_none() {
                         lifted.insert((hit.id, hit.version));
-                    } else if self.say_the_same(hit.id, [result.version, hit.version])? {
+                    } else if self.say_the_same(hit.id, [result.version, hit.version]).await? {
                         shown.insert((hit.id, hit.version));
                     }
                 }
@@ -254,16 +257,16 @@ impl Api {
     }
 
     /// Whether two versions of a lookout say the same: one that was approved since is no news to who was shown it.
-    fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
-        let read = |version| self.local(id, |state| state.version(DATASET, id, version));
-        let (one, other) = (read(versions[0])?, read(versions[1])?);
+    async fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
+        let read = |version| self.0.store.version(DATASET, id, version);
+        let (one, other) = (read(versions[0]).await?, read(versions[1]).await?);
         Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))
     }
 
     /// Whether whoever created a lookout that came up at a lane wishes to hear of it, unless he asked himself.
-    fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
+    async fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
         let id = RecordId(result.id);
-        let record = self.local(id, |state| state.version(DATASET, id, result.version))?;
+        let record = self.0.store.version(DATASET, id, result.version).await?;
         let Some(record) = record.filter(|record| record.header.created.by.as_str() != asker) else { return Ok(false) };
         Ok(self.0.records.open(&record)?.wishes().hold_of(true))
     }
@@ -274,7 +277,9 @@ impl Api {
         for case in cases {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
             for result in case.payload.hits() {
-                all.extend(self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
+                all.extend(
+                    self.is_wished(result, &case.header.user).await?.then_some((result, NoticeKind::Encountered)),
+                );
             }
             for (result, kind) in all {
                 notices
@@ -293,14 +298,14 @@ impl Api {
     }
 
     /// What is recorded of an answer once all groups were asked.
-    fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
+    async fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
         let Case { index, header, payload, partial, questions, late } = case;
         let (user, agency) = (UserId::new(&header.user)?, AgencyId::new(&header.agency)?);
         let floor = self.0.groups.get(GroupId::Directory)?.read(|state| {
             Ok(state.profile(&user)?.map_or(0, |it| it.epoch) + state.agency(&agency)?.map_or(0, |it| it.epoch))
         })?;
         let revoked = payload.epoch.is_some_and(|epoch| !holds_against(epoch, floor));
-        let documents = self.reported_since(&Given { header, payload }, &at_any_lane(header)?)?;
+        let documents = self.reported_since(&Given { header, payload }, &at_any_lane(header)?).await?;
         let late_hits = (late.len() + documents.len()) as u32;
         let mut event = None;
         if revoked || late_hits > 0 {

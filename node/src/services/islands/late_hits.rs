@@ -12,9 +12,9 @@ use proto::v1 as message;
 
 use super::judge::REVOKED;
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
+use crate::runtime::error::ApiError;
 use crate::services::audit_shown::Given;
 use crate::services::{Api, Call, page_size};
 
@@ -56,7 +56,7 @@ impl Api {
             let document = |(question, state)| message::LateDocument { asked: whom(question), state };
             let mut hits = Vec::new();
             for (result, question) in payload.results.iter().zip(late.questions) {
-                hits.extend(self.late_hit(result, whom(question))?);
+                hits.extend(self.late_hit(result, whom(question)).await?);
             }
             results.extend(payload.results);
             answers.push(message::LateAnswer {
@@ -97,9 +97,9 @@ impl Api {
         named.map(|term| term.value.clone()).into_iter().collect()
     }
 
-    fn late_hit(&self, result: &ResultRef, asked: String) -> Result<Option<message::LateHit>, ApiError> {
+    async fn late_hit(&self, result: &ResultRef, asked: String) -> Result<Option<message::LateHit>, ApiError> {
         let (id, version) = (RecordId(result.id), result.version);
-        let record = self.local(id, |state| state.version(DATASET, id, version))?;
+        let record = self.0.store.version(DATASET, id, version).await?;
         let Some(record) = record else { return Ok(None) };
         let lookout = self.0.records.open(&record)?;
         Ok(Some(message::LateHit {

@@ -21,13 +21,12 @@ use model::time::UnixMillis;
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
-use super::v1::islands_server::Islands;
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::error::ApiError;
+use crate::audit::island::ALONE;
+use crate::cluster::placement::Survey;
 use crate::gate::{Admitted, Need};
-use crate::island::ALONE;
-use crate::placement::Survey;
+use crate::runtime::error::ApiError;
 use late_hits::LATE_HITS;
 
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
@@ -196,13 +195,11 @@ fn episode_message(episode: Episode) -> message::IslandEpisode {
     }
 }
 
-#[tonic::async_trait]
-impl Islands for Api {
-    async fn authorise(
-        &self,
-        request: Request<message::AuthoriseIslandRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(AUTHORISE, request, async |admitted, request| self.authorise_island(admitted, request).await).await
+serve! {
+    islands_server::Islands {
+        authorise: AUTHORISE => authorise_island,
+        late_hits: LATE_HITS => list_late_hits,
+        start_drill: START_DRILL => start_drill,
     }
 
     async fn status(
@@ -210,21 +207,6 @@ impl Islands for Api {
         request: Request<message::IslandStatusRequest>,
     ) -> Result<Response<Released<message::IslandStatusResponse>>, Status> {
         self.serve(STATUS, request, async |admitted, _| self.island_status(admitted)).await
-    }
-
-    async fn late_hits(
-        &self,
-        request: Request<message::LateHitsRequest>,
-    ) -> Result<Response<Released<message::LateHitsResponse>>, Status> {
-        self.serve(LATE_HITS, request, async |admitted, request| self.list_late_hits(admitted, request).await).await
-    }
-
-    async fn start_drill(
-        &self,
-        request: Request<message::StartDrillRequest>,
-    ) -> Result<Response<Released<message::Drill>>, Status> {
-        self.serve(START_DRILL, request, async |admitted, request| Api::start_drill(self, admitted, request).await)
-            .await
     }
 
     async fn stop_drill(

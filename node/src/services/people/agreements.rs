@@ -11,8 +11,8 @@ use tonic::{Request, Response, Status};
 
 use super::{calls, result_of, seen};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::v1::agreements_server::Agreements;
 use crate::services::{Api, Call};
 

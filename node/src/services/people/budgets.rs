@@ -9,8 +9,8 @@ use proto::v1 as message;
 
 use super::{calls, result_of};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::Api;
 
 impl Api {

@@ -24,9 +24,9 @@ use tonic::{Request, Response, Status};
 
 use super::{calls, page_after, result_of};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::Admitted;
-use crate::records::{DATASET, found, unopened};
+use crate::records::{DATASET, unopened};
+use crate::runtime::error::ApiError;
 use crate::services::lookouts::sighted;
 use crate::services::v1::disclosures_server::Disclosures;
 use crate::services::{Api, Call, page_size, request_id};
@@ -64,7 +64,7 @@ impl Api {
         let request_id = request_id(&request.request_id)?;
         let mut disclosure = disclosure_from(&request, admitted.caller.user.as_str(), admitted.at)?;
         let record = id("record", &request.record)?;
-        let record = self.fresh(admitted, record, |state| found(state, record, 0)).await?;
+        let record = self.fresh(admitted, record).await?.any(record, 0).await?;
         // An image is accounted for under its record, where the person concerned finds it.
         let record = record.filter(|record| record.header.kind != RecordKind::Image).ok_or(ApiError::NoRecord)?;
         let record = admitted.cut.admit(Hidden::new(record)).map_err(ApiError::Hidden)?;
@@ -161,7 +161,7 @@ impl Api {
         self.0.gate.may(admitted, Act::Export, object)?;
         match version {
             Some(version) if version != newest.header.version => {
-                let found = self.fresh(admitted, case.record, |state| state.version(DATASET, case.record, version));
+                let found = self.fresh(admitted, case.record).await?.version(DATASET, case.record, version);
                 Ok(sighted(&admitted.cut, found.await?)?.into_inner())
             }
             _ => Ok(newest),

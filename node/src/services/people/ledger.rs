@@ -18,8 +18,8 @@ use proto::v1 as message;
 
 use super::{Reader, calls};
 use crate::audit::{Receipt, Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::audit_cut::Sights;
 use crate::services::logs::{Logs, Met, Order};
 use crate::services::{Api, page_size};
@@ -94,7 +94,7 @@ impl Api {
         let (mut sights, mut entries, mut named) = (Sights::new(self, admitted), Vec::new(), Vec::new());
         for found in &found {
             for record in found.disclosure.records.iter().filter(|record| wanted.is(&found.disclosure, record)) {
-                if sees(&reader, record) && sights.sees(RecordId(record.id))? {
+                if sees(&reader, record) && sights.sees(RecordId(record.id)).await? {
                     entries.extend(found.entry(record, wanted.for_subject));
                     named.push(RecordId(record.id));
                 }

@@ -1,6 +1,6 @@
 //! People and powers: accounts, agencies, roles, agreements, memoranda, access policies, budgets. All of it stands in the directory;
 //! who may change what is decided when a change is applied (`model/src/command/people/`). Here are the reads: who reads must
-//! be in standing and hold the function of his call, and sees what `model/src/people/sight.rs` lets him.
+//! be in standing and hold the function of his call, and sees what `model/src/access/people/sight.rs` lets him.
 
 mod agreements;
 mod budgets;
@@ -24,11 +24,11 @@ use model::people::{Agency, Viewer};
 use proto::v1 as message;
 use raft::machine::{Facts, Page, State};
 
-use super::lookouts::change_answer;
+use super::writing::change_answer;
 use super::{Api, Call, request_id};
 use crate::audit::{Answer, Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 
 /// Who reads, as the directory knows him.
 struct Reader {

@@ -16,8 +16,8 @@ use tonic::{Request, Response, Status};
 
 use super::{calls, result_of};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::v1::access_policies_server::AccessPolicies;
 

@@ -9,14 +9,11 @@ use model::ids::{AgencyId, RecordId, RoleId};
 use model::people::{Agency, Party, Role};
 use proto::convert::people::{agency, agency_from, agency_to, functions, role, role_to};
 use proto::v1 as message;
-use tonic::{Request, Response, Status};
 
 use super::{calls, page_after, result_of};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::Admitted;
-use crate::services::v1::agencies_server::Agencies;
-use crate::services::v1::roles_server::Roles;
+use crate::runtime::error::ApiError;
 use crate::services::{Api, page_size};
 
 fn of_agency(agency: &Agency) -> ResultRef {
@@ -116,51 +113,18 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Agencies for Api {
-    async fn put(
-        &self,
-        request: Request<message::PutAgencyRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(calls::AGENCY_PUT, request, async |admitted, request| self.put_agency(admitted, request).await).await
-    }
-
-    async fn get(
-        &self,
-        request: Request<message::GetAgencyRequest>,
-    ) -> Result<Response<Released<message::AgencyRecord>>, Status> {
-        self.serve(calls::AGENCY_GET, request, async |admitted, request| self.get_agency(admitted, request).await).await
-    }
-
-    async fn list(
-        &self,
-        request: Request<message::ListAgenciesRequest>,
-    ) -> Result<Response<Released<message::ListAgenciesResponse>>, Status> {
-        self.serve(calls::AGENCY_LIST, request, async |admitted, request| self.list_agencies(admitted, request).await)
-            .await
+serve! {
+    agencies_server::Agencies {
+        put: calls::AGENCY_PUT => put_agency,
+        get: calls::AGENCY_GET => get_agency,
+        list: calls::AGENCY_LIST => list_agencies,
     }
 }
 
-#[tonic::async_trait]
-impl Roles for Api {
-    async fn put(
-        &self,
-        request: Request<message::PutRoleRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(calls::ROLE_PUT, request, async |admitted, request| self.put_role(admitted, request).await).await
-    }
-
-    async fn get(
-        &self,
-        request: Request<message::GetRoleRequest>,
-    ) -> Result<Response<Released<message::RoleRecord>>, Status> {
-        self.serve(calls::ROLE_GET, request, async |admitted, request| self.get_role(admitted, request).await).await
-    }
-
-    async fn list(
-        &self,
-        request: Request<message::ListRolesRequest>,
-    ) -> Result<Response<Released<message::ListRolesResponse>>, Status> {
-        self.serve(calls::ROLE_LIST, request, async |admitted, request| self.list_roles(admitted, request).await).await
+serve! {
+    roles_server::Roles {
+        put: calls::ROLE_PUT => put_role,
+        get: calls::ROLE_GET => get_role,
+        list: calls::ROLE_LIST => list_roles,
     }
 }

@@ -13,9 +13,8 @@ use tonic::{Request, Response, Status};
 
 use super::{calls, page_after, result_of, seen};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::Admitted;
-use crate::services::v1::users_server::Users;
+use crate::runtime::error::ApiError;
 use crate::services::{Api, Call, page_size};
 
 fn of(profile: &Profile) -> model::audit::event::ResultRef {
@@ -135,14 +134,11 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Users for Api {
-    async fn request(
-        &self,
-        request: Request<message::RequestUserRequest>,
-    ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
-        self.serve(calls::USER_REQUEST, request, async |admitted, request| self.request_user(admitted, request).await)
-            .await
+serve! {
+    users_server::Users {
+        request: calls::USER_REQUEST => request_user,
+        get: calls::USER_GET => get_user,
+        list: calls::USER_LIST => list_users,
     }
 
     async fn change(
@@ -159,19 +155,5 @@ impl Users for Api {
     ) -> Result<Response<Released<message::ChangeResponse>>, Status> {
         let set = async |admitted: &Admitted, request| Api::set_personal(self, admitted, request).await;
         self.serve(calls::USER_PERSONAL, request, set).await
-    }
-
-    async fn get(
-        &self,
-        request: Request<message::GetUserRequest>,
-    ) -> Result<Response<Released<message::UserRecord>>, Status> {
-        self.serve(calls::USER_GET, request, async |admitted, request| self.get_user(admitted, request).await).await
-    }
-
-    async fn list(
-        &self,
-        request: Request<message::ListUsersRequest>,
-    ) -> Result<Response<Released<message::ListUsersResponse>>, Status> {
-        self.serve(calls::USER_LIST, request, async |admitted, request| self.list_users(admitted, request).await).await
     }
 }

@@ -14,9 +14,9 @@ use proto::v1 as message;
 use super::answer::{LookedUp, answer_of, lacked_history};
 use super::lane::Party;
 use super::queries::record_of;
-use crate::cut::Cut;
-use crate::error::ApiError;
+use crate::gate::cut::Cut;
 use crate::gate::{Admitted, PRIMARY};
+use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::audit_cut::Sights;
 use crate::services::audit_shown::{Built, Compared, Given, NOT_THERE, on_primary};
@@ -45,7 +45,7 @@ impl Api {
         let Given { header, payload } = given;
         self.current(reader).await?;
         let mut shown = EventPayload::clone(payload);
-        Sights::new(self, reader).cut(header, &mut shown)?;
+        Sights::new(self, reader).cut(header, &mut shown).await?;
         if shown.terms != payload.terms || shown.results != payload.results {
             return Ok(Built::nothing(NOT_THERE));
         }
@@ -64,7 +64,7 @@ impl Api {
             let hits = self.hits_again(reader, question, &own).await?.hits;
             let in_part = |hit: &Hit| own.iter().any(|result| result.minimal && result.id == hit.id.0);
             let hits = hits.into_iter().map(|hit| if in_part(&hit) { on_primary(hit) } else { hit }).collect();
-            let Some(mut of_one) = self.looked_up_again(reader, kept, hits)? else {
+            let Some(mut of_one) = self.looked_up_again(reader, kept, hits).await? else {
                 return Ok(Built::nothing(NOT_THERE));
             };
             of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
@@ -90,7 +90,7 @@ impl Api {
     }
 
     /// The travellers of an inspection whose document is reported now, which the lane was not told, each with how it stands.
-    pub(in crate::services) fn reported_since(
+    pub(in crate::services) async fn reported_since(
         &self,
         given: &Given<'_>,
         cut: &Cut,
@@ -105,7 +105,8 @@ impl Api {
             // Of a document for the lane alone nobody is told more than that lane was (R19).
             let was_on_record = !then.kind.is_empty();
             for shown in traveller.presented.documents.iter().filter(|_| !is_reported(&then)) {
-                let now = self.document_standing_now((cut, was_on_record), shown, UnixMillis(given.header.at_ms))?;
+                let now =
+                    self.document_standing_now((cut, was_on_record), shown, UnixMillis(given.header.at_ms)).await?;
                 if is_reported(&now) {
                     reported.push((place, now.state));
                     break;
@@ -127,7 +128,7 @@ impl Api {
     }
 
     /// The document status that an event keeps, if there is one that the reader may see.
-    pub(in crate::services) fn standing_again(
+    pub(in crate::services) async fn standing_again(
         &self,
         reader: &Admitted,
         kept: &Inspected,
@@ -137,24 +138,25 @@ impl Api {
         let is_seen =
             match standing.as_ref().filter(|standing| !standing.kind.is_empty()).map(|standing| standing.id.parse()) {
                 None => true,
-                Some(Ok(id)) => Sights::new(self, reader).sees(id)?,
+                Some(Ok(id)) => Sights::new(self, reader).sees(id).await?,
                 Some(Err(_)) => reader.cut.is_ungated(),
             };
         Ok(standing.filter(|_| is_seen))
     }
 
     /// None where the reader does not see the document, or all of each crossing.
-    fn looked_up_again(
+    async fn looked_up_again(
         &self,
         reader: &Admitted,
         kept: &Inspected,
         hits: Vec<Hit>,
     ) -> Result<Option<LookedUp>, ApiError> {
-        let (standing, ids) = (self.standing_again(reader, kept)?, &kept.crossings);
+        let (standing, ids) = (self.standing_again(reader, kept).await?, &kept.crossings);
         let is_seen = standing.is_some() == kept.standing.is_some();
         let (with_enhanced, mut crossings) = (self.sees_enhanced_documents(reader), Vec::new());
         for id in ids {
-            let both = self.seen_crossing(reader, *id, with_enhanced)?.zip(self.seen_crossing(reader, *id, true)?);
+            let both =
+                self.seen_crossing(reader, *id, with_enhanced).await?.zip(self.seen_crossing(reader, *id, true).await?);
             crossings.extend(both.filter(|(seen, whole)| seen.crossing == whole.crossing).map(|(seen, _)| seen));
         }
         Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp { hits, standing, crossings: Some(crossings) }))

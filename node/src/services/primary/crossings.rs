@@ -1,8 +1,7 @@
 //! Crossings, newest first, of all groups in one order: by time and id, so that a page goes on where the one before
 //! ended however many people cross meanwhile.
 
-use std::cell::LazyCell;
-use std::collections::BTreeMap;
+use std::sync::LazyLock;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload};
@@ -19,11 +18,11 @@ use proto::convert::date_from;
 use proto::v1 as message;
 
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::CROSSINGS;
-use crate::services::lookouts::sighted_as;
+use crate::runtime::error::ApiError;
 use crate::services::people::result_of;
+use crate::services::writing::sighted_as;
 use crate::services::{Api, Call, page_size};
 
 pub(super) const CROSSING_LIST: Call =
@@ -114,7 +113,7 @@ impl Api {
             }
         };
         self.current(admitted).await?;
-        let (found, next) = self.crossings_after(admitted, &wanted, (from, after), size)?;
+        let (found, next) = self.crossings_after(admitted, &wanted, (from, after), size).await?;
         let next = next.map(|Timed { at, id, .. }| [&at.0.to_be_bytes()[..], &id.0].concat());
         let next_page_token = next.map(|place| self.0.records.place_token(&place)).transpose()?.unwrap_or_default();
         let results = found.iter().map(|one| result_of(one.header.id, one.header.version)).collect();
@@ -125,32 +124,32 @@ impl Api {
     }
 
     /// The newest crossings of these, as this node has them; none where nothing is asked for.
-    pub(super) fn newest_crossings(
+    pub(super) async fn newest_crossings(
         &self,
         admitted: &Admitted,
         wanted: &Wanted,
         limit: usize,
     ) -> Result<Vec<Seen>, ApiError> {
-        Ok(self.crossings_after(admitted, wanted, (None, None), limit)?.0)
+        Ok(self.crossings_after(admitted, wanted, (None, None), limit).await?.0)
     }
 
     /// A page of what is wanted, after a place and not from before a time; and where the next one goes on. It ends when
     /// it is full and there is another one, or when enough was looked at.
-    fn crossings_after(
+    async fn crossings_after(
         &self,
         admitted: &Admitted,
         wanted: &Wanted,
         range: (Option<UnixMillis>, Option<Timed>),
         size: usize,
     ) -> Result<(Vec<Seen>, Option<Timed>), ApiError> {
-        self.crossings_by(admitted, (&wanted.ways(), &|crossing: &Crossing| wanted.is(crossing)), range, size)
+        self.crossings_by(admitted, (&wanted.ways(), &|crossing: &Crossing| wanted.is(crossing)), range, size).await
     }
 
     /// The same of those to which one of these ways leads, and which are wanted as they are shown.
-    pub(super) fn crossings_by(
+    pub(super) async fn crossings_by(
         &self,
         admitted: &Admitted,
-        (ways, is_wanted): (&[Way], &impl Fn(&Crossing) -> bool),
+        (ways, is_wanted): (&[Way], &(dyn Fn(&Crossing) -> bool + Sync)),
         (from, mut after): (Option<UnixMillis>, Option<Timed>),
         size: usize,
     ) -> Result<(Vec<Seen>, Option<Timed>), ApiError> {
@@ -160,10 +159,10 @@ impl Api {
         if tokens.is_empty() {
             return Ok((found, None));
         }
-        let (chunk, with_enhanced) = (ROWS.min(size + 1), LazyCell::new(|| self.sees_enhanced_documents(admitted)));
+        let (chunk, with_enhanced) = (ROWS.min(size + 1), LazyLock::new(|| self.sees_enhanced_documents(admitted)));
         loop {
             admitted.left()?;
-            let rows = self.timed(&tokens, after, chunk)?;
+            let rows = self.0.store.timeline(&tokens, after, chunk).await?;
             let is_last = rows.len() < chunk;
             for place in rows {
                 if from.is_some_and(|from| place.at < from) {
@@ -173,7 +172,7 @@ impl Api {
                     return Ok((found, after));
                 }
                 looked_at += 1;
-                let seen = self.seen_crossing(admitted, place.id, *with_enhanced)?;
+                let seen = self.seen_crossing(admitted, place.id, *with_enhanced).await?;
                 if let Some(one) = seen.filter(|one| is_wanted(&one.crossing)) {
                     bytes += one.bytes;
                     if found.len() == size || (bytes > PAGE_BYTES_MAX && !found.is_empty()) {
@@ -189,39 +188,24 @@ impl Api {
         }
     }
 
-    /// The places of the next records that any of these tokens finds, after one, in all groups.
-    fn timed(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>, ApiError> {
-        let mut found = BTreeMap::new();
-        for share in self.routing()?.shares() {
-            let rows = share.read(|state| {
-                let mut rows = Vec::new();
-                for token in tokens {
-                    rows.extend(state.timed(*token, after, limit)?);
-                }
-                Ok(rows)
-            })?;
-            found.extend(rows.into_iter().map(|place| (place.order(), place)));
-        }
-        Ok(found.into_values().take(limit).collect())
-    }
-
     /// A crossing, if the caller sees it, as he sees it: with documents that are asked about at primary alone or without
     /// (R19).
-    pub(super) fn seen_crossing(
+    pub(super) async fn seen_crossing(
         &self,
         admitted: &Admitted,
         id: RecordId,
         with_enhanced: bool,
     ) -> Result<Option<Seen>, ApiError> {
-        let record = self.local(id, |state| state.record(CROSSINGS, id))?;
+        let record = self.0.store.get(CROSSINGS, id).await?;
         let Ok(record) = sighted_as(&admitted.cut, RecordKind::Crossing, record) else { return Ok(None) };
         let record = record.into_inner();
         let mut crossing = self.0.records.open_as::<Crossing>(&record)?;
         if !with_enhanced {
             crossing = crossing.without_enhanced_document();
             // Its issuer may tell more of it than the officer took it for.
-            let shown = crossing.document.as_ref().map(|document| self.is_for_the_lane_alone(&document.number));
-            if shown.transpose()? == Some(true) {
+            if let Some(document) = &crossing.document
+                && self.is_for_the_lane_alone(&document.number).await?
+            {
                 crossing.document = None;
             }
         }

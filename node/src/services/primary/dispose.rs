@@ -18,9 +18,9 @@ use proto::v1 as message;
 use super::crossings::{encounter_of, given};
 use super::lane::{self, Lane, check_count, check_typed, field_of, within};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
 use crate::records::CROSSINGS;
+use crate::runtime::error::ApiError;
 use crate::services::reference::Codes;
 use crate::services::{Api, Call, request_id};
 

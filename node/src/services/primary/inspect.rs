@@ -17,9 +17,9 @@ use search::presented::Presented;
 use super::answer::{LookedUp, answer_of};
 use super::lane::{Lane, Party, check_count, check_device};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need, PRIMARY};
-use crate::notices;
+use crate::records::notices;
+use crate::runtime::error::ApiError;
 use crate::services::bands::only_possible;
 use crate::services::documents::is_reported;
 use crate::services::input::Freshness;
@@ -51,8 +51,10 @@ impl Api {
         let results = hits.iter().flat_map(|hits| results(hits)).collect();
         let overridden = hits.iter().flatten().filter(|hit| hit.overridden.is_some()).count();
         let possible = only_possible(hits.iter().flatten());
-        let looked_up: Vec<LookedUp> =
-            party.all().zip(hits).map(|(asks, hits)| self.look_up(admitted, &asks.presented, hits)).collect();
+        let mut looked_up = Vec::new();
+        for (asks, hits) in party.all().zip(hits) {
+            looked_up.push(self.look_up(admitted, &asks.presented, hits).await);
+        }
         let beside = Beside::of(looked_up.iter().flat_map(LookedUp::told).collect(), Vec::new());
         let inspected = Some(looked_up.iter().map(LookedUp::kept).collect());
         let mut payload = EventPayload {
@@ -86,9 +88,9 @@ impl Api {
     }
 
     /// Adds document status and history to the hits. A failure of either is reported as unchecked, and keeps the hits.
-    fn look_up(&self, admitted: &Admitted, presented: &Presented, hits: Vec<Hit>) -> LookedUp {
+    async fn look_up(&self, admitted: &Admitted, presented: &Presented, hits: Vec<Hit>) -> LookedUp {
         let failed = |error: &ApiError| tracing::debug!(code = error.code(), "a lookup of an inspection failed");
-        let standing = self.standing_at_the_lane(admitted, presented).inspect_err(failed).ok().flatten();
+        let standing = self.standing_at_the_lane(admitted, presented).await.inspect_err(failed).ok().flatten();
         let query = &presented.main.query;
         // Who shows a document is known by it, and else by his name with his date of birth.
         let wanted = match presented.documents.first() {
@@ -102,24 +104,25 @@ impl Api {
                 ..Wanted::default()
             },
         };
-        let crossings = self.newest_crossings(admitted, &wanted, CROSSINGS_AT_THE_LANE_MAX).inspect_err(failed).ok();
+        let crossings =
+            self.newest_crossings(admitted, &wanted, CROSSINGS_AT_THE_LANE_MAX).await.inspect_err(failed).ok();
         LookedUp { hits, standing, crossings }
     }
 
     /// None if no document was presented, or if a reader error may conceal one that is reported.
-    fn standing_at_the_lane(
+    async fn standing_at_the_lane(
         &self,
         admitted: &Admitted,
         presented: &Presented,
     ) -> Result<Option<message::DocumentStanding>, ApiError> {
         let Some((shown, others)) = presented.documents.split_first() else { return Ok(None) };
-        let standing = self.document_standing(admitted, shown)?;
+        let standing = self.document_standing(admitted, shown).await?;
         if is_reported(&standing) {
             return Ok(Some(standing));
         }
-        if let Some(reported) = self.first_reported(admitted, others)? {
+        if let Some(reported) = self.first_reported(admitted, others).await? {
             return Ok(Some(reported));
         }
-        Ok(self.first_reported(admitted, &presented.doubtful_documents)?.is_none().then_some(standing))
+        Ok(self.first_reported(admitted, &presented.doubtful_documents).await?.is_none().then_some(standing))
     }
 }

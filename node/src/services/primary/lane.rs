@@ -11,9 +11,9 @@ use search::Tables;
 use search::presented::{Input, Presented};
 
 use super::crossings::given;
-use crate::error::ApiError;
+use crate::runtime::error::ApiError;
 use crate::services::input::Asks;
-use crate::services::lookouts::codes;
+use crate::services::writing::codes;
 
 /// Where it is, and which way it goes.
 pub(super) struct Lane {

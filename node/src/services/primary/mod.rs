@@ -13,12 +13,8 @@ mod queries;
 use access::Object;
 use model::access::labels::Labels;
 use model::record::AccessLevel;
-use proto::v1 as message;
-use tonic::{Request, Response, Status};
 
 use super::Api;
-use super::v1::primary_server::Primary;
-use crate::audit::Released;
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crossings::CROSSING_LIST;
@@ -40,33 +36,11 @@ impl Api {
     }
 }
 
-#[tonic::async_trait]
-impl Primary for Api {
-    async fn inspect(
-        &self,
-        request: Request<message::InspectRequest>,
-    ) -> Result<Response<Released<message::InspectResponse>>, Status> {
-        self.serve(INSPECT, request, async |admitted, request| Api::inspect(self, admitted, request).await).await
-    }
-
-    async fn dispose(
-        &self,
-        request: Request<message::DisposeRequest>,
-    ) -> Result<Response<Released<message::DisposeResponse>>, Status> {
-        self.serve(DISPOSE, request, async |admitted, request| Api::dispose(self, admitted, request).await).await
-    }
-
-    async fn crossings(
-        &self,
-        request: Request<message::CrossingsRequest>,
-    ) -> Result<Response<Released<message::CrossingsResponse>>, Status> {
-        self.serve(CROSSING_LIST, request, async |admitted, request| self.list_crossings(admitted, request).await).await
-    }
-
-    async fn queries(
-        &self,
-        request: Request<message::QueriesRequest>,
-    ) -> Result<Response<Released<message::QueriesResponse>>, Status> {
-        self.serve(QUERY_HISTORY, request, async |admitted, request| self.list_queries(admitted, request).await).await
+serve! {
+    primary_server::Primary {
+        inspect: INSPECT => inspect,
+        dispose: DISPOSE => dispose,
+        crossings: CROSSING_LIST => list_crossings,
+        queries: QUERY_HISTORY => list_queries,
     }
 }

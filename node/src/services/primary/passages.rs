@@ -16,8 +16,8 @@ use proto::v1 as message;
 
 use super::crossings::{Seen, given};
 use super::lane;
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::audit_cut::Sights;
 use crate::services::logs::{Met, Order};
@@ -44,7 +44,7 @@ pub struct Passages {
 
 impl Api {
     /// The crossings from a time on that may be somebody's.
-    pub(in crate::services) fn crossings_like(
+    pub(in crate::services) async fn crossings_like(
         &self,
         admitted: &Admitted,
         whom: &Lookout,
@@ -60,11 +60,13 @@ impl Api {
             .into_iter()
             .flat_map(|name| whom.birth_dates.iter().filter_map(|date| Way::person(&name.full, *date)));
         let (mut passages, mut ids) = (Passages::default(), BTreeSet::new());
-        for way in documents.chain(plates).chain(born).chain(named) {
+        let ways: Vec<Way> = documents.chain(plates).chain(born).chain(named).collect();
+        for way in ways {
             // By a number that the caller is not shown he finds nothing, not even that there are many (R19).
             let is_shown = |crossing: &Crossing| crossing.ways().contains(&way);
-            let (seen, next) =
-                self.crossings_by(admitted, (std::slice::from_ref(&way), &is_shown), (Some(from), None), PASSAGES_MAX)?;
+            let (seen, next) = self
+                .crossings_by(admitted, (std::slice::from_ref(&way), &is_shown), (Some(from), None), PASSAGES_MAX)
+                .await?;
             passages.is_cut |= next.is_some() && !seen.is_empty();
             for Seen { header, crossing, .. } in seen.into_iter().filter(|seen| ids.insert(seen.header.id)) {
                 passages.all.push(Passage {
@@ -81,7 +83,7 @@ impl Api {
     }
 
     /// The primary queries from a time on that may have been about somebody.
-    pub(in crate::services) fn queries_like(
+    pub(in crate::services) async fn queries_like(
         &self,
         admitted: &Admitted,
         whom: &Lookout,
@@ -102,7 +104,7 @@ impl Api {
                 if !leaves.insert((group, index)) {
                     continue;
                 }
-                let Some((encounter, query)) = self.any_query(index, &stored, &mut sights)? else { continue };
+                let Some((encounter, query)) = self.any_query(index, &stored, &mut sights).await? else { continue };
                 let passage = self.passage_of(encounter, &query)?;
                 if passage.who.iter().any(|who| shares_a_key(who, whom)) && encounters.insert(encounter) {
                     passages.all.push(passage);

@@ -20,8 +20,8 @@ use proto::v1 as message;
 
 use super::crossings::{given, time};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 use crate::services::audit_cut::Sights;
 use crate::services::logs::{Met, Order, Reading};
 use crate::services::{Api, Call, page_size};
@@ -131,7 +131,7 @@ impl Api {
         let mut sights = Sights::new(self, admitted);
         // Not even the length of a page tells how often a hidden lookout was hit.
         let is_hidden = match wanted.lookout {
-            Some(Subject::Record(id)) => !sights.sees(id)?,
+            Some(Subject::Record(id)) => !sights.sees(id).await?,
             _ => false,
         };
         let mut among = logs.within(wanted.from, wanted.to)?;
@@ -141,11 +141,11 @@ impl Api {
         }
         let ways = wanted.ways(self);
         let reading = logs.read(&ways, among, Order::NewestFirst);
-        let Page { queries, next } = self.newest_queries(reading, &wanted, size, &mut sights)?;
+        let Page { queries, next } = self.newest_queries(reading, &wanted, size, &mut sights).await?;
         let mut shown = Vec::new();
         let mut encounters = Vec::new();
         for (encounter, mut query) in queries {
-            query.dispositions = self.dispositions(admitted, encounter)?;
+            query.dispositions = self.dispositions(admitted, encounter).await?;
             encounters.push(encounter);
             shown.push(query);
         }
@@ -158,7 +158,7 @@ impl Api {
     }
 
     /// A page of the queries that a reading comes to.
-    fn newest_queries(
+    async fn newest_queries(
         &self,
         mut reading: Reading<'_>,
         wanted: &Wanted,
@@ -175,7 +175,7 @@ impl Api {
                 return Ok(Page { queries, next: Some(places) });
             }
             looked_at += 1;
-            if let Some((encounter, query)) = self.query(index, &stored, wanted, sights)?
+            if let Some((encounter, query)) = self.query(index, &stored, wanted, sights).await?
                 && seen.insert(encounter)
             {
                 bytes += stored.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
@@ -185,17 +185,17 @@ impl Api {
     }
 
     /// An event as a query, if it is one.
-    pub(super) fn any_query(
+    pub(super) async fn any_query(
         &self,
         index: u64,
         stored: &StoredLeaf,
         sights: &mut Sights<'_>,
     ) -> Result<Option<(RequestId, message::QueryRecord)>, ApiError> {
-        self.query(index, stored, &Wanted::default(), sights)
+        self.query(index, stored, &Wanted::default(), sights).await
     }
 
     /// An event as a query, if it is one that is wanted.
-    fn query(
+    async fn query(
         &self,
         index: u64,
         stored: &StoredLeaf,
@@ -209,16 +209,16 @@ impl Api {
         }
         // What is over its term is no history any more.
         let (_, Some(mut payload)) = self.opened(index, stored)? else { return Ok(None) };
-        sights.cut(&header, &mut payload)?;
+        sights.cut(&header, &mut payload).await?;
         let query = record_of(&header, &payload);
         let is_wanted = wanted.is(&payload, UnixMillis(header.at_ms), &query);
         Ok(is_wanted.then_some((RequestId(header.id), query)))
     }
 
     /// What was decided at an encounter, by the travellers' places, of the crossings that the caller sees.
-    fn dispositions(&self, admitted: &Admitted, encounter: RequestId) -> Result<Vec<String>, ApiError> {
+    async fn dispositions(&self, admitted: &Admitted, encounter: RequestId) -> Result<Vec<String>, ApiError> {
         let wanted = crossing::Wanted { encounter: Some(encounter), ..Default::default() };
-        let mut crossings = self.newest_crossings(admitted, &wanted, TRAVELLERS_MAX)?;
+        let mut crossings = self.newest_crossings(admitted, &wanted, TRAVELLERS_MAX).await?;
         crossings.sort_by_key(|one| (one.crossing.place, one.header.id));
         Ok(crossings.into_iter().map(|one| one.crossing.disposition).collect())
     }

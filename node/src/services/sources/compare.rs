@@ -14,9 +14,9 @@ use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
 use proto::v1 as message;
 
-use crate::error::ApiError;
 use crate::gate::Admitted;
-use crate::records::DATASET;
+use crate::records::{DATASET, Heading};
+use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::imports::{Content, Entry, LEVEL};
 
@@ -67,23 +67,23 @@ pub enum Body {
 
 impl Api {
     /// Refuses a source that holds another agency's records.
-    pub(super) fn check_source_owner(&self, admitted: &Admitted, source: &SourceList) -> Result<(), ApiError> {
+    pub(super) async fn check_source_owner(&self, admitted: &Admitted, source: &SourceList) -> Result<(), ApiError> {
         for share in self.routing()?.shares() {
             for id in share.read(|state| state.source_records(source, None, 1))? {
-                self.own_record(admitted, source, id)?;
+                self.own_record(admitted, source, id).await?;
             }
         }
         Ok(())
     }
 
     /// A record of the source; an error if it is another agency's.
-    pub(super) fn own_record(
+    pub(super) async fn own_record(
         &self,
         admitted: &Admitted,
         source: &SourceList,
         id: RecordId,
     ) -> Result<Option<StoredRecord>, ApiError> {
-        match self.local(id, |state| state.record(DATASET, id))? {
+        match self.0.store.get(DATASET, id).await? {
             Some(record) if record.header.owner != admitted.caller.agency => Err(list_of_another(source).into()),
             record => Ok(record),
         }
@@ -145,11 +145,11 @@ impl Api {
         let (mut compared, mut seen) =
             (Compared { kept: kept.iter().map(id_of).collect(), ..Compared::default() }, BTreeSet::new());
         for &id in &compared.kept {
-            compared.known.extend(self.local(id, |state| state.record(DATASET, id))?.map(|_| id));
+            compared.known.extend(self.0.store.get(DATASET, id).await?.map(|_| id));
         }
         for entry in entries {
             let (row, id) = (entry.row, id_of(&entry.reference));
-            let stored = self.own_record(admitted, source, id)?;
+            let stored = self.own_record(admitted, source, id).await?;
             let draft = match seen.contains(&id) {
                 true => Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into()),
                 false => self.compare_entry(admitted, source, entry, stored.as_ref(), tally),
@@ -195,7 +195,8 @@ impl Api {
                 {
                     tally.reports_kept += u64::from(document.keep_report_of(&self.0.records.open_as(stored)?)?);
                 }
-                (self.document_draft(id, &document, owner, source)?, Body::Document(Box::new(document)))
+                let heading = Heading { source, ..Heading::new(id, &document, owner) };
+                (self.0.records.encrypt(heading, &document)?, Body::Document(Box::new(document)))
             }
         };
         match stored.is_some_and(|stored| stored.header.is_as_listed(draft.content)) {
@@ -213,28 +214,30 @@ impl Api {
         is_named: impl Fn(RecordId, ImportId) -> bool + Sync,
         tally: &mut Tally,
     ) -> Result<u64, ApiError> {
-        self.visit_marks(source, u64::MAX, &mut |id, mark| {
-            if is_named(id, mark) {
-                return Ok(());
-            }
-            let is_swept =
-                |header: &RecordHeader| header.owner == admitted.caller.agency && header.life.holds.is_empty();
-            let stored = self.local(id, |state| state.record(DATASET, id))?.filter(|record| is_swept(&record.header));
-            self.count_change(tally, stored.as_ref(), None)
-        })
-        .await
+        let mut unnamed = Vec::new();
+        let size = self
+            .visit_marks(source, u64::MAX, &mut |id, mark| unnamed.extend((!is_named(id, mark)).then_some(id)))
+            .await?;
+        for id in unnamed {
+            let stored = self.0.store.get(DATASET, id).await?;
+            let swept =
+                stored.filter(|it| it.header.owner == admitted.caller.agency && it.header.life.holds.is_empty());
+            self.count_change(tally, swept.as_ref(), None)?;
+            tokio::task::coop::consume_budget().await;
+        }
+        Ok(size)
     }
 
     /// The entries of a source, counted up to about `limit`.
     pub(super) async fn source_size(&self, source: &SourceList, limit: u64) -> Result<u64, ApiError> {
-        self.visit_marks(source, limit, &mut |_, _| Ok(())).await
+        self.visit_marks(source, limit, &mut |_, _| {}).await
     }
 
     async fn visit_marks(
         &self,
         source: &SourceList,
         limit: u64,
-        visit: &mut (dyn FnMut(RecordId, ImportId) -> Result<(), ApiError> + Send),
+        visit: &mut (dyn FnMut(RecordId, ImportId) + Send),
     ) -> Result<u64, ApiError> {
         let (routing, mut count) = (self.routing()?, 0);
         routing.whole()?;
@@ -243,7 +246,7 @@ impl Api {
             while count < limit {
                 let page = share.read(|state| state.marks(source, after))?;
                 count += page.rows.len() as u64;
-                page.rows.iter().try_for_each(|(id, mark)| visit(*id, *mark))?;
+                page.rows.iter().for_each(|(id, mark)| visit(*id, *mark));
                 after = page.rows.last().map(|(id, _)| *id);
                 if !page.cut {
                     break;

@@ -14,8 +14,8 @@ use proto::v1 as message;
 
 use super::compare::COUNT_MAX;
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 use crate::services::{Api, Call};
 
 pub const LIST: Call = Call { name: "source_list", kind: EventKind::Administration, need: Need::Session };
@@ -46,7 +46,7 @@ impl Api {
         let next = states.keys().nth(PAGE - 1).filter(|_| states.len() > PAGE).cloned().unwrap_or_default();
         let mut sources = Vec::new();
         for state in states.into_values().take(PAGE) {
-            let is_own = self.check_source_owner(admitted, &state.source).is_ok();
+            let is_own = self.check_source_owner(admitted, &state.source).await.is_ok();
             let entries = if is_own { self.source_size(&state.source, COUNT_MAX).await? } else { 0 };
             sources.push(info(state, entries, admitted.at));
         }
@@ -66,7 +66,7 @@ impl Api {
             for (source, ImportState { begun, ended, .. }) in page.rows {
                 after = source.to_string();
                 if states.len() <= PAGE
-                    && self.check_source_owner(admitted, &source).is_ok()
+                    && self.check_source_owner(admitted, &source).await.is_ok()
                     && self.source_size(&source, 1).await? > 0
                 {
                     states.insert(

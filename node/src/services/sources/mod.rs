@@ -21,8 +21,8 @@ use super::imports::Brings;
 use super::v1::sources_server::Sources;
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::error::ApiError;
 use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
 pub(super) use compare::{Compared, Tally};
 pub(super) use runs::RunTally;
 
@@ -62,7 +62,7 @@ impl Api {
         change: SourceChange,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let source = SourceList::new(source)?;
-        self.check_source_owner(admitted, &source)?;
+        self.check_source_owner(admitted, &source).await?;
         self.change_powers(call, admitted, request_id, |event| {
             Command::ChangeSource(ChangeSource { source, change, event })
         })

@@ -10,14 +10,15 @@ use model::command::source::{ImportStep, held};
 use model::error::Invalid;
 use model::ids::{RecordId, check_code};
 use model::source::{FIELDS_MAX, LARGE_PERCENT};
+use proto::v1 as message;
+use proto::v1::PreviewResponse;
 use proto::v1::preview_request::Step;
-use proto::v1::{self as message, PreviewResponse};
 use tonic::{Request, Response, Status, Streaming};
 
 use super::compare::{COUNT_MAX, Tally};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::asked::Asked;
 use crate::services::imports::{Begin, Brings, Entry, LEVEL, Running};
 use crate::services::{Api, Call, until_idle};
@@ -82,7 +83,7 @@ impl Api {
                 let running = Begin { source, import_id, brings }.running(call)?;
                 self.may_enter(admitted, LEVEL)?;
                 self.current(admitted).await?;
-                self.check_source_owner(admitted, &running.source)?;
+                self.check_source_owner(admitted, &running.source).await?;
                 let is_new = self.source_size(&running.source, 1).await? == 0;
                 *state = Some(Preview { running, tally: Tally::default(), named: BTreeSet::new() });
                 return Ok(PreviewResponse { is_new, ..PreviewResponse::default() });

@@ -13,8 +13,8 @@ use model::source::{ImportChange, RunNumber, SourceState};
 use tokio::sync::Mutex;
 
 use super::compare::{COUNT_MAX, Tally};
-use crate::error::ApiError;
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::imports::{Running, unexpected};
 
@@ -64,7 +64,7 @@ impl Api {
         running: &Running,
         undoes: Option<u64>,
     ) -> Result<(), ApiError> {
-        self.check_source_owner(admitted, &running.source)?;
+        self.check_source_owner(admitted, &running.source).await?;
         let run = self.track(admitted, running, ImportStep::Begin { undoes }).await?;
         let routing = self.routing()?;
         for group in self.0.groups.ids().filter(|group| group.is_records()).collect::<Vec<_>>() {

@@ -16,9 +16,9 @@ use tokio::time::Instant;
 
 use super::compare::{COUNT_MAX, Tally};
 use crate::audit::{Released, Unreleased};
-use crate::error::ApiError;
 use crate::gate::Admitted;
 use crate::records::DATASET;
+use crate::runtime::error::ApiError;
 use crate::services::imports::{Brings, Running, unexpected};
 use crate::services::{Api, Call};
 
@@ -36,7 +36,7 @@ impl Api {
     ) -> Result<Released<message::UndoImportResponse>, ApiError> {
         let source = SourceList::new(&request.source)?;
         let state = self.source_state(admitted, &source).await?;
-        self.check_source_owner(admitted, &source)?;
+        self.check_source_owner(admitted, &source).await?;
         // An undo that was interrupted goes on, and so does one whose last answer was lost.
         let resumed =
             state.last.as_ref().and_then(|last| last.undoes.filter(|run| last.ended.is_none() || *run == request.run));
@@ -108,8 +108,8 @@ impl Api {
     ) -> Result<(ImportChange, u64), ApiError> {
         let (mut tally, mut skipped) = (Tally::default(), 0);
         for (id, entry) in journal {
-            let Some(current) = self.own_record(admitted, source, *id)? else { continue };
-            match Reversal::of(entry, &current, self.local(*id, |state| state.version(DATASET, *id, entry.before))?) {
+            let Some(current) = self.own_record(admitted, source, *id).await? else { continue };
+            match Reversal::of(entry, &current, self.0.store.version(DATASET, *id, entry.before).await?) {
                 Reversal::Skip => skipped += 1,
                 Reversal::Remove => self.count_change(&mut tally, Some(&current), None)?,
                 Reversal::Restore(before) => {

@@ -1,0 +1,284 @@
+//! How much may be shown to whom: data, put as a whole. What a set leaves out is as it is built in.
+//!
+//! The numbers that are built in are such that no honest officer meets them (FEATURES.md 3.1). At the desk: a hundred travellers in a
+//! long shift, ten hits each, is a thousand records. At the lane: a hundred travellers an hour for twelve hours, four records each.
+//! An agency of the department: of a million people who cross in a day three in a hundred go to secondary inspection, five records
+//! each. One outside it: a thousand officers, ten records each.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::function::Function;
+use crate::access::people::Agency;
+use crate::access::people::agency::check_count;
+use crate::base::codec::Stored;
+use crate::base::error::Invalid;
+use crate::base::ids::{AgencyId, RecordId, RoleId, check_code};
+use crate::base::limits::{BUDGET_EXCEPTIONS_MAX, BUDGET_MAX};
+use crate::records::record::Stamp;
+
+crate::coded! {
+    /// On which way records are shown: each has a budget of its own, and its own end.
+    pub enum Way {
+        /// Questions, views and lists at the desk. Who has spent this is refused until a part of it is forgotten.
+        1 "desk" => Desk,
+        /// Questions at the lane, which is never stopped: beyond the budget a hit shows what every lane sees, and no more.
+        2 "lane" => Lane,
+        /// Files of questions, comparisons, and systems, which ask for many people: beyond the budget they go on, slowly.
+        3 "vetting" => Vetting,
+    }
+}
+
+impl Way {
+    /// The way of what is done by a function; `None` where it shows no records, or shows them as evidence to who watches others.
+    pub fn of(function: Function, is_system: bool) -> Option<Self> {
+        use Function as F;
+        match function {
+            F::PrimaryQuery => Some(Self::Lane),
+            F::BatchVetting | F::MatchingCompare => Some(Self::Vetting),
+            F::SubjectQuery
+            | F::NcicQuery
+            | F::RecordView
+            | F::RecordHistory
+            | F::RecordList
+            | F::OverrideList
+            | F::QueryHistory
+            | F::Print
+            | F::Export => Some(if is_system { Self::Vetting } else { Self::Desk }),
+            F::LookoutCreate
+            | F::LookoutUpdate
+            | F::LookoutRemove
+            | F::LookoutApprove
+            | F::ListImport
+            | F::OverrideRecord
+            | F::OverrideEnd
+            | F::MatchingPolicies
+            | F::AuditRead
+            | F::FindingsRead
+            | F::ClusterStatus
+            | F::ClusterAdministration
+            | F::UserRequest
+            | F::UserApprove
+            | F::StandingRecord
+            | F::UserCertify
+            | F::UserSuspend
+            | F::UserReinstate
+            | F::UserClose
+            | F::UserView
+            | F::FunctionGrant
+            | F::AgencyAdministration
+            | F::AgreementDraft
+            | F::AgreementReview
+            | F::AgreementApprove
+            | F::MemorandumAccept
+            | F::AccessPolicies
+            | F::SessionEnd
+            | F::DisclosureCase
+            | F::DisclosureApprove
+            | F::DisclosureRead
+            | F::RecordCreate
+            | F::RecordUpdate
+            | F::RecordRemove
+            | F::DocumentFeed
+            | F::CrossingRecord
+            | F::ReferenceTables
+            | F::IslandAuthorise => None,
+        }
+    }
+}
+
+/// Budgets: records within a day.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields, default)]
+pub struct Budgets {
+    /// Of one account at the desk.
+    pub desk: u32,
+    /// Of one account at the lane.
+    pub lane: u32,
+    /// Of one account that vets files, and of one system.
+    pub vetting: u32,
+    /// Of all accounts of an agency of the department together, at the desk.
+    pub agency: u32,
+    /// The same of an agency outside it.
+    pub agency_outside: u32,
+    /// What an account has at the desk in any case: while its agency has spent its own, those are stopped who were shown more, and
+    /// the others go on.
+    pub sparing: u32,
+    /// At the desk, of who holds the role: of several the most, and instead of `desk`.
+    pub roles: BTreeMap<RoleId, u32>,
+    /// Of single agencies.
+    pub agencies: BTreeMap<AgencyId, u32>,
+}
+
+impl Default for Budgets {
+    fn default() -> Self {
+        Self {
+            desk: 2_000,
+            lane: 5_000,
+            vetting: 20_000,
+            agency: 200_000,
+            agency_outside: 10_000,
+            sparing: 200,
+            roles: BTreeMap::new(),
+            agencies: BTreeMap::new(),
+        }
+    }
+}
+
+/// The budgets that somebody put; as long as nobody has, those that are built in hold.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BudgetsInForce {
+    pub budgets: Budgets,
+    pub put: Stamp,
+    pub version: u64,
+}
+
+impl Stored for BudgetsInForce {
+    const TAG: u16 = 81;
+    const VERSION: u8 = 1;
+}
+
+/// What one caller may be shown on one way.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Allowance {
+    /// His own budget.
+    pub own: u32,
+    /// That of his agency, where it counts.
+    pub agency: Option<u32>,
+    /// What he has in any case.
+    pub sparing: u32,
+}
+
+impl Budgets {
+    /// The budgets' object in request memory and audit.
+    pub fn object() -> RecordId {
+        RecordId::of_object("budgets", "")
+    }
+
+    /// Checks every field; an error names it, as `roles.steward`.
+    pub fn validate(&self) -> Result<(), Invalid> {
+        let Self { desk, lane, vetting, agency, agency_outside, sparing, roles, agencies } = self;
+        let own = [("desk", desk), ("lane", lane), ("vetting", vetting), ("agency", agency)];
+        let own = own.into_iter().chain([("agency_outside", agency_outside), ("sparing", sparing)]);
+        own.into_iter().try_for_each(|(field, budget)| check(field, *budget))?;
+        check_count("roles", roles.len(), BUDGET_EXCEPTIONS_MAX)?;
+        check_count("agencies", agencies.len(), BUDGET_EXCEPTIONS_MAX)?;
+        for (role, budget) in roles {
+            check_code("role", role.as_str()).map_err(|error| error.within("roles"))?;
+            check(&format!("roles.{role}"), *budget)?;
+        }
+        for (agency, budget) in agencies {
+            check_code("agency", agency.as_str()).map_err(|error| error.within("agencies"))?;
+            check(&format!("agencies.{agency}"), *budget)?;
+        }
+        Ok(())
+    }
+
+    /// What somebody of an agency may be shown who holds these roles, so many times.
+    pub fn allowance<'a>(
+        &self,
+        way: Way,
+        agency: &Agency,
+        roles: impl IntoIterator<Item = &'a RoleId>,
+        times: u32,
+    ) -> Allowance {
+        let own = match way {
+            Way::Desk => roles.into_iter().filter_map(|role| self.roles.get(role)).copied().max().unwrap_or(self.desk),
+            Way::Lane => self.lane,
+            Way::Vetting => self.vetting,
+        };
+        let usual = if agency.external { self.agency_outside } else { self.agency };
+        let together = self.agencies.get(&agency.id).copied().unwrap_or(usual);
+        let times = |budget: u32| budget.saturating_mul(times.max(1));
+        // One bot must not slow the lanes of a whole agency, nor its vetting.
+        let agency = (way == Way::Desk).then_some(times(together));
+        Allowance { own: times(own), agency, sparing: times(self.sparing) }
+    }
+}
+
+impl Allowance {
+    /// Whether so much may have been shown to him, and to his agency.
+    pub fn allows(&self, own: u32, agency: u32) -> bool {
+        own <= self.own && (own <= self.sparing || self.agency.is_none_or(|most| agency <= most))
+    }
+
+    /// Whether nothing more is left after so much.
+    pub fn is_spent(&self, own: u32, agency: u32) -> bool {
+        !self.allows(own.saturating_add(1), agency.saturating_add(1))
+    }
+}
+
+fn check(field: &str, budget: u32) -> Result<(), Invalid> {
+    if (1..=BUDGET_MAX).contains(&budget) {
+        return Ok(());
+    }
+    Err(Invalid::new(field, format!("is {budget}, must be 1 to {BUDGET_MAX}")))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::people::testing::{agency, an_agency, role_id};
+
+    fn allowance(budgets: &Budgets, way: Way, of: &str, roles: &[&str]) -> Allowance {
+        let of = Agency { external: of == "FBI", ..an_agency(of) };
+        let roles: Vec<RoleId> = roles.iter().map(|role| role_id(role)).collect();
+        budgets.allowance(way, &of, &roles, 1)
+    }
+
+    #[test]
+    fn t02_a_role_and_an_agency_may_have_budgets_of_their_own() {
+        let roles = [("steward", 9_000), ("trainee", 50)].map(|(role, budget)| (role_id(role), budget));
+        let budgets = Budgets { roles: roles.into(), agencies: [(agency("ICE"), 7)].into(), ..Budgets::default() };
+        let own = |way, roles: &[&str]| allowance(&budgets, way, "CBP", roles).own;
+        assert_eq!(own(Way::Desk, &[]), 2_000);
+        assert_eq!(own(Way::Desk, &["officer"]), 2_000, "a role without one says nothing");
+        assert_eq!(own(Way::Desk, &["trainee", "officer"]), 50);
+        assert_eq!(own(Way::Desk, &["trainee", "steward"]), 9_000);
+        assert_eq!((own(Way::Lane, &["trainee"]), own(Way::Vetting, &["trainee"])), (5_000, 20_000));
+        let together = |of| allowance(&budgets, Way::Desk, of, &[]).agency;
+        assert_eq!([together("CBP"), together("FBI"), together("ICE")], [Some(200_000), Some(10_000), Some(7)]);
+        assert_eq!(allowance(&budgets, Way::Lane, "ICE", &[]).agency, None, "no lane waits for another");
+        let many = budgets.allowance(Way::Desk, &an_agency("CBP"), [], 1_000);
+        assert_eq!((many.own, many.agency, many.sparing), (2_000_000, Some(200_000_000), 200_000));
+    }
+
+    #[test]
+    fn t02_who_was_shown_little_goes_on_while_his_agency_has_spent_its_budget() {
+        let allowance = Allowance { own: 20, agency: Some(100), sparing: 5 };
+        assert!(allowance.allows(20, 100) && !allowance.allows(21, 100));
+        assert!(!allowance.allows(6, 101) && allowance.allows(5, 101));
+        assert!(!allowance.is_spent(19, 99) && allowance.is_spent(20, 99), "his own");
+        assert!(allowance.is_spent(19, 100) && !allowance.is_spent(4, 100), "his agency's");
+        assert!(allowance.is_spent(5, 5_000) && !allowance.is_spent(4, 5_000));
+        let alone = Allowance { agency: None, ..allowance };
+        assert!(alone.allows(20, u32::MAX) && alone.is_spent(20, 0));
+    }
+
+    #[test]
+    fn a_wrong_budget_is_refused_by_its_field() {
+        assert_eq!(Budgets::default().validate(), Ok(()));
+        let field = |change: &dyn Fn(&mut Budgets)| {
+            let mut budgets = Budgets::default();
+            change(&mut budgets);
+            budgets.validate().expect_err("refused").field
+        };
+        assert_eq!(field(&|budgets| budgets.desk = 0), "desk");
+        assert_eq!(field(&|budgets| budgets.agency_outside = BUDGET_MAX + 1), "agency_outside");
+        assert_eq!(field(&|budgets| budgets.roles = [(role_id("trainee"), 0)].into()), "roles.trainee");
+        assert_eq!(field(&|budgets| budgets.agencies = [(agency("ICE"), 0)].into()), "agencies.ICE");
+    }
+
+    #[test]
+    fn t02_whatever_shows_records_at_the_desk_counts_and_the_lane_and_evidence_do_not_stop() {
+        assert_eq!(Way::of(Function::PrimaryQuery, false), Some(Way::Lane));
+        assert_eq!(Way::of(Function::PrimaryQuery, true), Some(Way::Lane));
+        for function in [Function::SubjectQuery, Function::RecordView, Function::RecordHistory, Function::RecordList] {
+            assert_eq!(Way::of(function, false), Some(Way::Desk), "{function}");
+            assert_eq!(Way::of(function, true), Some(Way::Vetting), "{function} by a system");
+        }
+        assert_eq!(Way::of(Function::BatchVetting, false), Some(Way::Vetting));
+        assert_eq!(Way::of(Function::AuditRead, false), None);
+    }
+}

@@ -1,0 +1,190 @@
+//! From the directory's objects to what the gate knows of a caller at a time.
+
+use std::collections::BTreeSet;
+
+use crate::access::function::Function;
+use crate::access::grants::Grants;
+use crate::access::labels::ClassId;
+use crate::access::people::duty::may_hold;
+use crate::access::people::{Agency, Agreement, Memorandum, Profile, Role};
+use crate::access::principal::{AgreementScope, BackgroundKind, Category, Principal};
+use crate::base::caller::Epochs;
+use crate::base::ids::{AgencyId, UserId};
+use crate::base::time::UnixMillis;
+use crate::records::record::AccessLevel;
+
+/// A caller's facts at a time. `roles` are the newest versions of the profile's roles, `agreements` those of its
+/// agency, `memoranda` at least those for its user and agency; what is for somebody else is left aside.
+///
+/// - Frozen grants count as none (R21), nor does what the category may not hold (R09).
+/// - With an ANACI, only a memorandum that names the user opens another agency's records (R03); level 1 is open to both
+///   kinds, since who enters at level 1 has agreed to that (1.2 a).
+/// - An agency outside the department sees what its profile and its agreements both name (F79), and by a memorandum only levels
+///   that its agreements name beside (1.2 g).
+pub fn principal(
+    profile: &Profile,
+    agency: &Agency,
+    roles: &[Role],
+    agreements: &[Agreement],
+    memoranda: &[Memorandum],
+    now: UnixMillis,
+) -> Principal {
+    let background = profile.standing.background();
+    let own: Vec<&Agreement> = agreements.iter().filter(|agreement| agreement.agency == profile.agency).collect();
+    let in_force: Vec<&Agreement> =
+        own.iter().copied().filter(|one| one.is_for_people() && one.in_force(now)).collect();
+    let scope = agency.external.then(|| scope(&in_force));
+    let granted = |function: &Function| !profile.frozen && may_hold(profile.category, *function);
+    let of_roles = roles.iter().filter(|role| profile.roles.contains_key(&role.id));
+    let functions = of_roles.flat_map(|role| role.functions.iter().copied()).chain(profile.functions.keys().copied());
+    let transactions = profile.transactions.iter().filter(|one| granted(&one.function));
+    let datasets = match &scope {
+        Some(scope) => profile.datasets.intersection(&scope.datasets).copied().collect(),
+        None => profile.datasets.clone(),
+    };
+    let agreed = agency.external.then(|| levels(&in_force));
+    let kind = background.map(|(kind, _)| kind);
+    let reading = memoranda.iter().filter(|one| one.opens_reading());
+    let mut classes = opened((&profile.user, &profile.agency, kind), agreed.as_ref(), reading, now);
+    classes.insert(ClassId::members(&profile.agency));
+    Principal {
+        user: profile.user.clone(),
+        agency: profile.agency.clone(),
+        category: profile.category,
+        profile_version: profile.version,
+        // Versions only grow and nothing is ever deleted, so the sum tells each state of them apart.
+        agreement_version: own.iter().fold(agency.version, |sum, one| sum.saturating_add(one.version)),
+        epoch: profile.epoch,
+        active: profile.is_active() && agency.active,
+        background,
+        course_until: profile.standing.course_until(),
+        national: profile.standing.national,
+        foreign_service_national: profile.standing.foreign_service_national,
+        certified_until: profile.standing.certified_until(),
+        ncic_until: profile.standing.ncic_until(),
+        agreement: scope,
+        functions: functions.filter(granted).collect(),
+        transactions: transactions.map(|one| (one.function, one.from, one.to)).collect(),
+        stations: profile.stations.clone(),
+        datasets,
+        classes,
+        level_one: background.is_some() && agreed.is_none_or(|levels| levels.contains(&AccessLevel::One)),
+    }
+}
+
+/// The epochs that a decision on a caller stands on.
+pub fn epochs(profile: &Profile, agency: &Agency) -> Epochs {
+    Epochs { user: profile.epoch, agency: agency.epoch }
+}
+
+/// What the agreements in force name together. `until` is the first end among them, since what holds afterwards is
+/// less; passing on is allowed only where all allow it (R27).
+fn scope(in_force: &[&Agreement]) -> AgreementScope {
+    AgreementScope {
+        until: in_force.iter().filter_map(|one| one.until()).min(),
+        functions: in_force.iter().flat_map(|one| one.terms.functions.iter().copied()).collect(),
+        datasets: in_force.iter().flat_map(|one| one.terms.datasets.iter().copied()).collect(),
+        redissemination: !in_force.is_empty() && in_force.iter().all(|one| one.terms.redissemination),
+    }
+}
+
+/// The levels that agreements name together.
+fn levels(agreements: &[&Agreement]) -> BTreeSet<AccessLevel> {
+    agreements.iter().flat_map(|one| one.terms.levels.iter().copied()).collect()
+}
+
+/// The classes that those of some memoranda open to a user which are in force and for him (R17, R03); `agreed` are the
+/// levels that the agreements of an agency outside the department name.
+fn opened<'a>(
+    (user, agency, background): (&UserId, &AgencyId, Option<BackgroundKind>),
+    agreed: Option<&BTreeSet<AccessLevel>>,
+    memoranda: impl Iterator<Item = &'a Memorandum>,
+    now: UnixMillis,
+) -> BTreeSet<ClassId> {
+    let is_his = |one: &&Memorandum| match background {
+        Some(BackgroundKind::Full) => one.is_for(user, agency),
+        Some(BackgroundKind::Anaci) => one.names(user),
+        None => false,
+    };
+    let is_agreed = |one: &&Memorandum| agreed.is_none_or(|levels| one.levels().iter().all(|it| levels.contains(it)));
+    let in_force = memoranda.filter(is_his).filter(|one| one.in_force(now));
+    in_force.filter(is_agreed).map(Memorandum::class).collect()
+}
+
+/// The agreements of its agency that name a system and its certificate, in force or not (R29).
+pub fn links_of(agreements: Vec<Agreement>, system: &UserId, certificate: &str) -> Vec<Agreement> {
+    let names = |one: &Agreement| {
+        let mut systems = one.terms.systems.iter();
+        !one.is_for_people() && systems.any(|link| link.system == *system && link.certificate == certificate)
+    };
+    agreements.into_iter().filter(names).collect()
+}
+
+/// A system's facts at a time: what those of its links name that are in force (R29). None: it has no links. It is nobody's account:
+/// it has no investigation, no station and no roles.
+pub fn system_principal(agency: &Agency, links: &[Agreement], system: &UserId, now: UnixMillis) -> Option<Principal> {
+    if links.is_empty() {
+        return None;
+    }
+    let in_force: Vec<&Agreement> = links.iter().filter(|one| one.in_force(now)).collect();
+    let scope = scope(&in_force);
+    Some(Principal {
+        user: system.clone(),
+        agency: agency.id.clone(),
+        category: Category::General,
+        profile_version: 0,
+        agreement_version: links.iter().fold(agency.version, |sum, one| sum.saturating_add(one.version)),
+        epoch: 0,
+        active: agency.active,
+        background: None,
+        course_until: None,
+        national: false,
+        foreign_service_national: false,
+        certified_until: None,
+        ncic_until: None,
+        functions: scope.functions.clone(),
+        transactions: Vec::new(),
+        stations: BTreeSet::new(),
+        datasets: scope.datasets.clone(),
+        classes: BTreeSet::from([ClassId::members(&agency.id)]),
+        level_one: levels(&in_force).contains(&AccessLevel::One),
+        agreement: Some(scope),
+    })
+}
+
+/// What a caller sees by one function: of the agreements and memoranda that he was made of those alone count that name it, each
+/// with its own datasets, levels and class (R06, R17, R29).
+pub fn grants_by(
+    caller: &Principal,
+    function: Function,
+    (agreements, memoranda): (&[Agreement], &[Memorandum]),
+    now: UnixMillis,
+) -> Grants {
+    Grants::of(&narrowed(caller, function, (agreements, memoranda), now))
+}
+
+/// The caller with what he has by one function alone.
+pub fn narrowed(
+    caller: &Principal,
+    function: Function,
+    (agreements, memoranda): (&[Agreement], &[Memorandum]),
+    now: UnixMillis,
+) -> Principal {
+    let mut narrowed = caller.clone();
+    let mut agreed = None;
+    if let Some(scope) = &mut narrowed.agreement {
+        let names = |one: &&Agreement| one.in_force(now) && one.terms.functions.contains(&function);
+        let naming: Vec<&Agreement> = agreements.iter().filter(names).collect();
+        scope.datasets = naming.iter().flat_map(|one| one.terms.datasets.iter().copied()).collect();
+        narrowed.datasets.retain(|dataset| scope.datasets.contains(dataset));
+        let levels = levels(&naming);
+        narrowed.level_one &= levels.contains(&AccessLevel::One);
+        agreed = Some(levels);
+    }
+    // The classes of a caller do not tell by which function they are open (R13).
+    let who = (&caller.user, &caller.agency, caller.background.map(|(kind, _)| kind));
+    let his = opened(who, agreed.as_ref(), memoranda.iter().filter(|one| one.has_verb(function)), now);
+    let own = ClassId::members(&caller.agency);
+    narrowed.classes.retain(|class| *class == own || his.contains(class));
+    narrowed
+}

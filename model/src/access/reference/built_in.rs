@@ -1,0 +1,114 @@
+//! The entries that a table has as long as nobody has put it.
+//!
+//! Countries and jurisdictions of plates are whole. Of ports (`data/ports.csv`: code of CBP Schedule D, name, state)
+//! and classes of admission (`data/classes-of-admission.csv`: code, text) there are the best known: the department has
+//! some hundred of each, and whoever runs the system puts them in full.
+
+use crate::access::reference::{Entry, Table, TableName};
+use crate::identity::country;
+use crate::identity::plate_state;
+
+const PORTS: &str = include_str!("../../../data/ports.csv");
+const CLASSES_OF_ADMISSION: &str = include_str!("../../../data/classes-of-admission.csv");
+
+const DISPOSITIONS: [(&str, &str); 5] = [
+    ("admitted", "May enter"),
+    ("departed", "Has left the country"),
+    ("referred", "Goes to secondary inspection"),
+    ("refused", "May not enter"),
+    ("withdrawn", "Has withdrawn his application for admission"),
+];
+
+const CAUTIONS: [(&str, &str); 3] = [
+    ("armed-and-dangerous", "Carries weapons or is violent: keep your distance and call for help"),
+    ("escape-risk", "Has fled before, or is likely to"),
+    ("medical", "Needs medical care, or may infect others"),
+];
+
+const REFERRALS: [(&str, &str); 4] = [
+    ("agriculture", "Inspection of plants, animals and food"),
+    ("customs", "Inspection of goods and currency"),
+    ("immigration", "Whether he may be admitted"),
+    ("other", "Anything else; the comment says what"),
+];
+
+/// A table with the entries that this program knows: its version 0.
+pub fn built_in(name: TableName) -> Table {
+    let entries = match name {
+        TableName::Countries => countries(),
+        TableName::Ports => ports(),
+        TableName::ClassesOfAdmission => classes_of_admission(),
+        TableName::PlateJurisdictions => plate_jurisdictions(),
+        TableName::Dispositions => listed(&DISPOSITIONS),
+        TableName::Cautions => listed(&CAUTIONS),
+        TableName::Referrals => listed(&REFERRALS),
+    };
+    Table::new(name, 0, None, entries)
+}
+
+fn listed(entries: &[(&str, &str)]) -> Vec<Entry> {
+    entries.iter().map(|(code, text)| Entry::new(*code, *text)).collect()
+}
+
+/// With their two letters; the codes that passports carry beside ISO 3166-1 have none.
+fn countries() -> Vec<Entry> {
+    let rows = country::rows().map(|(alpha3, alpha2, name, _)| match alpha2 {
+        "" => Entry::new(alpha3, name),
+        alpha2 => Entry::new(alpha3, name).with("alpha-2", alpha2),
+    });
+    rows.collect()
+}
+
+/// States by the code of their post, then every country, since a record may know no more than that.
+fn plate_jurisdictions() -> Vec<Entry> {
+    let states = plate_state::rows().map(|(code, country, name)| Entry::new(code, name).with("country", country));
+    let countries = country::rows().filter(|(_, alpha2, ..)| !alpha2.is_empty());
+    states.chain(countries.map(|(alpha3, _, name, _)| Entry::new(alpha3, name))).collect()
+}
+
+fn ports() -> Vec<Entry> {
+    let port = |line: &str| {
+        let mut cells = line.splitn(3, ',');
+        let (code, name, state) = (cells.next()?, cells.next()?, cells.next()?);
+        Some(Entry::new(code, name).with("state", state))
+    };
+    PORTS.lines().filter_map(port).collect()
+}
+
+fn classes_of_admission() -> Vec<Entry> {
+    let class = |line: &str| line.split_once(',').map(|(code, text)| Entry::new(code, text));
+    CLASSES_OF_ADMISSION.lines().filter_map(class).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::access::reference::validate;
+
+    #[test]
+    fn every_built_in_table_is_whole_and_could_be_put_as_it_is() {
+        for name in TableName::ALL {
+            let table = built_in(*name);
+            assert_eq!(validate(&table.entries), Ok(()), "{name}");
+            assert_eq!((table.name, table.version, table.put), (*name, 0, None));
+            assert!(table.entries.len() >= 3, "{name}");
+        }
+        assert_eq!(ports().len(), PORTS.lines().count(), "every line has its three cells");
+        assert_eq!(classes_of_admission().len(), CLASSES_OF_ADMISSION.lines().count());
+        assert!(ports().iter().all(|port| port.code.len() == 4 && port.code.bytes().all(|b| b.is_ascii_digit())));
+    }
+
+    #[test]
+    fn codes_that_others_name_are_there() {
+        let text = |table, code: &str| built_in(table).entry(code).map(|entry| entry.text.clone());
+        // FEATURES.md 2.6 names these.
+        for class in ["B1", "B2", "F1", "H1B", "WB", "WT", "LPR", "PAR", "USC"] {
+            assert!(text(TableName::ClassesOfAdmission, class).is_some(), "{class}");
+        }
+        assert_eq!(text(TableName::Countries, "PRK").as_deref(), Some("North Korea"));
+        assert_eq!(text(TableName::PlateJurisdictions, "TX").as_deref(), Some("Texas"));
+        assert_eq!(text(TableName::PlateJurisdictions, "MEX").as_deref(), Some("Mexico"));
+        assert_eq!(text(TableName::PlateJurisdictions, "XXA"), None, "who is of no state has no plate of one");
+        assert_eq!(text(TableName::Ports, "2504").as_deref(), Some("San Ysidro"));
+    }
+}

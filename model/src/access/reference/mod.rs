@@ -1,0 +1,283 @@
+//! Reference tables: the codes that records and officers use, what each means, and when it is in force (F30). They are
+//! kept in the directory, each version for ever, so that what a record said in its day can be read later.
+
+mod built_in;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+pub use built_in::built_in;
+
+use crate::access::people::agency::check_count;
+use crate::base::codec::Stored;
+use crate::base::date::PartialDate;
+use crate::base::error::Invalid;
+use crate::base::ids::check_code;
+use crate::base::limits::{TABLE_BYTES_MAX, TABLE_ENTRIES_MAX, TABLE_FIELDS_MAX, TABLE_TEXT_CHARS_MAX};
+use crate::base::text::text;
+use crate::records::record::Stamp;
+
+crate::coded! {
+    /// The tables that there are.
+    pub enum TableName {
+        1 "countries" => Countries,
+        2 "ports" => Ports,
+        3 "classes-of-admission" => ClassesOfAdmission,
+        4 "plate-jurisdictions" => PlateJurisdictions,
+        5 "dispositions" => Dispositions,
+        6 "cautions" => Cautions,
+        7 "referrals" => Referrals,
+    }
+}
+
+impl TableName {
+    /// The table that somebody names.
+    pub fn named(text: &str) -> Result<Self, Invalid> {
+        Self::from_code(text).ok_or_else(|| {
+            let names: Vec<&str> = Self::ALL.iter().map(|name| name.code()).collect();
+            Invalid::new("table", format!("unknown code; use one of {}", names.join(", ")))
+        })
+    }
+
+    /// What its codes are.
+    pub fn about(self) -> &'static str {
+        match self {
+            Self::Countries => "countries by ISO 3166-1 alpha-3, with the codes that passports carry beside it",
+            Self::Ports => "ports of entry by CBP Schedule D",
+            Self::ClassesOfAdmission => "as what a traveller is admitted",
+            Self::PlateJurisdictions => "states and countries that issue plates",
+            Self::Dispositions => "what an officer decides at the lane",
+            Self::Cautions => "what an officer must mind for his safety",
+            Self::Referrals => "for what a traveller goes to secondary inspection",
+        }
+    }
+}
+
+/// A code and what it means.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Entry {
+    /// Unique in its table, whatever the case of its letters.
+    pub code: String,
+    pub text: String,
+    /// The first day on which it is in force, by UTC; none: always was.
+    pub valid_from: Option<PartialDate>,
+    /// The last one.
+    pub valid_until: Option<PartialDate>,
+    /// Whatever else the table says of it, by name.
+    pub fields: BTreeMap<String, String>,
+}
+
+impl Entry {
+    /// A code that is always in force.
+    pub fn new(code: impl Into<String>, text: impl Into<String>) -> Self {
+        let (code, text) = (code.into(), text.into());
+        Self { code, text, valid_from: None, valid_until: None, fields: BTreeMap::new() }
+    }
+
+    /// The same with one field more.
+    pub fn with(mut self, field: &str, value: &str) -> Self {
+        self.fields.insert(field.to_string(), value.to_string());
+        self
+    }
+
+    /// Whether it is in force on a day.
+    pub fn is_in_force(&self, day: PartialDate) -> bool {
+        self.valid_from.is_none_or(|from| from <= day) && self.valid_until.is_none_or(|until| day <= until)
+    }
+
+    /// Checks every field.
+    pub fn validate(&self) -> Result<(), Invalid> {
+        check_code("code", &self.code)?;
+        text("text", &self.text, TABLE_TEXT_CHARS_MAX, true)?;
+        for (field, date) in [("valid_from", self.valid_from), ("valid_until", self.valid_until)] {
+            if date.is_some_and(|date| date.day().is_none()) {
+                return Err(Invalid::new(field, "expected a day, YYYY-MM-DD".into()));
+            }
+        }
+        if self.valid_from.zip(self.valid_until).is_some_and(|(from, until)| until < from) {
+            return Err(Invalid::new("valid_until", "is before `valid_from`".into()));
+        }
+        check_count("fields", self.fields.len(), TABLE_FIELDS_MAX)?;
+        for (name, value) in &self.fields {
+            check_code("fields", name)?;
+            text(name, value, TABLE_TEXT_CHARS_MAX, true)?;
+        }
+        Ok(())
+    }
+
+    /// What it takes of a command at most.
+    fn bytes(&self) -> usize {
+        let field = |(name, value): (&String, &String)| FIELD_FRAME_BYTES + name.len() + value.len();
+        ENTRY_FRAME_BYTES + self.code.len() + self.text.len() + self.fields.iter().map(field).sum::<usize>()
+    }
+}
+
+/// Bytes around the texts of a field: their two lengths.
+const FIELD_FRAME_BYTES: usize = 8;
+/// Bytes around those of an entry: lengths and days.
+const ENTRY_FRAME_BYTES: usize = 32;
+
+/// One version of a table.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Table {
+    pub name: TableName,
+    /// 1 when somebody first put it; 0 of what is built in.
+    pub version: u64,
+    /// Who put it.
+    pub put: Option<Stamp>,
+    /// In order of their codes.
+    pub entries: Vec<Entry>,
+}
+
+impl Stored for Table {
+    const TAG: u16 = 160;
+    const VERSION: u8 = 1;
+}
+
+impl Table {
+    /// A version of a table, its entries in any order.
+    pub fn new(name: TableName, version: u64, put: Option<Stamp>, mut entries: Vec<Entry>) -> Self {
+        entries.sort_by_cached_key(|entry| entry.code.to_ascii_uppercase());
+        Self { name, version, put, entries }
+    }
+
+    /// The entry of a code, whatever the case of its letters.
+    pub fn entry(&self, code: &str) -> Option<&Entry> {
+        let code = code.trim();
+        self.entries.iter().find(|entry| entry.code.eq_ignore_ascii_case(code))
+    }
+}
+
+/// What is wrong with single entries, each with its place in the list: all of it, so that a file is mended at once.
+pub fn faults(entries: &[Entry]) -> Vec<(usize, Invalid)> {
+    let mut codes = BTreeSet::new();
+    let fault = |(at, entry): (usize, &Entry)| {
+        let again = !codes.insert(entry.code.to_ascii_uppercase());
+        let twice = || again.then(|| Invalid::new("code", format!("`{}` stands there twice", entry.code)));
+        entry.validate().err().or_else(twice).map(|invalid| (at, invalid))
+    };
+    entries.iter().enumerate().filter_map(fault).collect()
+}
+
+/// Checks all entries of a table.
+pub fn validate(entries: &[Entry]) -> Result<(), Invalid> {
+    if entries.is_empty() {
+        return Err(Invalid::new("entries", "are missing: without codes everything would be refused".into()));
+    }
+    check_count("entries", entries.len(), TABLE_ENTRIES_MAX)?;
+    if let Some((at, invalid)) = faults(entries).into_iter().next() {
+        return Err(invalid.within(&format!("entries[{at}]")));
+    }
+    let bytes: usize = entries.iter().map(Entry::bytes).sum();
+    if bytes > TABLE_BYTES_MAX {
+        let reason = format!("have {bytes} bytes together, at most {TABLE_BYTES_MAX} are allowed");
+        return Err(Invalid::new("entries", reason));
+    }
+    Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::codec;
+    use proptest::prelude::*;
+
+    fn day(text: &str) -> PartialDate {
+        text.parse().expect("a date")
+    }
+
+    #[test]
+    fn a_code_is_in_force_from_its_first_day_to_its_last() {
+        let entry = Entry {
+            valid_from: Some(day("2027-01-01")),
+            valid_until: Some(day("2027-02-28")),
+            ..Entry::new("X1", "a class")
+        };
+        assert_eq!(entry.validate(), Ok(()));
+        let days = ["2026-12-31", "2027-01-01", "2027-02-28", "2027-03-01"];
+        assert_eq!(days.map(|text| entry.is_in_force(day(text))), [false, true, true, false]);
+        assert!(Entry::new("X1", "a class").is_in_force(day("1999-01-01")));
+    }
+
+    #[test]
+    fn what_is_wrong_is_named_with_its_entry() {
+        let wrong = |entries: &[Entry]| validate(entries).expect_err("wrong").to_string();
+        let good = Entry::new("B1", "a visitor");
+        assert_eq!(
+            wrong(&[good.clone(), Entry::new("b1", "another")]),
+            "entries[1].code: `b1` stands there twice",
+            "case tells no codes apart"
+        );
+        for (entry, text) in [
+            (Entry::new("B 2", "x"), "entries[1].code: holds ' '"),
+            (Entry::new("", "x"), "entries[1].code: is empty"),
+            (Entry::new("B2", " "), "entries[1].text: is empty"),
+            (Entry::new("B2", "x".repeat(100_000)), "entries[1].text: has 100000 characters"),
+            (Entry { valid_from: Some(day("2027")), ..Entry::new("B2", "x") }, "entries[1].valid_from: expected a day"),
+            (
+                Entry {
+                    valid_from: Some(day("2027-02-01")),
+                    valid_until: Some(day("2027-01-31")),
+                    ..Entry::new("B2", "x")
+                },
+                "entries[1].valid_until: is before",
+            ),
+            (Entry::new("B2", "x").with("a b", "c"), "entries[1].fields: holds ' '"),
+            (Entry::new("B2", "x").with("state", ""), "entries[1].state: is empty"),
+        ] {
+            let error = wrong(&[good.clone(), entry]);
+            assert!(error.starts_with(text), "{error}");
+        }
+        let faults = faults(&[Entry::new("", "x"), good, Entry::new("B2", "")]);
+        assert_eq!(faults.iter().map(|(at, _)| *at).collect::<Vec<_>>(), [0, 2], "all are told at once");
+    }
+
+    #[test]
+    fn a_table_is_bounded_by_entries_and_bytes() {
+        let many = |count: usize, text: &str| -> Vec<Entry> {
+            (0..count).map(|number| Entry::new(number.to_string(), text)).collect()
+        };
+        assert_eq!(validate(&many(TABLE_ENTRIES_MAX, "x")), Ok(()));
+        assert!(validate(&[]).expect_err("none").to_string().starts_with("entries: are missing"));
+        let error = validate(&many(TABLE_ENTRIES_MAX + 1, "x")).expect_err("too many");
+        assert_eq!(error.field, "entries");
+        let error = validate(&many(TABLE_ENTRIES_MAX, &"x".repeat(400))).expect_err("too long");
+        assert!(error.to_string().contains("bytes together"), "{error}");
+    }
+
+    #[test]
+    fn tables_are_found_by_the_names_that_there_are() {
+        for name in TableName::ALL {
+            assert_eq!(TableName::named(name.code()), Ok(*name));
+        }
+        let error = TableName::named("port").expect_err("no such table").to_string();
+        assert!(error.starts_with("table: unknown code; use one of countries, ports,"), "{error}");
+    }
+
+    fn some_entry() -> impl Strategy<Value = Entry> {
+        let fields = proptest::collection::btree_map("[a-z]{1,40}", "\\PC{0,40}", 0..4);
+        let date = || proptest::option::of((1i16..9999, 1u8..13, 1u8..29));
+        ("[A-Z0-9]{1,64}", "\\PC{0,80}", date(), date(), fields).prop_map(|(code, text, from, until, fields)| {
+            let day = |(year, month, day)| PartialDate::new(year, Some(month), Some(day)).expect("a day");
+            Entry { code, text, valid_from: from.map(day), valid_until: until.map(day), fields }
+        })
+    }
+
+    proptest! {
+        #[test]
+        fn an_entry_never_takes_more_than_it_is_counted_for(entry in some_entry()) {
+            prop_assert!(codec::bytes_of(&entry).expect("encodes").len() <= entry.bytes());
+        }
+
+        #[test]
+        fn each_code_finds_its_own_entry(entries in proptest::collection::vec(some_entry(), 0..20)) {
+            let table = Table::new(TableName::Ports, 1, None, entries.clone());
+            prop_assert!(table.entries.is_sorted_by_key(|entry| entry.code.to_ascii_uppercase()));
+            for entry in &entries {
+                let found = table.entry(&entry.code.to_ascii_lowercase()).expect("there");
+                prop_assert!(found.code.eq_ignore_ascii_case(&entry.code));
+            }
+        }
+    }
+}

@@ -1,0 +1,72 @@
+//! Which answers are disclosures (R25, SECURITY.md 1.2 f): whoever is outside the department and is shown a person's record, and
+//! everybody where the accounting is kept for all.
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::disclosure::Condition;
+use crate::audit::event::EventKind;
+use crate::base::codec::Stored;
+use crate::records::lookout::SubjectKind;
+use crate::records::record::{RecordHeader, Stamp};
+
+/// For whom the accounting is kept. As long as nobody set it: for viewers outside the department.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Accounting {
+    /// Also for the department's own people.
+    pub everybody: bool,
+    pub set: Stamp,
+    pub version: u64,
+}
+
+impl Stored for Accounting {
+    const TAG: u16 = 91;
+    const VERSION: u8 = 1;
+}
+
+/// Under which condition somebody is shown records whose showing is accounted for; `None` where it is not. `everybody` is asked only
+/// about the department's own people.
+pub fn accounted<E>(external: bool, everybody: impl FnOnce() -> Result<bool, E>) -> Result<Option<Condition>, E> {
+    if external {
+        return Ok(Some(Condition::RoutineUse));
+    }
+    Ok(everybody()?.then_some(Condition::NeedToKnow))
+}
+
+/// Whether a record is one of a person: the Privacy Act is about these alone.
+pub fn is_of_a_person(header: &RecordHeader) -> bool {
+    header.subject == SubjectKind::Person
+}
+
+/// What an answer shows of a record, in general terms. Whatever names a record among its results has shown it: a kind of answer that
+/// nobody thought of here is accounted for as a whole record.
+pub fn nature(kind: Option<EventKind>) -> &'static str {
+    match kind {
+        Some(EventKind::Query | EventKind::BatchRow | EventKind::Compare | EventKind::Inspect) => {
+            "a record that met a question"
+        }
+        Some(EventKind::CrossingList) => "the crossings of a person",
+        Some(EventKind::Explain) => "a record compared with a question",
+        Some(EventKind::History) => "the versions of a record",
+        Some(EventKind::List | EventKind::NoticeList) => "a record in a list",
+        Some(EventKind::OverrideList) => "the overrides of a record",
+        Some(EventKind::AuditRead) => "words of a record in the audit log",
+        Some(EventKind::DocumentView) => "a travel document",
+        Some(EventKind::ImageView) => "the images of a record",
+        Some(EventKind::LinkShow) => "a record linked with another one",
+        _ => "a record",
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn r25_a_view_from_outside_the_department_is_accounted_for_and_one_from_inside_if_all_are() {
+        let asked = |external, everybody| accounted(external, || Ok::<_, ()>(everybody));
+        assert_eq!(asked(true, false), Ok(Some(Condition::RoutineUse)));
+        assert_eq!(asked(false, false), Ok(None));
+        assert_eq!(asked(false, true), Ok(Some(Condition::NeedToKnow)));
+        assert_eq!(accounted(false, || Err("unknown")), Err("unknown"), "nobody is left out for want of an answer");
+    }
+}

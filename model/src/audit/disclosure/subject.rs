@@ -1,0 +1,77 @@
+//! What the person concerned is told of the accounting (5 U.S.C. 552a(c)(3); F68, FEATURES.md section 5, item 19): when, what, why, and to which
+//! agency. Whether he is answered at all is decided request by request, by people.
+
+use crate::audit::disclosure::{Condition, DisclosedRecord, Disclosure, Origin, Recipient};
+use crate::records::record::AccessLevel;
+
+/// An entry as the person concerned may have it; `None` where he may not be told of it: nor that there is one.
+///
+/// - What the head of an agency that enforces the law asked for in writing, 552a(b)(7), is excepted by the Act.
+/// - Nor is there an accounting of what the department's own people saw, (b)(1), and of what the public may have, (b)(2).
+/// - Of level 4, which is for grand juries, nobody is told.
+/// - Where an officer looked it up himself, his agency is told and not he.
+pub fn told(disclosure: &Disclosure, record: &DisclosedRecord) -> Option<Disclosure> {
+    use Condition::{Foia, LawEnforcement, NeedToKnow};
+    let excepted = match disclosure.basis.condition() {
+        // A newer program's condition may be one that is excepted.
+        None | Some(LawEnforcement | NeedToKnow | Foia) => true,
+        Some(_) => false,
+    };
+    let secret = !matches!(AccessLevel::from_number(record.level), Some(level) if level != AccessLevel::Four);
+    if excepted || secret {
+        return None;
+    }
+    let to = match Origin::from_number(disclosure.origin) {
+        Some(Origin::ByHand | Origin::Case) => disclosure.to.clone(),
+        _ => Recipient { agency: disclosure.to.agency.clone(), ..Recipient::default() },
+    };
+    Some(Disclosure { to, given_by: String::new(), records: vec![record.clone()], ..disclosure.clone() })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::audit::disclosure::{Basis, Inquiry};
+
+    fn record(level: AccessLevel) -> DisclosedRecord {
+        let (component, subject) = ("CBP".to_string(), "Ivan Petrov".to_string());
+        DisclosedRecord { id: [1; 16], version: 1, dataset: 1, component, level: level.number(), subject }
+    }
+
+    fn disclosure(origin: Origin, condition: Condition) -> Disclosure {
+        Disclosure {
+            origin: origin.number(),
+            inquiry: Inquiry::Online.number(),
+            at_ms: 1,
+            to: Recipient { name: "Ann Lee".into(), agency: "FBI".into(), address: "ann@example".into() },
+            given_by: "officer".into(),
+            purpose: "investigation".into(),
+            nature: "a record".into(),
+            basis: Basis::new(condition, "moa"),
+            records: vec![record(AccessLevel::One), record(AccessLevel::Four)],
+        }
+    }
+
+    #[test]
+    fn the_person_concerned_hears_of_agencies_and_never_of_officers_other_records_and_what_is_excepted() {
+        let seen = disclosure(Origin::Automatic, Condition::RoutineUse);
+        let told_of = told(&seen, &record(AccessLevel::One)).expect("told");
+        assert_eq!(told_of.to, Recipient { agency: "FBI".into(), ..Recipient::default() });
+        assert_eq!((told_of.given_by.as_str(), told_of.records.len()), ("", 1));
+        assert_eq!(told(&seen, &record(AccessLevel::Four)), None);
+        let letter = disclosure(Origin::Case, Condition::CourtOrder);
+        assert_eq!(told(&letter, &record(AccessLevel::Three)).expect("told").to, letter.to);
+        for excepted in [Condition::LawEnforcement, Condition::NeedToKnow, Condition::Foia] {
+            assert_eq!(told(&disclosure(Origin::Case, excepted), &record(AccessLevel::One)), None, "{excepted}");
+        }
+    }
+
+    #[test]
+    fn of_what_a_newer_program_wrote_nobody_is_told() {
+        let mut unknown = disclosure(Origin::Case, Condition::Consent);
+        unknown.basis.condition = 99;
+        assert_eq!(told(&unknown, &record(AccessLevel::One)), None);
+        let level = DisclosedRecord { level: 99, ..record(AccessLevel::One) };
+        assert_eq!(told(&disclosure(Origin::Case, Condition::Consent), &level), None);
+    }
+}

@@ -1,0 +1,161 @@
+//! Whom an event asks about, as far as its own words say.
+
+use std::collections::BTreeSet;
+
+use crate::audit::event::{EventHeader, EventKind, EventPayload, TRAVELLER, Term};
+use crate::audit::subject::Subject;
+use crate::base::date::BirthDate;
+use crate::base::ids::RecordId;
+use crate::base::time::UnixMillis;
+use crate::identity::mrz;
+use crate::identity::number::normalise_number;
+use crate::identity::ssn;
+
+/// The functions, and the purpose, of what is done at the lane.
+const AT_THE_LANE: ([&str; 2], &str) = (["primary-query", "crossing-record"], "primary");
+
+/// What an event asks about somebody.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Asked {
+    pub name: Option<String>,
+    pub birth_date: Option<BirthDate>,
+    /// Documents, plates and registrations, as [`normalise_number`] writes them.
+    pub numbers: BTreeSet<String>,
+    /// What an event keeps of a number of social security: `***-**-6789`.
+    pub masked: Option<String>,
+    /// The record that is asked for by its id.
+    pub record: Option<RecordId>,
+}
+
+impl Asked {
+    /// What an event asks, be it answered or refused: who is refused has tried.
+    pub fn of(payload: &EventPayload, at: UnixMillis) -> Self {
+        Self::of_terms(&payload.terms, at)
+    }
+
+    /// The same of each of those whom it asks about: at a lane several stand together.
+    pub fn each(payload: &EventPayload, at: UnixMillis) -> Vec<Self> {
+        payload.terms.split(|term| term.field == TRAVELLER).map(|terms| Self::of_terms(terms, at)).collect()
+    }
+
+    fn of_terms(terms: &[Term], at: UnixMillis) -> Self {
+        let mut asked = Self::default();
+        let number =
+            |text: &str| Some(normalise_number(text)).filter(|number| !number.is_empty() && !text.contains('*'));
+        for term in terms {
+            let value = term.value.as_str();
+            match term.field.as_str() {
+                "name" | "of_name" => asked.name = Some(value.to_string()),
+                "birth_date" => asked.birth_date = value.parse().ok().or(asked.birth_date),
+                "document" | "number" | "of_number" if ssn::is_masked(value) => asked.masked = Some(value.to_string()),
+                "document" | "plate" | "registration" | "rfid" | "number" | "of_number" => {
+                    asked.numbers.extend(number(value))
+                }
+                "id" | "lookout" | "record" => asked.record = value.parse().ok(),
+                "documents" => asked.numbers.extend(value.split(',').filter_map(number)),
+                "mrz" => {
+                    // What cannot be read was asked by nothing.
+                    if let Ok(zone) = mrz::read(value, at) {
+                        asked.numbers.extend(zone.number.as_deref().and_then(number));
+                        asked.name = asked.name.or(zone.name);
+                        asked.birth_date = asked.birth_date.or(zone.birth_date.map(BirthDate::exact));
+                    }
+                }
+                _ => {}
+            }
+        }
+        asked
+    }
+
+    /// Whether it says nothing of whom it is about, but for a record's id.
+    pub fn is_empty(&self) -> bool {
+        self.name.is_none() && self.numbers.is_empty() && self.masked.is_none()
+    }
+
+    /// Tells one subject from another, however his name is written.
+    pub fn subject(&self) -> Option<String> {
+        match self.name.as_deref().and_then(Subject::name) {
+            Some(Subject::Name(words)) => Some(words),
+            _ => self.numbers.first().cloned().or(self.record.map(|record| record.to_string())),
+        }
+    }
+}
+
+/// Whether an event was at the lane, where whoever it is about stands before the officer.
+pub fn at_the_lane(header: &EventHeader) -> bool {
+    let function = header.circumstances.as_ref().and_then(|it| it.function.as_deref());
+    match function {
+        Some(function) => AT_THE_LANE.0.contains(&function),
+        None => match header.kind() {
+            Some(EventKind::Inspect | EventKind::Dispose) => true,
+            kind => kind == Some(EventKind::Query) && header.purpose == AT_THE_LANE.1,
+        },
+    }
+}
+
+/// What somebody does to learn of, or to write about, others; `None` of everything else.
+pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
+    Some(match kind? {
+        EventKind::Query | EventKind::Explain | EventKind::Compare | EventKind::SubjectQuery | EventKind::Inspect => {
+            "asked about"
+        }
+        EventKind::Dispose => "decided about",
+        EventKind::BatchRow => "had a row of a file about",
+        EventKind::Create => "made a record of",
+        EventKind::Update | EventKind::Advance | EventKind::ImageWrite => "changed a record of",
+        EventKind::DiscrepancyNote => "noted what differs from a record of",
+        EventKind::OverrideRecord => "recorded an override for",
+        EventKind::AuditRead => "asked the audit about",
+        EventKind::CrossingList | EventKind::LookBack | EventKind::QueryHistory => {
+            "asked for the crossings and queries of"
+        }
+        EventKind::RecordView | EventKind::History | EventKind::List | EventKind::OverrideList => "looked at",
+        EventKind::DocumentWrite => "wrote a travel document of",
+        EventKind::DocumentView => "asked for a travel document of",
+        EventKind::ImageView => "looked at the images of",
+        EventKind::LinkCreate => "linked a record of",
+        EventKind::LinkShow => "looked at who is linked with",
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn whom_an_event_asks_about_is_read_from_its_words_and_from_a_zone() {
+        let asked = |terms: &[(&str, &str)]| {
+            let terms = terms.iter().map(|(field, value)| Term { field: field.to_string(), value: value.to_string() });
+            Asked::of(
+                &EventPayload { terms: terms.collect(), ..EventPayload::default() },
+                UnixMillis(1_800_000_000_000),
+            )
+        };
+        let zone = "P<UTOERIKSSON<<ANNA<MARIA<<<<<<<<<<<<<<<<<<<\nL898902C36UTO7408122F1204159ZE184226B<<<<<10";
+        let read = asked(&[("mrz", zone)]);
+        assert_eq!(
+            (read.name.as_deref(), read.numbers),
+            (Some("ANNA MARIA ERIKSSON"), ["L898902C3".to_string()].into())
+        );
+        assert_eq!(read.birth_date, "1974-08-12".parse().ok());
+        let typed = asked(&[("name", "Ivan"), ("birth_date", "1970"), ("plate", "ab-1"), ("document", "***-**-6789")]);
+        assert_eq!((typed.birth_date, typed.numbers.len()), ("1970".parse().ok(), 1));
+        assert_eq!(asked(&[("name", "PETROV, Ivan")]).subject(), asked(&[("of_name", "ivan petrov")]).subject());
+        assert_eq!(asked(&[("plate", "ab-1")]).subject().as_deref(), Some("AB1"));
+        assert!(asked(&[("mrz", "nonsense"), ("limit", "3"), ("birth_date", "soon")]).is_empty());
+    }
+
+    #[test]
+    fn each_of_those_who_stand_at_a_lane_together_is_asked_about() {
+        let terms = [("plate", "ab-1"), (TRAVELLER, "1"), ("name", "Ann"), (TRAVELLER, "2"), ("document", "X1")];
+        let terms = terms.map(|(field, value)| Term { field: field.to_string(), value: value.to_string() });
+        let payload = EventPayload { terms: terms.into(), ..EventPayload::default() };
+        let each = Asked::each(&payload, UnixMillis(0));
+        let subjects: Vec<_> = each.iter().filter_map(Asked::subject).collect();
+        assert_eq!(subjects, ["AB1", "ann", "X1"]);
+        let alone = EventPayload { terms: payload.terms[2..3].to_vec(), ..EventPayload::default() };
+        assert_eq!(Asked::each(&alone, UnixMillis(0)), [Asked::of(&alone, UnixMillis(0))]);
+        assert_eq!(Asked::each(&EventPayload::default(), UnixMillis(0)), [Asked::default()]);
+    }
+}

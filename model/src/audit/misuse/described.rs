@@ -1,0 +1,130 @@
+//! Whom a record is about that somebody opened or wrote. Its event holds an id, and who opens his own record types no name.
+
+use std::collections::BTreeSet;
+
+use crate::audit::event::{EventHeader, EventKind, EventPayload, Verdict};
+use crate::audit::misuse::asked::Asked;
+use crate::base::ids::RecordId;
+use crate::base::time::UnixMillis;
+use crate::identity::number::normalise_number;
+use crate::records::lookout::Lookout;
+use crate::records::subject::Address;
+
+/// Names of a record that are compared.
+const NAMES_MAX: usize = 8;
+/// Words that one writes out, another shortens and a third leaves away (the commonest of USPS Publication 28, C1 and C2).
+const DESIGNATORS: [&str; 24] = [
+    "apartment",
+    "apt",
+    "ave",
+    "avenue",
+    "blvd",
+    "boulevard",
+    "court",
+    "ct",
+    "dr",
+    "drive",
+    "highway",
+    "hwy",
+    "lane",
+    "ln",
+    "pl",
+    "place",
+    "rd",
+    "road",
+    "st",
+    "ste",
+    "street",
+    "suite",
+    "unit",
+    "way",
+];
+
+/// What identifies the subject of a record.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Described {
+    /// A question for each of his names.
+    pub(super) as_asked: Vec<Asked>,
+    addresses: Vec<Address>,
+}
+
+impl Described {
+    /// Of a record as the matcher takes it, and where its subject lives.
+    pub fn new(likeness: &Lookout, addresses: Vec<Address>) -> Self {
+        let documents = likeness.documents.iter().map(|it| &it.number);
+        let others =
+            likeness.plates.iter().map(|it| &it.number).chain(likeness.registrations.iter().map(|it| &it.number));
+        let numbers = documents.chain(others).map(|number| normalise_number(number)).collect();
+        let nameless = Asked { birth_date: likeness.birth_dates.first().copied(), numbers, ..Asked::default() };
+        let names = likeness.names.iter().take(NAMES_MAX);
+        let mut as_asked: Vec<_> =
+            names.map(|name| Asked { name: Some(name.full.clone()), ..nameless.clone() }).collect();
+        if as_asked.is_empty() {
+            as_asked.push(nameless);
+        }
+        Self { as_asked, addresses }
+    }
+
+    /// Whether he lives at an address that is written as one text: it has the number and name of his street, and his postal code or town.
+    pub(super) fn lives_at(&self, written: &str) -> bool {
+        let written = words(written);
+        let has = |part: &Option<String>, least: usize| {
+            let part = words(part.as_deref().unwrap_or_default());
+            part.len() >= least && part.is_subset(&written)
+        };
+        self.addresses.iter().any(|at| has(&at.street, 2) && (has(&at.postal_code, 1) || has(&at.city, 1)))
+    }
+}
+
+fn words(text: &str) -> BTreeSet<String> {
+    let words = text.split(|c: char| !c.is_alphanumeric()).map(str::to_lowercase);
+    words.filter(|word| !word.is_empty() && !DESIGNATORS.contains(&word.as_str())).collect()
+}
+
+/// The one record that an event opened or wrote. What a question or a list happened to show is none, nor what was refused: who
+/// tries an id may not know whose it is.
+pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordId> {
+    if !matches!(header.verdict()?, Verdict::Answered | Verdict::Changed) {
+        return None;
+    }
+    let named = Asked::of(payload, UnixMillis(header.at_ms)).record;
+    match header.kind()? {
+        EventKind::Create | EventKind::DocumentWrite => header.changes.first().map(|made| RecordId(made.id)),
+        EventKind::RecordView
+        | EventKind::History
+        | EventKind::Update
+        | EventKind::Advance
+        | EventKind::DiscrepancyNote
+        | EventKind::OverrideList
+        | EventKind::DocumentView
+        | EventKind::LinkShow
+        | EventKind::ImageView
+        | EventKind::ImageWrite => named,
+        _ => None,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn an_address_is_met_however_its_street_is_shortened_and_not_next_door_or_in_another_town() {
+        let lives = |street: &str, city: &str, postal_code: &str| {
+            let part = |text: &str| Some(text.to_string());
+            let at = Address {
+                street: part(street),
+                city: part(city),
+                postal_code: part(postal_code),
+                ..Address::default()
+            };
+            Described { addresses: vec![at], ..Described::default() }.lives_at("12 Elm Street, Springfield, IL 62701")
+        };
+        assert!(lives("12 ELM ST.", "Springfield", "") && lives("Elm 12", "", "62701"));
+        for (street, city) in
+            [("14 Elm St", "Springfield"), ("12 Elm St", "Salem"), ("Elm St", "Springfield"), ("12 Elm", "")]
+        {
+            assert!(!lives(street, city, ""), "{street}, {city}");
+        }
+    }
+}

@@ -1,0 +1,304 @@
+//! One person's events in their order, and what the rules say of each.
+//!
+//! What counts over a time is counted within pieces of it that begin at fixed times, and told once for each piece. So a finding depends
+//! on the events of its piece alone, and is the same wherever the reading began ([`Rules::looks_back_to`]). An answer that stands in the
+//! log twice was given once, and is looked at once ([`Repeats`]). What is held in mind is bounded by what the rules count, and by what
+//! that takes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::access::denial::Denial;
+use crate::audit::event::{EventKind, EventPayload};
+use crate::audit::leaf::Leaf;
+use crate::audit::misuse::asked::{Asked, at_the_lane, deed};
+use crate::audit::misuse::described::Described;
+use crate::audit::misuse::finding::Finding;
+use crate::audit::misuse::near::{Bond, Near, Tie};
+use crate::audit::misuse::rules::{DAY_MS, Rule, Rules};
+use crate::audit::repeats::{Answer, Repeat, Repeats};
+use crate::base::ids::RecordId;
+use crate::base::limits::MISUSE_COUNT_MAX;
+use crate::base::time::UnixMillis;
+use crate::crypto::merkle::Hash;
+use crate::screening::screen::Score;
+
+/// An event of the log.
+#[derive(Debug, Clone, Copy)]
+pub struct Event<'a> {
+    /// The hash of its leaf.
+    pub receipt: Hash,
+    pub leaf: &'a Leaf,
+    /// Opened, as far as whoever reads the findings sees it.
+    pub payload: &'a EventPayload,
+    /// Records that it found or looked at and that somebody else made.
+    pub of_others: &'a [RecordId],
+    /// Whom the record is about that it [opened or wrote](super::described::record_of), if whoever reads the findings sees it.
+    pub about: Option<&'a Described>,
+}
+
+/// What is held of one piece of time, and forgotten with it.
+#[derive(Debug, Default)]
+struct Piece<T> {
+    number: u64,
+    held: T,
+}
+
+impl<T: Default> Piece<T> {
+    fn at(&mut self, time_ms: u64, length_ms: u64) -> &mut T {
+        let number = time_ms / length_ms.max(1);
+        if number != self.number {
+            *self = Self { number, held: T::default() };
+        }
+        &mut self.held
+    }
+}
+
+/// Subjects asked about, at the desk and at the lane.
+type Subjects = [BTreeSet<String>; 2];
+
+/// The last number that was asked for of each form, and how many before it were its neighbours.
+type Runs = BTreeMap<(String, usize), (u64, u32)>;
+
+/// What is counted of events that come in the order of their times.
+#[derive(Debug, Default)]
+struct Counts {
+    subjects: Piece<Subjects>,
+    runs: Piece<Runs>,
+    closed_told: Piece<bool>,
+    apart_told: Piece<bool>,
+    /// When and where he was seen last.
+    seen: Option<(u64, String)>,
+    records: Piece<BTreeMap<RecordId, u32>>,
+}
+
+/// Looks at one person's events.
+#[derive(Debug)]
+pub struct Watch<'a> {
+    rules: &'a Rules,
+    near: &'a [Near],
+    /// Of what was recorded at once, and of what an island handed over: a whole shift in a minute.
+    counts: [Counts; 2],
+    answers: Repeats,
+}
+
+/// A rule, and why.
+type Said = (Rule, String);
+
+/// Somebody near the asker whom a question may be about.
+struct Met {
+    /// His place.
+    at: usize,
+    score: Score,
+    is_namesake: bool,
+    how: String,
+}
+
+impl<'a> Watch<'a> {
+    /// Begins with nothing in mind.
+    pub fn new(rules: &'a Rules, near: &'a [Near]) -> Self {
+        Self { rules, near, counts: Default::default(), answers: Repeats::default() }
+    }
+
+    /// Whether an event is an answer that was met before: its leaf is the second one.
+    fn is_met_again(&mut self, leaf: &Leaf) -> bool {
+        Answer::of(leaf).is_some_and(|answer| matches!(self.answers.take(&answer), Repeat::Again(_)))
+    }
+
+    /// Passes an event of before the time that is looked at.
+    pub fn pass(&mut self, event: &Event<'_>) {
+        if self.is_met_again(event.leaf) {
+            return;
+        }
+        self.elsewhere(event);
+        for asked in Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms)) {
+            self.counted(event, &asked);
+        }
+    }
+
+    /// Looks at an event. `alike` says of a question how alike its name is to those of the people near the asker, by their places, from
+    /// the lowest score on that a rule asks for.
+    pub fn take(&mut self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Finding> {
+        if self.is_met_again(event.leaf) {
+            return Vec::new();
+        }
+        let all = Asked::each(event.payload, UnixMillis(event.leaf.header.at_ms));
+        let mut said: Vec<Said> = all.iter().flat_map(|asked| self.of_people(event, asked, &alike)).collect();
+        for (rule, why) in self.of_record(event, &alike) {
+            // What he typed is on the record as well, under each of its names.
+            if said.iter().all(|(before, _)| *before != rule) {
+                said.push((rule, why));
+            }
+        }
+        said.extend(self.elsewhere(event));
+        said.extend(all.iter().flat_map(|asked| self.counted(event, asked)));
+        said.into_iter().map(|(rule, why)| Finding::new(rule, event.leaf, event.receipt, why)).collect()
+    }
+
+    /// What is said for opening or writing the record of this or that person.
+    fn of_record(&self, event: &Event<'_>, alike: impl Fn(&Asked) -> Vec<(usize, Score)>) -> Vec<Said> {
+        let (Some(about), Some(deed)) = (event.about, deed(event.leaf.header.kind())) else { return Vec::new() };
+        let mut said: Vec<Said> =
+            about.as_asked.iter().flat_map(|asked| self.of_people(event, asked, &alike)).collect();
+        let himself = self.near.iter().find(|near| near.tie == Tie::Himself).filter(|_| self.rules.address.is_some());
+        if said.is_empty()
+            && himself.and_then(|near| near.person.home.as_deref()).is_some_and(|home| about.lives_at(home))
+        {
+            said.push((Rule::Address, format!("{deed} somebody who lives at his own address")));
+        }
+        said
+    }
+
+    /// What is said for asking about this or that person: of whoever is most alike.
+    fn of_people(
+        &self,
+        event: &Event<'_>,
+        asked: &Asked,
+        alike: impl FnOnce(&Asked) -> Vec<(usize, Score)>,
+    ) -> Vec<Said> {
+        let header = &event.leaf.header;
+        let Some(deed) = deed(header.kind()).filter(|_| !asked.is_empty()) else { return Vec::new() };
+        let lane = at_the_lane(header);
+        let means = |rule: Rule| rule != Rule::Colleague || self.rules.is_about_colleagues(lane);
+        // There the date of birth is that of a document: who was born in another year is a namesake. The asker himself is spared
+        // nothing by a wrong date.
+        let is_namesake =
+            |near: &Near| lane && near.tie != Tie::Himself && near.person.is_born_in_another_year(asked.birth_date);
+        let by_number = self.near.iter().enumerate().filter_map(|(at, near)| {
+            let number = near.number_in(asked)?;
+            Some(Met { at, score: Score::MAX, is_namesake: false, how: format!("by his number `{number}`") })
+        });
+        // What stands in a record is told by the record alone, where its reading is accounted for.
+        let is_on_record = event.about.is_some() || header.kind().is_some_and(EventKind::writes);
+        let by_name = alike(asked).into_iter().filter_map(|(at, score)| {
+            let how = match asked.name.as_deref().filter(|_| !is_on_record) {
+                Some(name) => format!("`{name}` is {} % like his name", score.parts() / 10_000),
+                None => "by his name".to_string(),
+            };
+            Some(Met { at, score, is_namesake: is_namesake(self.near.get(at)?), how })
+        });
+        let mut best: BTreeMap<Rule, Met> = BTreeMap::new();
+        for met in by_number.chain(by_name) {
+            let rule = self.near[met.at].tie.rule();
+            let enough = self.rules.least(rule).is_some_and(|least| met.score >= least);
+            if enough && means(rule) && best.get(&rule).is_none_or(|before| met.score > before.score) {
+                best.insert(rule, met);
+            }
+        }
+        // Kin share names: only who is most alike is meant, and where that is a namesake, nobody.
+        let most = best.values().map(|met| met.score).max();
+        best.retain(|_, met| Some(met.score) == most && !met.is_namesake);
+        let say = |(rule, met): (Rule, Met)| (rule, format!("{deed} {}: {}", whom(&self.near[met.at]), met.how));
+        best.into_iter().map(say).collect()
+    }
+
+    /// What is said for how much and when.
+    fn counted(&mut self, event: &Event<'_>, asked: &Asked) -> Vec<Said> {
+        let (header, now) = (&event.leaf.header, event.leaf.time_ms());
+        let counts = &mut self.counts[usize::from(event.leaf.spooled.is_some())];
+        let mut said: Vec<Said> = Vec::new();
+        if deed(header.kind()).is_none() {
+            return said;
+        }
+        let lane = at_the_lane(header);
+        // Files of questions are made to ask about many.
+        let by_hand = header.kind() != Some(EventKind::BatchRow);
+        if let (Some(rule), Some(subject), true) = (&self.rules.fishing, asked.subject(), by_hand) {
+            let most = if lane { rule.at_the_lane } else { rule.at_the_desk };
+            let held = &mut counts.subjects.at(now, rule.length_ms())[usize::from(lane)];
+            if held.len() < most as usize && held.insert(subject) && held.len() == most as usize {
+                let place = if lane { "lane" } else { "desk" };
+                said.push((
+                    Rule::Fishing,
+                    format!("asked about {most} subjects at the {place} within {} minutes", rule.minutes),
+                ));
+            }
+        }
+        if let (Some(rule), true) = (&self.rules.sequence, by_hand) {
+            let runs = counts.runs.at(now, rule.length_ms());
+            let longest = asked.numbers.iter().filter_map(|number| follows(runs, number)).max();
+            if longest == Some(rule.numbers) {
+                said.push((Rule::Sequence, format!("asked for {} numbers that follow each other", rule.numbers)));
+            }
+        }
+        if let Some(opening) = self.rules.hours.as_ref().and_then(|rule| rule.stations.get(&header.port))
+            && let Some(local) = opening.closed_at(UnixMillis(header.at_ms))
+            && !std::mem::replace(counts.closed_told.at(now, DAY_MS), true)
+        {
+            let (port, from, to) = (&header.port, opening.from, opening.to);
+            said.push((Rule::Hours, format!("worked at {port} at {local}, which is open from {from} to {to}")));
+        }
+        if let (Some(rule), false) = (&self.rules.returning, lane) {
+            let records = counts.records.at(now, rule.length_ms());
+            for record in event.of_others {
+                if records.len() >= MISUSE_COUNT_MAX && !records.contains_key(record) {
+                    continue;
+                }
+                let times = records.entry(*record).or_default();
+                *times = times.saturating_add(1);
+                if *times == rule.times {
+                    let text =
+                        format!("came {times} times within {} days to record {record}, which another made", rule.days);
+                    said.push((Rule::Returning, text));
+                }
+            }
+        }
+        said
+    }
+
+    /// What is said for the station.
+    fn elsewhere(&mut self, event: &Event<'_>) -> Option<Said> {
+        let (header, now) = (&event.leaf.header, event.leaf.time_ms());
+        let counts = &mut self.counts[usize::from(event.leaf.spooled.is_some())];
+        let rule = self.rules.station.as_ref()?;
+        if header.code.as_deref() == Some(Denial::Station.code()) {
+            return Some((Rule::Station, format!("tried to work at {}, which is no station of his", header.port)));
+        }
+        // What is told of him without a session, he may not have done himself.
+        header.circumstances.as_ref()?.session?;
+        let before = counts.seen.replace((now, header.port.clone()));
+        let (at, port) = before
+            .filter(|(at, port)| now.saturating_sub(*at) < rule.apart_ms() && !rule.are_near(port, &header.port))?;
+        if std::mem::replace(counts.apart_told.at(now, DAY_MS), true) {
+            return None;
+        }
+        let minutes = now.saturating_sub(at) / 60_000;
+        Some((Rule::Station, format!("worked at {}, and at {port} {minutes} minutes before", header.port)))
+    }
+}
+
+/// How many numbers follow each other, this one the last; `None` of a number without digits at its end. Numbers are of one form if they
+/// have the same letters and as many digits.
+fn follows(runs: &mut Runs, number: &str) -> Option<u32> {
+    /// Leaving out one or two is following all the same.
+    const STEP_MAX: u64 = 3;
+    const DIGITS_MAX: usize = 18;
+    let digits = number.bytes().rev().take(DIGITS_MAX).take_while(u8::is_ascii_digit).count();
+    let (letters, rest) = number.split_at(number.len() - digits);
+    let value: u64 = rest.parse().ok()?;
+    let form = (letters.to_string(), digits);
+    if runs.len() >= MISUSE_COUNT_MAX && !runs.contains_key(&form) {
+        return None;
+    }
+    let (last, run) = runs.entry(form).or_insert((value, 0));
+    match last.abs_diff(value) {
+        // Asked for again: nothing new.
+        0 if *run > 0 => return None,
+        0..=STEP_MAX => *run += 1,
+        _ => *run = 1,
+    }
+    *last = value;
+    Some(*run)
+}
+
+/// Who somebody is to the asker.
+fn whom(near: &Near) -> String {
+    let name = near.person.name();
+    match &near.tie {
+        Tie::Himself => "himself".to_string(),
+        Tie::Relation(kind) => format!("{name}, on his record as {kind}"),
+        Tie::Colleague(Bond::Superior, user) => format!("{user}, who is above him"),
+        Tie::Colleague(Bond::Subordinate, user) => format!("{user}, who is below him"),
+        Tie::Colleague(Bond::SameStation, user) => format!("{user}, who works with him"),
+        Tie::Protected => format!("{name}, whom the rules protect"),
+    }
+}

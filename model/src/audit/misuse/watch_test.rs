@@ -1,0 +1,320 @@
+//! What each rule finds and what it leaves alone, and that a finding does not depend on where the reading began.
+
+use proptest::prelude::*;
+
+use crate::access::denial::Denial;
+use crate::access::people::{Personal, Relation, RelationKind};
+use crate::audit::circumstances::Circumstances;
+use crate::audit::event::{EventHeader, EventKind, EventPayload, Term};
+use crate::audit::leaf::Leaf;
+use crate::audit::misuse::near::own;
+use crate::audit::misuse::rules::{Colleagues, DAY_MS, Fishing, Hours, Protected, Returning, Sequence, Stations};
+use crate::audit::misuse::*;
+use crate::audit::offline::Spooled;
+use crate::base::caller::Caller;
+use crate::base::ids::{AgencyId, NodeId, PortId, Purpose, RecordId, RequestId, UserId};
+use crate::base::time::UnixMillis;
+use crate::screening::screen::Score;
+
+const MINUTE_MS: u64 = 60_000;
+const BEGIN: u64 = 20_000 * DAY_MS;
+
+/// An event with what it is made of.
+#[derive(Debug, Clone)]
+struct Made {
+    leaf: Leaf,
+    payload: EventPayload,
+    of_others: Vec<RecordId>,
+}
+
+impl Made {
+    fn event(&self) -> Event<'_> {
+        let index = self.leaf.index as u8;
+        Event {
+            receipt: [index; 32],
+            leaf: &self.leaf,
+            payload: &self.payload,
+            of_others: &self.of_others,
+            about: None,
+        }
+    }
+}
+
+fn at(minute: u64, function: &str, port: &str, terms: &[(&str, &str)]) -> Made {
+    let caller = Caller {
+        user: UserId::new("officer").expect("code"),
+        agency: AgencyId::new("CBP").expect("code"),
+        port: PortId::new(port).expect("code"),
+        purpose: Purpose::new("secondary").expect("code"),
+        node: NodeId(1),
+    };
+    let time = UnixMillis(BEGIN + minute * MINUTE_MS);
+    let mut header = EventHeader::new(EventKind::Query, RequestId([1; 16]), &caller, time);
+    let function = Some(function.to_string());
+    header.circumstances = Some(Circumstances { session: Some([1; 16]), function, ..Circumstances::default() });
+    let terms = terms.iter().map(|(field, value)| Term { field: field.to_string(), value: value.to_string() });
+    Made {
+        leaf: Leaf {
+            version: 2,
+            index: minute,
+            recorded_ms: time.0,
+            payload: [0; 32],
+            spooled: None,
+            header,
+            session_sequence: None,
+            port_sequence: None,
+            follows: None,
+        },
+        payload: EventPayload { terms: terms.collect(), ..EventPayload::default() },
+        of_others: Vec::new(),
+    }
+}
+
+fn desk(minute: u64, terms: &[(&str, &str)]) -> Made {
+    at(minute, "subject-query", "2404", terms)
+}
+
+fn holder() -> Personal {
+    let (birth_date, document) = ("1970-01-02".parse().ok(), Some("T7654321".into()));
+    let relation = Relation { kind: RelationKind::Spouse, name: "Tom Lee".into(), birth_date, document };
+    let (contact, numbers) = (Some("+1 202 555 0117".into()), vec!["P 1234567".into()]);
+    let (relations, social_security) = (vec![relation], crate::identity::ssn::Ssn::read("123-45-6789"));
+    Personal { name: "Ann Lee".into(), contact, numbers, relations, social_security, ..Personal::default() }
+}
+
+fn circle() -> Vec<Near> {
+    let colleague = Near {
+        tie: Tie::Colleague(Bond::Superior, UserId::new("boss").expect("code")),
+        person: Person::new(["Rosa Klein"], None, []).into(),
+    };
+    let protected = Protected { names: vec!["Vera Star".into(), "Vera Stern".into()], ..Protected::default() };
+    let protected = Near { tie: Tie::Protected, person: protected.person().into() };
+    own(&holder()).into_iter().chain([colleague, protected]).collect()
+}
+
+/// Half of the words are half the score.
+fn alike(near: &[Near], asked: &Asked) -> Vec<(usize, Score)> {
+    let words = |name: &str| name.to_lowercase().split(' ').map(str::to_string).collect::<Vec<_>>();
+    let name = words(asked.name.as_deref().unwrap_or_default());
+    let like = |held: &String| {
+        let shared = words(held).iter().filter(|word| name.contains(word)).count();
+        Score::from_parts((shared * 500_000) as u32)
+    };
+    let score = |near: &Near| near.person.names.iter().map(like).max().unwrap_or_default();
+    near.iter().enumerate().map(|(at, near)| (at, score(near))).filter(|(_, score)| *score > Score::default()).collect()
+}
+
+fn found(rules: &Rules, events: &[Made]) -> Vec<(Rule, u64)> {
+    let near = circle();
+    let mut watch = Watch::new(rules, &near);
+    let findings = events.iter().flat_map(|made| watch.take(&made.event(), |asked| alike(&near, asked)));
+    findings.map(|finding| (finding.rule, finding.index)).collect()
+}
+
+fn one(made: Made) -> Vec<Rule> {
+    found(&Rules::default(), &[made]).into_iter().map(|(rule, _)| rule).collect()
+}
+
+#[test]
+fn t01_who_asks_about_himself_his_kin_his_colleagues_or_the_protected_is_found() {
+    assert_eq!(one(desk(1, &[("name", "LEE ann")])), [Rule::Oneself]);
+    assert_eq!(one(desk(1, &[("document", "p-1234567")])), [Rule::Oneself], "by his passport");
+    assert_eq!(one(desk(1, &[("document", "12025550117")])), [Rule::Oneself], "by his telephone");
+    assert_eq!(one(desk(1, &[("name", "tom lee")])), [Rule::Relation], "and not himself, though they share a name");
+    assert_eq!(one(desk(1, &[("document", "T 7654321")])), [Rule::Relation], "by his passport");
+    assert_eq!(one(desk(1, &[("name", "rosa klein")])), [Rule::Colleague]);
+    assert_eq!(one(desk(1, &[("name", "vera stern")])), [Rule::Protected], "by another name of hers");
+    assert_eq!(one(desk(1, &[("name", "Somebody Else"), ("document", "P1234568")])), []);
+    let mut audit = desk(1, &[("of_name", "ann lee")]);
+    audit.leaf.header.kind = EventKind::AuditRead.number();
+    assert_eq!(one(audit), [Rule::Oneself], "who asked about him is none of his business either");
+    let mut view = desk(1, &[("name", "ann lee")]);
+    view.leaf.header.kind = EventKind::UserView.number();
+    assert_eq!(one(view), [], "an account is no record of a traveller");
+}
+
+#[test]
+fn t01_who_asks_by_his_number_of_social_security_or_his_tag_is_found_and_no_finding_holds_the_number() {
+    assert_eq!(one(desk(1, &[("document", "***-**-6789")])), [Rule::Oneself]);
+    assert_eq!(one(desk(1, &[("document", "***-**-6780")])), []);
+    assert_eq!(one(desk(1, &[("rfid", "P1234567")])), [Rule::Oneself]);
+    let (rules, near) = (Rules::default(), circle());
+    let found = Watch::new(&rules, &near).take(&desk(1, &[("document", "123456789")]).event(), |_| Vec::new());
+    assert_eq!(
+        found.iter().map(|it| &*it.why).collect::<Vec<_>>(),
+        ["asked about himself: by his number `***-**-6789`"]
+    );
+}
+
+#[test]
+fn f51_who_writes_a_record_about_himself_or_his_kin_is_found() {
+    let wrote = |kind: EventKind, name: &str| {
+        let mut made = at(1, "lookout-create", "2404", &[("name", name)]);
+        made.leaf.header.kind = kind.number();
+        one(made)
+    };
+    assert_eq!(wrote(EventKind::Create, "ann lee"), [Rule::Oneself]);
+    assert_eq!(wrote(EventKind::Update, "tom lee"), [Rule::Relation]);
+    assert_eq!(wrote(EventKind::Create, "Somebody Else"), []);
+}
+
+#[test]
+fn colleagues_travel_like_others_and_count_at_the_lane_only_if_the_rules_say_so() {
+    let lane = at(1, "primary-query", "2404", &[("name", "rosa klein")]);
+    assert_eq!(found(&Rules::default(), std::slice::from_ref(&lane)), []);
+    let colleague = Some(Colleagues { at_the_lane: true, ..Colleagues::default() });
+    assert_eq!(found(&Rules { colleague, ..Rules::default() }, &[lane]), [(Rule::Colleague, 1)]);
+    assert_eq!(one(at(1, "primary-query", "2404", &[("name", "ann lee")])), [Rule::Oneself], "oneself counts anywhere");
+}
+
+/// There the date of birth is read from a document; at the desk anybody writes down what he likes.
+#[test]
+fn at_the_lane_a_namesake_of_another_year_is_not_meant() {
+    let lane = |name: &str, born: &str| one(at(1, "primary-query", "2404", &[("name", name), ("birth_date", born)]));
+    assert_eq!(lane("tom lee", "1970-11-12"), [Rule::Relation]);
+    assert_eq!(lane("tom lee", "1971-01-02"), []);
+    assert_eq!(lane("ann lee", "1971-01-02"), [Rule::Oneself], "a wrong date spares nobody himself");
+    assert_eq!(one(desk(1, &[("name", "tom lee"), ("birth_date", "1971-01-02")])), [Rule::Relation]);
+}
+
+#[test]
+fn many_subjects_are_told_once_in_their_time_and_one_asked_for_often_is_not_many() {
+    let fishing = Some(Fishing { minutes: 60, at_the_lane: 5, at_the_desk: 3 });
+    let rules = Rules { fishing, ..Rules::default() };
+    let about = |minute, who: u64| desk(minute, &[("name", &format!("somebody{who}"))]);
+    let events =
+        [about(0, 1), about(1, 1), about(2, 2), about(3, 3), about(4, 4), about(59, 5), about(60, 6), about(61, 7)];
+    assert_eq!(found(&rules, &events), [(Rule::Fishing, 3)]);
+    assert_eq!(found(&rules, &events[2..]), [(Rule::Fishing, 4)]);
+    let lane: Vec<_> = (0..4).map(|who| at(who, "primary-query", "2404", &[("name", &format!("p{who}"))])).collect();
+    assert_eq!(found(&rules, &lane), []);
+    let mut rows = events.to_vec();
+    rows.iter_mut().for_each(|made| made.leaf.header.kind = EventKind::BatchRow.number());
+    assert_eq!(found(&rules, &rows), [], "files are made to ask about many");
+}
+
+#[test]
+fn a_shift_that_an_island_hands_over_in_a_minute_is_counted_by_when_it_was_worked() {
+    let rules = Rules { fishing: Some(Fishing { minutes: 60, at_the_lane: 3, at_the_desk: 3 }), ..Rules::default() };
+    let handed_over = |minutes: [u64; 3]| {
+        let late = minutes.map(|minute| {
+            let mut made = at(minute, "primary-query", "2404", &[("name", &format!("p{minute}"))]);
+            made.leaf.recorded_ms = BEGIN + 601 * MINUTE_MS;
+            made.leaf.spooled = Some(Spooled { after: minute, head: [0; 32], incident: false });
+            made
+        });
+        found(&rules, &[&[at(600, "primary-query", "2501", &[])], &late[..]].concat())
+    };
+    assert_eq!(handed_over([10, 100, 200]), [], "nor was he at two stations at once");
+    assert_eq!(handed_over([10, 11, 12]), [(Rule::Fishing, 12)]);
+}
+
+#[test]
+fn numbers_that_follow_each_other_are_found_among_others() {
+    let rules = Rules { sequence: Some(Sequence { minutes: 60, numbers: 4 }), ..Rules::default() };
+    let number = |minute: u64, number: &str| desk(minute, &[("document", number)]);
+    let asked = ["AB001", "AB002", "X77", "AB002", "AB004", "AB005", "AB006"];
+    let events: Vec<_> = asked.iter().enumerate().map(|(at, text)| number(at as u64, text)).collect();
+    assert_eq!(found(&rules, &events), [(Rule::Sequence, 5)]);
+    let apart: Vec<_> = (0..9u64).map(|at| number(at, &format!("AB{:03}", at * 7))).collect();
+    assert_eq!(found(&rules, &apart), []);
+    let letters: Vec<_> = ["ABCD", "ABCE", "ABCF", "ABCG"].iter().map(|text| number(1, text)).collect();
+    assert_eq!(found(&rules, &letters), []);
+}
+
+#[test]
+fn who_works_when_his_station_is_closed_or_at_two_at_once_is_found_once_a_day() {
+    let time = |text: &str| text.to_string().try_into().expect("a time");
+    let opening = rules::Opening { from: time("06:00"), to: time("22:00"), utc_offset_minutes: 0 };
+    let hours = Some(Hours { stations: [("2404".to_string(), opening)].into() });
+    let rules = Rules { hours, ..Rules::default() };
+    let plain = |minute| desk(minute, &[("name", "x y")]);
+    assert_eq!(found(&rules, &[plain(10), plain(20), plain(600)]), [(Rule::Hours, 10)]);
+    assert_eq!(found(&rules, &[plain(10), plain(24 * 60 + 1)]), [(Rule::Hours, 10), (Rule::Hours, 24 * 60 + 1)]);
+    let station = |minute, port: &str| at(minute, "subject-query", port, &[]);
+    let events = [station(700, "2404"), station(710, "2501"), station(720, "2404"), station(900, "2501")];
+    assert_eq!(found(&rules, &events), [(Rule::Station, 710)]);
+    let near = Stations { near: vec![["2404".to_string(), "2501".to_string()].into()], ..Stations::default() };
+    assert_eq!(found(&Rules { station: Some(near), ..Rules::default() }, &events), []);
+    let mut refused = at(700, "subject-query", "9999", &[]);
+    refused.leaf.header.code = Some(Denial::Station.code().into());
+    assert_eq!(one(refused), [Rule::Station]);
+}
+
+#[test]
+fn who_comes_back_to_anothers_record_is_found_and_the_lane_does_not_count() {
+    let rules = Rules { returning: Some(Returning { days: 7, times: 3 }), ..Rules::default() };
+    let look = |minute, function| Made { of_others: vec![RecordId([7; 16])], ..at(minute, function, "2404", &[]) };
+    let desk: Vec<_> = (0..5).map(|minute| look(minute * 30, "record-view")).collect();
+    assert_eq!(found(&rules, &desk), [(Rule::Returning, 60)]);
+    let lane: Vec<_> = (0..5).map(|minute| look(minute * 30, "primary-query")).collect();
+    assert_eq!(found(&rules, &lane), []);
+}
+
+/// An append that was repeated leaves two leaves of one answer.
+#[test]
+fn an_answer_that_stands_in_the_log_twice_counts_once_and_is_told_once() {
+    let twice = |mut first: Made, id: u8| {
+        (first.leaf.header.id, first.leaf.header.answer) = ([id; 16], Some([id; 32]));
+        let mut again = first.clone();
+        (again.leaf.index, again.leaf.recorded_ms) = (first.leaf.index + 1, first.leaf.recorded_ms + 4_000);
+        [first, again]
+    };
+    let rules = Rules { returning: Some(Returning { days: 7, times: 3 }), ..Rules::default() };
+    let look = |minute| Made { of_others: vec![RecordId([7; 16])], ..at(minute, "record-view", "2404", &[]) };
+    let events = [twice(look(0), 1), twice(look(30), 2), twice(look(60), 3)].concat();
+    assert_eq!(found(&rules, &events), [(Rule::Returning, 60)]);
+    let about_himself = desk(1, &[("name", "LEE ann")]);
+    assert_eq!(found(&Rules::default(), &twice(about_himself.clone(), 1)), [(Rule::Oneself, 1)]);
+    assert_eq!(found(&Rules::default(), &[about_himself.clone(), about_himself]).len(), 2, "no answer, and no doubt");
+}
+
+#[test]
+fn a_finding_is_one_line_with_its_leaf() {
+    let (near, rules) = (circle(), Rules::default());
+    let made = desk(9, &[("name", "Ann\nLee"), ("document", "P1234567")]);
+    let findings = Watch::new(&rules, &near).take(&made.event(), |asked| alike(&near, asked));
+    let [finding] = &findings[..] else { panic!("{findings:?}") };
+    assert_eq!((finding.index, finding.receipt, finding.user.as_str()), (9, [9; 32], "officer"));
+    assert_eq!(finding.why, "asked about himself: by his number `P1234567`");
+}
+
+/// Few of everything, so that rules are often met.
+fn some_event() -> impl Strategy<Value = Made> {
+    let port = prop::sample::select(vec!["2404", "2501"]);
+    let function = prop::sample::select(vec!["subject-query", "primary-query"]);
+    (0u64..20 * 24 * 60, port, function, 0u8..6, 0u8..20).prop_map(|(minute, port, function, who, number)| {
+        let (who, number) = (format!("somebody{who}"), format!("AB{number:03}"));
+        let made = at(minute, function, port, &[("name", &who), ("document", &number)]);
+        Made { of_others: vec![RecordId([number.len() as u8; 16])], ..made }
+    })
+}
+
+proptest! {
+    /// What is found from a time on is the same whether the log was read from its beginning or from where the rules look back to.
+    #[test]
+    fn findings_do_not_depend_on_where_the_reading_began(
+        mut events in prop::collection::vec(some_event(), 1..120), from in 0u64..20 * 24 * 60,
+    ) {
+        events.sort_by_key(|made| made.leaf.recorded_ms);
+        let rules = Rules {
+            fishing: Some(Fishing { minutes: 600, at_the_lane: 3, at_the_desk: 2 }),
+            sequence: Some(Sequence { minutes: 1_000, numbers: 2 }),
+            station: Some(Stations { minutes: 300, near: Vec::new() }),
+            returning: Some(Returning { days: 3, times: 4 }),
+            ..Rules::default()
+        };
+        let near = circle();
+        let from = UnixMillis(BEGIN + from * MINUTE_MS);
+        let is_late = |made: &&Made| made.leaf.recorded_ms >= from.0;
+        let mut whole = Watch::new(&rules, &near);
+        let all: Vec<_> = events.iter().flat_map(|made| whole.take(&made.event(), |asked| alike(&near, asked))).collect();
+        let expected: Vec<_> = all.into_iter().filter(|finding| finding.recorded >= from).collect();
+        let mut later = Watch::new(&rules, &near);
+        let back = rules.looks_back_to(from);
+        let before = events.iter().filter(|made| made.leaf.recorded_ms >= back.0 && !is_late(made));
+        before.for_each(|made| later.pass(&made.event()));
+        let found = events.iter().filter(is_late).flat_map(|made| later.take(&made.event(), |asked| alike(&near, asked)));
+        prop_assert_eq!(found.collect::<Vec<_>>(), expected);
+    }
+}

@@ -1,0 +1,42 @@
+//! What events of the lane keep of those who stood there, for whoever may not read all of it.
+
+use crate::audit::event::{TRAVELLER, Term};
+use crate::records::crossing::is_enhanced;
+
+/// The terms that tell of a document.
+const OF_A_DOCUMENT: [&str; 4] = ["mrz", "document", "document_kind", "document_country"];
+
+/// Leaves out of an event's terms the documents that are asked about at primary alone (R19, F55): of each traveller who
+/// showed one that he showed it. His name, where it was typed, stays.
+pub fn without_enhanced_documents(terms: &mut Vec<Term>) {
+    let mut kept = Vec::with_capacity(terms.len());
+    for of_one in terms.chunk_by(|_, next| next.field != TRAVELLER) {
+        let is_shown = !of_one.iter().any(|term| term.field == "document_kind" && is_enhanced(&term.value));
+        let stays = |term: &&Term| is_shown || !OF_A_DOCUMENT.contains(&term.field.as_str());
+        kept.extend(of_one.iter().filter(stays).cloned());
+    }
+    *terms = kept;
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn r19_a_tribal_card_is_left_out_and_the_passport_beside_it_is_not() {
+        let all = [
+            ("plate", "X1"),
+            (TRAVELLER, "1"),
+            ("name", "Ann"),
+            ("document", "T1"),
+            ("document_kind", "tribal-card"),
+            (TRAVELLER, "2"),
+            ("mrz", "P<"),
+            ("document_kind", "passport"),
+        ];
+        let mut terms = all.map(|(field, value)| Term { field: field.into(), value: value.into() }).to_vec();
+        without_enhanced_documents(&mut terms);
+        let left: Vec<_> = terms.iter().map(|term| (term.field.as_str(), term.value.as_str())).collect();
+        assert_eq!(left, [&all[..3], &all[5..]].concat());
+    }
+}

@@ -1,0 +1,183 @@
+//! What is wrong with a node's machine before it does harm (decision 58). A node finds its own ailments by [`Examination`], tells them to
+//! its peers, and gives leadership away while it has any.
+
+use std::fmt;
+
+crate::coded! {
+    /// One thing that is wrong.
+    pub enum Ailment {
+        /// Less is free on the device of its data than its reserve.
+        1 "disk-full" => DiskFull,
+        /// Syncs of its log take long.
+        2 "disk-slow" => DiskSlow,
+        /// Its clock is far from those of the others.
+        3 "clock" => Clock,
+        4 "memory" => Memory,
+        /// Of files and connections.
+        5 "descriptors" => Descriptors,
+    }
+}
+
+/// A sync of the log that takes so long is slow.
+pub const SYNC_SLOW_MS: u64 = 500;
+/// A clock that differs by so much is wrong. A message that waited on its way makes one look late by less.
+pub const CLOCK_OFF_MS: u64 = 3_000;
+/// Looks in a row that find a disk slow or a clock wrong before it is called so, and that find it well before it is called that.
+const LOOKS: (u32, u32) = (3, 10);
+/// Hundredths of a limit from which on a node is short, and below which it is no longer.
+const SHORT_PERCENT: (u64, u64) = (90, 85);
+
+/// Those of a node, as peers tell them: a bit for each number.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Ailments(pub u32);
+
+impl Ailments {
+    /// Whether this is among them.
+    pub fn has(self, ailment: Ailment) -> bool {
+        self.0 & (1 << ailment.number()) != 0
+    }
+
+    /// Whether there are none, also of those that a newer program knows.
+    pub fn is_well(self) -> bool {
+        self.0 == 0
+    }
+
+    /// Those that this program knows.
+    pub fn iter(self) -> impl Iterator<Item = Ailment> {
+        Ailment::ALL.iter().copied().filter(move |ailment| self.has(*ailment))
+    }
+}
+
+impl FromIterator<Ailment> for Ailments {
+    fn from_iter<T: IntoIterator<Item = Ailment>>(ailments: T) -> Self {
+        Self(ailments.into_iter().fold(0, |bits, ailment| bits | 1 << ailment.number()))
+    }
+}
+
+impl fmt::Display for Ailments {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.iter().map(Ailment::code).collect::<Vec<_>>().join(", "))
+    }
+}
+
+/// How much there is of something, and how much of it is taken.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Use {
+    pub used: u64,
+    pub limit: u64,
+}
+
+impl Use {
+    /// Whether too little is left, of which `was` says that it was so before.
+    pub fn is_short(self, was: bool) -> bool {
+        let percent = if was { SHORT_PERCENT.1 } else { SHORT_PERCENT.0 };
+        u128::from(self.used) * 100 >= u128::from(self.limit) * u128::from(percent)
+    }
+}
+
+/// What a machine has left; None where it does not tell.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+pub struct Room {
+    /// Bytes.
+    pub disk: Option<Use>,
+    /// Bytes.
+    pub memory: Option<Use>,
+    pub descriptors: Option<Use>,
+}
+
+/// What one look at a node finds.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Signs {
+    pub room: Room,
+    /// The longest sync since the look before, or the one that is under way.
+    pub sync_ms: u64,
+    /// How far its clock is from the others'; None: that cannot be told now.
+    pub clock_off_ms: Option<u64>,
+}
+
+/// A verdict that changes only when so many looks in a row speak against it.
+#[derive(Debug, Clone, Copy, Default)]
+struct Steady {
+    is_ill: bool,
+    against: u32,
+}
+
+impl Steady {
+    fn look(&mut self, is_ill: Option<bool>) -> bool {
+        self.against = if is_ill == Some(!self.is_ill) { self.against + 1 } else { 0 };
+        if self.against >= if self.is_ill { LOOKS.1 } else { LOOKS.0 } {
+            *self = Self { is_ill: !self.is_ill, against: 0 };
+        }
+        self.is_ill
+    }
+}
+
+/// Finds ailments look by look. Each is harder to lose than to get, so that leadership does not go to and fro.
+#[derive(Debug, Clone, Default)]
+pub struct Examination {
+    reserve: u64,
+    found: Ailments,
+    slow: Steady,
+    clock: Steady,
+}
+
+impl Examination {
+    /// Of a node that is to keep so many bytes of its disk free.
+    pub fn new(reserve: u64) -> Self {
+        Self { reserve, ..Self::default() }
+    }
+
+    /// What the node has after one more look.
+    pub fn look(&mut self, Signs { room, sync_ms, clock_off_ms }: Signs) -> Ailments {
+        let was = |ailment| self.found.has(ailment);
+        let reserve = self.reserve.saturating_add(if was(Ailment::DiskFull) { self.reserve / 4 } else { 0 });
+        let short = |ailment, of: Option<Use>| (ailment, of.is_some_and(|of| of.is_short(was(ailment))));
+        let verdicts = [
+            (Ailment::DiskFull, room.disk.is_some_and(|disk| disk.limit.saturating_sub(disk.used) < reserve)),
+            short(Ailment::Memory, room.memory),
+            short(Ailment::Descriptors, room.descriptors),
+            (Ailment::DiskSlow, self.slow.look(Some(sync_ms >= SYNC_SLOW_MS))),
+            (Ailment::Clock, self.clock.look(clock_off_ms.map(|off| off >= CLOCK_OFF_MS))),
+        ];
+        self.found = verdicts.into_iter().filter_map(|(ailment, has)| has.then_some(ailment)).collect();
+        self.found
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn found(examination: &mut Examination, signs: impl IntoIterator<Item = Signs>) -> Vec<String> {
+        signs.into_iter().map(|signs| examination.look(signs).to_string()).collect()
+    }
+
+    #[test]
+    fn what_is_short_is_found_at_once_and_well_only_with_room_to_spare() {
+        let used = |used| Some(Use { used, limit: 1_000 });
+        let disk = |at| Signs { room: Room { disk: used(at), ..Room::default() }, ..Signs::default() };
+        let full = found(&mut Examination::new(100), [900, 901, 880, 875, 880].map(disk));
+        assert_eq!(full, ["", "disk-full", "disk-full", "", ""]);
+        let both =
+            |at| Signs { room: Room { disk: None, memory: used(at), descriptors: used(at) }, ..Signs::default() };
+        let short = found(&mut Examination::new(100), [899, 900, 850, 849].map(both));
+        assert_eq!(short, ["", "memory, descriptors", "memory, descriptors", ""]);
+    }
+
+    #[test]
+    fn a_disk_is_slow_after_three_looks_in_a_row_and_well_after_ten() {
+        let mut examination = Examination::new(0);
+        let sync = |sync_ms| Signs { sync_ms, ..Signs::default() };
+        assert_eq!(found(&mut examination, [900, 900, 1, 900, 900, 900].map(sync)), ["", "", "", "", "", "disk-slow"]);
+        assert_eq!(found(&mut examination, [1; 10].map(sync))[8..], ["disk-slow", ""]);
+    }
+
+    #[test]
+    fn a_clock_that_cannot_be_compared_stays_what_it_was_found_to_be() {
+        let mut examination = Examination::new(0);
+        let off = |clock_off_ms| Signs { clock_off_ms, ..Signs::default() };
+        assert_eq!(found(&mut examination, [Some(CLOCK_OFF_MS); 3].map(off))[2], "clock");
+        assert_eq!(found(&mut examination, [None; 20].map(off))[19], "clock");
+        assert_eq!(found(&mut examination, [Some(5); 10].map(off))[9], "");
+    }
+}

@@ -1,0 +1,83 @@
+//! Groups that are restored are each of a moment of their own. Here they are made to agree on what lies between them: where a slot is, and
+//! how far a lane has come.
+
+use std::collections::BTreeMap;
+
+use crate::base::ids::GroupId;
+use crate::cluster::outbox::Posted;
+use crate::cluster::scale::Held;
+use crate::cluster::slot_move::{Holding, Role};
+use crate::crypto::merkle::Hash;
+
+/// Gives a slot to the group that has the newest whole copy of it; all others are left to clear theirs away. `index` is the entry that the
+/// restored groups begin with. Returns that group; None: nobody has one. What is at rest stays as it is.
+pub fn mend_slot(groups: &mut BTreeMap<GroupId, Held>, index: u64) -> Option<GroupId> {
+    // A sealed copy is as new as the frozen one that it was made of, and older than that one if the move was called off.
+    let copy = |held: &Held| match held.holding.role {
+        Role::Owner { .. } | Role::Keeper { .. } => Some((held.holding.epoch, true)),
+        Role::Taker { id, sealed: Some(_) } => Some((id.epoch, false)),
+        Role::Taker { .. } | Role::Without { .. } => None,
+    };
+    let (_, owner) = groups.iter().filter_map(|(group, held)| Some((copy(held)?, *group))).max()?;
+    let own = groups.get(&owner)?.holding;
+    let rests = |(group, held): (&GroupId, &Held)| match held.holding.role {
+        Role::Owner { attempts, leaving: None } if *group == owner => {
+            // The next move must be none that another group has seen the end of.
+            groups
+                .values()
+                .filter_map(|other| other.holding.over)
+                .all(|id| (id.epoch, id.attempt) <= (own.epoch, attempts))
+        }
+        Role::Without { .. } => held.holding.epoch < own.epoch,
+        _ => false,
+    };
+    if groups.iter().all(rests) {
+        return Some(owner);
+    }
+    let known = |Held { holding, .. }: &Held| {
+        let taken = if let Role::Taker { id, .. } = holding.role { id.epoch } else { 0 };
+        holding.epoch.max(taken).max(holding.over.map_or(0, |id| id.epoch))
+    };
+    let epoch = groups.values().map(known).max()? + 1;
+    for (group, held) in groups.iter_mut() {
+        let holding = held.holding;
+        if *group == owner {
+            held.since = if matches!(holding.role, Role::Taker { .. }) { index } else { held.since };
+            held.holding = Holding { epoch, role: Role::Owner { attempts: 0, leaving: None }, ..holding };
+        } else if holding != Holding::never() {
+            held.litter |= !matches!(holding.role, Role::Without { .. });
+            held.holding.role = Role::Without { to: Some(owner) };
+        }
+        held.staged = Hash::default();
+    }
+    Some(owner)
+}
+
+/// A lane as its sender is to have it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Mended {
+    /// What its receiver lacks, numbered on from his cursor.
+    pub outbox: Vec<Posted>,
+    /// The number of the last one.
+    pub posted: u64,
+    /// Messages that were posted, and that neither side has.
+    pub lost: u64,
+    /// Messages that the receiver has, of entries that the sender has not.
+    pub ahead: u64,
+}
+
+/// Makes a lane go on where its receiver stands. `known` are its messages that are still to be had, by their numbers. Else a sender that is
+/// behind would post what is dropped as seen, and one that is ahead what is never taken, for the gap before it.
+pub fn mend_lane(cursor: u64, posted: u64, mut known: BTreeMap<u64, Posted>) -> Mended {
+    let lacking = known.split_off(&(cursor + 1));
+    let last = lacking.last_key_value().map_or(posted, |(sequence, _)| posted.max(*sequence));
+    let outbox: Vec<Posted> =
+        (cursor + 1..).zip(lacking.into_values()).map(|(sequence, it)| Posted { sequence, ..it }).collect();
+    let count = outbox.len() as u64;
+    Mended {
+        outbox,
+        posted: cursor + count,
+        lost: last.saturating_sub(cursor + count),
+        ahead: cursor.saturating_sub(last),
+    }
+}

@@ -1,0 +1,34 @@
+//! The cluster's constants, and the labels of its nodes.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::codec::Stored;
+use crate::base::ids::{ClusterId, NodeId};
+
+/// What a cluster is, and how many groups it has; kept in the directory.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ClusterInfo {
+    pub cluster: ClusterId,
+    pub records_groups: u16,
+    /// That it was founded with. Those that were added take no command of a caller, and so need no floors.
+    pub audit_groups: u16,
+}
+
+impl Stored for ClusterInfo {
+    const TAG: u16 = 14;
+    const VERSION: u8 = 1;
+}
+
+/// A node's labels and addresses; kept in the directory.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeInfo {
+    pub node: NodeId,
+    pub address: String,
+    pub region: String,
+    pub port: String,
+}
+
+impl Stored for NodeInfo {
+    const TAG: u16 = 15;
+    const VERSION: u8 = 1;
+}

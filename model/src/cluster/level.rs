@@ -1,0 +1,86 @@
+//! Feature levels: what the members of a cluster may write, since all of them read it (decision 54).
+//!
+//! A program knows the levels up to its own, and writes what the level of a group allows. So programs of two versions run side by
+//! side, and a node can go back to the older one, until an operator raises the level. That is an entry of each log: from there on
+//! all replicas of the group do what is new, and one that does not know the level stops.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::function::Function;
+use crate::base::codec::Stored;
+
+/// A level; each has all of those before it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Level(pub u16);
+
+impl Stored for Level {
+    const TAG: u16 = 178;
+    const VERSION: u8 = 1;
+}
+
+impl Level {
+    /// Of a group that was never raised, and of a program that tells no level.
+    pub const FIRST: Self = Self(1);
+    /// Islands, drills, placement and the function `island-authorise`; records groups keep which entry changed which lookout.
+    pub const ISLANDS: Self = Self(2);
+    /// Records groups that are added, and slots that move.
+    pub const SCALE: Self = Self(3);
+    /// Audit groups that are added.
+    pub const AUDIT_GROUPS: Self = Self(4);
+    /// Calibration of the default matching policy by list size, and the notice of an incomplete look-back.
+    pub const CALIBRATION: Self = Self(5);
+    /// Settings and change limits of sources, and the undo of imports.
+    pub const SOURCES: Self = Self(6);
+    /// This program's.
+    pub const NEWEST: Self = Self::SOURCES;
+
+    /// The level that a node has told.
+    pub fn told(number: u32) -> Self {
+        Self(u16::try_from(number).unwrap_or(u16::MAX)).max(Self::FIRST)
+    }
+
+    /// From which on somebody may be given a function.
+    pub fn of_function(function: Function) -> Self {
+        if function == Function::IslandAuthorise { Self::ISLANDS } else { Self::FIRST }
+    }
+}
+
+impl Default for Level {
+    fn default() -> Self {
+        Self::FIRST
+    }
+}
+
+impl fmt::Display for Level {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        self.0.fmt(f)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::base::ids::RoleId;
+    use crate::command::Command;
+    use crate::command::people::role::PutRole;
+    use crate::command::testing::event;
+
+    #[test]
+    fn a_command_of_before_needs_a_later_level_once_it_names_a_later_function() {
+        let role = |functions: &[Function]| {
+            let (role, functions) = (RoleId::new("chief").expect("a code"), functions.iter().copied().collect());
+            Command::PutRole(PutRole { role, functions, expected_version: 0, event: event() })
+        };
+        assert_eq!(Level::of(&role(&[Function::PrimaryQuery])), Level::FIRST);
+        assert_eq!(Level::of(&role(&[Function::PrimaryQuery, Function::IslandAuthorise])), Level::ISLANDS);
+    }
+
+    #[test]
+    fn a_level_is_raised_from_any_and_applied_by_who_knows_it() {
+        let raise = Command::RaiseLevel(Level(9));
+        assert_eq!((Level::of(&raise), Level::to_apply(&raise)), (Level::FIRST, Level(9)));
+        assert_eq!(Level::told(0), Level::FIRST);
+    }
+}

@@ -1,0 +1,12 @@
+//! Slots, placement, islands, backups and feature levels.
+
+pub mod ailment;
+pub mod backup;
+pub mod info;
+pub mod island;
+pub mod level;
+pub mod outbox;
+pub mod placement;
+pub mod scale;
+pub mod slot_move;
+pub mod slots;

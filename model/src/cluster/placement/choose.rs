@@ -1,0 +1,68 @@
+//! Who is to vote: living nodes, as far apart as they can be, and those that do already where it is all the same.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::{Cluster, Found, Placement};
+use crate::audit::groups::FIRST;
+use crate::base::error::Invalid;
+use crate::base::ids::NodeId;
+
+/// What an operator wishes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Wish {
+    /// Of each group: 1, 3, 5 or 7.
+    pub voters: u32,
+    /// The region that the voters of `audit-0` stay in, so that an answer waits for no other; none: they are spread as all.
+    pub audit_region: Option<String>,
+}
+
+impl Default for Wish {
+    fn default() -> Self {
+        Self { voters: 3, audit_region: None }
+    }
+}
+
+/// The placement of a cluster without some of its nodes.
+pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Result<Placement, Invalid> {
+    if ![1, 3, 5, 7].contains(&wish.voters) {
+        return Err(Invalid::new(
+            "voters",
+            "must be 1, 3, 5 or 7: an even number tolerates no additional failures".into(),
+        ));
+    }
+    let staying: BTreeMap<NodeId, &Found> =
+        cluster.nodes.iter().filter(|(node, _)| !removed.contains(node)).map(|(node, found)| (*node, found)).collect();
+    let (mut voters, mut votes) = (BTreeMap::new(), BTreeMap::<NodeId, usize>::new());
+    for (group, members) in &cluster.groups {
+        let region = wish.audit_region.as_ref().filter(|_| *group == FIRST);
+        // Where its region has too few, others fill up: else one dead node there would stop every placement.
+        let is_abroad = |region: &String| cluster.homes.get(group).is_some_and(|home| home != region);
+        let may = |found: &Found| found.alive && region.is_none_or(|region| found.site.region == *region);
+        let mut chosen: BTreeMap<NodeId, &Found> = BTreeMap::new();
+        while chosen.len() < wish.voters as usize {
+            let open = staying.iter().filter(|(node, found)| may(found) && !chosen.contains_key(node));
+            let best = open.min_by_key(|(node, Found { site, .. })| {
+                let in_region = || chosen.values().filter(|other| other.site.region == site.region);
+                let near = (in_region().count(), in_region().filter(|other| other.site.zone == site.zone).count());
+                let fit = (site.port.is_some(), is_abroad(&site.region), near);
+                (fit, !members.voters.contains(node), votes.get(node).copied(), **node)
+            });
+            let Some((node, found)) = best else { return Err(too_few(wish, region, chosen.len())) };
+            chosen.insert(*node, found);
+        }
+        chosen.keys().for_each(|node| *votes.entry(*node).or_default() += 1);
+        voters.insert(group.number(), chosen.into_keys().collect());
+    }
+    let members = staying.into_iter().map(|(node, found)| (node, found.address.clone())).collect();
+    Ok(Placement { members, voters, removed: removed.clone(), wish: wish.clone() })
+}
+
+fn too_few(wish: &Wish, region: Option<&String>, there: usize) -> Invalid {
+    let (field, place) = region.map_or(("voters", String::new()), |region| ("audit_region", format!(" in {region}")));
+    Invalid::new(
+        field,
+        format!("{} voters are required, but only {there} nodes are reachable{place}: add or start nodes", wish.voters),
+    )
+}

@@ -1,0 +1,107 @@
+//! Placement: which nodes vote in which group. Every member holds a copy of every group, so those that do not vote are its
+//! learners, and each region and port with a node answers primary queries by itself (decision 53).
+//!
+//! [`choose`] makes a [`Placement`] of what an operator wishes and how the nodes stand; [`next`] says the one step that leads
+//! there safely from wherever the groups are. Neither remembers anything, so whoever takes the steps may die between any two.
+
+mod choose;
+#[cfg(test)]
+mod placement_test;
+mod steps;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+pub use choose::{Wish, choose};
+pub use steps::{Next, Step, foresee, next};
+
+use crate::base::codec::Stored;
+use crate::base::ids::{GroupId, NodeId, RequestId};
+
+/// Where a node stands.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Site {
+    pub region: String,
+    /// What fails together within a region.
+    pub zone: String,
+    /// The port of entry whose node it is. Such a node is cut off at times, and votes only where too few others can.
+    pub port: Option<String>,
+}
+
+/// A node, as it was just found.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Found {
+    pub address: String,
+    pub site: Site,
+    pub alive: bool,
+}
+
+/// Who is in a group.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Members {
+    pub voters: BTreeSet<NodeId>,
+    pub learners: BTreeSet<NodeId>,
+    pub leader: Option<NodeId>,
+}
+
+impl Members {
+    /// Whether a node is one of them.
+    pub fn has(&self, node: NodeId) -> bool {
+        self.voters.contains(&node) || self.learners.contains(&node)
+    }
+}
+
+/// How a cluster stands.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Cluster {
+    /// Members of any group, and nodes that are to become ones.
+    pub nodes: BTreeMap<NodeId, Found>,
+    pub groups: BTreeMap<GroupId, Members>,
+    /// The regions of the audit groups that were added.
+    pub homes: BTreeMap<GroupId, String>,
+}
+
+impl Cluster {
+    /// Whether a node answers.
+    pub fn is_alive(&self, node: NodeId) -> bool {
+        self.nodes.get(&node).is_some_and(|found| found.alive)
+    }
+
+    /// The first group that has no majority of living voters beside these nodes, and for which no other stands in.
+    pub fn lost_without(&self, nodes: &BTreeSet<NodeId>) -> Option<GroupId> {
+        let serves = |voter: &&NodeId| self.is_alive(**voter) && !nodes.contains(voter);
+        let is_lost = |members: &Members| members.voters.iter().filter(serves).count() * 2 <= members.voters.len();
+        self.groups
+            .iter()
+            .find(|(group, members)| !self.homes.contains_key(group) && is_lost(members))
+            .map(|(group, _)| *group)
+    }
+}
+
+/// How a cluster is to stand.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Placement {
+    /// Of every group, with their addresses.
+    pub members: BTreeMap<NodeId, String>,
+    /// By the number of the group.
+    pub voters: BTreeMap<u32, BTreeSet<NodeId>>,
+    /// Those that leave the cluster.
+    pub removed: BTreeSet<NodeId>,
+    /// What it was chosen by, and the next one is unless somebody says otherwise.
+    pub wish: Wish,
+}
+
+/// The placement that was applied last, as the directory keeps it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Applied {
+    pub id: RequestId,
+    pub placement: Placement,
+    /// The cluster stood so once. Nothing is done for it any more, so that it undoes no change by hand.
+    pub reached: bool,
+}
+
+impl Stored for Applied {
+    const TAG: u16 = 176;
+    const VERSION: u8 = 1;
+}

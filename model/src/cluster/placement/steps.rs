@@ -1,0 +1,163 @@
+//! The way from where the groups are to a placement, one step at a time.
+//!
+//! A group gains all its new voters before it loses an old one, and loses one only while all that stay are alive. So no step
+//! costs it its quorum, nor a zone that the placement has.
+//!
+//! The directory's leader takes the steps, and reaches no group that he is not in. So a node votes in the directory only after it has
+//! joined every group, and leaves none while it does.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use super::{Cluster, Members, Placement};
+use crate::base::ids::{GroupId, NodeId};
+use crate::base::known_bugs::{KnownBug, planted};
+
+/// A step of one group.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Step {
+    AddLearner(NodeId, String),
+    /// Once it has caught up.
+    Promote(NodeId),
+    /// The lead goes to this voter.
+    Transfer(NodeId),
+    /// A voter becomes a learner.
+    Demote(NodeId),
+    /// A learner leaves.
+    Remove(NodeId),
+}
+
+impl Step {
+    /// Nodes join all groups before any votes anew, and leave last: one that is in some groups only answers nobody, and as a leader
+    /// delivers nothing to the others.
+    fn stage(&self) -> u8 {
+        match self {
+            Self::AddLearner(..) => 0,
+            Self::Promote(_) | Self::Transfer(_) | Self::Demote(_) => 1,
+            Self::Remove(_) => 2,
+        }
+    }
+}
+
+impl fmt::Display for Step {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::AddLearner(node, address) => write!(f, "add node {node} at {address} as a learner"),
+            Self::Promote(node) => write!(f, "promote node {node}"),
+            Self::Transfer(node) => write!(f, "transfer leadership to node {node}"),
+            Self::Demote(node) => write!(f, "demote node {node}"),
+            Self::Remove(node) => write!(f, "remove node {node}"),
+        }
+    }
+}
+
+/// What is to be done now.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Next {
+    Take(GroupId, Step),
+    /// Nothing is safe, for this reason.
+    Wait(GroupId, String),
+    Reached,
+}
+
+/// The next step. Within a stage groups go one after the other, but one that waits holds up no other.
+pub fn next(cluster: &Cluster, placement: &Placement) -> Next {
+    let of_group = |(group, members): (&GroupId, &Members)| match placement.voters.get(&group.number()) {
+        Some(voters) => of_group(cluster, (*group, members), placement, voters),
+        None => Next::Reached,
+    };
+    let all = cluster.groups.iter().map(of_group);
+    let urgency = |next: &Next| match next {
+        Next::Take(..) if planted(KnownBug::DirectoryPlacedFirst) => (0, 0),
+        Next::Take(_, step) => (0, step.stage()),
+        Next::Wait(..) => (1, 0),
+        Next::Reached => (2, 0),
+    };
+    all.min_by_key(urgency).unwrap_or(Next::Reached)
+}
+
+fn of_group(
+    cluster: &Cluster,
+    (group, members): (GroupId, &Members),
+    placement: &Placement,
+    voters: &BTreeSet<NodeId>,
+) -> Next {
+    let alive = |node: &&NodeId| cluster.is_alive(**node);
+    let dead = |node: &NodeId| Next::Wait(group, format!("node {node} does not answer"));
+    let take = |step| match members.leader {
+        Some(leader) if cluster.is_alive(leader) => Next::Take(group, step),
+        _ => Next::Wait(group, "it has no leader".into()),
+    };
+    let missing = || placement.members.iter().filter(|(node, _)| !members.has(**node));
+    if let Some((node, address)) = missing().find(|(node, _)| alive(node)) {
+        return take(Step::AddLearner(*node, address.clone()));
+    }
+    let comes_last = group == GroupId::Directory && !planted(KnownBug::DirectoryPlacedFirst);
+    let lacked = |node: NodeId| lacked_by(cluster, placement, node).filter(|_| comes_last);
+    let new = voters.difference(&members.voters).filter(alive);
+    if let Some(node) = new.min_by_key(|node| lacked(**node)) {
+        return match lacked(*node) {
+            Some(other) => Next::Wait(group, format!("node {node} votes here once it has joined {other}")),
+            None => take(Step::Promote(*node)),
+        };
+    }
+    if members.voters != *voters {
+        if let Some(node) = voters.iter().find(|node| !alive(node)) {
+            return dead(node);
+        }
+        // The dead first, for each of them counts against the quorum; the leader last.
+        let leads = |node: &NodeId| members.leader == Some(*node);
+        let surplus = members.voters.difference(voters).min_by_key(|node| (alive(node), leads(node)));
+        // Groups begin at different voters, so that leaders are spread.
+        let heir = voters.iter().nth(group.number() as usize % voters.len().max(1));
+        match (surplus, heir) {
+            (Some(node), Some(heir)) if leads(node) => return take(Step::Transfer(*heir)),
+            (Some(node), _) => return take(Step::Demote(*node)),
+            (None, _) => {}
+        }
+    }
+    let may_lead = |node: &NodeId| cluster.groups.get(&GroupId::Directory).is_some_and(|it| it.voters.contains(node));
+    match placement.removed.iter().filter(|node| members.has(**node)).min_by_key(|node| may_lead(node)) {
+        Some(node) if may_lead(node) => Next::Wait(group, format!("node {node} still votes in the directory")),
+        Some(node) => take(Step::Remove(*node)),
+        None => missing().next().map_or(Next::Reached, |(node, _)| dead(node)),
+    }
+}
+
+/// A group of the placement that a node has not joined.
+fn lacked_by(cluster: &Cluster, placement: &Placement, node: NodeId) -> Option<GroupId> {
+    let placed = cluster.groups.iter().filter(|(group, _)| placement.voters.contains_key(&group.number()));
+    placed.filter(|(_, members)| !members.has(node)).map(|(group, _)| *group).next()
+}
+
+impl Members {
+    /// As they are after a step.
+    pub fn take(&mut self, step: &Step) {
+        match step {
+            Step::AddLearner(node, _) | Step::Demote(node) => {
+                self.voters.remove(node);
+                self.learners.insert(*node);
+            }
+            Step::Promote(node) => {
+                self.learners.remove(node);
+                self.voters.insert(*node);
+            }
+            Step::Transfer(node) => self.leader = Some(*node),
+            Step::Remove(node) => drop(self.learners.remove(node)),
+        }
+    }
+}
+
+/// All steps, if no node came or went meanwhile; and how they end: reached, or waiting.
+pub fn foresee(cluster: &Cluster, placement: &Placement) -> (Vec<(GroupId, Step)>, Next) {
+    let (mut cluster, mut steps) = (cluster.clone(), Vec::new());
+    loop {
+        match next(&cluster, placement) {
+            Next::Take(group, step) => {
+                cluster.groups.entry(group).or_default().take(&step);
+                steps.push((group, step));
+            }
+            end => return (steps, end),
+        }
+    }
+}

@@ -1,0 +1,92 @@
+//! What is to be done about slots, from wherever they are. Each task rests on something that a group has said for good, so it is safe
+//! however old that word is by now: at worst its group refuses it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use super::{Held, Holdings, Order};
+use crate::base::ids::{GroupId, SlotId};
+use crate::cluster::slot_move::{MoveId, Role};
+
+/// The most urgent first: what holds up writes, then what is half done, then what is new.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Task {
+    Adopt,
+    HandOver,
+    /// Copy what has changed since, and seal.
+    Seal,
+    CallOff,
+    Clear,
+    /// Copy while the owner takes writes, and freeze.
+    Copy,
+    Drop,
+    Purge,
+    Begin,
+}
+
+/// By task, the group that has or had the slots, and the one that they go to: the slots, each with its move. What concerns one group
+/// alone names it twice.
+pub type Tasks = BTreeMap<(Task, GroupId, GroupId), Vec<(SlotId, MoveId)>>;
+
+/// All that can be done now towards an order, without the groups that are `silent`. What no order wants is taken back.
+pub fn tasks(holdings: &Holdings, order: Option<&Order>, silent: &BTreeSet<GroupId>) -> Tasks {
+    let order = order.filter(|order| !order.stopped && !order.settled);
+    let mut tasks = Tasks::new();
+    let mut add = |task, (from, to), slot, id| {
+        if !silent.contains(&from) && !silent.contains(&to) {
+            tasks.entry((task, from, to)).or_default().push((slot, id));
+        }
+    };
+    for (group, slot, Held { holding, litter, .. }) in holdings.moved() {
+        let ended = MoveId { epoch: holding.epoch, attempt: 0, to: group };
+        match (holding.role, holding.leaving()) {
+            (_, Some((id, leaving))) => {
+                let wanted = order.is_some_and(|order| order.to == id.to && order.slots.contains(slot));
+                let taker = holdings.held(id.to, slot);
+                let (task, to) = match taker.holding.role {
+                    // Writes do not wait for a group that is not there.
+                    _ if !wanted || (leaving.frozen && silent.contains(&id.to)) => (Task::CallOff, group),
+                    Role::Taker { id: taken, sealed } if taken == id && leaving.frozen => {
+                        (if sealed.is_some() { Task::HandOver } else { Task::Seal }, id.to)
+                    }
+                    _ if !leaving.frozen && !taker.litter && taker.holding.stage(id.to, id).is_ok() => {
+                        (Task::Copy, id.to)
+                    }
+                    _ => (Task::CallOff, group),
+                };
+                add(task, (group, to), slot, id);
+            }
+            (Role::Keeper { to }, _) => match holdings.of(to, slot) {
+                taker if taker.epoch > holding.epoch => add(Task::Drop, (group, group), slot, MoveId { to, ..ended }),
+                taker => {
+                    if let Role::Taker { id, sealed: Some(_) } = taker.role
+                        && id.epoch == holding.epoch
+                    {
+                        add(Task::Adopt, (group, to), slot, id);
+                    }
+                }
+            },
+            (Role::Taker { id, .. }, _) if is_over(holdings, slot, id) => add(Task::Clear, (group, group), slot, id),
+            (Role::Without { .. }, _) if litter => add(Task::Purge, (group, group), slot, ended),
+            _ => {}
+        }
+    }
+    let Some(Order { slots, to, .. }) = order else { return tasks };
+    let restless = holdings.restless();
+    for slot in slots.iter().filter(|slot| !restless.contains(*slot)) {
+        let Some(from) = holdings.taker(slot).filter(|from| from != to) else { continue };
+        if let Some((id, _)) = holdings.of(from, slot).begin(*to).ok().and_then(|begun| begun.leaving()) {
+            add(Task::Begin, (from, *to), slot, id);
+        }
+    }
+    tasks
+}
+
+/// Whether some group has said that a move will not be handed over.
+fn is_over(holdings: &Holdings, slot: SlotId, id: MoveId) -> bool {
+    holdings.groups.keys().map(|group| holdings.of(*group, slot)).any(|holding| match holding.role {
+        _ if holding.epoch != id.epoch => holding.epoch > id.epoch,
+        Role::Owner { attempts, leaving } => attempts > id.attempt || (attempts == id.attempt && leaving.is_none()),
+        Role::Keeper { to } => to != id.to,
+        Role::Without { .. } | Role::Taker { .. } => false,
+    })
+}

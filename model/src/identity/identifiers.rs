@@ -1,0 +1,141 @@
+//! What identifies a person or thing, the same wherever it stands: by it lookouts and subject records are checked,
+//! found and named.
+
+use std::borrow::Cow;
+
+use crate::base::error::{Invalid, Warning};
+use crate::base::limits::{IDENTIFIERS_MAX, NAME_CHARS_MAX, NAME_WORDS_MAX, NAMES_MAX, NUMBER_CHARS_MAX};
+use crate::base::text::{bounded, text};
+use crate::identity::check_digit;
+use crate::identity::fields::{
+    Country, Document, DocumentKind, Name, NameKind, Plate, Registration, name_letters, number,
+};
+use crate::identity::number::NumberKey;
+use crate::identity::ssn;
+
+/// The identifiers of one subject.
+#[derive(Debug, Clone, Copy)]
+pub struct Identifiers<'a> {
+    pub names: &'a [Name],
+    pub countries: &'a [Country],
+    pub documents: &'a [Document],
+    pub plates: &'a [Plate],
+    pub registrations: &'a [Registration],
+}
+
+impl<'a> Identifiers<'a> {
+    /// Checks every field against its bounds.
+    pub fn validate(self) -> Result<(), Invalid> {
+        self.check_names()?;
+        for (field, count) in [
+            ("countries", self.countries.len()),
+            ("documents", self.documents.len()),
+            ("plates", self.plates.len()),
+            ("registrations", self.registrations.len()),
+        ] {
+            bounded(field, count, IDENTIFIERS_MAX)?;
+        }
+        for (at, country) in self.countries.iter().enumerate() {
+            text(&format!("countries[{at}]"), &country.code, NUMBER_CHARS_MAX, true)?;
+        }
+        for (at, document) in self.documents.iter().enumerate() {
+            let field = format!("documents[{at}].number");
+            if document.kind == DocumentKind::SocialSecurity || ssn::is_masked(&document.number) {
+                ssn::check(&field, &document.number)?;
+            }
+            number(&field, &document.number)?;
+            if let Some(country) = &document.country {
+                text(&format!("documents[{at}].country"), country, NUMBER_CHARS_MAX, true)?;
+            }
+        }
+        for (at, plate) in self.plates.iter().enumerate() {
+            number(&format!("plates[{at}].number"), &plate.number)?;
+            if let Some(jurisdiction) = &plate.jurisdiction {
+                text(&format!("plates[{at}].jurisdiction"), jurisdiction, NUMBER_CHARS_MAX, true)?;
+            }
+        }
+        for (at, registration) in self.registrations.iter().enumerate() {
+            number(&format!("registrations[{at}].number"), &registration.number)?;
+        }
+        Ok(())
+    }
+
+    fn check_names(self) -> Result<(), Invalid> {
+        bounded("names", self.names.len(), NAMES_MAX)?;
+        let mut words = 0;
+        for (at, name) in self.names.iter().enumerate() {
+            let field = |part: &str| format!("names[{at}].{part}");
+            text(&field("full"), &name.full, NAME_CHARS_MAX, true)?;
+            // A name of signs alone could never be found.
+            name_letters(&field("full"), &name.full)?;
+            let all = [Some(&name.full), name.family.as_ref(), name.original.as_ref()];
+            words += all.into_iter().flatten().map(|text| count_words(text)).sum::<usize>();
+            for (part, value) in [("family", &name.family), ("given", &name.given), ("original", &name.original)] {
+                if let Some(value) = value {
+                    text(&field(part), value, NAME_CHARS_MAX, true)?;
+                }
+            }
+        }
+        if words > NAME_WORDS_MAX {
+            let reason = format!("have {words} words together, at most {NAME_WORDS_MAX} are allowed");
+            return Err(Invalid::new("names", reason));
+        }
+        Ok(())
+    }
+
+    /// Whether there is anything that somebody could search for.
+    pub fn can_be_found(self) -> bool {
+        !self.names.is_empty()
+            || !self.documents.is_empty()
+            || !self.plates.is_empty()
+            || !self.registrations.is_empty()
+    }
+
+    /// The name to show: the primary one, or the first; of what has none, the number that it is known by.
+    pub fn display_name(self) -> &'a str {
+        let primary = self.names.iter().find(|name| name.kind == NameKind::Primary);
+        if let Some(name) = primary.or(self.names.first()) {
+            return &name.full;
+        }
+        if let Some(plate) = self.plates.first() {
+            return plate.shown();
+        }
+        if let Some(registration) = self.registrations.first() {
+            return &registration.number;
+        }
+        let shown = self.documents.iter().find(|document| matches!(document.shown(), Cow::Borrowed(_)));
+        match (shown, self.documents.is_empty()) {
+            (Some(document), _) => &document.number,
+            (None, false) => "a number of social security",
+            (None, true) => "",
+        }
+    }
+
+    /// The keys by which the subject is found by a number: sorted, each once, at most `number::KEYS_MAX` a number.
+    pub fn number_keys(self) -> Vec<NumberKey> {
+        let documents = self.documents.iter().map(Document::comparable);
+        let reversed = self.plates.iter().filter_map(Plate::reversed).map(|plate| plate.comparable());
+        let plates = self.plates.iter().map(Plate::comparable).chain(reversed);
+        let registrations = self.registrations.iter().map(Registration::comparable);
+        let mut keys: Vec<_> = documents.chain(plates).chain(registrations).flat_map(|number| number.keys()).collect();
+        keys.sort();
+        keys.dedup();
+        keys
+    }
+
+    /// What looks wrong in the numbers and is taken all the same.
+    pub fn warnings(self) -> Vec<Warning> {
+        let check = |(at, registration): (usize, &Registration)| {
+            let warning = check_digit::check(registration.kind, &registration.number)?;
+            Some(Warning::new(format!("registrations[{at}].number"), warning.text))
+        };
+        self.registrations.iter().enumerate().filter_map(check).collect()
+    }
+}
+
+/// Words of a name as search will split it, or a few more.
+fn count_words(name: &str) -> usize {
+    use unicode_normalization::UnicodeNormalization;
+    let name: String = name.nfkc().collect();
+    name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).count()
+}

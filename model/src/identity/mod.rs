@@ -1,0 +1,11 @@
+//! What identifies a traveller, document or vehicle, and how it is read.
+
+pub mod check_digit;
+pub mod country;
+pub mod fields;
+pub mod identifiers;
+pub mod mrz;
+pub mod number;
+pub(crate) mod plate_state;
+pub mod ssn;
+pub mod written;

@@ -1,0 +1,52 @@
+//! The stored ciphertexts that key rotation re-encrypts.
+
+use crate::access::people::Party;
+use crate::base::ids::{OverrideId, RecordId, UserId};
+use crate::keys::data_key::Bucket;
+use crate::keys::seal::Scope;
+use crate::records::record::Dataset;
+
+crate::numbered! {
+    /// A body that is sealed anew.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Body {
+        1 => Version((Dataset, RecordId, u64)),
+        2 => Override((Dataset, RecordId, OverrideId)),
+        /// A key of data: it, its id and its bucket stay, and another root key wraps it.
+        3 => DataKey((u32, Bucket)),
+        /// The personal data of an account.
+        4 => Account(UserId),
+        /// The hash of its password.
+        5 => Password(UserId),
+        /// The secret of its codes.
+        6 => Codes(UserId),
+        7 => DisclosureCase(RecordId),
+        /// The bytes of an image.
+        8 => Image((Dataset, RecordId)),
+    }
+}
+
+impl Body {
+    /// What it is sealed for.
+    pub fn scope(&self) -> Scope {
+        let account = |user: &UserId| Party::User(user.clone()).object();
+        match self {
+            Self::Version((dataset, id, _)) => Scope::Record(*dataset, *id),
+            Self::Override((dataset, lookout, id)) => Scope::Override(*dataset, *lookout, *id),
+            Self::Image((dataset, id)) => Scope::Image(*dataset, *id),
+            Self::DataKey((id, bucket)) => Scope::DataKey(*id, *bucket),
+            Self::Account(user) => Scope::Account(account(user)),
+            Self::Password(user) => Scope::Password(account(user)),
+            Self::Codes(user) => Scope::Codes(account(user)),
+            Self::DisclosureCase(id) => Scope::DisclosureCase(*id),
+        }
+    }
+
+    /// The dataset under whose keys it is sealed; none of what is sealed under a root key.
+    pub fn dataset(&self) -> Option<Dataset> {
+        match self {
+            Self::Version((dataset, ..)) | Self::Override((dataset, ..)) | Self::Image((dataset, _)) => Some(*dataset),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,249 @@
+//! A crossing: who stood at a lane, by which document and vehicle he came, and what the officer decided (FEATURES.md
+//! 2.4; F56, F57).
+//!
+//! This is what gets sealed. When it was and who decided it are in the record's header: the log's own time, and its
+//! caller. Crossings are found newest first, by [`Way`]s that stand beside them as keyed tokens.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::codec::Stored;
+use crate::base::date::BirthDate;
+use crate::base::error::Invalid;
+use crate::base::ids::{PortId, RequestId, check_code};
+use crate::base::limits::{COMMENT_CHARS_MAX, NUMBER_CHARS_MAX};
+use crate::base::text::text;
+use crate::identity::fields::number;
+use crate::identity::fields::sorted_words;
+use crate::identity::number::{Likeness, Number, NumberKind, normalise_number, plate_with_state};
+use crate::identity::{country, written};
+use crate::records::travel_document::TravelDocumentKind;
+
+crate::coded! {
+    /// Which way somebody crosses.
+    pub enum Direction {
+        1 "inbound" => Inbound,
+        2 "outbound" => Outbound,
+    }
+}
+
+crate::coded! {
+    /// By what he crosses.
+    pub enum Mode {
+        1 "land" => Land,
+        2 "air" => Air,
+        3 "sea" => Sea,
+    }
+}
+
+/// Whether a kind of document, by its code, is asked about at primary alone (R19).
+pub fn is_enhanced(kind: &str) -> bool {
+    TravelDocumentKind::from_code(kind).is_some_and(TravelDocumentKind::is_enhanced)
+}
+
+/// The document that somebody showed.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DocumentUsed {
+    pub number: String,
+    /// The code of a [`TravelDocumentKind`].
+    pub kind: Option<String>,
+    /// ISO 3166-1 alpha-3 of the issuing country.
+    pub country: Option<String>,
+}
+
+/// What a crossing says.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Crossing {
+    /// The inspection that it was decided at: those who crossed together have the same.
+    pub encounter: RequestId,
+    /// Of the traveller among those who were decided on together, from 1 on.
+    pub place: u16,
+    pub port: PortId,
+    pub lane: String,
+    pub direction: Direction,
+    pub mode: Mode,
+    pub name: Option<String>,
+    pub birth_date: Option<BirthDate>,
+    /// ISO 3166-1 alpha-3.
+    pub nationality: Option<String>,
+    pub document: Option<DocumentUsed>,
+    pub plate: Option<String>,
+    /// Flight number or vessel.
+    pub conveyance: Option<String>,
+    /// A code of the table `dispositions`.
+    pub disposition: String,
+    /// A code of the table `classes-of-admission`.
+    pub class_of_admission: Option<String>,
+    /// A code of the table `referrals`.
+    pub referral: Option<String>,
+    pub comment: Option<String>,
+}
+
+impl Stored for Crossing {
+    const TAG: u16 = 150;
+    const VERSION: u8 = 1;
+}
+
+/// What crossings are found by.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Way {
+    /// The number of a document.
+    Document(String),
+    /// A plate, in one of the ways in which it may be written.
+    Plate(String),
+    /// The words of a name in one order, and a date of birth.
+    Person(String),
+    /// A date of birth: by it somebody is found whose name was written otherwise.
+    Born(String),
+    Port(PortId),
+    Encounter(RequestId),
+}
+
+impl Way {
+    /// By the number of a document.
+    pub fn document(number: &str) -> Vec<Self> {
+        Number::new(NumberKind::Document, number).writings().into_iter().map(Self::Document).collect()
+    }
+
+    /// By a plate, with its state or without.
+    pub fn plate(number: &str) -> Vec<Self> {
+        plate(number).writings().into_iter().map(Self::Plate).collect()
+    }
+
+    /// By a name, whatever the order of its words, with the date of birth as it was given.
+    pub fn person(name: &str, birth_date: BirthDate) -> Option<Self> {
+        sorted_words(name).map(|words| Self::Person(format!("{words} {birth_date}")))
+    }
+
+    /// The purpose that its token is derived for, and of what.
+    pub(crate) fn keyed(&self) -> (&'static str, &[u8]) {
+        match self {
+            Self::Document(number) => ("portcullis/crossing/document", number.as_bytes()),
+            Self::Plate(number) => ("portcullis/crossing/plate", number.as_bytes()),
+            Self::Person(person) => ("portcullis/crossing/person", person.as_bytes()),
+            Self::Born(date) => ("portcullis/crossing/born", date.as_bytes()),
+            Self::Port(port) => ("portcullis/crossing/port", port.as_str().as_bytes()),
+            Self::Encounter(encounter) => ("portcullis/crossing/encounter", &encounter.0),
+        }
+    }
+}
+
+fn plate(number: &str) -> Number {
+    Number::new(NumberKind::Plate, &plate_with_state(number))
+}
+
+/// Whether two writings are of one vehicle: the same number of another state is another one.
+pub fn is_same_plate(asked: &str, held: &str) -> bool {
+    // A vehicle and its trailer are recorded together.
+    let mut each = held.split(';').filter_map(|held| plate(asked).likeness(&plate(held)));
+    each.any(|likeness| matches!(likeness, Likeness::Same | Likeness::SameState | Likeness::StateLeftOut))
+}
+
+impl Crossing {
+    /// All ways to it.
+    pub fn ways(&self) -> BTreeSet<Way> {
+        let person = self.name.as_deref().zip(self.birth_date).and_then(|(name, date)| Way::person(name, date));
+        let documents = self.document.iter().flat_map(|document| Way::document(&document.number));
+        let plates = self.plate.iter().flat_map(|plates| plates.split(';')).flat_map(Way::plate);
+        let always = [Way::Port(self.port.clone()), Way::Encounter(self.encounter)];
+        let born = self.birth_date.map(|date| Way::Born(date.to_string()));
+        documents.chain(plates).chain(person).chain(born).chain(always).collect()
+    }
+
+    /// Checks what the officer wrote; who crossed was checked as a question is.
+    pub fn validate(&self) -> Result<(), Invalid> {
+        check_code("lane", &self.lane)?;
+        check_code("disposition", &self.disposition)?;
+        if let Some(plate) = &self.plate {
+            number("plate", plate)?;
+        }
+        if let Some(conveyance) = &self.conveyance {
+            text("conveyance", conveyance, NUMBER_CHARS_MAX, true)?;
+        }
+        if let Some(comment) = &self.comment {
+            text("comment", comment, COMMENT_CHARS_MAX, false)?;
+        }
+        let disposition = self.disposition.as_str();
+        if self.referral.is_some() && disposition != "referred" {
+            return Err(Invalid::new("referral", "requires the disposition `referred`".into()));
+        }
+        if self.class_of_admission.is_some() && ["refused", "withdrawn"].contains(&disposition) {
+            return Err(Invalid::new(
+                "class_of_admission",
+                format!("is not allowed with the disposition `{disposition}`"),
+            ));
+        }
+        Ok(())
+    }
+
+    /// Whether it tells of a document that is asked about at primary alone (R19).
+    pub fn has_enhanced_document(&self) -> bool {
+        self.document.as_ref().and_then(|document| document.kind.as_deref()).is_some_and(is_enhanced)
+    }
+
+    /// As it is shown to whoever may not see documents that are asked about at primary alone (R19): somebody crossed,
+    /// and what he showed is not told.
+    pub fn without_enhanced_document(self) -> Self {
+        if self.has_enhanced_document() { Self { document: None, ..self } } else { self }
+    }
+}
+
+/// Which crossings are asked for: all that is given must hold.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Wanted {
+    /// A number, or `NUMBER:COUNTRY` to leave out documents of other issuers.
+    pub document: Option<String>,
+    pub plate: Option<String>,
+    /// With the date of birth.
+    pub person: Option<(String, BirthDate)>,
+    pub port: Option<PortId>,
+    pub encounter: Option<RequestId>,
+}
+
+impl Wanted {
+    /// The ways of which one leads to each of them: those by which the fewest are found.
+    pub fn ways(&self) -> Vec<Way> {
+        let Self { document, plate, person, port, encounter } = self;
+        if let Some(encounter) = encounter {
+            vec![Way::Encounter(*encounter)]
+        } else if let Some(document) = document {
+            Way::document(written::number_in(document))
+        } else if let Some((name, birth_date)) = person {
+            Way::person(name, *birth_date).into_iter().collect()
+        } else if let Some(plate) = plate {
+            Way::plate(plate)
+        } else {
+            port.iter().cloned().map(Way::Port).collect()
+        }
+    }
+
+    /// Whether a crossing is one of them, as it is shown.
+    pub fn is(&self, crossing: &Crossing) -> bool {
+        let Self { document, plate, person, port, encounter } = self;
+        let of_document = |asked: &str| {
+            let held = crossing.document.as_ref();
+            let (number, issuer) = written::document(asked).map_or((asked, None), |it| (it.number, it.country));
+            held.is_some_and(|held| {
+                normalise_number(&held.number) == normalise_number(number)
+                    && issuer
+                        .zip(held.country.as_deref())
+                        .is_none_or(|(one, other)| country::may_be_one_issuer(one, other))
+            })
+        };
+        let of_plate = |asked: &str| crossing.plate.as_deref().is_some_and(|held| is_same_plate(asked, held));
+        let of_person = |(name, birth_date): &(String, BirthDate)| {
+            let way = Way::person(name, *birth_date);
+            way.is_some_and(|way| crossing.ways().contains(&way))
+        };
+        document.as_deref().is_none_or(of_document)
+            && plate.as_deref().is_none_or(of_plate)
+            && person.as_ref().is_none_or(of_person)
+            && port.as_ref().is_none_or(|port| *port == crossing.port)
+            && encounter.is_none_or(|encounter| encounter == crossing.encounter)
+    }
+}
+
+#[cfg(test)]
+#[path = "crossing_test.rs"]
+mod tests;

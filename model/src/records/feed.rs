@@ -1,0 +1,25 @@
+//! What search sees of a records group: a change, in log order.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::codec::Stored;
+use crate::base::ids::RecordId;
+use crate::records::record::Dataset;
+
+/// A record has a new version; search reads the record itself, so only the newest version of it matters.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Change {
+    pub dataset: Dataset,
+    pub id: RecordId,
+    pub version: u64,
+}
+
+impl Change {
+    /// The version of a record that has left the group with its slot.
+    pub const GONE: u64 = 0;
+}
+
+impl Stored for Change {
+    const TAG: u16 = 3;
+    const VERSION: u8 = 1;
+}

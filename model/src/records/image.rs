@@ -1,0 +1,147 @@
+//! An image of a record: a face, a page of a document, a vehicle (F19.5). What is said of it is a small record beside the one that
+//! it belongs to; its bytes are a row of their own, written once and read by no list and no search (decision 51).
+
+use imagesize::ImageType;
+use serde::{Deserialize, Serialize};
+use sha2::{Digest, Sha256};
+
+use crate::base::codec::Stored;
+use crate::base::error::Invalid;
+use crate::base::ids::RecordId;
+use crate::base::limits::{IMAGE_BYTES_MAX, IMAGE_PIXELS_MAX, NAME_CHARS_MAX};
+use crate::base::text::text;
+use crate::crypto::sealed::Sealed;
+use crate::records::record::{Dataset, RecordKind};
+
+crate::coded! {
+    /// What an image is written in. Neither can hold anything that a viewer runs.
+    pub enum MediaType {
+        1 "image/jpeg" => Jpeg,
+        2 "image/png" => Png,
+    }
+}
+
+/// What is said of an image. By whom it was attached, and when, stands in its header.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Image {
+    /// The record that it belongs to.
+    pub record: RecordId,
+    pub caption: String,
+    pub media_type: MediaType,
+    pub width: u32,
+    pub height: u32,
+    pub bytes: u32,
+    pub sha256: [u8; 32],
+}
+
+impl Stored for Image {
+    const TAG: u16 = 165;
+    const VERSION: u8 = 1;
+}
+
+/// The bytes of an image, as they are stored.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoredImage {
+    pub dataset: Dataset,
+    pub id: RecordId,
+    pub sealed: Sealed,
+}
+
+impl Stored for StoredImage {
+    const TAG: u16 = 166;
+    const VERSION: u8 = 1;
+}
+
+/// Whether records of a kind have images.
+pub fn may_have_images(kind: RecordKind) -> bool {
+    kind.spec().has_images
+}
+
+impl Image {
+    /// What these bytes are, by their own header: nobody is asked, and no pixel is decoded. Errors name `caption` or `content`.
+    pub fn of(record: RecordId, caption: &str, content: &[u8]) -> Result<Self, Invalid> {
+        text("caption", caption, NAME_CHARS_MAX, true)?;
+        let wrong = |reason: String| Invalid::new("content", reason);
+        if content.len() > IMAGE_BYTES_MAX {
+            return Err(wrong(format!("has more than {} KiB: make the image smaller", IMAGE_BYTES_MAX / 1_024)));
+        }
+        let media_type = match imagesize::image_type(content) {
+            Ok(ImageType::Jpeg) => MediaType::Jpeg,
+            Ok(ImageType::Png) if content.starts_with(PNG_BEGINS) => MediaType::Png,
+            _ => return Err(wrong("is neither JPEG nor PNG: convert it to one of them".into())),
+        };
+        let size =
+            imagesize::blob_size(content).map_err(|_| wrong(format!("is a damaged or truncated {media_type}")))?;
+        let (width, height) = (size.width as u32, size.height as u32);
+        // A few bytes can stand for more pixels than the memory of whoever looks at them holds.
+        if !(1..=IMAGE_PIXELS_MAX).contains(&(u64::from(width) * u64::from(height))) {
+            return Err(wrong(format!("has {width} by {height} pixels, 1 to {IMAGE_PIXELS_MAX} are allowed")));
+        }
+        let (bytes, sha256) = (content.len() as u32, Sha256::digest(content).into());
+        Ok(Self { record, caption: caption.trim().to_string(), media_type, width, height, bytes, sha256 })
+    }
+}
+
+/// Signature and first chunk of every PNG (ISO/IEC 15948, 5.2 and 5.6); the library looks at four bytes of it.
+const PNG_BEGINS: &[u8] = b"\x89PNG\r\n\x1a\n\0\0\0\rIHDR";
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+
+    /// A JFIF segment and a frame of 640 by 480.
+    const JPEG: &[u8] =
+        b"\xff\xd8\xff\xe0\0\x10JFIF\0\x01\x01\0\0\x01\0\x01\0\0\xff\xc0\0\x0b\x08\x01\xe0\x02\x80\x01\x01\x11\0";
+
+    fn png(width: u32, height: u32) -> Vec<u8> {
+        [PNG_BEGINS, &width.to_be_bytes(), &height.to_be_bytes(), &[8, 0, 0, 0, 0]].concat()
+    }
+
+    fn read(content: &[u8]) -> Result<Image, Invalid> {
+        Image::of(RecordId([1; 16]), "face", content)
+    }
+
+    #[test]
+    fn type_and_size_are_what_the_bytes_say() {
+        let told = |content: &[u8]| read(content).map(|image| (image.media_type, image.width, image.height));
+        assert_eq!(told(JPEG), Ok((MediaType::Jpeg, 640, 480)));
+        assert_eq!(told(&png(3, 2)), Ok((MediaType::Png, 3, 2)));
+        let mut largest = png(1, 1);
+        largest.resize(IMAGE_BYTES_MAX, 0);
+        assert_eq!(read(&largest).map(|image| image.bytes as usize), Ok(IMAGE_BYTES_MAX));
+    }
+
+    #[test]
+    fn what_is_no_image_or_too_large_is_refused_with_the_reason() {
+        let mut long = png(1, 1);
+        long.resize(IMAGE_BYTES_MAX + 1, 0);
+        for (content, reason) in [
+            (&b""[..], "neither JPEG nor PNG"),
+            (b"<svg xmlns='http://www.w3.org/2000/svg' onload='x()'/>", "neither JPEG nor PNG"),
+            (b"\x89PNG<html><body>\0\0\0\x01\0\0\0\x01", "neither JPEG nor PNG"),
+            (&JPEG[..24], "damaged or truncated image/jpeg"),
+            (&png(1, 1)[..20], "damaged or truncated image/png"),
+            (&png(0, 7), "0 by 7 pixels"),
+            (&png(u32::MAX, u32::MAX), "pixels"),
+            (&long, "more than 768 KiB"),
+        ] {
+            let error = read(content).expect_err(reason);
+            assert!(error.field == "content" && error.reason.contains(reason), "{error}");
+        }
+        assert_eq!(Image::of(RecordId([1; 16]), " ", JPEG).expect_err("no caption").field, "caption");
+    }
+
+    proptest! {
+        #[test]
+        fn whatever_follows_the_first_bytes_is_refused_or_within_bounds(
+            begins in prop::sample::select(vec![PNG_BEGINS, &JPEG[..3], &JPEG[..22]]),
+            rest in prop::collection::vec(prop_oneof![Just(0), Just(0xff), any::<u8>()], 0..64),
+        ) {
+            if let Ok(image) = read(&[begins, &rest].concat()) {
+                prop_assert!((1..=IMAGE_PIXELS_MAX).contains(&(u64::from(image.width) * u64::from(image.height))));
+            }
+        }
+    }
+}

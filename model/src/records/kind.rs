@@ -1,0 +1,65 @@
+//! The kinds of record, and what the shared rules must know about each.
+
+use crate::records::record::Dataset;
+
+crate::coded! {
+    /// What sort of record it is, and so what its body holds.
+    pub enum RecordKind {
+        1 "lookout" => Lookout,
+        2 "subject" => Subject,
+        3 "travel-document" => TravelDocument,
+        4 "crossing" => Crossing,
+        5 "link" => Link,
+        /// What somebody saw that differs from a record, for its owner (F10).
+        6 "note" => Note,
+        /// A travel document for CBP at primary alone (R19), of the same body: that must be known before it is opened.
+        7 "enhanced-document" => EnhancedDocument,
+        /// What is said of an image of a record (F19.5).
+        8 "image" => Image,
+    }
+}
+
+/// How the shared rules treat a kind of record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct KindSpec {
+    pub dataset: Dataset,
+    /// The number of the feature level from which it may be written.
+    pub since: u16,
+    /// Whether its tokens list records by time rather than by id.
+    pub newest_first: bool,
+    pub has_images: bool,
+    pub linkable: bool,
+    pub removal: Removal,
+}
+
+/// How many people must agree to remove a record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Removal {
+    One,
+    Two,
+    /// One if a source list names the record, otherwise two.
+    TwoUnlessListed,
+}
+
+impl RecordKind {
+    /// The kind's specification. There is no default.
+    pub const fn spec(self) -> KindSpec {
+        use Dataset::{Bci, Tecs};
+        use Removal::{One, Two, TwoUnlessListed};
+        let (dataset, since, newest_first, has_images, linkable, removal) = match self {
+            Self::Lookout => (Tecs, 1, false, true, true, TwoUnlessListed),
+            Self::Subject => (Tecs, 1, false, true, true, Two),
+            Self::TravelDocument => (Tecs, 1, false, true, true, One),
+            Self::Crossing => (Bci, 1, true, false, true, One),
+            Self::Link | Self::Note | Self::EnhancedDocument | Self::Image => (Tecs, 1, false, false, false, One),
+        };
+        KindSpec { dataset, since, newest_first, has_images, linkable, removal }
+    }
+}
+
+impl Dataset {
+    /// The datasets that some kind of record belongs to.
+    pub fn in_use() -> impl Iterator<Item = Self> + Clone {
+        Self::ALL.iter().copied().filter(|dataset| RecordKind::ALL.iter().any(|kind| kind.spec().dataset == *dataset))
+    }
+}

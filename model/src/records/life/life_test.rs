@@ -1,0 +1,277 @@
+//! Lives of lookouts as the log makes them: by many people and by one, with time handed in.
+
+use proptest::collection::vec;
+use proptest::prelude::*;
+use proptest::sample::select;
+
+use super::*;
+use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::ids::RecordId;
+use crate::base::limits::{APPROVED_MS, EXPIRY_NOTICE_MS, PROVISIONAL_MS};
+use crate::base::time::UnixMillis;
+use crate::command::Command;
+use crate::command::testing::*;
+use crate::records::change::ChangeKind;
+use crate::records::record::{Dataset, RecordHeader};
+use crate::storage::outcome::Outcome;
+use crate::storage::tables::DEADLINES;
+use crate::storage::view::View;
+
+const HOUR_MS: u64 = 60 * 60 * 1000;
+const USERS: [&str; 3] = ["officer", "supervisor", "chief"];
+
+/// What somebody does, or hours that pass.
+#[derive(Debug, Clone, Copy)]
+enum Deed {
+    Edit,
+    Take(Step),
+    AskRemoval,
+    Remove,
+    Wait(u64),
+}
+
+fn deed() -> impl Strategy<Value = Deed> {
+    prop_oneof![
+        3 => Just(Deed::Edit),
+        8 => select(Step::BY_HAND.to_vec()).prop_map(Deed::Take),
+        1 => Just(Deed::AskRemoval),
+        1 => Just(Deed::Remove),
+        4 => prop_oneof![1u64..30, 30u64..400 * 24].prop_map(Deed::Wait),
+    ]
+}
+
+fn header(world: &World, id: RecordId) -> RecordHeader {
+    world.record(Dataset::Tecs, id).expect("reads").expect("there").header
+}
+
+fn stage(world: &World, id: RecordId) -> Stage {
+    header(world, id).life.primary.expect("a lookout").stage
+}
+
+/// Does it, and has the log look at what is due.
+fn live(world: &mut World, id: RecordId, who: &str, deed: Deed) {
+    let envelope = match deed {
+        Deed::Wait(hours) => {
+            world.time.0 += hours * HOUR_MS;
+            None
+        }
+        Deed::Edit => {
+            let version = header(world, id).version;
+            Some(world.update(id, version, &format!("content {version}")))
+        }
+        Deed::Take(step) => Some(world.advance(id, step)),
+        Deed::AskRemoval => Some(world.ask_removal(id)),
+        Deed::Remove => Some(world.remove(id, None)),
+    };
+    if let Some(envelope) = envelope {
+        world.apply(&asked_by(who, envelope));
+    }
+    swept(world);
+}
+
+fn swept(world: &mut World) {
+    let sweep = world.sweep();
+    assert_eq!(world.apply(&sweep), Outcome::Done(()));
+}
+
+fn drafted(world: &mut World) -> RecordId {
+    let mut envelope = world.create(1, "one");
+    let Command::CreateRecord(command) = envelope.command else { unreachable!() };
+    let id = command.draft.id;
+    envelope.command = Command::DraftLookout(command);
+    assert!(matches!(world.apply(&envelope), Outcome::Changed(_)));
+    id
+}
+
+proptest! {
+    /// Every combination of who creates, edits and approves comes up (R22, T20).
+    #[test]
+    fn t20_no_path_leaves_the_table_outlives_a_deadline_or_has_anybody_approve_his_own(
+        deeds in vec((deed(), select(USERS.to_vec())), 0..40), draft in any::<bool>(),
+    ) {
+        let mut world = World::default();
+        let id = if draft { drafted(&mut world) } else { world.created("one") };
+        for (deed, who) in deeds {
+            live(&mut world, id, who, deed);
+            let overdue = header(&world, id).life.presence(world.time).overdue;
+            prop_assert!(!overdue, "{who} {deed:?}");
+        }
+        let versions = world.history(id);
+        prop_assert_eq!(&versions, &(1..=versions.len() as u64).collect::<Vec<_>>(), "no version is lost");
+        let version = |number| world.version(Dataset::Tecs, id, number).expect("reads").expect("there").header;
+        for newer in versions.into_iter().skip(1) {
+            let (before, after) = (version(newer - 1), version(newer));
+            let place = |header: &RecordHeader| header.life.primary.clone().expect("a lookout");
+            let (from, to) = (place(&before), place(&after));
+            let step = STEPS.iter().find(|(stage, _, next)| (*stage, *next) == (from.stage, to.stage));
+            prop_assert!(step.is_some(), "{} to {}", from.stage, to.stage);
+            let fresh = to.approved != from.approved;
+            if let Some(approved) = to.approved.filter(|_| fresh) {
+                let own = [&before.created.by, &before.life.written.by];
+                prop_assert!(!own.contains(&&approved.by), "{approved:?}");
+            }
+        }
+    }
+
+    #[test]
+    fn t20_nobody_keeps_a_lookout_on_primary_by_himself(deeds in vec(deed(), 0..40)) {
+        let mut world = World::default();
+        let id = world.created("one");
+        let begun = world.time;
+        for deed in deeds {
+            live(&mut world, id, "officer", deed);
+            let on_primary = header(&world, id).life.presence(world.time).on_primary;
+            prop_assert!(!on_primary || world.time.since(begun) <= PROVISIONAL_MS, "{deed:?}");
+        }
+    }
+}
+
+#[test]
+fn the_table_says_of_each_step_once_where_it_leads_and_nothing_leaves_what_is_removed_but_its_list() {
+    for (at, (from, step, _)) in STEPS.iter().enumerate() {
+        assert!(!STEPS[..at].iter().any(|(stage, by, _)| (stage, by) == (from, step)), "{from} {step} stands twice");
+    }
+    for step in Step::ALL.iter().filter(|step| **step != Step::List) {
+        assert_eq!(Stage::Removed.after(*step), None, "{step}");
+    }
+    let by_time_alone = Stage::ALL.iter().filter(|stage| stage.after(Step::Expire).is_some());
+    assert!(by_time_alone.eq(Stage::ALL.iter().filter(|stage| stage.is_on_primary())));
+}
+
+#[test]
+fn r22_a_lookout_is_on_primary_at_once_and_stays_by_another_supervisors_word() {
+    let mut world = World::default();
+    let (id, other) = (world.created("one"), world.created("two"));
+    assert_eq!(stage(&world, id), Stage::Provisional);
+    let own = world.advance(id, Step::Approve);
+    assert_eq!(code(&world.apply(&own)), Some(RefusalCode::SeparationOfDuties));
+    live(&mut world, id, "supervisor", Deed::Take(Step::Approve));
+    live(&mut world, id, "officer", Deed::Wait(25));
+    assert_eq!((stage(&world, id), stage(&world, other)), (Stage::Approved, Stage::Expired));
+    let expired = |event: &EventDraft| event.header.changes.iter().any(|it| it.change == ChangeKind::Expired.number());
+    assert_eq!(world.outbox().iter().filter(|event| expired(event)).count(), 1, "it is an event");
+
+    // Another content is another matter, and whoever wrote it is the one who does not approve it.
+    live(&mut world, id, "supervisor", Deed::Edit);
+    assert_eq!(stage(&world, id), Stage::Provisional);
+    for (who, refused) in [("officer", true), ("supervisor", true), ("chief", false)] {
+        let approve = asked_by(who, world.advance(id, Step::Approve));
+        assert_eq!(code(&world.apply(&approve)).is_some(), refused, "{who}");
+    }
+    let twice = asked_by("chief", world.advance(id, Step::Approve));
+    assert_eq!(code(&world.apply(&twice)), Some(RefusalCode::WrongState));
+    let by_hand = asked_by("chief", world.advance(id, Step::Expire));
+    assert_eq!(code(&world.apply(&by_hand)), Some(RefusalCode::Invalid));
+}
+
+#[test]
+fn a_draft_is_on_no_primary_until_it_is_submitted() {
+    let mut world = World::default();
+    let id = drafted(&mut world);
+    live(&mut world, id, "officer", Deed::Wait(1_000));
+    assert!(!header(&world, id).life.presence(world.time).on_primary);
+    live(&mut world, id, "officer", Deed::Take(Step::Submit));
+    assert_eq!(stage(&world, id), Stage::Provisional);
+}
+
+#[test]
+fn f50_whoever_created_it_is_told_once_before_its_term_ends_and_once_when_it_has() {
+    let mut world = World::default();
+    let id = world.created("one");
+    live(&mut world, id, "supervisor", Deed::Take(Step::Approve));
+    let approved = header(&world, id).life.primary.expect("a lookout").approved.expect("by the supervisor").at;
+    let told = |world: &World| {
+        let mailbox = world.mailbox(&caller().user).expect("reads");
+        mailbox.notices.iter().map(|notice| notice.kind).collect::<Vec<_>>()
+    };
+    assert_eq!(told(&world), [NoticeKind::Changed]);
+    let ends = approved.after(APPROVED_MS);
+    world.time = ends.before(EXPIRY_NOTICE_MS).before(2);
+    swept(&mut world);
+    assert_eq!(told(&world).len(), 1, "not before its time");
+    world.time = ends.before(EXPIRY_NOTICE_MS);
+    let sweep = world.sweep();
+    for _ in 0..2 {
+        world.apply(&sweep);
+        swept(&mut world);
+    }
+    // A step that leaves the term as it is gives no second warning.
+    live(&mut world, id, "officer", Deed::Take(Step::Satisfy));
+    assert_eq!(told(&world), [NoticeKind::Changed, NoticeKind::ExpiresSoon]);
+    assert_eq!(stage(&world, id), Stage::Approved);
+    world.time = ends;
+    swept(&mut world);
+    assert_eq!(told(&world), [NoticeKind::Changed, NoticeKind::ExpiresSoon, NoticeKind::Expired]);
+    assert_eq!(stage(&world, id), Stage::Expired);
+    live(&mut world, id, "supervisor", Deed::Take(Step::Recertify));
+    assert_eq!((stage(&world, id), world.all(DEADLINES).len()), (Stage::Approved, 2));
+}
+
+#[test]
+fn an_entry_of_a_source_list_is_approved_by_its_list_and_has_no_deadline() {
+    let mut world = World::default();
+    for envelope in [world.import_begin(1), world.import_batch(1, &[("a", "1")]), world.import_batch(1, &[("a", "2")])]
+    {
+        world.apply(&envelope);
+    }
+    let life = header(&world, source_id("a")).life;
+    assert_eq!((life.came, stage(&world, source_id("a"))), (Came::Interface, Stage::Approved));
+    assert!(world.all(DEADLINES).is_empty());
+    assert_eq!(life.presence(UnixMillis(u64::MAX)), Presence { on_primary: true, overdue: false });
+    // What somebody took off stays off, whatever the list says of it next.
+    live(&mut world, source_id("a"), "officer", Deed::Take(Step::TakeOff));
+    let batch = world.import_batch(1, &[("a", "3")]);
+    world.apply(&batch);
+    assert_eq!(stage(&world, source_id("a")), Stage::Off);
+}
+
+#[test]
+fn what_its_list_brings_back_is_looked_for_anew() {
+    let mut world = World::default();
+    let id = source_id("a");
+    for envelope in [world.import_begin(1), world.import_batch(1, &[("a", "1")])] {
+        world.apply(&envelope);
+    }
+    live(&mut world, id, "officer", Deed::Take(Step::Satisfy));
+    assert!(header(&world, id).life.proposes_removal());
+    for envelope in [world.import_begin(2), world.import_sweep(2, None)] {
+        world.apply(&envelope);
+    }
+    assert_eq!(stage(&world, id), Stage::Removed);
+    let batch = world.import_batch(2, &[("a", "1")]);
+    world.apply(&batch);
+    assert_eq!((stage(&world, id), header(&world, id).life.proposes_removal()), (Stage::Approved, false));
+}
+
+#[test]
+fn t20_what_somebody_writes_into_an_entry_of_a_list_needs_anothers_word_until_the_list_names_it_again() {
+    let mut world = World::default();
+    let id = source_id("a");
+    for envelope in [world.import_begin(1), world.import_batch(1, &[("a", "1")])] {
+        world.apply(&envelope);
+    }
+    for (version, content) in [(1, "another"), (2, "1")] {
+        let mut edit = world.update(id, version, content);
+        let Command::UpdateRecord(command) = &mut edit.command else { unreachable!() };
+        command.draft.source = header(&world, id).source;
+        assert!(matches!(world.apply(&edit), Outcome::Changed(_)));
+        assert_eq!((header(&world, id).life.came, stage(&world, id)), (Came::Online, Stage::Provisional));
+    }
+    live(&mut world, id, "officer", Deed::Wait(25));
+    assert_eq!(stage(&world, id), Stage::Expired);
+    let batch = world.import_batch(1, &[("a", "1")]);
+    world.apply(&batch);
+    assert_eq!((header(&world, id).life.came, stage(&world, id)), (Came::Interface, Stage::Approved));
+    assert!(world.all(DEADLINES).is_empty());
+}
+
+#[test]
+fn what_is_due_and_not_swept_is_overdue_by_the_time_of_the_question() {
+    let mut world = World::default();
+    let id = world.created("one");
+    let (life, begun) = (header(&world, id).life, world.time);
+    let at = |ms| life.presence(begun.after(ms));
+    assert_eq!(at(PROVISIONAL_MS - 1), Presence { on_primary: true, overdue: false });
+    assert_eq!(at(PROVISIONAL_MS), Presence { on_primary: true, overdue: true });
+}

@@ -1,0 +1,185 @@
+//! What `apply` knows of a record's life, and how each step changes it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::ids::{MatterId, RecordId};
+use crate::base::limits::{APPROVED_MS, EXPIRY_NOTICE_MS, PROVISIONAL_MS};
+use crate::base::time::UnixMillis;
+use crate::records::life::{Stage, Step};
+use crate::records::record::{Dataset, RecordKind, RecordState, Stamp};
+
+crate::coded! {
+    /// How a record's content came in (F9).
+    pub enum Came {
+        1 "online" => Online,
+        2 "interface" => Interface,
+        /// Before that was recorded.
+        3 "unrecorded" => Unrecorded,
+    }
+}
+
+/// Why a record is kept: with any of these it is neither removed nor purged (Retained).
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Hold {
+    /// The case or proceeding.
+    pub matter: MatterId,
+    pub placed: Stamp,
+}
+
+/// Where a lookout stands towards primary.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Place {
+    pub stage: Stage,
+    /// When it came to this stage.
+    pub since: UnixMillis,
+    /// When its time on primary ends; takes effect by a sweep of the log.
+    pub until: Option<UnixMillis>,
+    /// Who approved it last, as it is.
+    pub approved: Option<Stamp>,
+    /// Who said that what was wanted of its subject was had, so that it may go.
+    pub satisfied: Option<Stamp>,
+}
+
+/// The life of a record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Life {
+    pub came: Came,
+    /// Who wrote the content last: he approves it as little as who created it (R22).
+    pub written: Stamp,
+    /// A record of another kind than a lookout is never on primary.
+    pub primary: Option<Place>,
+    /// Who asked for its removal, which another completes.
+    pub removal: Option<Stamp>,
+    pub holds: Vec<Hold>,
+}
+
+/// What a question at a time meets of a lookout's place.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Presence {
+    pub on_primary: bool,
+    /// Its time there is over by the question's own time, and the log has not said so yet.
+    pub overdue: bool,
+}
+
+impl Came {
+    fn of(listed: bool) -> Self {
+        if listed { Self::Interface } else { Self::Online }
+    }
+}
+
+impl Life {
+    /// That of a new record. A lookout is on primary at once; `listed` says that a source list names it.
+    pub fn begun(kind: RecordKind, listed: bool, stamp: &Stamp) -> Self {
+        let primary = (kind == RecordKind::Lookout).then(|| Place::begun(listed, stamp.at));
+        Self { came: Came::of(listed), written: stamp.clone(), primary, removal: None, holds: Vec::new() }
+    }
+
+    /// The same, kept from primary until it is submitted.
+    pub fn drafted(kind: RecordKind, stamp: &Stamp) -> Self {
+        let mut life = Self::begun(kind, false, stamp);
+        if let Some(place) = &mut life.primary {
+            (place.stage, place.until) = (Stage::Draft, None);
+        }
+        life
+    }
+
+    /// That of a record that was stored before there was any: a lookout counts as approved, without a term.
+    pub fn unrecorded(kind: RecordKind, state: RecordState, created: &Stamp, updated: &Stamp) -> Self {
+        let mut life = Self { came: Came::Unrecorded, ..Self::begun(kind, true, updated) };
+        if let Some(place) = &mut life.primary {
+            place.since = created.at;
+            if state == RecordState::Removed {
+                (place.stage, place.since) = (Stage::Removed, updated.at);
+            }
+        }
+        life
+    }
+
+    /// The life after a step that somebody took; none where there is no such step from where it stands.
+    pub fn after(&self, step: Step, listed: bool, stamp: &Stamp) -> Option<Self> {
+        let primary = match &self.primary {
+            Some(place) => Some(place.after(step, listed, stamp)?),
+            None => None,
+        };
+        let came = match (step, self.came) {
+            (Step::Edit, _) => Came::Online,
+            (Step::List, _) => Came::Interface,
+            (_, Came::Unrecorded) => Came::of(listed),
+            (_, came) => came,
+        };
+        let mut next = Self { came, primary, ..self.clone() };
+        match step {
+            // Who asked for the removal had seen another content.
+            Step::Edit | Step::List => (next.written, next.removal) = (stamp.clone(), None),
+            Step::RequestRemoval => next.removal = Some(stamp.clone()),
+            Step::RefuseRemoval => next.removal = None,
+            _ => {}
+        }
+        Some(next)
+    }
+
+    /// What a question of a time meets.
+    pub fn presence(&self, at: UnixMillis) -> Presence {
+        let place = self.primary.as_ref().filter(|place| place.stage.is_on_primary());
+        let until = place.and_then(|place| place.until);
+        Presence { on_primary: place.is_some(), overdue: until.is_some_and(|until| until <= at) }
+    }
+
+    /// Whether it may be there for nothing any more, so that somebody should look at it: what was wanted was had, its
+    /// time on primary ended, or its removal was asked for.
+    pub fn proposes_removal(&self) -> bool {
+        let done = |place: &Place| place.satisfied.is_some() || place.stage == Stage::Expired;
+        self.removal.is_some() || self.primary.as_ref().is_some_and(done)
+    }
+
+    /// When something is due: the warning before a term ends (F50), and the end of the time on primary.
+    pub fn deadlines(&self) -> Vec<UnixMillis> {
+        let Some(place) = self.primary.as_ref().filter(|place| place.stage.is_on_primary()) else { return Vec::new() };
+        let warned = |until: &UnixMillis| (place.stage == Stage::Approved).then(|| until.before(EXPIRY_NOTICE_MS));
+        place.until.iter().filter_map(warned).chain(place.until).collect()
+    }
+}
+
+impl Place {
+    fn begun(listed: bool, at: UnixMillis) -> Self {
+        let (stage, until) = match listed {
+            true => (Stage::Approved, None),
+            false => (Stage::Provisional, Some(at.after(PROVISIONAL_MS))),
+        };
+        Self { stage, since: at, until, approved: None, satisfied: None }
+    }
+
+    fn after(&self, step: Step, listed: bool, stamp: &Stamp) -> Option<Self> {
+        let stage = self.stage.after(step)?;
+        let since = if stage == self.stage { self.since } else { stamp.at };
+        let mut next = Self { stage, since, ..self.clone() };
+        match step {
+            Step::Submit => next.until = Some(stamp.at.after(PROVISIONAL_MS)),
+            Step::Approve | Step::Recertify => {
+                next.until = (!listed).then(|| stamp.at.after(APPROVED_MS));
+                (next.approved, next.satisfied) = (Some(stamp.clone()), None);
+            }
+            // An edit gives nobody more time: only what was approved begins its day anew.
+            Step::Edit if self.stage == Stage::Approved => {
+                (next.until, next.approved) = (Some(stamp.at.after(PROVISIONAL_MS)), None);
+            }
+            Step::List => {
+                (next.until, next.approved) = (None, None);
+                // What its list brings back is looked for anew.
+                next.satisfied = next.satisfied.filter(|_| self.stage != Stage::Removed);
+            }
+            Step::Satisfy => next.satisfied = Some(stamp.clone()),
+            Step::TakeOff | Step::Expire | Step::Remove => next.until = None,
+            Step::Edit | Step::RequestRemoval | Step::RefuseRemoval => {}
+        }
+        Some(next)
+    }
+}
+
+/// A deadline of a record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Due {
+    pub at: UnixMillis,
+    pub dataset: Dataset,
+    pub id: RecordId,
+}

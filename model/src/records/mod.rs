@@ -1,0 +1,18 @@
+//! The stored record, and the body of each kind.
+
+pub mod change;
+pub mod crossing;
+pub mod feed;
+pub mod image;
+pub mod justification;
+pub mod kind;
+pub mod labels;
+pub mod life;
+pub mod link;
+pub mod lookout;
+mod lookout_v1;
+pub mod record;
+mod record_v1;
+pub mod source;
+pub mod subject;
+pub mod travel_document;

@@ -1,0 +1,238 @@
+//! A stored record: a header that `apply` may read and a sealed body that it never opens (DESIGN.md, Writes).
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::codec::{self, CodecError, Stored};
+use crate::base::ids::{AgencyId, RecordId, SourceList, Token, UserId};
+use crate::base::limits::RECORD_LABELS_MAX;
+use crate::base::time::UnixMillis;
+use crate::crypto::sealed::Sealed;
+pub use crate::records::kind::RecordKind;
+use crate::records::kind::Removal;
+use crate::records::labels::{Label, Labels, Visibility};
+use crate::records::life::{Came, Life, Step};
+use crate::records::lookout::SubjectKind;
+use crate::records::record_v1::StoredRecordV1;
+
+crate::coded! {
+    /// The dataset that a record belongs to (F1); each can be counted, moved and expired by itself.
+    pub enum Dataset {
+        1 "tecs" => Tecs,
+        2 "apis" => Apis,
+        3 "niis" => Niis,
+        4 "bci" => Bci,
+        5 "seacats" => Seacats,
+    }
+}
+
+crate::coded! {
+    /// Who may see a record (F13). Level 2 is retired: old records stay readable, new ones are refused.
+    pub enum AccessLevel {
+        1 "1" => One,
+        2 "2" => Two,
+        3 "3" => Three,
+        4 "4" => Four,
+    }
+}
+
+crate::coded! {
+    /// Whether a record is in force.
+    pub enum RecordState {
+        1 "active" => Active,
+        2 "removed" => Removed,
+    }
+}
+
+/// Who changed a record and when, by log time.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Stamp {
+    pub by: UserId,
+    pub at: UnixMillis,
+}
+
+/// The list that a record came from, and the list's own reference to it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Source {
+    pub list: SourceList,
+    pub reference: String,
+}
+
+/// What the writer states of a record; `apply` adds version, state and stamps.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Draft {
+    pub id: RecordId,
+    pub kind: RecordKind,
+    pub subject: SubjectKind,
+    pub dataset: Dataset,
+    pub owner: AgencyId,
+    pub level: AccessLevel,
+    /// Visibility labels that the writer names (SECURITY.md 1.5): classes at level 3, users at level 4.
+    pub labels: Vec<String>,
+    pub source: Option<Source>,
+    /// Keyed tokens of documents, plates and registrations.
+    pub tokens: Vec<Token>,
+    /// Keyed digest of the body, so that an equal body is known without opening it.
+    pub content: Token,
+    /// When the record stops being in force; takes effect by a tick of the log.
+    pub expires: Option<UnixMillis>,
+    pub sealed: Sealed,
+}
+
+/// All that `apply` may read of a record.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecordHeader {
+    pub id: RecordId,
+    pub kind: RecordKind,
+    pub subject: SubjectKind,
+    pub dataset: Dataset,
+    pub owner: AgencyId,
+    pub level: AccessLevel,
+    pub labels: Vec<String>,
+    pub state: RecordState,
+    /// 1 when created, one more with each change.
+    pub version: u64,
+    pub created: Stamp,
+    pub updated: Stamp,
+    pub source: Option<Source>,
+    pub tokens: Vec<Token>,
+    pub content: Token,
+    pub expires: Option<UnixMillis>,
+    pub life: Life,
+}
+
+/// A record as it is stored, one version of it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StoredRecord {
+    pub header: RecordHeader,
+    pub sealed: Sealed,
+}
+
+impl Stored for StoredRecord {
+    const TAG: u16 = 2;
+    const VERSION: u8 = 2;
+
+    fn of_version(version: u8, payload: &[u8]) -> Option<Result<Self, CodecError>> {
+        (version == 1).then(|| codec::payload::<StoredRecordV1>(payload).map(Self::from))
+    }
+}
+
+impl RecordHeader {
+    /// The tokens by which this version is found; a removed record has none.
+    pub fn indexed_tokens(&self) -> &[Token] {
+        if self.state == RecordState::Active { &self.tokens } else { &[] }
+    }
+
+    /// Whether it is in force with a content as its source list has it, so that an import changes nothing.
+    pub fn is_as_listed(&self, content: Token) -> bool {
+        self.content == content && self.state == RecordState::Active && self.life.came != Came::Online
+    }
+
+    /// The labels of notes and images beside it, so that who sees it sees them. A record of level 4 opens to its maker
+    /// without a label, and they have another maker.
+    pub fn labels_beside(&self) -> Vec<String> {
+        let maker = (self.level == AccessLevel::Four).then(|| Label::User(self.created.by.clone()).to_string());
+        let named = self.labels.iter().filter(|label| Some(*label) != maker.as_ref()).cloned();
+        maker.clone().into_iter().chain(named).take(RECORD_LABELS_MAX).collect()
+    }
+
+    /// Whether it takes two persons to remove the record: one of a subject, and a lookout that no source list names. Of
+    /// one that nobody sees but who created it there is no second.
+    pub fn takes_two_to_remove(&self) -> bool {
+        let by_kind = match self.kind.spec().removal {
+            Removal::One => false,
+            Removal::Two => true,
+            Removal::TwoUnlessListed => self.source.is_none(),
+        };
+        by_kind && !matches!(Labels::of(self).visibility, Visibility::Users(users) if users.len() == 1)
+    }
+}
+
+impl StoredRecord {
+    /// The first version of a record.
+    pub fn created(draft: &Draft, stamp: Stamp) -> Self {
+        let life = Life::begun(draft.kind, draft.source.is_some(), &stamp);
+        Self::versioned(draft, 1, (stamp.clone(), stamp), life)
+    }
+
+    /// The first version of a lookout that is kept from primary until it is submitted.
+    pub fn drafted(draft: &Draft, stamp: Stamp) -> Self {
+        let life = Life::drafted(draft.kind, &stamp);
+        Self::versioned(draft, 1, (stamp.clone(), stamp), life)
+    }
+
+    /// The version after this one, with a new content that somebody wrote.
+    pub fn updated(&self, draft: &Draft, stamp: Stamp) -> Self {
+        self.rewritten(Step::Edit, draft, stamp)
+    }
+
+    /// The version after this one, with the content that its source list has.
+    pub fn listed(&self, draft: &Draft, stamp: Stamp) -> Self {
+        self.rewritten(Step::List, draft, stamp)
+    }
+
+    /// Whose the record is and who may see it stays: a new content neither gives it away nor opens it.
+    fn rewritten(&self, step: Step, draft: &Draft, stamp: Stamp) -> Self {
+        let listed = draft.source.is_some();
+        let life = self.header.life.after(step, listed, &stamp);
+        let life = life.unwrap_or_else(|| Life::begun(draft.kind, listed, &stamp));
+        let stamps = (self.header.created.clone(), stamp);
+        let mut next = Self::versioned(draft, self.header.version + 1, stamps, life);
+        next.header.owner = self.header.owner.clone();
+        next.header.level = self.header.level;
+        next.header.labels = self.header.labels.clone();
+        next
+    }
+
+    /// The version after this one, no longer in force; the body stays readable in history.
+    pub fn removed(&self, stamp: Stamp) -> Self {
+        let mut next = self.clone();
+        if let Some(life) = self.header.life.after(Step::Remove, self.header.source.is_some(), &stamp) {
+            next.header.life = life;
+        }
+        next.header.version += 1;
+        next.header.state = RecordState::Removed;
+        next.header.updated = stamp;
+        next
+    }
+
+    /// The version after this one, with the same content and after a step of its life; none where there is no such
+    /// step.
+    pub fn advanced(&self, step: Step, stamp: Stamp) -> Option<Self> {
+        let life = self.header.life.after(step, self.header.source.is_some(), &stamp)?;
+        Some(self.living(life, stamp))
+    }
+
+    /// The version after this one, with the same content and another life.
+    pub fn living(&self, life: Life, stamp: Stamp) -> Self {
+        let mut next = self.clone();
+        next.header.life = life;
+        next.header.version += 1;
+        next.header.updated = stamp;
+        next
+    }
+
+    fn versioned(draft: &Draft, version: u64, (created, updated): (Stamp, Stamp), life: Life) -> Self {
+        // Without `..`: a new field must be decided on here.
+        let Draft { id, kind, subject, dataset, owner, level, labels, source, tokens, content, expires, sealed } =
+            draft.clone();
+        let header = RecordHeader {
+            id,
+            kind,
+            subject,
+            dataset,
+            owner,
+            level,
+            labels,
+            state: RecordState::Active,
+            version,
+            created,
+            updated,
+            source,
+            tokens,
+            content,
+            expires,
+            life,
+        };
+        Self { header, sealed }
+    }
+}

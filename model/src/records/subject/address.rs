@@ -1,0 +1,29 @@
+//! Where somebody lives or a business is.
+
+use serde::{Deserialize, Serialize};
+
+use super::{check_country, check_lines};
+use crate::base::error::Invalid;
+
+/// An address, as far as it is known.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Address {
+    pub street: Option<String>,
+    pub city: Option<String>,
+    pub region: Option<String>,
+    pub postal_code: Option<String>,
+    /// ISO 3166-1 alpha-3.
+    pub country: Option<String>,
+}
+
+impl Address {
+    pub(super) fn validate(&self) -> Result<(), Invalid> {
+        if *self == Self::default() {
+            return Err(Invalid::new("street", "an address needs at least one location field".into()));
+        }
+        // Without `..`: a new field must be decided on here.
+        let Self { street, city, region, postal_code, country } = self;
+        check_lines(&[("street", street), ("city", city), ("region", region), ("postal_code", postal_code)])?;
+        country.as_deref().map_or(Ok(()), |code| check_country("country", code))
+    }
+}

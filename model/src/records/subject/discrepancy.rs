@@ -1,0 +1,110 @@
+//! What somebody saw that differs from a record (F10): a note for the record's owner, who alone changes it (R20).
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::codec::Stored;
+use crate::base::error::Invalid;
+use crate::base::ids::{AgencyId, RecordId};
+use crate::base::limits::{NAME_CHARS_MAX, REASON_CHARS_MAX};
+use crate::base::text::text;
+
+/// The content of a note. By whom and when stands in its header.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Discrepancy {
+    pub record: RecordId,
+    /// The version that was held against what was seen.
+    pub version: u64,
+    /// Whom or what that version is about, as it names him.
+    pub name: String,
+    /// What differs, such as `date of birth`.
+    pub field: String,
+    /// None: the record says nothing of it.
+    pub on_record: Option<String>,
+    pub seen: String,
+    /// Of who saw it.
+    pub agency: AgencyId,
+}
+
+impl Stored for Discrepancy {
+    const TAG: u16 = 141;
+    const VERSION: u8 = 1;
+}
+
+impl Discrepancy {
+    /// Checks every field against its bounds.
+    pub fn validate(&self) -> Result<(), Invalid> {
+        text("field", &self.field, NAME_CHARS_MAX, true)?;
+        if let Some(on_record) = &self.on_record {
+            text("on_record", on_record, REASON_CHARS_MAX, false)?;
+        }
+        text("seen", &self.seen, REASON_CHARS_MAX, false)?;
+        if self.on_record.as_deref().map(str::trim) == Some(self.seen.trim()) {
+            return Err(Invalid::new("seen", "is the same as the value on record".into()));
+        }
+        Ok(())
+    }
+
+    /// Whether an agency is told of it, among those who see the record: the owner of all, others of their own.
+    pub fn is_told_to(&self, agency: &AgencyId, owner: &AgencyId) -> bool {
+        agency == owner || *agency == self.agency
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::command::testing::*;
+    use crate::records::record::{AccessLevel, Dataset, RecordHeader};
+    use crate::storage::view::View;
+
+    fn agency(code: &str) -> AgencyId {
+        AgencyId::new(code).expect("a code")
+    }
+
+    fn note() -> Discrepancy {
+        Discrepancy {
+            record: RecordId([1; 16]),
+            version: 1,
+            name: "Ivan Petrov".into(),
+            field: "eyes".into(),
+            on_record: Some("BLU".into()),
+            seen: "BRO".into(),
+            agency: agency("IRS"),
+        }
+    }
+
+    #[test]
+    fn f10_what_does_not_differ_or_is_too_long_is_refused_by_field() {
+        assert_eq!(note().validate(), Ok(()));
+        assert_eq!(Discrepancy { on_record: None, ..note() }.validate(), Ok(()));
+        let long = "x".repeat(REASON_CHARS_MAX + 1);
+        for (wrong, field) in [
+            (Discrepancy { field: " ".into(), ..note() }, "field"),
+            (Discrepancy { on_record: Some(long.clone()), ..note() }, "on_record"),
+            (Discrepancy { seen: long, ..note() }, "seen"),
+            (Discrepancy { seen: " BLU".into(), ..note() }, "seen"),
+        ] {
+            assert_eq!(wrong.validate().expect_err(field).field, field);
+        }
+    }
+
+    #[test]
+    fn f10_the_owner_is_told_of_all_and_others_of_their_own() {
+        let told = |code: &str| note().is_told_to(&agency(code), &agency("CBP"));
+        assert_eq!((told("CBP"), told("IRS"), told("FBI")), (true, true, false));
+    }
+
+    #[test]
+    fn r18_the_maker_of_a_record_of_level_4_sees_the_notes_on_it() {
+        let mut world = World::default();
+        let id = world.created("one");
+        let header = |level, labels: &[&str]| RecordHeader {
+            level,
+            labels: labels.iter().map(|label| label.to_string()).collect(),
+            ..world.record(Dataset::Tecs, id).expect("reads").expect("there").header
+        };
+        assert_eq!(header(AccessLevel::Three, &["C:CBP/gangs"]).labels_beside(), ["C:CBP/gangs"]);
+        assert_eq!(header(AccessLevel::Four, &["U:smith"]).labels_beside(), ["U:officer", "U:smith"]);
+        assert_eq!(header(AccessLevel::Four, &["U:officer"]).labels_beside(), ["U:officer"]);
+    }
+}

@@ -1,0 +1,53 @@
+//! What is of the future, wherever on earth a date was written down.
+
+use crate::base::date::PartialDate;
+use crate::base::error::Invalid;
+use crate::base::limits::AHEAD_OF_UTC_MAX_MS;
+use crate::base::time::UnixMillis;
+
+/// The day that it is where days begin first; none beyond the calendar.
+#[derive(Debug, Clone, Copy)]
+pub struct Today(Option<PartialDate>);
+
+impl Today {
+    /// At a time.
+    pub fn at(now: UnixMillis) -> Self {
+        Self(now.after(AHEAD_OF_UTC_MAX_MS).day())
+    }
+
+    /// Refuses a date that has not come anywhere.
+    pub fn has_seen(self, field: &str, date: PartialDate) -> Result<(), Invalid> {
+        match self.0 {
+            Some(today) if date > today => Err(Invalid::new(field, "is in the future".into())),
+            _ => Ok(()),
+        }
+    }
+
+    /// Its year.
+    pub fn year(self) -> u16 {
+        self.0.map_or(9999, |today| today.year().unsigned_abs())
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_date_is_of_the_future_when_it_has_come_nowhere() {
+        let noon = UnixMillis::read("now", "2026-11-27T12:00:00Z").expect("a time");
+        let seen = |date: &str| Today::at(noon).has_seen("date", date.parse().expect("a date")).is_ok();
+        // It is already two in the morning on Kiritimati.
+        for (date, has_come) in [
+            ("2026-11-28", true),
+            ("2026-11-29", false),
+            ("2026-11", true),
+            ("2026-12", false),
+            ("2026", true),
+            ("2027", false),
+        ] {
+            assert_eq!(seen(date), has_come, "{date}");
+        }
+        assert_eq!(Today::at(noon).year(), 2026);
+    }
+}

@@ -1,0 +1,36 @@
+//! What is known of a vessel alone. Its numbers are registrations, its flag is a country, and names that it had are
+//! former ones.
+
+use serde::{Deserialize, Serialize};
+
+use super::check_lines;
+use crate::base::error::Invalid;
+
+/// A vessel.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Vessel {
+    pub hull_kind: Option<String>,
+    pub hull_colour: Option<String>,
+    pub gross_tonnage: Option<u32>,
+    /// Foreign ports, by UN/LOCODE or name: the one before the last, the last, and the next.
+    pub previous_port: Option<String>,
+    pub last_port: Option<String>,
+    pub next_port: Option<String>,
+}
+
+impl Vessel {
+    pub(super) fn validate(&self) -> Result<(), Invalid> {
+        // Without `..`: a new field must be decided on here.
+        let Self { hull_kind, hull_colour, gross_tonnage, previous_port, last_port, next_port } = self;
+        if *gross_tonnage == Some(0) {
+            return Err(Invalid::new("gross_tonnage", "is nothing".into()));
+        }
+        check_lines(&[
+            ("hull_kind", hull_kind),
+            ("hull_colour", hull_colour),
+            ("previous_port", previous_port),
+            ("last_port", last_port),
+            ("next_port", next_port),
+        ])
+    }
+}

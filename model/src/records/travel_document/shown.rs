@@ -1,0 +1,97 @@
+//! How a document stands that somebody shows: by what its issuer told of it, by what is read from it, and by the time.
+
+use super::{DocumentStatus, TravelDocument, TravelDocumentKind, holder};
+use crate::base::date::PartialDate;
+use crate::base::time::UnixMillis;
+use crate::identity::country;
+use crate::identity::mrz::Mrz;
+
+crate::coded! {
+    /// How a document stands.
+    pub enum StandingState {
+        1 "valid" => Valid,
+        2 "lost" => Lost,
+        3 "stolen" => Stolen,
+        4 "revoked" => Revoked,
+        5 "expired" => Expired,
+        /// No issuer told of it, which says nothing for it.
+        6 "unknown" => Unknown,
+    }
+}
+
+/// What is known of a document that is shown.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Standing {
+    pub state: StandingState,
+    /// What is shown of the holder and what the issuer told of him do not agree.
+    pub holder_differs: bool,
+}
+
+/// A document as it is shown: read from its machine readable zone, or typed.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct ShownDocument {
+    /// Empty where it cannot be read.
+    pub number: String,
+    /// Who issued it, by code or name.
+    pub country: Option<String>,
+    /// The code of a kind.
+    pub kind: Option<String>,
+    pub holder: Option<String>,
+    pub birth_date: Option<PartialDate>,
+    pub expires: Option<PartialDate>,
+}
+
+impl StandingState {
+    /// Whether it was reported that the document must not be used.
+    pub fn is_reported(self) -> bool {
+        matches!(self, Self::Lost | Self::Stolen | Self::Revoked)
+    }
+}
+
+impl ShownDocument {
+    /// What a machine readable zone says of its document.
+    pub fn of(zone: &Mrz) -> Self {
+        Self {
+            number: zone.number.clone().unwrap_or_default(),
+            country: zone.issuing_state.clone(),
+            kind: Some(zone.kind.to_string()),
+            holder: zone.name.clone(),
+            birth_date: zone.birth_date,
+            expires: zone.expiry,
+        }
+    }
+}
+
+/// How a document stands. What was reported counts before its date; where the issuer told of none, the date that is
+/// shown does.
+pub fn standing(document: Option<&TravelDocument>, shown: &ShownDocument, now: UnixMillis) -> Standing {
+    let Some(document) = document else { return Standing { state: StandingState::Unknown, holder_differs: false } };
+    let state = match document.status {
+        DocumentStatus::Lost => StandingState::Lost,
+        DocumentStatus::Stolen => StandingState::Stolen,
+        DocumentStatus::Revoked => StandingState::Revoked,
+        DocumentStatus::Valid => {
+            let expires = document.expires.or(shown.expires);
+            // A day beyond the calendar is after every one of it.
+            let over = expires.is_some_and(|expires| now.day().is_none_or(|today| expires.is_over(today)));
+            if over { StandingState::Expired } else { StandingState::Valid }
+        }
+    };
+    Standing { state, holder_differs: holder::differs(document, shown) }
+}
+
+/// Which of the documents of one number is the one that is shown, by its place. States number as they like: where one
+/// is shown, a document of another state is another document, and where none of its own is there, none is meant and the
+/// one that is shown is not known. Of its own, those of its kind come before others, since kinds are typed and read
+/// with errors; then one that was reported, so that it is not hidden by another record of it; then the one that is good
+/// for longest.
+pub fn meant(documents: &[&TravelDocument], shown: &ShownDocument) -> Option<usize> {
+    let of = shown.country.as_deref().map(|text| country::code_of(text).unwrap_or(text));
+    let kind = shown.kind.as_deref().and_then(TravelDocumentKind::from_code);
+    let own = documents.iter().enumerate().filter(|(_, document)| of.is_none_or(|of| document.country == of));
+    let rank = |document: &TravelDocument| {
+        let expires = document.expires.map(PartialDate::last_day);
+        (Some(document.kind) == kind, document.status != DocumentStatus::Valid, expires)
+    };
+    own.max_by_key(|(_, document)| rank(document)).map(|(at, _)| at)
+}

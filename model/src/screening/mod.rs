@@ -1,0 +1,8 @@
+//! Queries, hits, matching policies and the verdict at the lane.
+
+pub mod calibration;
+mod likeness;
+pub mod overrides;
+pub mod policy;
+pub mod primary;
+pub mod screen;

@@ -1,0 +1,165 @@
+//! Grounds: what speaks for referring somebody, or is to be known of him. Each has its cause, whom it is about and
+//! which lookout says so, and so a ground can be left out for whoever may not see that lookout. What the lane does
+//! about a cause is one table, [`Cause::rule`].
+
+use std::fmt;
+use std::str::FromStr;
+
+use crate::base::error::Invalid;
+use crate::base::ids::RecordId;
+use crate::identity::fields::DocumentState;
+use crate::records::lookout::Action;
+use crate::screening::screen::Hit;
+
+crate::coded! {
+    /// Who looks at somebody who is referred.
+    pub enum Referral {
+        1 "customs" => Customs,
+        2 "immigration" => Immigration,
+        3 "agriculture" => Agriculture,
+        4 "other" => Other,
+    }
+}
+
+crate::coded! {
+    /// Why somebody is referred, or what is to be known of him; the gravest first.
+    pub enum Cause {
+        1 "armed-and-dangerous" => ArmedAndDangerous,
+        2 "document-stolen" => DocumentStolen,
+        3 "document-revoked" => DocumentRevoked,
+        4 "document-lost" => DocumentLost,
+        5 "document-invalid" => DocumentInvalid,
+        6 "document-of-another" => DocumentOfAnother,
+        7 "for-customs" => ForCustoms,
+        8 "for-immigration" => ForImmigration,
+        9 "for-agriculture" => ForAgriculture,
+        10 "lookout" => Lookout,
+        11 "verify-visa" => VerifyVisa,
+        12 "document-expired" => DocumentExpired,
+        15 "possibly-armed-and-dangerous" => PossiblyArmed,
+        16 "possible" => Possible,
+        13 "information" => Information,
+        14 "overridden" => Overridden,
+    }
+}
+
+/// What the lane does about a cause.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Rule {
+    /// To whom somebody is referred for it; `None` where nobody is.
+    pub referral: Option<Referral>,
+    /// The reason, as the officer reads it.
+    pub line: &'static str,
+    /// What he must know for his own safety, by its code.
+    pub safety: Option<&'static str>,
+}
+
+impl Cause {
+    /// The table.
+    pub const fn rule(self) -> Rule {
+        use Referral::{Agriculture, Customs, Immigration, Other};
+        let (referral, line) = match self {
+            Self::ArmedAndDangerous => (Some(Other), "Armed and dangerous: keep your distance"),
+            Self::DocumentStolen => (Some(Immigration), "The document is reported stolen"),
+            Self::DocumentRevoked => (Some(Immigration), "The document is revoked"),
+            Self::DocumentLost => (Some(Immigration), "The document is reported lost"),
+            Self::DocumentInvalid => (Some(Immigration), "The document is reported invalid"),
+            Self::DocumentOfAnother => (Some(Immigration), "The document was issued to somebody else"),
+            Self::ForCustoms => (Some(Customs), "A lookout says to refer to customs"),
+            Self::ForImmigration => (Some(Immigration), "A lookout says to refer to immigration"),
+            Self::ForAgriculture => (Some(Agriculture), "A lookout says to refer to agriculture"),
+            Self::Lookout => (Some(Other), "A lookout says to refer"),
+            Self::VerifyVisa => (Some(Immigration), "The visa is to be verified"),
+            Self::DocumentExpired => (Some(Immigration), "The document has expired"),
+            Self::PossiblyArmed => {
+                (None, "Possible match with an armed and dangerous person: take care, and compare the details")
+            }
+            Self::Possible => (None, "No hit, but a possible match: compare the details"),
+            Self::Information => (None, "A lookout has information, and nobody is to be referred for it"),
+            Self::Overridden => (None, "The one who is looked for is another person"),
+        };
+        let safety = match self {
+            Self::ArmedAndDangerous | Self::PossiblyArmed => Some("armed-and-dangerous"),
+            _ => None,
+        };
+        Rule { referral, line, safety }
+    }
+}
+
+/// Whom a ground is about that is about the vehicle. Travellers have their places, from 1 on.
+pub const VEHICLE: u16 = 0;
+
+/// One thing that was found.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Ground {
+    pub cause: Cause,
+    /// The traveller's place, or [`VEHICLE`].
+    pub whom: u16,
+    /// The lookout that says so.
+    pub record: Option<RecordId>,
+}
+
+impl fmt::Display for Ground {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{} {}", self.cause, self.whom)?;
+        self.record.map_or(Ok(()), |record| write!(f, " {record}"))
+    }
+}
+
+impl FromStr for Ground {
+    type Err = Invalid;
+
+    /// Reads what `Display` writes.
+    fn from_str(text: &str) -> Result<Self, Invalid> {
+        let bad = || Invalid::new("ground", "expected a cause, a place and the id of a record".into());
+        let mut parts = text.split(' ');
+        let cause = parts.next().and_then(Cause::from_code).ok_or_else(bad)?;
+        let whom = parts.next().and_then(|place| place.parse().ok()).ok_or_else(bad)?;
+        let record = parts.next().map(str::parse).transpose()?;
+        if parts.next().is_some() { Err(bad()) } else { Ok(Self { cause, whom, record }) }
+    }
+}
+
+/// What the hits of a question say. Of one that is overridden no more than that.
+pub fn of_hits(whom: u16, hits: &[Hit]) -> Vec<Ground> {
+    hits.iter().flat_map(|hit| causes(hit).map(move |cause| Ground { cause, whom, record: Some(hit.id) })).collect()
+}
+
+/// The one or two causes of a hit.
+pub(super) fn causes(hit: &Hit) -> impl Iterator<Item = Cause> {
+    if hit.overridden.is_some() {
+        return std::iter::once(Cause::Overridden).chain(None);
+    }
+    let action = match hit.action {
+        Action::ArmedAndDangerous if hit.is_possible() => Cause::PossiblyArmed,
+        _ if hit.is_possible() => Cause::Possible,
+        Action::Refer => Cause::Lookout,
+        Action::ReferToCustoms => Cause::ForCustoms,
+        Action::ReferToImmigration => Cause::ForImmigration,
+        Action::ReferToAgriculture => Cause::ForAgriculture,
+        Action::ArmedAndDangerous => Cause::ArmedAndDangerous,
+        Action::VerifyVisa => Cause::VerifyVisa,
+        Action::InformationOnly => Cause::Information,
+    };
+    let reported = hit.document_state.map(|state| match state {
+        DocumentState::Lost => Cause::DocumentLost,
+        DocumentState::Stolen => Cause::DocumentStolen,
+        DocumentState::Revoked => Cause::DocumentRevoked,
+        DocumentState::Invalid => Cause::DocumentInvalid,
+    });
+    std::iter::once(action).chain(reported)
+}
+
+/// What the standing of a document says, by its code. One that is not known here speaks against the document.
+pub fn of_document(whom: u16, state: &str, holder_differs: bool) -> Vec<Ground> {
+    let cause = match state {
+        "" | "valid" | "unknown" => None,
+        "lost" => Some(Cause::DocumentLost),
+        "stolen" => Some(Cause::DocumentStolen),
+        "revoked" => Some(Cause::DocumentRevoked),
+        "expired" => Some(Cause::DocumentExpired),
+        _ => Some(Cause::DocumentInvalid),
+    };
+    let another = holder_differs.then_some(Cause::DocumentOfAnother);
+    cause.into_iter().chain(another).map(|cause| Ground { cause, whom, record: None }).collect()
+}

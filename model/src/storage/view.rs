@@ -1,0 +1,299 @@
+//! What a decision may read of its group's state, and what it may write: typed, so that the rules know no key layout.
+
+use std::cmp::Reverse;
+
+use crate::access::budget::{BudgetsInForce, Shown};
+use crate::access::people::{
+    Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
+    SigningKey,
+};
+use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
+use crate::access::reference::{Table, TableName};
+use crate::access::session::Session;
+use crate::audit::circumstances::SessionName;
+use crate::audit::disclosure::{Accounting, DisclosureCase};
+use crate::audit::found_by::FoundBy;
+use crate::audit::groups::AuditGroups;
+use crate::audit::leaf::StoredLeaf;
+use crate::audit::published::Published;
+use crate::audit::sequences::{Last, Scope};
+use crate::audit::shard::{Shard, Shards};
+use crate::base::ids::{ImportId, NodeId, OverrideId, PortId, RecordId, RequestId, SlotId, SourceList, Token, UserId};
+use crate::base::time::UnixMillis;
+use crate::cluster::info::{ClusterInfo, NodeInfo};
+use crate::cluster::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::cluster::level::Level;
+use crate::cluster::outbox::{Lane, Posted};
+use crate::cluster::placement::Applied;
+use crate::cluster::scale::{Held, Row, Scale};
+use crate::cluster::slots::SlotMap;
+use crate::crypto::merkle::{Frontier, Hash, Node};
+use crate::keys::data_key::DataKey;
+use crate::keys::root_register::RootRegister;
+use crate::records::feed::Change;
+use crate::records::image::StoredImage;
+use crate::records::life::Mailbox;
+use crate::records::record::{Dataset, RecordHeader, StoredRecord};
+use crate::records::source::ImportState;
+use crate::screening::overrides::StoredOverride;
+use crate::screening::policy::Policies;
+use crate::storage::outcome::{Outcome, Remembered};
+use crate::storage::people_view::PeopleView;
+use crate::storage::{MemoryRows, RowChange, State, StorageError};
+
+/// State could not be read: damage or an I/O error. The replica stops; it never goes on with "nothing there".
+#[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]
+#[error("{0}")]
+pub struct ViewError(pub String);
+
+/// Turns a storage error into the error of a rule. Not a `From` impl, which would break type inference in existing callers.
+pub fn unreadable(error: StorageError) -> ViewError {
+    ViewError(error.to_string())
+}
+
+/// Result of a read.
+pub type Read<T> = Result<T, ViewError>;
+
+/// The state of one group as of the entry before, including what earlier entries of the same batch wrote.
+pub trait View: PeopleView + SlotView {
+    /// The newest version of a record.
+    fn record(&self, dataset: Dataset, id: RecordId) -> Read<Option<StoredRecord>>;
+    /// A version of a record.
+    fn version(&self, dataset: Dataset, id: RecordId, version: u64) -> Read<Option<StoredRecord>>;
+    /// The overrides of a record, in order of id.
+    fn overrides(&self, dataset: Dataset, id: RecordId) -> Read<Vec<StoredOverride>>;
+    /// The bytes of an image.
+    fn image(&self, dataset: Dataset, id: RecordId) -> Read<Option<StoredImage>>;
+    /// Whether a deadline of a record stands, at the very time.
+    fn deadline(&self, at: UnixMillis, dataset: Dataset, id: RecordId) -> Read<bool>;
+    /// The notices for somebody.
+    fn mailbox(&self, owner: &UserId) -> Read<Mailbox>;
+    /// The links of a record, or the ends of a link, in order of id.
+    fn linked(&self, id: RecordId, limit: usize) -> Read<Vec<RecordId>>;
+    /// What is remembered of a request.
+    fn request(&self, slot: SlotId, request: RequestId) -> Read<Option<Remembered>>;
+    /// The oldest remembered requests of a slot, recorded before a time.
+    fn requests_before(&self, slot: SlotId, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, RequestId)>>;
+    /// The map that the cluster was founded with.
+    fn slot_map(&self) -> Read<Option<SlotMap>>;
+    /// The latest import of a source.
+    fn import(&self, source: &SourceList) -> Read<Option<ImportState>>;
+    /// Active records of a source after an id, with the import that saw them last.
+    fn source_marks(
+        &self,
+        source: &SourceList,
+        after: Option<RecordId>,
+        limit: usize,
+    ) -> Read<Vec<(RecordId, ImportId)>>;
+    /// The last sequence posted in a lane.
+    fn posted(&self, lane: Lane) -> Read<u64>;
+    /// The last sequence received from a lane.
+    fn cursor(&self, lane: Lane) -> Read<u64>;
+    /// The sequences of a lane that are still in the outbox, up to and with one, oldest first.
+    fn outbox(&self, lane: Lane, up_to: u64, limit: usize) -> Read<Vec<u64>>;
+    /// The right edge of the tree of the audit log's newest year.
+    fn frontier(&self) -> Read<Frontier>;
+    /// The years of the audit log.
+    fn shards(&self) -> Read<Shards>;
+    /// The hash of a complete subtree of a year's tree.
+    fn tree_node(&self, year: u16, node: Node) -> Read<Option<Hash>>;
+    /// The last number of an event within a session or port.
+    fn sequence(&self, scope: &Scope) -> Read<Option<Last>>;
+    /// The sessions whose first event was recorded before a time, oldest first.
+    fn sessions_begun(&self, before: UnixMillis, limit: usize) -> Read<Vec<(UnixMillis, SessionName)>>;
+    /// What is published of the audit log.
+    fn published(&self) -> Read<Published>;
+    /// The cluster's constants.
+    fn cluster(&self) -> Read<Option<ClusterInfo>>;
+    /// The matching policies in force.
+    fn policies(&self) -> Read<Option<Policies>>;
+    /// The keys of data, in order of id.
+    fn data_keys(&self) -> Read<Vec<DataKey>>;
+    /// A key of data.
+    fn data_key(&self, id: u32) -> Read<Option<DataKey>>;
+    /// What is known of root keys.
+    fn root_register(&self) -> Read<RootRegister>;
+    /// The newest version of a reference table; None: nobody has put it.
+    fn table(&self, name: TableName) -> Read<Option<Table>>;
+    /// What a supervisor last said of a port's island.
+    fn authorisation(&self, port: &PortId) -> Read<Option<Authorisation>>;
+    /// The newest drill.
+    fn drill(&self) -> Read<Option<Drill>>;
+    /// How far the chain of a node's spools was taken.
+    fn chain(&self, node: NodeId) -> Read<Option<Chain>>;
+    /// One time that a node was an island.
+    fn episode(&self, node: NodeId, number: u64) -> Read<Option<Episode>>;
+    /// Whether a leaf is found by a receipt.
+    fn has_receipt(&self, receipt: &Hash) -> Read<bool>;
+    /// The island's answer of a leaf, if it is still to be judged.
+    fn unjudged(&self, index: u64) -> Read<Option<Unjudged>>;
+    /// The placement that was applied last.
+    fn placement(&self) -> Read<Option<Applied>>;
+    /// The group's feature level.
+    fn level(&self) -> Read<Level>;
+    /// All tables, for `Table::get` and `Table::scan`. New tables are read this way and get no method here.
+    fn state(&self) -> &State<'_> {
+        MemoryRows::EMPTY
+    }
+}
+
+/// The place of a record among those that are found newest first.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Timed {
+    /// When the record was made, by log time.
+    pub at: UnixMillis,
+    pub dataset: Dataset,
+    pub id: RecordId,
+}
+
+impl Timed {
+    /// The place of a record, if its kind is indexed by time.
+    pub fn of(record: &RecordHeader) -> Option<Self> {
+        record.kind.spec().newest_first.then_some(Self {
+            at: record.created.at,
+            dataset: record.dataset,
+            id: record.id,
+        })
+    }
+
+    /// What such places are sorted by.
+    pub fn order(self) -> (Reverse<UnixMillis>, Dataset, RecordId) {
+        (Reverse(self.at), self.dataset, self.id)
+    }
+}
+
+/// One change of state. A decision's writes are stored in one batch with the applied index.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub enum Write {
+    /// A new version: becomes the newest, and joins the record's history.
+    PutRecord(StoredRecord),
+    /// A version under a newer key, of which nothing else changed.
+    PutResealed {
+        record: StoredRecord,
+        /// Whether it is the newest.
+        newest: bool,
+    },
+    PutToken(Token, Dataset, RecordId),
+    DeleteToken(Token, Dataset, RecordId),
+    /// The record is found by this, newest first.
+    PutTimed(Token, Timed),
+    DeleteTimed(Token, Timed),
+    PutOverride(StoredOverride),
+    DeleteOverride(Dataset, RecordId, OverrideId),
+    PutImage(StoredImage),
+    PutDeadline(UnixMillis, Dataset, RecordId),
+    DeleteDeadline(UnixMillis, Dataset, RecordId),
+    PutMailbox(Mailbox),
+    /// From the first the second is found: a link from its end, or an end from its link.
+    PutLinked(RecordId, RecordId),
+    DeleteLinked(RecordId, RecordId),
+    /// Search must look at the record again.
+    Feed(Change),
+    PutRequest(SlotId, RequestId, Remembered),
+    DeleteRequest(SlotId, UnixMillis, RequestId),
+    PutSlotMap(SlotMap),
+    PutImport(SourceList, ImportState),
+    PutSourceMark(SourceList, RecordId, ImportId),
+    DeleteSourceMark(SourceList, RecordId),
+    /// Puts a message into the outbox and moves its lane's sequence.
+    Post(Posted),
+    DeletePosted(Lane, u64),
+    PutCursor(Lane, u64),
+    PutLeaf(u64, StoredLeaf),
+    /// The leaf is found by this.
+    PutLeafRow(FoundBy, u64),
+    PutTreeNode(u16, Node, Hash),
+    PutFrontier(Frontier),
+    PutShard(Shard),
+    PutPublished(Published),
+    /// What was published of a year once the log goes on to be published in the next one.
+    PutClosed(u16, Published),
+    PutSequence(Scope, Last),
+    /// The first event of a session was recorded.
+    PutSessionBegun(UnixMillis, SessionName),
+    /// With its number, unless that has begun anew.
+    ForgetSession {
+        begun: UnixMillis,
+        session: SessionName,
+        with_number: bool,
+    },
+    PutCluster(ClusterInfo),
+    PutNode(NodeId, NodeInfo),
+    /// Those in force from now on; earlier versions stay.
+    PutPolicies(Policies),
+    /// New, or wrapped by another root key.
+    PutDataKey(DataKey),
+    /// The newest version from now on; earlier versions stay.
+    PutTable(Table),
+    PutRootRegister(RootRegister),
+    PutAgency(Agency),
+    PutAgreement(Agreement),
+    /// With the rows by which it is found for each of its grantees.
+    PutMemorandum(Memorandum),
+    /// The newest version from now on; earlier versions stay.
+    PutRole(Role),
+    PutProfile(Box<Profile>),
+    /// None left is stored as nothing.
+    PutScores(Scores),
+    PutFloor(Party, u64),
+    PutCertificate(CertificateKey, UserId),
+    PutCeremony(Ceremony),
+    /// With the row by which it is found for its user.
+    PutSession(Session),
+    DeleteSession(UserId, Hash),
+    PutCredential(Box<Credential>),
+    PutSigningKey(SigningKey),
+    PutSignatures(Signatures),
+    /// The access policies in force from now on, and none is proposed; earlier versions stay.
+    PutPolicyBundle(Box<PolicyBundle>),
+    PutProposedBundle(Box<ProposedBundle>),
+    PutDisclosureCase(DisclosureCase),
+    PutAccounting(Accounting),
+    /// Nothing left is stored as nothing.
+    PutShown(Shown),
+    PutBudgets(Box<BudgetsInForce>),
+    PutAuthorisation(Authorisation),
+    PutDrill(Drill),
+    PutChain(Chain),
+    PutEpisode(Episode),
+    /// A leaf is found by this beside its hash.
+    PutReceipt(Hash, u64),
+    PutUnjudged(u64, Unjudged),
+    DeleteUnjudged(u64),
+    PutPlacement(Applied),
+    PutLevel(Level),
+    PutScale(Scale),
+    PutAuditGroups(crate::audit::groups::AuditGroups),
+    PutHeld(SlotId, Held),
+    /// A row of a slot that moves, in a place that is free; with all that its record is found by.
+    PutRow(Row),
+    /// The same goes, by its key.
+    DeleteRow(Vec<u8>),
+    /// A row of any table. New tables are written this way and get no variant here.
+    Table(RowChange),
+}
+
+/// What a command does: writes for the store, outcome for the caller.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Effects {
+    pub writes: Vec<Write>,
+    pub outcome: Outcome,
+}
+
+/// What a decision may read about slots.
+pub trait SlotView {
+    /// How the cluster was grown.
+    fn scale(&self) -> Read<Scale>;
+    /// The audit groups that were added.
+    fn audit_groups(&self) -> Read<AuditGroups>;
+    /// What the group keeps about a slot; None: it never had to do with a move of it.
+    fn held(&self, slot: SlotId) -> Read<Option<Held>>;
+    /// The row of a slot under a key; None as well where the key is not that slot's.
+    fn row(&self, slot: SlotId, key: &[u8]) -> Read<Option<Row>>;
+    /// Whether a row is whole, and one of this slot.
+    fn is_row_of(&self, slot: SlotId, row: &Row) -> bool;
+    /// Whether the group has any row of a slot.
+    fn has_rows(&self, slot: SlotId) -> Read<bool>;
+    /// Whether a message from a slot waits in the outbox.
+    fn has_posted(&self, slot: SlotId) -> Read<bool>;
+}

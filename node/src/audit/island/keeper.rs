@@ -1,0 +1,173 @@
+//! What runs beside an island: events go into the spools, many with one sync; from there to the audit group, as soon as it is in
+//! reach; and while the node is connected it notes how fresh its copy is.
+
+use std::time::Duration;
+
+use futures_util::future::{OptionFuture, join};
+use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
+use model::audit::groups::FIRST;
+use model::command::island::hand_over::HandOver;
+use model::command::{Command, Outcome};
+use model::ids::{GroupId, RequestId};
+use model::island::Closed;
+use model::known_bugs::{KnownBug, planted};
+use model::limits::AUDIT_BATCH_MAX;
+use proto::metadata::CONNECTED;
+use raft::outbox::of_the_cluster;
+use tokio::sync::mpsc;
+use tokio::time::{Instant, sleep};
+use tokio_util::sync::CancellationToken;
+
+use super::spools::Mark;
+use super::{ALONE, Ground, Island, Waiting};
+use crate::audit::Receipt;
+use crate::runtime::error::ApiError;
+
+/// Between two looks at how the node stands, and two attempts to hand over.
+const LOOK: Duration = Duration::from_millis(500);
+/// Between two marks, and two attempts at a device that failed. A node that starts alone takes its copy for older by so much.
+const MARK_EVERY: Duration = Duration::from_secs(10);
+/// Of a call to the audit group.
+const DEADLINE: Duration = Duration::from_secs(3);
+
+impl Island {
+    /// An event of the island itself.
+    fn own_event(&self, kind: EventKind, code: Option<&str>) -> Option<EventDraft> {
+        let Ground { pipeline, clock, entropy, caller, .. } = &self.0.ground;
+        let mut header = EventHeader::new(kind, RequestId::new(clock.now(), entropy.sixteen()), caller, clock.now());
+        header.code = code.map(str::to_string);
+        let draft = pipeline.draft(header, &EventPayload::default());
+        draft.inspect_err(|error| tracing::error!(%error, %kind, "an event of the island is lost")).ok()
+    }
+
+    /// Puts events into the spools, behind one that says that the island opened, where it just did: an election that nobody
+    /// asked anything in leaves nothing.
+    pub(super) async fn spool(&self, events: Vec<EventDraft>) -> Result<Vec<Receipt>, Closed> {
+        let mut is_open = self.0.is_open.lock().await;
+        let opening = if *is_open { None } else { self.own_event(EventKind::IslandOpen, None) };
+        let own = usize::from(opening.is_some());
+        let places = self.0.spools.append(opening.into_iter().chain(events).collect()).await?;
+        if !std::mem::replace(&mut *is_open, true) {
+            tracing::warn!(event = "island", "the island is open: primary queries are answered from this node's copy");
+        }
+        self.0.ground.metrics.events.inc_by(places.len() as u64);
+        self.0.spooled.notify_one();
+        Ok(places.into_iter().skip(own).map(|place| Receipt(place.head)).collect())
+    }
+
+    /// Writes down that an open island has closed. Its time counts from then on, whatever the clock says.
+    async fn close(&self, code: &str) {
+        let mut is_open = self.0.is_open.lock().await;
+        if std::mem::take(&mut *is_open) {
+            tracing::warn!(event = "island", why = code, "the island is closed");
+            let closing = self.own_event(EventKind::IslandClose, Some(code));
+            // Spools that take nothing have said so.
+            drop(self.0.spools.append(closing.into_iter().collect()).await);
+            self.0.spooled.notify_one();
+        }
+    }
+
+    /// Spools what comes until the node has served its last call.
+    pub async fn keep_spooling(self, mut waiting: mpsc::Receiver<Waiting>, served: CancellationToken) {
+        let mut batch = Vec::new();
+        while served.run_until_cancelled(waiting.recv_many(&mut batch, AUDIT_BATCH_MAX)).await.is_some_and(|n| n > 0) {
+            self.0.ground.metrics.queue.set(waiting.len() as i64);
+            let (drafts, answers): (Vec<_>, Vec<_>) = batch.drain(..).map(|one| (one.draft, one.done)).unzip();
+            let mut receipts = self.spool(drafts).await.map(Vec::into_iter);
+            for done in answers {
+                let receipt =
+                    receipts.as_mut().map_err(|closed| *closed).and_then(|all| all.next().ok_or(Closed::NoSpool));
+                // Whoever asked may have gone; the event stands.
+                let _ = done.send(receipt);
+            }
+        }
+    }
+
+    /// Hands over what the spools hold, oldest first, until the node stops.
+    pub async fn keep_handing_over(self, stopping: CancellationToken) {
+        let work = async {
+            loop {
+                match self.hand_over().await {
+                    Ok(true) => self.show(),
+                    Ok(false) => self.0.spooled.notified().await,
+                    Err(error) => {
+                        tracing::debug!(%error, "the spools are not handed over yet");
+                        sleep(LOOK).await;
+                    }
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    /// Whether there was something to hand over.
+    async fn hand_over(&self) -> Result<bool, ApiError> {
+        let Some((events, last)) = self.0.spools.oldest().await? else { return Ok(false) };
+        let Ground { groups, metrics, .. } = &self.0.ground;
+        let envelope = of_the_cluster(Command::HandOver(HandOver { node: groups.router().me(), events }));
+        if planted(KnownBug::SpoolForgottenUntaken) {
+            self.0.spools.forget(last).await;
+        }
+        let handed = match groups.get(FIRST)?.propose(&envelope, DEADLINE).await? {
+            Outcome::HandedOver(handed) => handed,
+            Outcome::Refused(refusal) => return Err(refusal.into()),
+            other => return Err(ApiError::Internal(format!("a hand-over was answered with {}", other.name()))),
+        };
+        if handed.incidents > 0 {
+            metrics.incidents.inc_by(handed.incidents);
+            tracing::error!(upto = last.sequence, "what the spools held has a gap or a fork: events may be lost");
+        }
+        self.0.spools.forget(last).await;
+        Ok(true)
+    }
+
+    /// Closes the island when its time is over, and keeps a connected node fit to be one, until the node stops.
+    pub async fn keep_watch(self, stopping: CancellationToken) {
+        let work = async {
+            let mut marked: Option<Instant> = None;
+            loop {
+                let connected = self.alone_for() < ALONE;
+                if let Some(code) = if connected { Some(CONNECTED) } else { self.closed().map(Closed::code) } {
+                    self.close(code).await;
+                }
+                if marked.is_none_or(|at| at.elapsed() >= MARK_EVERY) && self.look_after_spools(connected).await {
+                    marked = Some(Instant::now());
+                }
+                self.show();
+                // Nobody speaks to a node that was removed: it hears of that when it asks.
+                let directory = self.0.ground.groups.get(GroupId::Directory).ok().filter(|_| !connected);
+                join(sleep(LOOK), OptionFuture::from(directory.map(|directory| directory.linearize(LOOK)))).await;
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    /// Tries closed spools again, and marks how fresh the copy is; false if that is to be tried again soon.
+    async fn look_after_spools(&self, connected: bool) -> bool {
+        let closed = self.0.spools.standing().closed;
+        if closed.is_some() {
+            let Ground { groups, .. } = &self.0.ground;
+            let tip = async {
+                let audit = groups.get(FIRST).ok().filter(|_| connected)?;
+                audit.linearize(DEADLINE).await.ok()?;
+                audit.read(|state| state.chain(groups.router().me())).ok().map(|chain| chain.tip)
+            };
+            let tip = tip.await;
+            if closed == Some(Closed::NoSpool) && tip.is_none() {
+                return false;
+            }
+            self.0.spools.load(tip).await;
+            self.0.spooled.notify_one();
+        }
+        if self.0.spools.standing().closed.is_some() {
+            return true;
+        }
+        // The ages first: what is applied after them is no less than what they were said of.
+        let oldest = self.copied().try_fold(Duration::ZERO, |oldest, group| Some(oldest.max(group.staleness()?)));
+        let Some(age) = oldest.filter(|_| connected) else { return false };
+        let at = self.0.ground.clock.now().before(age.as_millis() as u64);
+        let applied = self.copied().map(|group| (group.id().number(), group.machine().progress().borrow().applied));
+        self.0.spools.mark(Mark { at, applied: applied.collect() }).await;
+        true
+    }
+}

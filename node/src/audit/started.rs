@@ -1,0 +1,78 @@
+//! That a node started is an event (SECURITY.md 3.3): whoever reads the log sees since when it runs, by which settings,
+//! and which keys of data it has unwrapped. The start waits for none of it.
+
+use std::time::Duration;
+
+use model::audit::event::{EventHeader, EventKind, EventPayload, Term};
+use model::envelope::Caller;
+use model::ids::{RequestId, to_hex};
+use sha2::{Digest, Sha256};
+use tokio_util::sync::CancellationToken;
+
+use crate::audit::Pipeline;
+use crate::keys::Keys;
+use crate::runtime::error::ApiError;
+
+/// Between two attempts, while the audit log takes nothing.
+const PAUSE: Duration = Duration::from_secs(1);
+
+/// A start that is to be recorded.
+pub struct Started {
+    pub pipeline: Pipeline,
+    pub keys: Keys,
+    /// On whose behalf: this node.
+    pub caller: Caller,
+    /// The event's own id, which carries the time of the start.
+    pub id: RequestId,
+    pub settings: String,
+}
+
+impl Started {
+    /// Records it as soon as the audit log takes it, unless the node stops before.
+    pub async fn keep(self, stopping: CancellationToken) {
+        let recorded = async {
+            while let Err(error) = self.record().await {
+                tracing::debug!(%error, "the start of this node is to be recorded again");
+                tokio::time::sleep(PAUSE).await;
+            }
+        };
+        tokio::select! {
+            () = stopping.cancelled() => {}
+            () = recorded => {}
+        }
+    }
+
+    async fn record(&self) -> Result<(), ApiError> {
+        let terms = [
+            ("version", env!("CARGO_PKG_VERSION").to_string()),
+            ("settings_sha256", to_hex(&Sha256::digest(&self.settings))),
+            ("data_keys", runs(&self.keys.unwrapped()?)),
+        ];
+        let terms = terms.map(|(field, value)| Term { field: field.to_string(), value });
+        let text = Some(self.settings.clone());
+        let payload = EventPayload { terms: terms.into(), text, ..EventPayload::default() };
+        let header = EventHeader::new(EventKind::NodeStart, self.id, &self.caller, self.id.time());
+        self.pipeline.record(header, &payload).await?;
+        Ok(())
+    }
+}
+
+/// Numbers in their order, those that follow each other told by the first and the last.
+fn runs(numbers: &[u32]) -> String {
+    let run = |run: &[u32]| match run {
+        [first, .., last] => format!("{first}-{last}"),
+        few => few.iter().map(ToString::to_string).collect(),
+    };
+    numbers.chunk_by(|one, next| next - one == 1).map(run).collect::<Vec<_>>().join(", ")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn numbers_that_follow_each_other_are_told_by_the_first_and_the_last() {
+        let told = [runs(&[]), runs(&[16]), runs(&[16, 17]), runs(&[16, 18, 19, 20, 30])];
+        assert_eq!(told, ["", "16", "16-17", "16, 18-20, 30"]);
+    }
+}

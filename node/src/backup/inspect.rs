@@ -1,0 +1,171 @@
+//! `portcullis-node inspect`: what a node's directory holds, read from a copy or from a node that does not run. It needs no key: events are
+//! shown as they are stored, their sealed part sealed.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::Write;
+use std::path::{Path, PathBuf};
+
+use clap::Parser;
+use model::codec;
+use model::ids::{GroupId, to_hex};
+use raft::machine::{State, intact};
+use raft::storage::StorageError;
+use raft::storage::rocks::{StoppedState, check_logs, lock_file};
+use rustix::process::{FlockType, Pid, fcntl_getlk};
+use serde_json::json;
+
+use crate::runtime::identity::{Identity, IdentityError};
+
+/// Leaves that are read at a time.
+const PAGE: usize = 512;
+
+/// Show what a node's directory holds, without a cluster.
+///
+/// Prints JSON, one document a line. Of a year of an audit group: first {"cluster","node","group","year","first","size","latest",
+/// "witnessed","split_at"}, then {"index","leaf","payload"} for each event, bytes in hexadecimal. `portcullis audit verify --node-dir DIR`
+/// reads this.
+#[derive(Debug, Parser)]
+#[command(name = "portcullis-node inspect")]
+struct Arguments {
+    /// Data directory of a stopped node, or a copy
+    #[arg(long)]
+    data_dir: PathBuf,
+    /// The audit group
+    #[arg(long, default_value = "audit-0")]
+    group: GroupId,
+    /// The year [default: the newest]
+    #[arg(long)]
+    year: Option<u16>,
+    /// Check every row of every store instead, and print {"node","cluster","in_use_by","damage":{STORE:WHY}}; used by
+    /// `portcullis doctor --data-dir DIR`
+    #[arg(long, conflicts_with_all = ["group", "year"])]
+    check: bool,
+}
+
+/// Why nothing is shown.
+#[derive(Debug, thiserror::Error)]
+enum InspectError {
+    #[error(transparent)]
+    Identity(#[from] IdentityError),
+    #[error(transparent)]
+    Storage(#[from] StorageError),
+    #[error("{0} keeps no audit log; use audit-0")]
+    NoLog(GroupId),
+    #[error("the log has no events of {0}")]
+    NoYear(u16),
+    #[error("event {0} is missing: an event after it is there")]
+    Missing(u64),
+    #[error("event {index} does not encode: {reason}")]
+    Payload { index: u64, reason: String },
+    #[error("standard output: {0}")]
+    Output(#[from] std::io::Error),
+}
+
+impl InspectError {
+    /// 3: what should be there is damaged or missing; 2 and 4: this is no directory of a node, or the group keeps no log.
+    fn exit_code(&self) -> u8 {
+        match self {
+            Self::Storage(_) | Self::Missing(_) | Self::Payload { .. } => 3,
+            Self::Identity(_) => 4,
+            Self::NoLog(_) | Self::NoYear(_) => 2,
+            Self::Output(_) => 1,
+        }
+    }
+}
+
+/// Runs the command where the command line asks for it; the exit code then.
+pub fn asked(arguments: &[String]) -> Option<u8> {
+    if arguments.get(1).map(String::as_str) != Some("inspect") {
+        return None;
+    }
+    let parsed = match Arguments::try_parse_from(&arguments[1..]) {
+        Ok(parsed) => parsed,
+        Err(error) => {
+            // Nobody may be there to read it.
+            let _ = error.print();
+            return Some(u8::try_from(error.exit_code()).unwrap_or(2));
+        }
+    };
+    Some(match if parsed.check { check(&parsed.data_dir) } else { run(&parsed) } {
+        Ok(()) => 0,
+        // Whoever read has what he wanted.
+        Err(InspectError::Output(error)) if error.kind() == std::io::ErrorKind::BrokenPipe => 0,
+        Err(error) => {
+            let _ = writeln!(std::io::stderr(), "error: {}: {error}", parsed.data_dir.display());
+            error.exit_code()
+        }
+    })
+}
+
+fn check(dir: &Path) -> Result<(), InspectError> {
+    let Identity { node, cluster, groups, .. } = Identity::of_directory(dir)?;
+    let lock =
+        File::open(lock_file(dir)).ok().and_then(|file| fcntl_getlk(file, &FlockType::WriteLock.into()).ok().flatten());
+    // One in another container has no number here.
+    let in_use_by = lock.map(|lock| Pid::as_raw(lock.pid));
+    let (mut left, mut damage) = (BTreeSet::from_iter(groups), BTreeMap::new());
+    if in_use_by.is_none() {
+        damage.extend(check_logs(dir).err().map(|error| ("the log".to_string(), error.to_string())));
+        while let Some(group) = left.pop_first() {
+            match StoppedState::open(dir, group).and_then(|store| intact(State(&store)).and(State(&store).added())) {
+                Ok(added) => left.extend(added.into_keys()),
+                Err(error) => drop(damage.insert(group.to_string(), error.to_string())),
+            }
+        }
+    }
+    Ok(writeln!(
+        std::io::stdout(),
+        "{}",
+        json!({ "node": node, "cluster": cluster, "in_use_by": in_use_by, "damage": damage })
+    )?)
+}
+
+fn run(arguments: &Arguments) -> Result<(), InspectError> {
+    let group = arguments.group;
+    if !matches!(group, GroupId::Audit(_)) {
+        return Err(InspectError::NoLog(group));
+    }
+    let identity = Identity::of_directory(&arguments.data_dir)?;
+    let store = StoppedState::open(&arguments.data_dir, group)?;
+    let state = State(&store);
+    let shards = state.shards()?;
+    let shard = match arguments.year {
+        Some(year) => shards.of_year(year).ok_or(InspectError::NoYear(year))?,
+        None => shards.newest(),
+    };
+    let (end, published) = (shards.end(shard), state.published_of(shard.year)?);
+    let note = |noted: Option<model::audit::published::Noted>| noted.map(|noted| noted.note);
+    let mut out = std::io::BufWriter::new(std::io::stdout().lock());
+    let head = json!({
+        "cluster": identity.cluster.to_string(),
+        "node": identity.node.0,
+        "group": group.to_string(),
+        "year": shard.year,
+        "first": shard.first,
+        "size": end - shard.first,
+        "latest": note(published.latest),
+        "witnessed": note(published.witnessed),
+        "split_at": published.split_at,
+    });
+    writeln!(out, "{head}")?;
+    let mut next = shard.first;
+    loop {
+        let page = state.leaves(next, PAGE)?;
+        for (index, leaf) in page.rows.into_iter().take_while(|(index, _)| *index < end) {
+            if index != next {
+                return Err(InspectError::Missing(next));
+            }
+            next += 1;
+            let payload = leaf.payload.as_ref().map(codec::encode).transpose();
+            let payload = payload.map_err(|error| InspectError::Payload { index, reason: error.to_string() })?;
+            let payload = to_hex(&payload.unwrap_or_default());
+            writeln!(out, "{}", json!({ "index": index, "leaf": to_hex(&leaf.bytes), "payload": payload }))?;
+        }
+        if !page.cut || next == end {
+            break;
+        }
+    }
+    out.flush()?;
+    Ok(())
+}

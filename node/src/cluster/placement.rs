@@ -1,0 +1,173 @@
+//! Brings the cluster to the placement that was applied: whoever leads the directory looks how things stand, takes the one step that
+//! `model::placement` says is safe, and looks again. He remembers nothing, so another goes on wherever he dies.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::command::Command;
+use model::envelope::Caller;
+use model::ids::{GroupId, NodeId, RequestId};
+use model::level::Level;
+use model::placement::{Applied, Cluster, Found, Members, Next, Site, Step, next};
+use model::time::{Clock, Entropy};
+use raft::error::GroupError;
+use raft::group::{self, Group};
+use raft::groups::Groups;
+use raft::outbox::of_the_cluster;
+use tokio_util::sync::CancellationToken;
+
+use crate::audit::Pipeline;
+use crate::runtime::error::ApiError;
+
+/// Between two looks while there is nothing to do.
+const LOOK: Duration = Duration::from_millis(500);
+/// How long a node may take to say that it is there.
+const PROBE: Duration = Duration::from_secs(1);
+/// Of a word of a group.
+const DEADLINE: Duration = Duration::from_secs(3);
+/// Of a step: after it things are looked at anew, and a learner goes on catching up meanwhile.
+const STEP_DEADLINE: Duration = Duration::from_secs(10);
+
+/// How the cluster stands, as this node finds it.
+pub struct Survey {
+    pub cluster: Cluster,
+    /// Nodes whose spools and copy would let them be an island.
+    pub fit_islands: BTreeSet<NodeId>,
+    /// Nodes with events in their spools that the audit log lacks.
+    pub spooling: BTreeSet<NodeId>,
+    /// Of each node that answers, the highest feature level that it knows, and its version.
+    pub programs: BTreeMap<NodeId, (Level, String)>,
+}
+
+impl Survey {
+    /// Asks every member, and these further nodes, who is there. Groups whose leader does not confirm within `wait` what this
+    /// node knows of them are taken for having none.
+    pub async fn of(groups: &Groups, further: &[(NodeId, String)], wait: Duration) -> Result<Self, GroupError> {
+        let router = groups.router();
+        let members = join_all(groups.iter().map(async |group: &Group| {
+            let is_current = group.linearize(wait.min(DEADLINE)).await.is_ok();
+            let group::Status { voters, learners, leader, addresses, joint, .. } = group.status();
+            (group.id(), Members { voters, learners, leader: leader.filter(|_| is_current && !joint) }, addresses)
+        }));
+        let (mut addresses, mut cluster) = (further.iter().cloned().collect::<BTreeMap<_, _>>(), Cluster::default());
+        for (group, members, of_group) in members.await {
+            cluster.groups.insert(group, members);
+            addresses.extend(of_group);
+        }
+        let (known, logs) =
+            groups.get(GroupId::Directory)?.read(|state| Ok((state.nodes()?, state.audit_groups()?)))?;
+        cluster.homes = logs.regions().map(|(group, region)| (group, region.to_string())).collect();
+        let said = join_all(addresses.values().map(|address| router.describe(address, PROBE))).await;
+        let (mut fit_islands, mut spooling, mut programs) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
+        for ((node, address), said) in addresses.into_iter().zip(said) {
+            let said = said.ok().filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
+            let found = match said {
+                Some(said) => {
+                    fit_islands.extend(said.has_spools.then_some(node));
+                    spooling.extend((said.spooled > 0).then_some(node));
+                    programs.insert(node, (Level::told(said.level), said.version));
+                    let port = Some(said.port).filter(|port| !port.is_empty());
+                    Found { address, site: Site { region: said.region, zone: said.zone, port }, alive: !said.cut_off }
+                }
+                None => {
+                    let once = known.iter().find(|known| known.node == node);
+                    let site = once
+                        .map(|once| crate::runtime::topology::site(&once.region, "", &once.port))
+                        .unwrap_or_default();
+                    Found { address, site, alive: false }
+                }
+            };
+            cluster.nodes.insert(node, found);
+        }
+        Ok(Self { cluster, fit_islands, spooling, programs })
+    }
+
+    /// The same, with the nodes that a placement brings.
+    pub async fn towards(groups: &Groups, applied: &Applied, wait: Duration) -> Result<Self, GroupError> {
+        Self::of(groups, &applied.placement.members.clone().into_iter().collect::<Vec<_>>(), wait).await
+    }
+
+    /// The next step. A node that holds evidence stays a member: one that is none is soon switched off.
+    pub fn next(&self, applied: &Applied) -> Next {
+        match next(&self.cluster, &applied.placement) {
+            Next::Take(group, Step::Remove(node)) if self.spooling.contains(&node) => {
+                Next::Wait(group, format!("node {node} has not uploaded its spooled events"))
+            }
+            next => next,
+        }
+    }
+}
+
+/// Takes the steps.
+pub struct Reconciler {
+    pub groups: Groups,
+    pub pipeline: Pipeline,
+    pub clock: Arc<dyn Clock>,
+    pub entropy: Arc<dyn Entropy>,
+    /// On whose behalf: this node.
+    pub caller: Caller,
+}
+
+impl Reconciler {
+    /// Until the node stops.
+    pub async fn keep(self, stopping: CancellationToken) {
+        let work = async {
+            loop {
+                let stepped = self.step().await;
+                if !stepped
+                    .inspect_err(|error| tracing::warn!(%error, "a step of the placement failed"))
+                    .unwrap_or(false)
+                {
+                    tokio::time::sleep(LOOK).await;
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    /// Whether a step was taken.
+    async fn step(&self) -> Result<bool, ApiError> {
+        let directory = self.groups.get(GroupId::Directory)?;
+        let open = || directory.read(|state| state.placement()).map(|applied| applied.filter(|it| !it.reached));
+        let Some(applied) = (if directory.leads() { open()? } else { None }) else { return Ok(false) };
+        let (group, step) = match Survey::towards(&self.groups, &applied, DEADLINE).await?.next(&applied) {
+            Next::Take(group, step) => (group, step),
+            Next::Wait(..) => return Ok(false),
+            Next::Reached => {
+                directory.propose(&of_the_cluster(Command::PlacementReached(applied.id)), DEADLINE).await?;
+                tracing::info!(event = "placement", "the placement is reached");
+                return Ok(false);
+            }
+        };
+        self.record(group, &step).await?;
+        // Looking took its time: another may lead by now, towards another placement.
+        directory.linearize(DEADLINE).await?;
+        if !directory.leads() || open()? != Some(applied) {
+            return Ok(false);
+        }
+        tracing::info!(event = "placement", %group, %step, "a step of the placement");
+        let step = match step {
+            Step::AddLearner(node, address) => group::Step::AddLearner(node, address),
+            Step::Promote(node) => group::Step::Promote(node),
+            Step::Transfer(node) => group::Step::Transfer(node),
+            Step::Demote(node) => group::Step::Demote(node),
+            Step::Remove(node) => group::Step::Remove(node),
+        };
+        self.groups.get(group)?.change(&step, STEP_DEADLINE).await?;
+        Ok(true)
+    }
+
+    /// What is about to be done to the cluster is an event first.
+    async fn record(&self, group: GroupId, step: &Step) -> Result<(), ApiError> {
+        let (now, kind) = (self.clock.now(), EventKind::Administration);
+        let mut header = EventHeader::new(kind, RequestId::new(now, self.entropy.sixteen()), &self.caller, now);
+        header.verdict = Verdict::Begun.number();
+        let terms = [("operation", "placement_step".into()), ("group", group.to_string()), ("step", step.to_string())];
+        let terms = terms.map(|(field, value)| Term { field: field.to_string(), value }).into();
+        self.pipeline.record(header, &EventPayload { terms, ..EventPayload::default() }).await?;
+        Ok(())
+    }
+}

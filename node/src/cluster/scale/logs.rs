@@ -1,0 +1,106 @@
+//! What runs beside each replica of an audit group. One that was added is looked after by its own leader: whoever leads the directory
+//! may stand in another region, and be no member of it yet.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::audit::groups::FIRST;
+use model::command::Command;
+use model::command::append::AppendEvents;
+use model::envelope::Caller;
+use model::ids::{GroupId, RequestId};
+use model::seal::Keyring;
+use model::time::Entropy;
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::outbox::of_the_cluster;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::prepare::{hindrance, prepare};
+use crate::audit::{Pipeline, PublishMetrics, Publisher, Witnesses};
+use crate::runtime::env::Network;
+use crate::runtime::error::ApiError;
+use crate::runtime::node_error::NodeError;
+
+/// Between two looks while there is nothing to do.
+const LOOK: Duration = Duration::from_millis(500);
+/// Between two steps.
+const PAUSE: Duration = Duration::from_millis(100);
+const DEADLINE: Duration = Duration::from_secs(3);
+
+/// What the tasks of an audit group are made of.
+#[derive(Clone)]
+pub struct LogKeeper {
+    pub groups: Groups,
+    pub ring: Keyring,
+    pub witnesses: (Witnesses, Arc<dyn Network>),
+    pub metrics: PublishMetrics,
+    /// What the first event of a log is made with, and on whose behalf.
+    pub events: (Pipeline, Arc<dyn Entropy>, Caller),
+}
+
+impl LogKeeper {
+    /// Has a group's log published until the node stops.
+    pub(super) fn start(
+        &self,
+        group: &Group,
+        tasks: &TaskTracker,
+        stopping: &CancellationToken,
+    ) -> Result<(), NodeError> {
+        let (router, (witnesses, network)) = (self.groups.router(), self.witnesses.clone());
+        let key = self.ring.log_key(&router.epoch().origin(router.cluster(), group.id()));
+        let key = key.map_err(|error| NodeError::Access(error.to_string()))?;
+        tasks.spawn(
+            Publisher::new(group.clone(), key, witnesses, network, &self.metrics).keep(stopping.clone()).boxed(),
+        );
+        if group.id() != FIRST {
+            tasks.spawn(stopping.clone().run_until_cancelled_owned(self.clone().keep(group.clone())).boxed());
+        }
+        Ok(())
+    }
+
+    async fn keep(self, group: Group) {
+        loop {
+            let stepped = self.step(&group).await;
+            let failed =
+                |error: &ApiError| tracing::info!(group = %group.id(), %error, "the group is not prepared yet");
+            tokio::time::sleep(if stepped.inspect_err(failed).unwrap_or(false) { PAUSE } else { LOOK }).await;
+        }
+    }
+
+    /// Gives the group one thing that it lacks; whether it lacked any.
+    async fn step(&self, group: &Group) -> Result<bool, ApiError> {
+        if !group.leads() {
+            return Ok(false);
+        }
+        if group.read(|state| state.shards())?.size() == 0 {
+            return self.begin(group).await.map(|()| true);
+        }
+        if hindrance(&self.groups, group.id())?.is_none() {
+            return Ok(false);
+        }
+        // A node joins the directory first: a member that a later copy of the directory lacks has left the cluster.
+        let (members, directory) = (group.status().addresses, self.groups.get(GroupId::Directory)?);
+        directory.linearize(DEADLINE).await?;
+        if group.status().addresses == members {
+            prepare(directory, group).await?;
+        }
+        Ok(true)
+    }
+
+    /// Nothing is signed of an empty log, so nobody could verify it, or show that its witnesses know it.
+    async fn begin(&self, group: &Group) -> Result<(), ApiError> {
+        let ((pipeline, entropy, caller), now) = (&self.events, self.groups.router().clock().now());
+        let mut header =
+            EventHeader::new(EventKind::Administration, RequestId::new(now, entropy.sixteen()), caller, now);
+        header.verdict = Verdict::Changed.number();
+        let terms = [("operation", "audit_group_begins".into()), ("group", group.id().to_string())];
+        let terms = terms.map(|(field, value)| Term { field: field.to_string(), value }).into();
+        let events = vec![pipeline.draft(header, &EventPayload { terms, ..EventPayload::default() })?];
+        group.propose(&of_the_cluster(Command::AppendEvents(AppendEvents { events })), DEADLINE).await?;
+        Ok(())
+    }
+}

@@ -1,0 +1,313 @@
+//! Carries slots from group to group: whoever leads the directory looks where they are, does what `model::scale::tasks` says is most
+//! urgent, and looks again. Every node has a replica of every group, so he reads both sides here.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::audit::merkle::Hash;
+use model::command::move_slots::{MoveSlots, Step};
+use model::command::{Command, Outcome};
+use model::ids::{GroupId, SlotId};
+use model::scale::{Holdings, Order, Task, tasks};
+use model::slot_move::{MoveId, Role};
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::machine::State;
+use raft::outbox::of_the_cluster;
+use raft::storage;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::Replicas;
+use super::pace::{Distance, Pace};
+use super::parts::{self, PART_ROWS, Pass, Steps, rows_of};
+use super::prepare::{hindrance, prepare};
+use crate::runtime::env::Work;
+use crate::runtime::error::ApiError;
+
+/// Between two looks while there is nothing to do.
+const LOOK: Duration = Duration::from_millis(250);
+/// Of a step.
+const DEADLINE: Duration = Duration::from_secs(3);
+/// A group that says nothing for so long is silent: what is frozen for it takes writes again.
+const WORD: Duration = Duration::from_secs(2);
+/// What was handed over is kept for so long after its adoption: a replica of the taker that lacks it then is too old to answer anyway.
+const KEPT: Duration = Duration::from_secs(6);
+/// Rows are purged so many times as fast as they are copied.
+const PURGE_FACTOR: u32 = 2;
+/// From so many rows on the taker's index is waited for before slots are frozen, and so long at most.
+const UNINDEXED_MAX: usize = 256;
+const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
+const INDEX_LOOK: Duration = Duration::from_millis(20);
+/// Rows a second of what is left over without an order.
+const RATE_WITHOUT_ORDER: u32 = 2_000;
+
+/// Slots, each with its move.
+type Moves = Vec<(SlotId, MoveId)>;
+
+/// Takes the steps.
+pub struct Mover {
+    groups: Groups,
+    replicas: Replicas,
+    work: Work,
+    /// Since when this node has seen that the ownership after one has begun.
+    adopted: BTreeMap<(SlotId, u64), Instant>,
+    distances: BTreeMap<GroupId, Distance>,
+}
+
+/// What a task is done with.
+struct Scene<'a> {
+    directory: &'a Group,
+    order: Option<&'a Order>,
+    holdings: &'a Holdings,
+    from: &'a Group,
+    to: &'a Group,
+    distances: &'a BTreeMap<GroupId, Distance>,
+}
+
+impl Scene<'_> {
+    /// Of entries to a group, at so many times the rate.
+    fn pace(&self, group: &Group, factor: u32) -> Pace {
+        let rate = self.order.map_or(RATE_WITHOUT_ORDER, |order| order.rate);
+        Pace::of(rate.saturating_mul(factor), self.distances.get(&group.id()))
+    }
+
+    /// Whether this node still leads, towards the same.
+    fn stands(&self) -> Result<bool, GroupError> {
+        Ok(self.directory.leads() && self.directory.read(|state| state.scale())?.open() == self.order)
+    }
+
+    /// Waits so long; false as soon as the scene has changed.
+    async fn rest(&self, pause: Duration) -> Result<bool, GroupError> {
+        let end = Instant::now() + pause;
+        while self.stands()? {
+            if Instant::now() >= end {
+                return Ok(true);
+            }
+            tokio::time::sleep_until(end.min(Instant::now() + LOOK)).await;
+        }
+        Ok(false)
+    }
+}
+
+impl Mover {
+    /// Of a node.
+    pub fn new(groups: Groups, replicas: Replicas, work: Work) -> Self {
+        Self { groups, replicas, work, adopted: BTreeMap::new(), distances: BTreeMap::new() }
+    }
+
+    /// Until the node stops.
+    pub async fn keep(mut self, stopping: CancellationToken) {
+        let work = async {
+            loop {
+                let stepped = self.step().await.inspect_err(|error| tracing::warn!(%error, "a step of a move failed"));
+                if !stepped.unwrap_or(false) {
+                    tokio::time::sleep(LOOK).await;
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    /// Whether something was done.
+    async fn step(&mut self) -> Result<bool, ApiError> {
+        let groups = self.groups.clone();
+        let directory = groups.get(GroupId::Directory)?;
+        let scale = if directory.leads() { directory.read(|state| state.scale())? } else { Default::default() };
+        if scale == Default::default() {
+            return Ok(false);
+        }
+        let routing = groups.routing()?;
+        // While writes wait, no other group is waited for.
+        let awaited = routing.holdings().awaited();
+        let is_heard = |group: GroupId| awaited.is_empty() || awaited.contains(&group);
+        for group in scale
+            .added()
+            .filter(|group| routing.share(*group).is_none() && is_heard(*group))
+            .flat_map(|group| groups.get(group))
+        {
+            if let Err(error) = prepare(directory, group).await {
+                tracing::info!(group = %group.id(), %error, "a group that was added is not prepared yet");
+            }
+        }
+        if scale.open().is_none() && routing.holdings().restless().is_empty() {
+            return Ok(false);
+        }
+        directory.linearize(DEADLINE).await?;
+        let scale = directory.read(|state| state.scale())?;
+        let (asked, mut silent) = (Instant::now(), BTreeSet::new());
+        let heard = groups.records().filter(|group| is_heard(group.id()));
+        let words =
+            join_all(heard.map(async |group| (group.id(), group.linearize(WORD).await.ok().map(|_| asked.elapsed()))));
+        for (group, round_trip) in words.await {
+            match round_trip {
+                Some(round_trip) => self.distances.entry(group).or_default().note(round_trip),
+                None => drop(silent.insert(group)),
+            }
+        }
+        silent.extend(scale.added().filter(|group| groups.get(*group).is_err()));
+        let (routing, order) = (groups.routing()?, scale.open());
+        let holdings = routing.holdings();
+        let open = tasks(holdings, order, &silent);
+        let dropping = open.iter().filter(|((task, ..), _)| *task == Task::Drop).flat_map(|(_, moves)| moves);
+        let since = |key| (key, self.adopted.get(&key).copied().unwrap_or_else(Instant::now));
+        self.adopted = dropping.map(|(slot, id)| since((*slot, id.epoch))).collect();
+        for ((task, from, to), moves) in open {
+            let (from, to) = (groups.get(from)?, groups.get(to)?);
+            let scene = Scene { directory, order, holdings, from, to, distances: &self.distances };
+            if scene.stands()? && self.carry_out(&scene, task, moves).await? {
+                return Ok(true);
+            }
+        }
+        // One that never had a slot has none to tell of.
+        let all_have_told = awaited.is_empty() && silent.iter().all(|group| routing.share(*group).is_none());
+        let is_quiet = all_have_told && holdings.restless().is_empty();
+        let has_come =
+            |order: &&Order| order.stopped || order.slots.iter().all(|slot| routing.taker(slot) == Some(order.to));
+        if let Some(order) = order.filter(has_come).filter(|_| is_quiet) {
+            directory.propose(&of_the_cluster(Command::MoveSettled(order.id)), DEADLINE).await?;
+            tracing::info!(event = "move", to = %order.to, stopped = order.stopped, "the move is over");
+        }
+        Ok(false)
+    }
+
+    /// Whether something was done.
+    async fn carry_out(&self, scene: &Scene<'_>, task: Task, mut moves: Moves) -> Result<bool, ApiError> {
+        let Scene { from, to, .. } = *scene;
+        match task {
+            Task::Begin if hindrance(&self.groups, to.id())?.is_some() => return Ok(false),
+            Task::Begin => {
+                let all = moves.clone();
+                moves.truncate(self.read(from, move |state| parts::together(state, &all)).await?);
+                take(from, each(&moves, |id| Step::Begin(id.to))).await?;
+            }
+            Task::Copy => {
+                if self.copy(scene, &moves, false).await?.is_some() {
+                    take(from, each(&moves, Step::Freeze)).await?;
+                }
+            }
+            Task::Seal => match self.seal(scene, &moves).await {
+                // Tried again it might be refused for ever, and writes wait.
+                Err(ApiError::Refused(refusal)) => {
+                    tracing::warn!(reason = refusal.text, "a copy was not sealed; it is begun again");
+                    take(from, each(&moves, Step::CallOff)).await?;
+                }
+                sealed => sealed?,
+            },
+            Task::HandOver => self.hand_over(scene, moves).await?,
+            Task::Adopt => {
+                let time = from.read(|state| state.position())?.time;
+                take(to, each(&moves, |id| Step::Adopt((id, time)))).await?;
+                tracing::info!(event = "move", from = %from.id(), to = %to.id(), slots = moves.len(), "slots have moved");
+            }
+            Task::CallOff => take(from, each(&moves, Step::CallOff)).await?,
+            Task::Clear => take(to, each(&moves, Step::Clear)).await?,
+            Task::Drop => {
+                let is_due = |(slot, id): &&(SlotId, MoveId)| {
+                    self.adopted.get(&(*slot, id.epoch)).is_some_and(|since| since.elapsed() >= KEPT)
+                };
+                let mut due = Moves::new();
+                for (slot, id) in moves.iter().filter(is_due) {
+                    due.extend((!from.read(|state| state.has_posted(*slot))?).then_some((*slot, *id)));
+                }
+                if due.is_empty() {
+                    return Ok(false);
+                }
+                take(from, each(&due, Step::Drop)).await?;
+            }
+            Task::Purge => {
+                let (pace, begun) = (scene.pace(from, PURGE_FACTOR), Instant::now());
+                let steps = self.read(from, move |state| parts::litter(state, &moves, pace.rows())).await?;
+                let rows = rows_of(&steps);
+                take(from, steps).await?;
+                scene.rest(pace.pause(rows, begun.elapsed())).await?;
+            }
+        }
+        Ok(true)
+    }
+
+    /// Makes the taker's rows those of the owner, and gives their digests. What is frozen is not throttled; of the rest None says that the
+    /// scene has changed.
+    async fn copy(
+        &self,
+        scene: &Scene<'_>,
+        moves: &Moves,
+        frozen: bool,
+    ) -> Result<Option<BTreeMap<SlotId, Hash>>, ApiError> {
+        let pace = scene.pace(scene.to, 1);
+        let (mut pass, mut copied) = (Pass::over(moves, if frozen { PART_ROWS } else { pace.rows() }), 0);
+        while !pass.is_over() {
+            let (taker, begun) = (scene.to.clone(), Instant::now());
+            let next = move |owner: State<'_>| Ok((taker.machine().read(|taker| pass.next(owner, taker))?, pass));
+            let steps;
+            (steps, pass) = self.read(scene.from, next).await?;
+            let rows = rows_of(&steps);
+            copied += rows;
+            if rows > 0 || !frozen {
+                take(scene.to, steps).await?;
+            }
+            if !frozen && !scene.rest(pace.pause(rows, begun.elapsed())).await? {
+                return Ok(None);
+            }
+        }
+        if !frozen && copied >= UNINDEXED_MAX {
+            self.let_the_index_catch_up(scene.to).await?;
+        }
+        Ok(Some(pass.digests))
+    }
+
+    /// What is adopted before it is indexed is opened and scored by every question. This node's index stands for all.
+    async fn let_the_index_catch_up(&self, taker: &Group) -> Result<(), ApiError> {
+        let (copied, replica, begun) =
+            (taker.linearize(DEADLINE).await?, self.replicas.get(taker.id())?, Instant::now());
+        while replica.covered() < copied && begun.elapsed() < INDEX_WAIT_MAX {
+            tokio::time::sleep(INDEX_LOOK).await;
+        }
+        Ok(())
+    }
+
+    async fn seal(&self, scene: &Scene<'_>, moves: &Moves) -> Result<(), ApiError> {
+        let digests = self.copy(scene, moves, true).await?.unwrap_or_default();
+        let seal = |(slot, id): &(SlotId, MoveId)| Some((*slot, Step::Seal((*id, *digests.get(slot)?))));
+        take(scene.to, moves.iter().filter_map(seal).collect()).await
+    }
+
+    /// The owner's rows are read once more: were they changed though they are frozen, the move is called off.
+    async fn hand_over(&self, scene: &Scene<'_>, moves: Moves) -> Result<(), ApiError> {
+        let slots: Vec<SlotId> = moves.iter().map(|(slot, _)| *slot).collect();
+        let digests = move |state: State<'_>| slots.iter().map(|slot| parts::digest(state, *slot)).collect();
+        let own: Vec<Hash> = self.read(scene.from, digests).await?;
+        let step = |((slot, id), own): ((SlotId, MoveId), Hash)| match scene.holdings.of(id.to, slot).role {
+            Role::Taker { sealed: Some(sealed), .. } if sealed == own => (slot, Step::HandOver((id, own, sealed))),
+            _ => {
+                tracing::error!(slot = slot.0, ?id, "what was copied is not what the owner has; it is begun again");
+                (slot, Step::CallOff(id))
+            }
+        };
+        take(scene.from, moves.into_iter().zip(own).map(step).collect()).await
+    }
+
+    /// Reads beside the threads that carry Raft and the lanes.
+    async fn read<T: Send + 'static>(
+        &self,
+        group: &Group,
+        read: impl FnOnce(State<'_>) -> storage::Result<T> + Send + 'static,
+    ) -> Result<T, ApiError> {
+        let group = group.clone();
+        let read = self.work.run(move || group.read(read)).await;
+        Ok(read.ok_or_else(|| ApiError::Internal("reading a slot panicked".into()))??)
+    }
+}
+
+fn each(moves: &Moves, step: impl Fn(MoveId) -> Step) -> Steps {
+    moves.iter().map(|(slot, id)| (*slot, step(*id))).collect()
+}
+
+async fn take(group: &Group, steps: Steps) -> Result<(), ApiError> {
+    match group.propose(&of_the_cluster(Command::MoveSlots(MoveSlots { steps })), DEADLINE).await? {
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        _ => Ok(()),
+    }
+}

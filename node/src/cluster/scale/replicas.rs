@@ -1,0 +1,133 @@
+//! What runs beside each replica of a records or audit group, from the start of the node or from when the group is added.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, PoisonError, RwLock};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use model::ids::GroupId;
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::groups::Groups;
+use search::{Compartments, Place, Tables};
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::LogKeeper;
+use crate::records::Records;
+use crate::records::deadlines::Sweeper;
+use crate::runtime::env::{Indexes, Work};
+use crate::runtime::node_error::NodeError;
+use crate::screening::index_metrics::SearchMetrics;
+use crate::screening::replica::Replica;
+
+/// Between two attempts to start a replica; and each founder of a group leaves so long to the one before him.
+const PAUSE: Duration = Duration::from_millis(300);
+
+/// The search side of this node's records groups; clones share them.
+#[derive(Clone, Default)]
+pub struct Replicas(Arc<RwLock<BTreeMap<GroupId, Replica>>>);
+
+impl Replicas {
+    /// Of a group.
+    pub fn get(&self, group: GroupId) -> Result<Replica, GroupError> {
+        self.0
+            .read()
+            .unwrap_or_else(PoisonError::into_inner)
+            .get(&group)
+            .cloned()
+            .ok_or(GroupError::NoReplica { group })
+    }
+
+    /// Of all groups.
+    pub fn all(&self) -> Vec<Replica> {
+        self.0.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+    }
+}
+
+/// Starts them.
+pub struct Starter {
+    pub groups: Groups,
+    pub replicas: Replicas,
+    pub records: Records,
+    pub sweeper: Sweeper,
+    pub indexes: Indexes,
+    pub tables: Arc<Tables>,
+    pub metrics: SearchMetrics,
+    /// Where indexes work, and how long they wait for company.
+    pub indexing: (Work, Duration),
+    pub logs: LogKeeper,
+    /// The groups that were started.
+    pub started: BTreeSet<GroupId>,
+    pub tasks: TaskTracker,
+    pub stopping: CancellationToken,
+}
+
+impl Starter {
+    /// Starts what runs beside a replica, unless it runs.
+    pub fn start(&mut self, group: &Group) -> Result<(), NodeError> {
+        match group.id() {
+            id if self.started.contains(&id) => {}
+            GroupId::Directory => {}
+            GroupId::Records(_) => self.start_records(group)?,
+            GroupId::Audit(_) => self.logs.start(group, &self.tasks, &self.stopping)?,
+        }
+        self.started.insert(group.id());
+        Ok(())
+    }
+
+    /// Opens a group's index, and has it fed, its bodies sealed anew and its deadlines watched.
+    fn start_records(&self, group: &Group) -> Result<(), NodeError> {
+        let Self { groups, replicas, records, sweeper, indexes, tables, metrics, indexing, tasks, stopping, .. } = self;
+        let place = match indexes {
+            Indexes::Directory(root) => Place::Directory(root.join(group.id().to_string())),
+            Indexes::Memory => Place::Memory,
+        };
+        let index = Compartments::open(place, tables.clone())
+            .map_err(|error| NodeError::Index { group: group.id(), reason: error.to_string() })?;
+        let replica =
+            Replica::new(group.clone(), Arc::new(index), tables.clone(), records.clone(), metrics.clone(), *indexing);
+        tasks.spawn(replica.clone().keep_indexed(stopping.clone()).boxed());
+        tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
+        tasks.spawn(sweeper.clone().keep(groups.clone(), group.clone(), stopping.clone()).boxed());
+        replicas.0.write().unwrap_or_else(PoisonError::into_inner).insert(group.id(), replica);
+        Ok(())
+    }
+
+    /// Starts the groups that the directory adds, until the node stops. Must run inside `Seeded::scope`.
+    pub async fn keep(mut self, directory: Group) {
+        let (mut progress, stopping) = (directory.machine().progress(), self.stopping.clone());
+        let work = async {
+            loop {
+                let powers = progress.borrow_and_update().powers;
+                if let Err(error) = self.start_added(&directory).await {
+                    tracing::error!(%error, "a group that was added does not start here; it is tried again");
+                    tokio::time::sleep(PAUSE).await;
+                } else if progress.wait_for(|progress| progress.powers != powers).await.is_err() {
+                    return;
+                }
+            }
+        };
+        stopping.run_until_cancelled(work).await;
+    }
+
+    async fn start_added(&mut self, directory: &Group) -> Result<(), NodeError> {
+        let unread = |error: GroupError| NodeError::Failed { group: directory.id(), reason: error.to_string() };
+        for (id, founders) in directory.read(|state| state.added()).map_err(unread)? {
+            if self.groups.get(id).is_err() {
+                // The next start finds the group by this state, also where the directory has no quorum then.
+                directory.machine().flush().await?;
+                tracing::info!(event = "move", group = %id, "a group was added");
+            }
+            let group = &self.groups.add(id).await.map_err(NodeError::Groups)?.clone();
+            self.start(group)?;
+            let place = founders.keys().position(|founder| *founder == self.groups.router().me());
+            if let Some(place) = place.filter(|_| group.status().voters.is_empty()) {
+                // Groups begin at different founders, so that leaders are spread.
+                tokio::time::sleep(PAUSE * ((place + usize::from(id.number() as u16)) % founders.len()) as u32).await;
+                Groups::found(group, &founders).await.map_err(NodeError::Groups)?;
+            }
+        }
+        Ok(())
+    }
+}

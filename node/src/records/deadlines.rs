@@ -1,0 +1,81 @@
+//! Deadlines of lookouts take effect by an entry of the log, so that no replica's clock decides: whoever leads a group
+//! proposes it once one has passed, and nothing while none has.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::audit::event::{EventHeader, EventKind, EventPayload};
+use model::command::sweep::{Due, SweepDeadlines};
+use model::command::{Command, Outcome};
+use model::envelope::{Caller, Envelope};
+use model::ids::RequestId;
+use model::limits::SWEEP_MAX;
+use model::time::{Clock, Entropy, UnixMillis};
+use raft::group::Group;
+use raft::groups::Groups;
+use tokio_util::sync::CancellationToken;
+
+use crate::audit::Pipeline;
+use crate::runtime::error::ApiError;
+
+/// Between two looks at what is due. Until then whoever asks reads that an approval is overdue.
+const LOOK: Duration = Duration::from_secs(1);
+const DEADLINE: Duration = Duration::from_secs(5);
+
+/// Proposes that deadlines take effect.
+#[derive(Clone)]
+pub struct Sweeper {
+    pub pipeline: Pipeline,
+    pub clock: Arc<dyn Clock>,
+    pub entropy: Arc<dyn Entropy>,
+    /// On whose behalf: this node.
+    pub caller: Caller,
+}
+
+impl Sweeper {
+    /// Watches a group until the node stops.
+    pub async fn keep(self, groups: Groups, group: Group, stopping: CancellationToken) {
+        loop {
+            tokio::select! {
+                () = stopping.cancelled() => return,
+                () = tokio::time::sleep(LOOK) => {}
+            }
+            let swept = tokio::select! {
+                () = stopping.cancelled() => return,
+                swept = self.sweep(&groups, &group) => swept,
+            };
+            if let Err(error) = swept {
+                tracing::debug!(group = %group.id(), %error, "deadlines take effect later");
+            }
+        }
+    }
+
+    /// Sweeps until nothing is due, or nothing changes: the log's time may be behind this clock.
+    async fn sweep(&self, groups: &Groups, group: &Group) -> Result<(), ApiError> {
+        let mut last: Vec<Due> = Vec::new();
+        while group.leads() {
+            let now = self.clock.now();
+            let Some(share) = groups.routing()?.share(group.id()).cloned() else { break };
+            let due = share.read(|state| state.due(now, SWEEP_MAX))?;
+            if due.is_empty() || due == last {
+                break;
+            }
+            last.clone_from(&due);
+            self.propose(group, now, due).await?;
+        }
+        Ok(())
+    }
+
+    async fn propose(&self, group: &Group, now: UnixMillis, due: Vec<Due>) -> Result<(), ApiError> {
+        let request = RequestId::new(now, self.entropy.sixteen());
+        let header = EventHeader::new(EventKind::Expire, request, &self.caller, now);
+        let event = self.pipeline.draft(header, &EventPayload::default())?;
+        let command = Command::SweepDeadlines(SweepDeadlines { due, event });
+        let caller = Some(self.caller.clone());
+        let envelope = Envelope { request, caller, decision: None, time: UnixMillis(0), command, signature: None };
+        match group.propose(&envelope, DEADLINE).await? {
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            _ => Ok(()),
+        }
+    }
+}

@@ -1,0 +1,190 @@
+//! Who is near an account's holder, from this node's replica of the directory, for the rules that look for misuse
+//! (`model/src/audit/misuse/`): himself and his own by his personal data, his colleagues, and whom the rules protect.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use model::ids::{AgencyId, PortId, UserId};
+use model::limits::{COLLEAGUES_MAX, PAGE_MAX, SUPERVISED_MAX};
+use model::misuse::near::own;
+use model::misuse::{Asked, Bond, Near, Person, Rules, Tie};
+use model::people::Profile;
+use model::screen::Score;
+use model::time::UnixMillis;
+use raft::group::Group;
+use raft::machine::Page;
+use search::{Acquaintance, Tables, alike};
+
+use crate::records::Records;
+use crate::runtime::error::ApiError;
+
+/// Who works where is read anew after so long.
+const GOOD_FOR_MS: u64 = 60_000;
+/// People that are held ready at a time; beyond it they are made ready anew.
+const READY_MAX: usize = 10_000;
+
+/// Who works with whom, by codes alone: about 12 MB for 90,000 accounts.
+#[derive(Debug, Default)]
+struct Staff {
+    read_at: UnixMillis,
+    at_station: BTreeMap<(AgencyId, PortId), Vec<UserId>>,
+    supervised: BTreeMap<UserId, Vec<UserId>>,
+    controlled: BTreeMap<UserId, Vec<UserId>>,
+}
+
+/// The staff as it was read last.
+#[derive(Debug, Default)]
+pub struct Colleagues(Mutex<Option<Arc<Staff>>>);
+
+impl Colleagues {
+    fn staff(&self, directory: &Group, now: UnixMillis) -> Result<Arc<Staff>, ApiError> {
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        if let Some(staff) = kept.as_ref().filter(|staff| now.since(staff.read_at) < GOOD_FOR_MS) {
+            return Ok(staff.clone());
+        }
+        let mut staff = Staff { read_at: now, ..Staff::default() };
+        let mut after: Option<UserId> = None;
+        loop {
+            let Page { rows, cut } = directory.read(|state| state.profiles(after.as_ref(), PAGE_MAX))?;
+            after = rows.last().map(|profile| profile.user.clone());
+            rows.into_iter().filter(|profile| !profile.is_closed()).for_each(|profile| staff.add(profile));
+            if !cut {
+                break;
+            }
+        }
+        let staff = Arc::new(staff);
+        *kept = Some(staff.clone());
+        Ok(staff)
+    }
+
+    /// Whom somebody supervises, as many as count.
+    pub fn supervised_by(
+        &self,
+        supervisor: &UserId,
+        directory: &Group,
+        now: UnixMillis,
+    ) -> Result<Vec<UserId>, ApiError> {
+        let staff = self.staff(directory, now)?;
+        Ok(staff.supervised.get(supervisor).into_iter().flatten().take(SUPERVISED_MAX).cloned().collect())
+    }
+}
+
+impl Staff {
+    fn add(&mut self, profile: Profile) {
+        let Profile { user, agency, stations, supervisors, control_officer, .. } = profile;
+        for supervisor in supervisors {
+            self.supervised.entry(supervisor).or_default().push(user.clone());
+        }
+        if let Some(officer) = control_officer {
+            self.controlled.entry(officer).or_default().push(user.clone());
+        }
+        for station in stations {
+            self.at_station.entry((agency.clone(), station)).or_default().push(user.clone());
+        }
+    }
+
+    /// The colleagues of an account: those above and below it first, then those of its stations, as many as are compared.
+    fn of(&self, profile: &Profile) -> Vec<(Bond, UserId)> {
+        let above = profile.supervisors.iter().chain(&profile.control_officer).map(|user| (Bond::Superior, user));
+        let below = [&self.supervised, &self.controlled].into_iter().filter_map(|of| of.get(&profile.user));
+        let below = below.flatten().map(|user| (Bond::Subordinate, user));
+        let at = |station: &PortId| self.at_station.get(&(profile.agency.clone(), station.clone()));
+        let beside = profile.stations.iter().filter_map(at).flatten().map(|user| (Bond::SameStation, user));
+        let mut met = BTreeSet::from([&profile.user]);
+        let each_once = above.chain(below).chain(beside).filter(|(_, user)| met.insert(*user));
+        each_once.take(COLLEAGUES_MAX).map(|(bond, user)| (bond, user.clone())).collect()
+    }
+}
+
+/// Somebody ready to be compared.
+type Ready = (Arc<Person>, Arc<Acquaintance>);
+
+/// The people near one asker, ready to be compared with what he asks.
+pub struct Circle {
+    /// Colleagues last.
+    pub near: Vec<Near>,
+    ready: Vec<Arc<Acquaintance>>,
+    /// How many are no colleagues.
+    others: usize,
+}
+
+impl Circle {
+    /// Whose names are so much like the one that is asked for, by their places. Colleagues are many, and left out where no rule is
+    /// about them.
+    pub fn alike(
+        &self,
+        asked: &Asked,
+        least: Option<Score>,
+        with_colleagues: bool,
+        tables: &Tables,
+    ) -> Vec<(usize, Score)> {
+        let compared = if with_colleagues { &self.ready[..] } else { &self.ready[..self.others] };
+        least.map(|least| alike(asked, compared, least, tables)).unwrap_or_default()
+    }
+
+    fn add(&mut self, tie: Tie, (person, ready): Ready) {
+        self.near.push(Near { tie, person });
+        self.ready.push(ready);
+    }
+}
+
+/// Makes the circles of one search.
+pub struct Circles<'a> {
+    directory: &'a Group,
+    records: &'a Records,
+    tables: &'a Tables,
+    /// None: no rule is about colleagues.
+    staff: Option<Arc<Staff>>,
+    /// With the users whose business they are.
+    protected: Vec<(Ready, &'a BTreeSet<String>)>,
+    ready: BTreeMap<UserId, Ready>,
+}
+
+impl<'a> Circles<'a> {
+    /// For these rules, by what the directory holds now.
+    pub fn new(
+        (directory, records, tables): (&'a Group, &'a Records, &'a Tables),
+        colleagues: &Colleagues,
+        rules: &'a Rules,
+        now: UnixMillis,
+    ) -> Result<Self, ApiError> {
+        let staff = rules.colleague.as_ref().map(|_| colleagues.staff(directory, now)).transpose()?;
+        let protected = rules.protected.iter().flat_map(|rule| &rule.people);
+        let protected = protected.map(|one| (ready(one.person(), tables), &one.may_ask)).collect();
+        Ok(Self { directory, records, tables, staff, protected, ready: BTreeMap::new() })
+    }
+
+    /// The people near an account's holder.
+    pub fn of(&mut self, profile: &Profile) -> Result<Circle, ApiError> {
+        let near = own(&self.records.open_personal(profile)?);
+        let ready = near.iter().map(|near| Arc::new(Acquaintance::new(&near.person, self.tables))).collect();
+        let mut circle = Circle { near, ready, others: 0 };
+        let none_of_his = self.protected.iter().filter(|(_, may_ask)| !may_ask.contains(profile.user.as_str()));
+        none_of_his.for_each(|(one, _)| circle.add(Tie::Protected, one.clone()));
+        circle.others = circle.near.len();
+        for (bond, user) in self.staff.as_ref().map(|staff| staff.of(profile)).unwrap_or_default() {
+            if let Some(colleague) = self.colleague(&user)? {
+                circle.add(Tie::Colleague(bond, user), colleague);
+            }
+        }
+        Ok(circle)
+    }
+
+    fn colleague(&mut self, user: &UserId) -> Result<Option<Ready>, ApiError> {
+        if let Some(ready) = self.ready.get(user) {
+            return Ok(Some(ready.clone()));
+        }
+        let Some(profile) = self.directory.read(|state| state.profile(user))? else { return Ok(None) };
+        let ready = ready(Person::holder(&self.records.open_personal(&profile)?), self.tables);
+        if self.ready.len() >= READY_MAX {
+            self.ready.clear();
+        }
+        self.ready.insert(user.clone(), ready.clone());
+        Ok(Some(ready))
+    }
+}
+
+fn ready(person: Person, tables: &Tables) -> Ready {
+    let acquaintance = Acquaintance::new(&person, tables);
+    (Arc::new(person), Arc::new(acquaintance))
+}

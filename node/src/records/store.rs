@@ -1,0 +1,66 @@
+//! The interface through which services read records. It is asynchronous and takes only data, so that the records can be
+//! on another node. It applies no access rule: callers pass what it returns through their visibility filter.
+
+use std::time::Duration;
+
+use model::ids::{GroupId, RecordId, RequestId, Token};
+use model::image::StoredImage;
+use model::overrides::StoredOverride;
+use model::record::{Dataset, StoredRecord};
+use model::storage::Page;
+use model::view::Timed;
+
+use super::walk::Walk;
+use crate::runtime::error::ApiError;
+
+pub(super) type Result<T> = std::result::Result<T, ApiError>;
+
+/// The records with a token, by group.
+pub struct Found {
+    pub groups: Vec<(GroupId, Result<Vec<RecordId>>)>,
+    /// Set if some slots are in none of these groups.
+    pub missing: Option<ApiError>,
+}
+
+/// Reads of records. They may be stale unless [`Self::catch_up`] came first.
+#[tonic::async_trait]
+pub trait RecordStore: Send + Sync {
+    /// Makes later reads include every acknowledged write: to the slot of one record, or to all.
+    async fn catch_up(&self, of: Option<RecordId>, within: Duration) -> Result<()>;
+    /// The newest version of a record.
+    async fn get(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredRecord>>;
+    /// One version of a record.
+    async fn version(&self, dataset: Dataset, id: RecordId, version: u64) -> Result<Option<StoredRecord>>;
+    /// The versions below `before` (0: all), newest first.
+    async fn history(&self, dataset: Dataset, id: RecordId, before: u64, limit: usize) -> Result<Page<StoredRecord>>;
+    /// The next candidates for a list, and the id to continue after if more may follow.
+    async fn scan(&self, walk: &Walk, after: Option<RecordId>) -> Result<(Vec<StoredRecord>, Option<RecordId>)>;
+    /// The active records of a dataset that have a token.
+    async fn find(&self, dataset: Dataset, token: Token) -> Result<Found>;
+    /// The next records that any of the tokens lists by time, newest first.
+    async fn timeline(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>>;
+    /// The records with a token that are stored in the slot of `parent`, oldest first.
+    async fn attached(&self, parent: RecordId, token: Token) -> Result<Vec<StoredRecord>>;
+    /// The first link of a record after another, by id.
+    async fn next_link(&self, id: RecordId, after: Option<RecordId>) -> Result<Option<RecordId>>;
+    /// The overrides of a lookout.
+    async fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>>;
+    /// The encrypted bytes of an image.
+    async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>>;
+    /// Whether a request about a record has already been applied.
+    async fn remembers(&self, id: RecordId, request: RequestId) -> Result<bool>;
+}
+
+impl dyn RecordStore {
+    /// A record of any dataset: the given version, or the newest if there is no such version.
+    pub async fn any(&self, id: RecordId, version: u64) -> Result<Option<StoredRecord>> {
+        for dataset in Vec::from_iter(Dataset::in_use()) {
+            match self.get(dataset, id).await? {
+                Some(newest) if version == 0 || version == newest.header.version => return Ok(Some(newest)),
+                Some(newest) => return Ok(self.version(dataset, id, version).await?.or(Some(newest))),
+                None => {}
+            }
+        }
+        Ok(None)
+    }
+}

@@ -1,0 +1,47 @@
+//! Travel documents. One that has expired stays active, so that a lane is told that it has expired.
+
+use model::ids::Token;
+use model::record::{RecordHeader, RecordKind, Source};
+use model::travel_document::{TravelDocument, feed_of};
+use proto::convert::documents::travel_document_to;
+use proto::v1;
+
+use crate::records::{RecordType, Records};
+
+impl RecordType for TravelDocument {
+    const KIND: RecordKind = RecordKind::TravelDocument;
+    type Message = v1::TravelDocumentRecord;
+
+    fn name(&self) -> &str {
+        self.display_name()
+    }
+
+    fn tokens(&self, records: &Records) -> Vec<Token> {
+        // An enhanced document is found only by its number (R19).
+        let clues = if self.kind.is_enhanced() { Vec::new() } else { records.clues(&self.likeness()) };
+        [records.numbers(&self.number_keys()), clues].concat()
+    }
+
+    fn kind(&self) -> RecordKind {
+        self.record_kind()
+    }
+
+    fn message(self, header: &RecordHeader) -> Self::Message {
+        let source = header.source.as_ref();
+        let feed = |source: &Source| feed_of(&source.list).unwrap_or(source.list.as_str()).to_string();
+        v1::TravelDocumentRecord {
+            id: header.id.to_string(),
+            version: header.version,
+            state: header.state.to_string(),
+            owner: header.owner.to_string(),
+            source: source.map(feed).unwrap_or_default(),
+            source_ref: source.map(|source| source.reference.clone()).unwrap_or_default(),
+            created_at: header.created.at.rfc3339(),
+            created_by: header.created.by.to_string(),
+            updated_at: header.updated.at.rfc3339(),
+            updated_by: header.updated.by.to_string(),
+            document: Some(travel_document_to(&self)),
+            audit: None,
+        }
+    }
+}

@@ -1,0 +1,118 @@
+//! Which records a list shows, and in what order.
+
+use std::collections::BTreeSet;
+
+use model::ids::{AgencyId, RecordId, SlotId, SourceList, Token};
+use model::life::{Life, Stage};
+use model::limits::PAGE_BYTES_MAX;
+use model::record::{RecordKind, RecordState, StoredRecord};
+use model::time::UnixMillis;
+use raft::machine::State;
+use raft::storage;
+
+/// What a list shows.
+pub struct Walk {
+    pub kind: RecordKind,
+    /// Only those of a source list.
+    pub source: Option<SourceList>,
+    /// Only those of an agency.
+    pub owner: Option<AgencyId>,
+    /// Only those that hold a number, by the tokens of its writings.
+    pub number: Option<Vec<Token>>,
+    /// Also those out of force.
+    pub removed: bool,
+    /// Only those in a stage of a lookout's life.
+    pub stage: Option<Stage>,
+    /// Only those whose time on primary ends by then.
+    pub due_by: Option<UnixMillis>,
+    /// Only those that may be there for nothing.
+    pub proposed_removal: bool,
+    pub size: usize,
+}
+
+impl Walk {
+    /// All records of a kind that are in force, so many on a page.
+    pub fn all(kind: RecordKind, size: usize) -> Self {
+        Self {
+            kind,
+            source: None,
+            owner: None,
+            number: None,
+            removed: false,
+            stage: None,
+            due_by: None,
+            proposed_removal: false,
+            size,
+        }
+    }
+
+    pub fn shows(&self, record: &StoredRecord) -> bool {
+        let header = &record.header;
+        let listed = header.source.as_ref().map(|source| &source.list);
+        header.kind == self.kind
+            && (self.removed || header.state == RecordState::Active)
+            && self.source.as_ref().is_none_or(|source| listed == Some(source))
+            && self.owner.as_ref().is_none_or(|owner| header.owner == *owner)
+            && self.lives(&header.life)
+    }
+
+    fn lives(&self, life: &Life) -> bool {
+        let place = life.primary.as_ref();
+        let until = place.and_then(|place| place.until);
+        self.stage.is_none_or(|stage| place.is_some_and(|place| place.stage == stage))
+            && self.due_by.is_none_or(|due_by| until.is_some_and(|until| until <= due_by))
+            && (!self.proposed_removal || life.proposes_removal())
+    }
+
+    /// The ids of the next records after one, where an index leads to them.
+    fn ids(&self, state: State<'_>, after: Option<RecordId>, wanted: usize) -> storage::Result<Option<Vec<RecordId>>> {
+        if let Some(tokens) = &self.number {
+            let mut found = BTreeSet::new();
+            for token in tokens {
+                let held = state.with_token(*token, usize::MAX)?;
+                found.extend(
+                    held.into_iter().filter(|(dataset, _)| *dataset == self.kind.spec().dataset).map(|(_, id)| id),
+                );
+            }
+            let next = found.into_iter().filter(|id| after.is_none_or(|after| *id > after));
+            return Ok(Some(next.take(wanted).collect()));
+        }
+        // Records that are out of force are in no index of their source.
+        match self.source.as_ref().filter(|_| !self.removed) {
+            Some(source) => state.source_records(source, after, wanted).map(Some),
+            None => Ok(None),
+        }
+    }
+
+    /// The next records of a group after an id, and the id that they reach if more may follow.
+    pub fn page(
+        &self,
+        state: State<'_>,
+        after: Option<RecordId>,
+        wanted: usize,
+    ) -> storage::Result<(Vec<StoredRecord>, Option<RecordId>)> {
+        let Some(ids) = self.ids(state, after, wanted)? else {
+            let page = state.records(self.kind.spec().dataset, after, wanted)?;
+            let reached = page.rows.last().map(|record| record.header.id).filter(|_| page.cut);
+            return Ok((page.rows, reached));
+        };
+        let (mut records, mut bytes) = (Vec::new(), 0);
+        let mut reached = ids.last().copied().filter(|_| ids.len() == wanted);
+        for id in ids {
+            let Some(record) = state.record(self.kind.spec().dataset, id)? else { continue };
+            bytes += record.sealed.ciphertext.len();
+            if bytes > PAGE_BYTES_MAX && !records.is_empty() {
+                reached = records.last().map(|last: &StoredRecord| last.header.id);
+                break;
+            }
+            records.push(record);
+        }
+        Ok((records, reached))
+    }
+
+    /// The place of a record in the list. It does not depend on its group, so a list goes on right however slots move between two pages.
+    pub fn place(&self, id: RecordId) -> (Option<SlotId>, RecordId) {
+        let by_index = self.number.is_some() || (self.source.is_some() && !self.removed);
+        ((!by_index).then(|| id.slot()), id)
+    }
+}

@@ -1,0 +1,65 @@
+//! What the operating system says of the room that this process has.
+
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use channel::Secured;
+use model::ailment::{Room, Use};
+use model::time::UnixMillis;
+use rustix::io::Errno;
+use rustix::process::{Resource, getrlimit};
+
+use crate::runtime::env::Gauges;
+
+const CGROUPS: &str = "/sys/fs/cgroup";
+
+/// Those of this machine, for a node with its data in a directory.
+pub struct SystemGauges {
+    pub data_dir: PathBuf,
+    pub secured: Option<Arc<Secured>>,
+}
+
+impl Gauges for SystemGauges {
+    fn room(&self) -> Room {
+        Room { disk: disk(&self.data_dir), memory: memory(), descriptors: descriptors() }
+    }
+
+    fn certificate(&self) -> Option<(UnixMillis, Option<String>)> {
+        self.secured.as_ref().map(|secured| (secured.ends(), secured.fault()))
+    }
+}
+
+/// What is kept for the superuser counts as used.
+fn disk(path: &Path) -> Option<Use> {
+    let device = rustix::fs::statvfs(path).ok().filter(|device| device.f_blocks > 0)?;
+    let bytes = |blocks: u64| blocks.saturating_mul(device.f_frsize);
+    Some(Use { used: bytes(device.f_blocks.saturating_sub(device.f_bavail)), limit: bytes(device.f_blocks) })
+}
+
+/// What the system cannot take back, against the least that the machine and the process's control groups have.
+fn memory() -> Option<Use> {
+    let kibibytes = |file: &str, name: &str| {
+        let text = fs::read_to_string(file).ok()?;
+        let number = text.lines().find_map(|line| line.strip_prefix(name))?.split_whitespace().next()?;
+        Some(number.parse::<u64>().ok()? * 1024)
+    };
+    let groups = fs::read_to_string("/proc/self/cgroup").unwrap_or_default();
+    let own = Path::new(groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default());
+    let files = own.ancestors().map(|group| group.join("memory.max")).chain(["memory/memory.limit_in_bytes".into()]);
+    let limits = files.filter_map(|file| fs::read_to_string(Path::new(CGROUPS).join(file)).ok()?.trim().parse().ok());
+    Some(Use {
+        used: kibibytes("/proc/self/status", "RssAnon:")?,
+        limit: limits.chain(kibibytes("/proc/meminfo", "MemTotal:")).min()?,
+    })
+}
+
+fn descriptors() -> Option<Use> {
+    let limit = getrlimit(Resource::Nofile).current?;
+    let used = match fs::read_dir("/proc/self/fd") {
+        Ok(open) => open.count() as u64,
+        // It takes one to count them.
+        Err(error) => (Errno::from_io_error(&error) == Some(Errno::MFILE)).then_some(limit)?,
+    };
+    Some(Use { used, limit })
+}

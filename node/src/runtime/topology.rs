@@ -1,0 +1,53 @@
+//! A node's site, members and groups.
+
+use std::collections::BTreeMap;
+
+use model::envelope::Caller;
+use model::error::Invalid;
+use model::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, UserId};
+use model::placement::Site;
+
+/// The port of a node that stands at none.
+pub(crate) const NO_PORT: &str = "none";
+
+/// Where a node with these labels stands.
+pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
+    Site { region: region.to_string(), zone: zone.to_string(), port: (port != NO_PORT).then(|| port.to_string()) }
+}
+
+pub(crate) fn is_loopback(address: &str) -> bool {
+    let host = address.rsplit_once(':').map_or(address, |(host, _)| host).trim_matches(['[', ']']);
+    host == "localhost" || host.parse::<std::net::IpAddr>().is_ok_and(|ip| ip.is_loopback())
+}
+
+pub(crate) fn members_of(text: &str) -> Result<BTreeMap<NodeId, String>, String> {
+    let mut members = BTreeMap::new();
+    for member in text.split(',') {
+        let (id, address) = member.split_once('=').ok_or_else(|| format!("`{member}` is not ID=HOST:PORT"))?;
+        let id: u64 = id.parse().ok().filter(|id| *id > 0).ok_or_else(|| format!("`{id}` is not a node ID"))?;
+        if address.rsplit_once(':').is_none_or(|(host, port)| host.is_empty() || port.parse::<u16>().is_err()) {
+            return Err(format!("`{address}` is not HOST:PORT"));
+        }
+        if members.insert(NodeId(id), address.to_string()).is_some() {
+            return Err(format!("node {id} is listed twice"));
+        }
+    }
+    Ok(members)
+}
+
+/// The groups of a cluster: one directory, the records groups, one audit group.
+pub fn groups_of(records_groups: u16) -> Vec<GroupId> {
+    let records = (0..records_groups).map(GroupId::Records);
+    std::iter::once(GroupId::Directory).chain(records).chain([GroupId::Audit(0)]).collect()
+}
+
+/// On whose behalf a node records what it does by itself.
+pub(crate) fn of_the_node(node: NodeId, port: &str) -> Result<Caller, Invalid> {
+    Ok(Caller {
+        user: UserId::new("cluster")?,
+        agency: AgencyId::new("cluster")?,
+        port: PortId::new(port)?,
+        purpose: Purpose::new("access")?,
+        node,
+    })
+}

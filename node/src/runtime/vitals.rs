@@ -1,0 +1,156 @@
+//! Watches what the node's machine has left and how its disk and clock go, and has the node make way while something is wrong (decision 58).
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::ailment::{Ailment, Ailments, Examination, Room, Signs, Use};
+use prometheus::{IntCounter, IntGauge, IntGaugeVec, Opts};
+use raft::group::Group;
+use raft::groups::Groups;
+use raft::metrics::Registry;
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use crate::runtime::env::{Gauges, Work};
+
+/// Between two looks.
+const LOOK: Duration = Duration::from_secs(1);
+
+/// After a hand-over that failed: each holds up the writes of its group.
+const AGAIN: Duration = Duration::from_secs(30);
+
+/// What the node knows of its machine; clones share it.
+#[derive(Clone)]
+pub struct Vitals(Arc<Inner>);
+
+struct Inner {
+    room: Mutex<Room>,
+    /// Connections since the descriptors were counted: a flood of them is faster than the looks.
+    accepted: AtomicU64,
+    used: IntGaugeVec,
+    limit: IntGaugeVec,
+    ailing: IntGaugeVec,
+    turned_away: IntCounter,
+    certificate: IntGauge,
+    certificate_fault: Mutex<Option<String>>,
+}
+
+impl Vitals {
+    /// Registers its metrics.
+    pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let gauge = |name: &str, help: &str, label: &str| IntGaugeVec::new(Opts::new(name, help), &[label]);
+        let expiry = "Expiry time of this node's certificate; 0 without one.";
+        let inner = Inner {
+            room: Mutex::default(),
+            certificate_fault: Mutex::default(),
+            accepted: AtomicU64::new(0),
+            used: gauge(
+                "portcullis_resource_used",
+                "Resource usage: `disk` and `memory` in bytes, `descriptors` as a count.",
+                "resource",
+            )?,
+            limit: gauge("portcullis_resource_limit", "Capacity of each resource.", "resource")?,
+            ailing: gauge("portcullis_node_ailing", "1 for each health condition that degrades this node.", "ailment")?,
+            turned_away: IntCounter::new(
+                "portcullis_connections_refused_total",
+                "Connections closed because file descriptors were low.",
+            )?,
+            certificate: IntGauge::new("portcullis_certificate_expiry_timestamp_seconds", expiry)?,
+        };
+        for vec in [&inner.used, &inner.limit, &inner.ailing] {
+            registry.register(Box::new(vec.clone()))?;
+        }
+        registry.register(Box::new(inner.turned_away.clone()))?;
+        registry.register(Box::new(inner.certificate.clone()))?;
+        Ok(Self(Arc::new(inner)))
+    }
+
+    fn room(&self) -> Room {
+        *self.0.room.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Why peers refuse its certificate, if they do.
+    pub fn certificate_fault(&self) -> Option<String> {
+        self.0.certificate_fault.lock().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    /// Whether a new connection may stay. The last descriptors are kept for the stores: one that cannot open a file stops the node.
+    pub fn takes_connection(&self) -> bool {
+        self.takes_one_of(1)
+    }
+
+    /// The same of one that needs no certificate: such ones leave half for the others.
+    pub fn takes_open_connection(&self) -> bool {
+        self.takes_one_of(2)
+    }
+
+    fn takes_one_of(&self, part: u64) -> bool {
+        let accepted = self.0.accepted.load(Ordering::Relaxed);
+        let counted = |Use { used, limit }| Use { used: used + accepted, limit: limit / part };
+        let is_short = self.room().descriptors.is_some_and(|before| counted(before).is_short(false));
+        match is_short {
+            true => self.0.turned_away.inc(),
+            false => drop(self.0.accepted.fetch_add(1, Ordering::Relaxed)),
+        }
+        !is_short
+    }
+
+    /// Reads the gauges until the node stops. By itself, since a device that hangs may hold it up.
+    pub async fn keep_reading(self, (gauges, work): (Arc<dyn Gauges>, Work), stopping: CancellationToken) {
+        let read = async {
+            loop {
+                let (gauges, before) = (gauges.clone(), self.0.accepted.load(Ordering::Relaxed));
+                let (room, certificate) =
+                    work.run(move || (gauges.room(), gauges.certificate())).await.unwrap_or_default();
+                *self.0.room.lock().unwrap_or_else(PoisonError::into_inner) = room;
+                self.0.accepted.fetch_sub(before, Ordering::Relaxed);
+                let (ends, fault) = certificate.unwrap_or_default();
+                self.0.certificate.set((ends.0 / 1_000) as i64);
+                *self.0.certificate_fault.lock().unwrap_or_else(PoisonError::into_inner) = fault;
+                for (resource, of) in [("disk", room.disk), ("memory", room.memory), ("descriptors", room.descriptors)]
+                {
+                    let Some(of) = of else { continue };
+                    self.0.used.with_label_values(&[resource]).set(of.used as i64);
+                    self.0.limit.with_label_values(&[resource]).set(i64::try_from(of.limit).unwrap_or(i64::MAX));
+                }
+                tokio::time::sleep(LOOK).await;
+            }
+        };
+        stopping.run_until_cancelled(read).await;
+    }
+
+    /// Examines the node until it stops; `reserve` is the bytes of its disk that are to stay free.
+    pub async fn keep(self, groups: Groups, reserve: u64, stopping: CancellationToken) {
+        let (router, mut examination, mut before) = (groups.router(), Examination::new(reserve), Ailments::default());
+        let examine = async {
+            let mut failed = None;
+            loop {
+                let (sync_ms, clock_off_ms) = (groups.longest_sync().as_millis() as u64, router.clock_off_ms());
+                let room = self.room();
+                let ailments = examination.look(Signs { room, sync_ms, clock_off_ms });
+                // A node that is below its reserve must still be able to catch up.
+                let free = room.disk.map(|disk| disk.limit.saturating_sub(disk.used));
+                let snapshot_room = free.map(|free| free - reserve.min(free / 2));
+                router.present(|presence| (presence.ailments, presence.snapshot_room) = (ailments, snapshot_room));
+                for ailment in Ailment::ALL {
+                    self.0.ailing.with_label_values(&[ailment.code()]).set(ailments.has(*ailment).into());
+                }
+                match (std::mem::replace(&mut before, ailments) == ailments, ailments.is_well()) {
+                    (true, _) => {}
+                    (false, true) => tracing::info!(event = "ailment", "this node has recovered"),
+                    (false, false) => {
+                        tracing::error!(event = "ailment", %ailments, "this node is degraded and will lead only if no other node can")
+                    }
+                }
+                let is_time = !ailments.is_well() && failed.is_none_or(|failed: Instant| failed.elapsed() >= AGAIN);
+                if join_all(groups.iter().filter(|_| is_time).map(Group::make_way)).await.iter().any(Result::is_err) {
+                    failed = Some(Instant::now());
+                }
+                tokio::time::sleep(LOOK).await;
+            }
+        };
+        stopping.run_until_cancelled(examine).await;
+    }
+}

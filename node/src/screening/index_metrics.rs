@@ -1,0 +1,60 @@
+//! Metrics of the search indexes.
+
+use model::ids::GroupId;
+use prometheus::{IntCounterVec, IntGaugeVec, Opts};
+use raft::metrics::Registry;
+
+/// How the search indexes stand.
+#[derive(Clone)]
+pub struct SearchMetrics {
+    covered: IntGaugeVec,
+    lag: IntGaugeVec,
+    pending: IntGaugeVec,
+    records: IntCounterVec,
+    held: IntGaugeVec,
+}
+
+impl SearchMetrics {
+    pub(crate) fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
+        let gauge = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["group"]);
+        let indexed = Opts::new("portcullis_index_records_total", "Records written to the search index.");
+        let held = Opts::new("portcullis_index_records", "Records per search index; level 4 has a separate index.");
+        let metrics = Self {
+            covered: gauge("portcullis_index_covered_index", "Last log entry included in the search index.")?,
+            lag: gauge("portcullis_index_lag_entries", "Log entries applied and not indexed.")?,
+            pending: gauge("portcullis_index_pending_records", "Unindexed changes scanned by the last query.")?,
+            records: IntCounterVec::new(indexed, &["group"])?,
+            held: IntGaugeVec::new(held, &["group", "index"])?,
+        };
+        for vec in [&metrics.covered, &metrics.lag, &metrics.pending] {
+            registry.register(Box::new(vec.clone()))?;
+        }
+        registry.register(Box::new(metrics.records.clone()))?;
+        registry.register(Box::new(metrics.held.clone()))?;
+        Ok(metrics)
+    }
+
+    /// Each index holds so many records.
+    pub fn held(&self, group: GroupId, counts: [(&str, u64); 2]) {
+        for (index, count) in counts {
+            self.held.with_label_values(&[&group.to_string(), index]).set(count as i64);
+        }
+    }
+
+    /// So many records were written to the index.
+    pub fn indexed(&self, group: GroupId, records: usize) {
+        self.records.with_label_values(&[&group.to_string()]).inc_by(records as u64);
+    }
+
+    /// The index covers the log up to an entry, and lacks so many.
+    pub fn covers(&self, group: GroupId, covered: u64, lag: u64) {
+        let group = group.to_string();
+        self.covered.with_label_values(&[&group]).set(covered as i64);
+        self.lag.with_label_values(&[&group]).set(lag as i64);
+    }
+
+    /// Changes that a question had to match from the feed.
+    pub fn pending(&self, group: GroupId, changes: usize) {
+        self.pending.with_label_values(&[&group.to_string()]).set(changes as i64);
+    }
+}

@@ -1,0 +1,5 @@
+//! Searches this node's replicas for lookouts, and keeps their indexes.
+
+pub mod index_metrics;
+pub mod question;
+pub mod replica;

@@ -1,0 +1,178 @@
+//! A question with the policies that it is answered by: as many searches as they need, and the threshold of each record.
+
+use model::calibration::ListSize;
+use model::ids::{Purpose, SourceList};
+use model::lookout::Lookout;
+use model::policy::{Pass, Policies, Weighing};
+use model::screen::{Outcome, Query, Score};
+use model::time::UnixMillis;
+use search::grade::{Grade, Grader};
+use search::presented::Probe;
+use search::{Explained, PreparedQuery, PreparedRecord, Scored, Tables};
+
+use crate::gate::cut::Cut;
+
+/// What decides between hits, possible matches and the rest.
+#[derive(Debug, Clone)]
+pub struct Rules {
+    pub policies: Policies,
+    pub purpose: Purpose,
+    /// The calibration of the default policy. None: its threshold alone decides.
+    pub list_size: Option<ListSize>,
+}
+
+/// A question, ready to be asked of every replica.
+pub struct Question {
+    pub limit: usize,
+    /// As it was asked, with what is not weighed.
+    pub query: Query,
+    /// The time that it is about.
+    pub at: UnixMillis,
+    pub searches: Vec<Search>,
+    /// What whoever asks may see.
+    pub cut: Cut,
+    /// Whether the audit is to know what it meets and leaves out.
+    pub tells_denied: bool,
+    /// Whether lookouts that are off primary are ignored.
+    pub primary_only: bool,
+    /// Whether possible matches are wanted beside the hits.
+    pub with_possible: bool,
+    rules: Rules,
+    /// The threshold that the question names itself.
+    asked: Option<Score>,
+}
+
+/// One search of it.
+pub struct Search {
+    pass: Pass,
+    /// The reading that it searches for, with what is not weighed.
+    pub probe: Probe,
+    pub query: Query,
+    pub prepared: PreparedQuery,
+}
+
+impl Question {
+    /// A query and its further readings. A threshold of the caller's applies to all records; the probes have none.
+    pub fn new(
+        (main, others): (&Probe, &[Probe]),
+        at: UnixMillis,
+        asked: Option<Score>,
+        rules: Rules,
+        cut: Cut,
+        tables: &Tables,
+    ) -> Self {
+        let (passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
+        for probe in std::iter::once(main).chain(others) {
+            searches.extend(passes.iter().map(|pass| {
+                let query = pass.of(&probe.query);
+                Search { pass: *pass, probe: probe.clone(), prepared: PreparedQuery::new(&query, tables), query }
+            }));
+        }
+        let (query, primary_only) = (main.query.clone(), cut.at_the_lane());
+        Self {
+            limit: query.limit,
+            query,
+            at,
+            searches,
+            cut,
+            tells_denied: false,
+            primary_only,
+            with_possible: false,
+            rules,
+            asked,
+        }
+    }
+
+    /// The same query, which also returns possible matches.
+    pub fn with_possible(self) -> Self {
+        let wider = |search: Search| Search { prepared: search.prepared.with_namesakes(), ..search };
+        Self { with_possible: true, searches: self.searches.into_iter().map(wider).collect(), ..self }
+    }
+
+    /// The same query with room for every hit.
+    pub fn unlimited(self) -> Self {
+        Self { limit: usize::MAX, ..self }
+    }
+
+    /// The same question, of which the audit is to know what it meets and leaves out, if it leaves out anything.
+    pub fn telling_denied(self) -> Self {
+        Self { tells_denied: self.cut.leaves_out(), ..self }
+    }
+
+    /// The same query for a lane, also on a node without authentication.
+    pub fn on_primary(self) -> Self {
+        Self { primary_only: true, ..self }
+    }
+
+    /// The version of its policies.
+    pub fn policy_version(&self) -> u64 {
+        self.rules.policies.version
+    }
+
+    /// The question as it is asked of a record of a list alone, and what is weighed.
+    pub fn beside(&self, list: Option<&SourceList>) -> (Query, Weighing) {
+        let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
+        (Pass { weighing, threshold: self.asked.unwrap_or(threshold) }.of(&self.query), weighing)
+    }
+
+    /// Whether this is the search that judges the records of a list.
+    pub fn is_judged_by(&self, search: &Search, list: Option<&SourceList>) -> bool {
+        self.rules.policies.hold(list, &self.rules.purpose).0 == search.pass.weighing
+    }
+
+    /// Grades a scored record of a list.
+    pub fn grade(
+        &self,
+        search: &Search,
+        list: Option<&SourceList>,
+        (lookout, record): (&Lookout, &PreparedRecord),
+        scored: &Scored,
+        tables: &Tables,
+    ) -> Grade {
+        let Rules { policies, purpose, list_size } = &self.rules;
+        let threshold = self.asked.unwrap_or(policies.hold(list, purpose).1);
+        match list_size.filter(|_| self.asked.is_none() && policies.is_default(list, purpose)) {
+            _ if !search.probe.covers(lookout.subject) => Grade::Nothing,
+            Some(list_size) => {
+                let grader = Grader { prepared: &search.prepared, issued: &search.probe.issued, list_size, tables };
+                grader.grade(lookout, record, scored)
+            }
+            None if scored.score >= threshold && scored.score > Score::default() => Grade::Hit,
+            None => Grade::Nothing,
+        }
+    }
+
+    /// The threshold for a record of a list, and why the record is a hit, a possible match or neither.
+    pub fn explain(
+        &self,
+        list: Option<&SourceList>,
+        held: (&Lookout, &PreparedRecord),
+        tables: &Tables,
+    ) -> (Score, Explained) {
+        let graded = self.searches.iter().filter(|search| self.is_judged_by(search, list)).map(|search| {
+            let scored = search::score(&search.query, &search.prepared, held.0, held.1, tables);
+            (search, self.grade(search, list, held, &scored, tables))
+        });
+        let best = graded.min_by_key(|(_, grade)| *grade != Grade::Hit);
+        let (main, weighing) = self.beside(list);
+        let query = Query { threshold: main.threshold, ..best.map_or(main, |(search, _)| search.query.clone()) };
+        let mut explained = search::explain(&query, &PreparedQuery::new(&query, tables), held, weighing, tables);
+        match best.map(|(_, grade)| grade) {
+            Some(Grade::Possible(doubt)) => {
+                explained.outcome = Outcome::Possible;
+                explained.reason += &format!("; the default policy shows it as possible: {}", doubt.text());
+            }
+            Some(Grade::Nothing) if explained.outcome == Outcome::Found => {
+                explained.outcome = Outcome::BelowThreshold;
+                explained.reason += "; the default policy rejects it, because both name and birth date differ";
+            }
+            _ => {}
+        }
+        (query.threshold, explained)
+    }
+
+    /// Whether only the caller's own low threshold makes this score a hit. That must not reveal a hidden lookout.
+    pub fn is_below_policy(&self, list: Option<&SourceList>, score: Score) -> bool {
+        self.asked.is_some() && score < self.rules.policies.hold(list, &self.rules.purpose).1
+    }
+}

@@ -1,0 +1,236 @@
+//! Feeds a replica's index from the feed in its state, and builds it anew where the feed does not reach back to it. Changes are
+//! searched as soon as the index has taken them, and committed some seconds later (decision 67); the feed is trimmed only up to what is committed.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::access::labels::Labels;
+use model::feed::Change;
+use model::ids::RecordId;
+use model::known_bugs::{KnownBug, planted};
+use model::record::{RecordKind, RecordState, StoredRecord};
+use raft::machine::{Fed, State};
+use raft::storage;
+use search::{IndexChange, IndexError, PreparedRecord};
+use tokio::time::Instant;
+use tokio_util::sync::CancellationToken;
+
+use super::Replica;
+use super::hits::Judge;
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+
+/// Changes that are read at a time, and records from which those that were taken are committed.
+const COMMIT_CHANGES_MAX: usize = 1_000;
+/// Fewer are committed when the first of them is so old: a restart takes them from the feed again.
+const COMMIT_AFTER: Duration = Duration::from_secs(5);
+/// Records read at a time when the index is built anew.
+const REBUILD_PAGE: usize = 500;
+/// Pause before indexing that failed is tried again.
+const RETRY_PAUSE: Duration = Duration::from_secs(1);
+
+impl Replica {
+    /// Feeds the index until the node stops.
+    pub async fn keep_indexed(self, stopping: CancellationToken) {
+        let mut progress = self.0.group.machine().progress();
+        // Of what is taken and not committed: when that is due, and how many records it is.
+        let (mut due, mut taken) = (None, 0);
+        while !stopping.is_cancelled() {
+            let (this, stop) = (self.clone(), stopping.clone());
+            let is_due = due.is_some_and(|due| due <= Instant::now());
+            let room = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(taken) };
+            let done = self.0.work.run(move || this.index_some(room, &stop)).await;
+            let more = match done.unwrap_or_else(|| Err(ApiError::Internal("indexing panicked".into()))) {
+                Ok(Done::Nothing) => Ok(false),
+                Ok(Done::Taken(records)) => {
+                    due.get_or_insert_with(|| Instant::now() + COMMIT_AFTER);
+                    taken += records;
+                    Ok(false)
+                }
+                Ok(Done::Committed { installs, upto, more }) => {
+                    (due, taken) = (None, 0);
+                    self.0.group.trim_feed(installs, upto).await.map(|()| more).map_err(ApiError::from)
+                }
+                Err(error) => Err(error),
+            };
+            let pause = match more {
+                Ok(true) => continue,
+                Ok(false) => {
+                    tokio::select! {
+                        () = stopping.cancelled() => return,
+                        changed = progress.changed() => if changed.is_err() { return },
+                        () = tokio::time::sleep_until(due.unwrap_or_else(Instant::now)), if due.is_some() => {}
+                    }
+                    self.0.linger
+                }
+                Err(error) => {
+                    tracing::error!(group = %self.0.group.id(), %error, "indexing failed; it is tried again");
+                    RETRY_PAUSE
+                }
+            };
+            tokio::select! {
+                () = stopping.cancelled() => return,
+                () = tokio::time::sleep(pause) => {}
+            }
+        }
+    }
+
+    /// One step's worth of work; a commit unless fewer records have changed than there is room for. Afterwards the index holds every record
+    /// as of the log index that it covers, no older and no newer: so a state that replays the log after a crash meets an index of its own past or waits.
+    fn index_some(&self, room: usize, stopping: &CancellationToken) -> Result<Done, ApiError> {
+        let group = &self.0.group;
+        let installs = group.machine().progress().borrow().installs;
+        let covered = self.0.index.covered();
+        let due = group.read(|state| Due::of(state, covered))?;
+        if due.trimmed > covered && planted(KnownBug::IndexerSkipsAfterRestart) {
+            self.0.index.write(&[], due.applied).map_err(failed)?;
+            return Ok(Done::Nothing);
+        }
+        if due.trimmed > covered {
+            let upto = self.rebuild(stopping)?;
+            return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed { installs, upto, more: true }));
+        }
+        let commits = due.more || due.records.len() >= room;
+        if due.records.is_empty() && !commits {
+            // Nothing is trimmed for it: the feed goes only as far as what the index has made durable.
+            self.0.index.unchanged_to(due.applied);
+            self.0.metrics.indexed(group.id(), 0);
+            return Ok(Done::Nothing);
+        }
+        let changes: Result<Vec<_>, _> = due.records.iter().map(|(id, record)| self.change(*id, record)).collect();
+        let changes = changes?;
+        let done = if commits {
+            self.0.index.write(&changes, due.upto).map_err(failed)?;
+            Done::Committed { installs, upto: due.upto, more: due.more }
+        } else {
+            self.0.index.take(&changes, due.upto).map_err(failed)?;
+            Done::Taken(changes.len())
+        };
+        self.0.metrics.indexed(group.id(), changes.len());
+        self.0.metrics.held(group.id(), self.0.index.views().counts());
+        Ok(done)
+    }
+
+    /// What the index must take over of a record.
+    fn change(&self, id: RecordId, record: &Option<StoredRecord>) -> Result<IndexChange, ApiError> {
+        let searched = |record: &&StoredRecord| {
+            record.header.kind == RecordKind::Lookout && record.header.state == RecordState::Active
+        };
+        Ok(match record.as_ref().filter(searched) {
+            None => IndexChange::Delete(id),
+            Some(record) => {
+                let Judge { records, tables, .. } = &self.0.judge;
+                let lookout = records.open(record)?;
+                IndexChange::Put(id, Arc::new(PreparedRecord::new(&lookout, tables)), Labels::of(&record.header))
+            }
+        })
+    }
+
+    /// Builds the index from the records of one moment: after it was deleted, or the state came as a snapshot. Returns what
+    /// it covers; None if the node stops.
+    fn rebuild(&self, stopping: &CancellationToken) -> Result<Option<u64>, ApiError> {
+        let group = &self.0.group;
+        tracing::info!(group = %group.id(), "building the search index from the records");
+        self.0.index.clear().map_err(failed)?;
+        let built = group.read(|state| {
+            let applied = state.position()?.applied.map_or(0, |id| id.index);
+            let mut after = None;
+            loop {
+                if stopping.is_cancelled() {
+                    return Ok(Ok(None));
+                }
+                let page = state.records(DATASET, after, REBUILD_PAGE)?.rows;
+                let Some(last) = page.last().map(|record| record.header.id) else { return Ok(Ok(Some(applied))) };
+                after = Some(last);
+                let changes: Result<Vec<_>, _> =
+                    page.into_iter().map(|record| self.change(record.header.id, &Some(record))).collect();
+                // Covers nothing before all of it is there: a crash in between begins again.
+                if let Err(error) = changes.and_then(|changes| self.0.index.write(&changes, 0).map_err(failed)) {
+                    return Ok(Err(error));
+                }
+            }
+        });
+        let Some(covers) = built?? else { return Ok(None) };
+        self.0.index.write(&[], covers).map_err(failed)?;
+        self.0.metrics.held(group.id(), self.0.index.views().counts());
+        Ok(Some(covers))
+    }
+}
+
+fn failed(error: IndexError) -> ApiError {
+    ApiError::Internal(error.to_string())
+}
+
+/// A record at some version; None: it has left the group.
+type Versioned = (RecordId, Option<StoredRecord>);
+
+/// What the index takes over next, read at one moment.
+struct Due {
+    trimmed: u64,
+    applied: u64,
+    /// The log index that the index covers then.
+    upto: u64,
+    more: bool,
+    /// Each changed record at the version that it has at `upto`.
+    records: Vec<Versioned>,
+}
+
+impl Due {
+    fn of(state: State<'_>, covered: u64) -> storage::Result<Self> {
+        let applied = state.position()?.applied.map_or(0, |id| id.index);
+        let trimmed = state.feed_trimmed()?;
+        let mut fed = if trimmed > covered { Vec::new() } else { state.feed(covered, COMMIT_CHANGES_MAX)? };
+        let more = fed.len() >= COMMIT_CHANGES_MAX;
+        let mut upto = applied;
+        if more {
+            // The last entry's changes may go on beyond the cut: leave it to the next commit, unless it is alone.
+            let last = fed.last().map_or(0, |fed| fed.index);
+            if fed.first().is_some_and(|first| first.index < last) {
+                fed.retain(|fed| fed.index < last);
+                upto = last - 1;
+            } else {
+                fed = state.feed(covered, usize::MAX)?;
+                fed.retain(|fed| fed.index == last);
+                upto = last;
+            }
+        }
+        let (records, is_whole) = Self::versions(state, &fed)?;
+        if more && !is_whole {
+            // What a slot had at `upto` has left with it, or was copied over: the index must not claim to be of that moment.
+            let (records, _) = Self::versions(state, &state.feed(covered, usize::MAX)?)?;
+            return Ok(Self { trimmed, applied, upto: applied, more: false, records });
+        }
+        Ok(Self { trimmed, applied, upto, more, records })
+    }
+
+    /// Each record at the last version that these changes name, and whether all of them are still there.
+    fn versions(state: State<'_>, fed: &[Fed]) -> storage::Result<(Vec<Versioned>, bool)> {
+        let newest: BTreeMap<RecordId, u64> = fed.iter().map(|fed| (fed.change.id, fed.change.version)).collect();
+        let (mut records, mut is_whole) = (Vec::new(), true);
+        for (id, version) in newest {
+            // Of a record that is being moved here the newest version comes before its history.
+            let record = match state.record(DATASET, id)?.filter(|record| record.header.version == version) {
+                None => state.version(DATASET, id, version)?,
+                newest => newest,
+            };
+            is_whole &= record.is_some() || version == Change::GONE;
+            records.push((id, record));
+        }
+        Ok((records, is_whole))
+    }
+}
+
+/// What came of a step.
+enum Done {
+    Nothing,
+    /// So many records are searched as they are now, and not committed.
+    Taken(usize),
+    Committed {
+        /// How often the state had been replaced when it was read.
+        installs: u64,
+        upto: u64,
+        /// Whether there is more to index.
+        more: bool,
+    },
+}

@@ -1,0 +1,77 @@
+//! What an island's questions would have met: the lookouts in force now, by the index, and those that came and went since its copy,
+//! one by one (decision 15).
+
+use std::collections::BTreeMap;
+
+use model::feed::Change;
+use model::ids::RecordId;
+use model::record::RecordState;
+use model::screen::Hit;
+use raft::routing::{Routing, Share};
+use tokio::time::Instant;
+
+use super::again::Then;
+use super::{GroupHits, Replica};
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Question;
+
+/// Versions that are read and compared at a time.
+const AT_A_TIME: usize = 512;
+
+/// A hit, and between which entries of the log its version was in force; from 0 where that is no later than every copy.
+pub struct Lasted {
+    pub hit: Hit,
+    pub from: u64,
+    pub until: Option<u64>,
+}
+
+impl Replica {
+    /// Of each question, its hits among the versions in force now and those that were at any time after entry `copied`; and the
+    /// entry that this is so up to.
+    pub fn met_since(
+        &self,
+        (routing, share): (&Routing, &Share),
+        questions: &[Question],
+        copied: u64,
+        until: Instant,
+    ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
+        let GroupHits { applied, hits, .. } = self.ask(share, questions, until)?;
+        let mut changes = share.read(|state| state.lookout_changes(copied, applied))?;
+        let in_force = |hit: Hit| {
+            let from = changes.get(&hit.id).and_then(|changes| changes.last()).map_or(0, |(index, _)| *index);
+            Lasted { hit, from, until: None }
+        };
+        let mut met: Vec<Vec<Lasted>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
+        // The last version that this group made of a lookout that has moved is not among its hits, or has been replaced elsewhere.
+        for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
+            let here = share.read(|state| state.record(DATASET, *id))?.map(|record| record.header.version);
+            if here != made.last().map(|(_, version)| *version) {
+                made.push((applied, Change::GONE));
+            }
+        }
+        // A judge takes one version of a record at a time: first all that were replaced first, and so on.
+        let rounds = changes.values().map(Vec::len).max().unwrap_or(0);
+        for round in 1..rounds {
+            let replaced = changes.iter().filter_map(|(id, all)| Some((*id, (all.get(round - 1)?, all.get(round)?.0))));
+            for part in replaced.collect::<Vec<_>>().chunks(AT_A_TIME) {
+                let lasted: BTreeMap<RecordId, _> = part.iter().copied().collect();
+                let mut records = BTreeMap::new();
+                for (id, ((_, version), _)) in &lasted {
+                    let record = routing.holder(id.slot())?.read(|state| state.version(DATASET, *id, *version))?;
+                    records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (*id, it)));
+                }
+                let ids: Vec<RecordId> = records.keys().copied().collect();
+                let then = Then::of(records);
+                for (question, met) in questions.iter().zip(&mut met) {
+                    let hits = self.0.judge.hits(&then, question, until, Vec::new(), &ids)??;
+                    met.extend(hits.into_iter().filter_map(|hit| {
+                        let ((from, _), until) = lasted.get(&hit.id)?;
+                        Some(Lasted { hit, from: *from, until: Some(*until) })
+                    }));
+                }
+            }
+        }
+        Ok((met, applied))
+    }
+}

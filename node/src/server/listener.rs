@@ -1,0 +1,120 @@
+//! Serves peers, clients and health checks on one listener.
+
+use crate::runtime::env::{Listener, Network};
+use crate::runtime::node_error::NodeError;
+use crate::services::Api;
+use crate::services::http;
+use model::limits::CONNECTION_REQUESTS_MAX;
+use model::time::Clock;
+use proto::peer::peer_server::PeerServer;
+use proto::transport::Accepted;
+use raft::groups::Groups;
+use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService};
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+use tokio_util::sync::CancellationToken;
+use tonic::codegen::http::{Response, header};
+use tonic_health::ServingStatus;
+use tonic_health::server::HealthReporter;
+
+/// Between two looks at the node's health.
+const HEALTH_PAUSE: Duration = Duration::from_millis(250);
+
+/// What is stored is read at each such look only, as long as all is well: it seldom changes, and an idle node pays for every read.
+pub(super) const STORED_EVERY: u64 = 8;
+
+pub(super) async fn listen(network: &dyn Network, address: &str) -> Result<Box<dyn Listener>, NodeError> {
+    let listening = network.listen(address).await;
+    listening.map_err(|error| NodeError::Listen { address: address.to_string(), reason: error.to_string() })
+}
+
+/// Keeps the standard health service: for the node as a whole as `/readyz` is, and for screening by its name, which a node that
+/// can be an island serves without a quorum.
+async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationToken) {
+    let mut ready = false;
+    for look in (0..STORED_EVERY).cycle() {
+        ready = api.is_in_touch() && ((ready && look > 0) || api.is_equipped());
+        let alone =
+            || !stopping.is_cancelled() && api.0.island.as_ref().is_some_and(|island| island.closed().is_none());
+        for (service, serves) in [("", ready), ("portcullis.v1.Screening", ready || alone())] {
+            reporter
+                .set_service_status(service, if serves { ServingStatus::Serving } else { ServingStatus::NotServing })
+                .await;
+        }
+        if stopping.is_cancelled() {
+            return;
+        }
+        tokio::select! {
+            () = stopping.cancelled() => {}
+            () = tokio::time::sleep(HEALTH_PAUSE) => {}
+        }
+    }
+}
+
+/// Serves peers and clients on one listener until the node stops.
+pub(super) async fn serve(
+    mut listener: Box<dyn Listener>,
+    groups: Groups,
+    api: Api,
+    clock: Arc<dyn Clock>,
+    stopping: CancellationToken,
+    unserved: Arc<OnceLock<String>>,
+) {
+    let (health_reporter, health) = tonic_health::server::health_reporter();
+    tokio::spawn(keep_health(health_reporter, api.clone(), stopping.clone()));
+    let reflection = tonic_reflection::server::Builder::configure()
+        .register_encoded_file_descriptor_set(proto::v1::DESCRIPTORS)
+        .build_v1();
+    let reflection = match reflection {
+        Ok(reflection) => reflection,
+        Err(error) => {
+            unserved.get_or_init(|| error.to_string());
+            return;
+        }
+    };
+    let (brakes, vitals) = (api.0.admission.brakes(), api.0.metrics.vitals.clone());
+    let incoming = async_stream::stream! {
+        loop {
+            match listener.accept().await {
+                Ok(_) if !vitals.takes_connection() => {}
+                Ok((stream, remote)) => yield Ok::<_, std::io::Error>(Accepted::new(brakes.on(stream, &remote), remote)),
+                Err(error) => {
+                    tracing::warn!(%error, "a connection was not accepted");
+                    tokio::time::sleep(Duration::from_millis(100)).await;
+                }
+            }
+        }
+    };
+    let peers = PeerServer::new(PeerService::new(groups))
+        .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
+        .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
+    let routes = api.routes().add_service(peers).add_service(health).add_service(reflection);
+    // Without it the HTTP library reads the machine's own clock for this header.
+    let dated = tower::util::MapResponseLayer::new(move |mut response: Response<_>| {
+        response.headers_mut().insert(header::DATE, http::date_header(clock.now()));
+        response
+    });
+    let server = tonic::transport::Server::builder().layer(dated);
+    #[cfg(feature = "rocksdb")]
+    let server = match rest::Rest::new() {
+        // Without TLS browsers speak HTTP/1.1 alone, and any page could reach a node on loopback that has no gate.
+        Ok(rest) => server.accept_http1(api.0.gate.authority().is_some()).layer(rest),
+        Err(error) => {
+            unserved.get_or_init(|| error.to_string());
+            return;
+        }
+    };
+    let served = server
+        .max_concurrent_streams(CONNECTION_REQUESTS_MAX)
+        // A client may cancel all its calls while this node stalls. By default 21 of those close the connection.
+        .http2_max_pending_accept_reset_streams(Some(CONNECTION_REQUESTS_MAX as usize))
+        .initial_stream_window_size(1 << 20)
+        .initial_connection_window_size(4 << 20)
+        .http2_keepalive_interval(Some(Duration::from_secs(10)))
+        .add_routes(routes)
+        .serve_with_incoming_shutdown(incoming, stopping.clone().cancelled_owned())
+        .await;
+    if !stopping.is_cancelled() {
+        unserved.get_or_init(|| served.err().map_or("the server ended".into(), |error| error.to_string()));
+    }
+}

@@ -1,0 +1,395 @@
+//! Starts the parts of a node in order, and stops them.
+
+use std::sync::{Arc, OnceLock};
+use std::time::Duration;
+
+use futures_util::FutureExt;
+use model::certificate::CertificateName;
+use model::command::cluster::{ClusterInfo, NodeInfo};
+use model::command::root_key::HoldRootKeys;
+use model::ids::{GroupId, RequestId};
+use raft::groups::Groups;
+use raft::network::Router;
+use tokio_util::sync::CancellationToken;
+use tokio_util::task::TaskTracker;
+
+use super::join::{ground, identify};
+use super::listener::{STORED_EVERY, listen, serve};
+use crate::audit::Pipeline;
+use crate::audit::island;
+use crate::audit::island::Island;
+use crate::audit::started::Started;
+use crate::backup::{Backups, Keeper};
+use crate::cluster::placement::Reconciler;
+use crate::cluster::scale::{LogKeeper, Mover, Replicas, Starter};
+use crate::cluster::{bootstrap, level};
+use crate::gate::{Admission, Authority, Denials, Gate, Spending, Summaries, Teller};
+use crate::keys::Keys;
+use crate::keys::passwords::Passwords;
+use crate::records::Records;
+use crate::records::deadlines::Sweeper;
+use crate::records::local::LocalStore;
+use crate::records::near::Colleagues;
+use crate::records::notices::Notices;
+use crate::runtime::env::{BoxFuture, Env};
+use crate::runtime::node_error::NodeError;
+use crate::runtime::topology::{of_the_node, site};
+use crate::server::config::{Config, Start};
+use crate::services::metrics::Metrics;
+use crate::services::{self, http};
+use crate::services::{Api, Parts};
+
+/// How long calls under way may take when the node stops.
+const DRAIN: Duration = Duration::from_secs(3);
+
+/// How long what they left to be written down may take then.
+const LAST_WORDS: Duration = Duration::from_secs(3);
+
+/// A running node.
+pub struct Node {
+    groups: Groups,
+    api: Api,
+    stopping: CancellationToken,
+    tasks: TaskTracker,
+    /// Cancelled once no call is served any more, and what writes down then what calls left.
+    served: CancellationToken,
+    keepers: TaskTracker,
+    address: String,
+    /// Why the services ended by themselves.
+    unserved: Arc<OnceLock<String>>,
+}
+
+impl Node {
+    /// Starts a node: storage, groups, search, audit, services, in this order. Returns once it listens.
+    ///
+    /// Boxed, so that the node is compiled once, here, and not in each crate that starts one.
+    pub fn start(config: Config, env: Env) -> BoxFuture<'static, Result<Self, NodeError>> {
+        let mut seed = [0; 8];
+        env.entropy.fill(&mut seed);
+        // Election timeouts are drawn from this seed, in production as in the simulation.
+        let seed = u64::from_le_bytes(seed);
+        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, seed)))
+    }
+
+    async fn start_seeded(config: Config, env: Env, seed: u64) -> Result<Self, NodeError> {
+        let unregistered = |error: prometheus::Error| NodeError::Metrics(error.to_string());
+        let metrics = Metrics::new(config.searches).map_err(unregistered)?;
+        metrics.introduce(&config).map_err(unregistered)?;
+        let identity = identify(&config, &env, &metrics).await?;
+        let expected = CertificateName::node(identity.cluster, config.node);
+        if !config.names.is_empty() && !config.names.contains(&expected.to_string()) {
+            return Err(NodeError::OtherCertificate { expected, found: config.names });
+        }
+        let listener = listen(&*env.network, config.bind.as_ref().unwrap_or(&config.listen)).await?;
+        let http = match &config.http {
+            Some(address) => Some(listen(&*env.open_network, address).await?),
+            None => None,
+        };
+        let address = listener.address().unwrap_or_else(|_| config.listen.clone());
+        let ground = ground(&env, &metrics);
+        let router = Router::new(
+            (identity.cluster, identity.epoch),
+            config.node,
+            config.keyring.check(),
+            config.listen.clone(),
+            ground,
+        );
+        let site = site(&config.region, &config.zone, &config.port);
+        router.present(|presence| (presence.site, presence.level) = (site, Some(config.level)));
+        let group_metrics = (metrics.log.clone(), metrics.groups.clone());
+        let members = match &config.start {
+            Start::First { members, .. } => members.values().cloned().collect(),
+            Start::Join(member) => [member.clone()].into(),
+            Start::Known => Default::default(),
+        };
+        let storage = env.storage.clone();
+        let groups = Groups::start(&identity.groups, storage, router, members, config.timings, group_metrics)
+            .await
+            .map_err(NodeError::Groups)?;
+        let directory = groups.get(GroupId::Directory).map_err(|error| NodeError::Access(error.to_string()))?.clone();
+        let (clock, entropy) = (env.clock.clone(), env.entropy.clone());
+        let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
+        refuse_other_root_keys(&keys)?;
+        let records = Records::new(keys.clone());
+        let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
+        let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
+        let tables = env.tables.clone();
+        tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()).boxed());
+        tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
+        let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
+        let authority = match config.gated {
+            false => None,
+            true => {
+                let (seen, metrics) = (seen.clone(), metrics.access.clone());
+                let authority = Authority::new(directory.clone(), env.policies.clone(), seen, metrics);
+                Some(Arc::new(authority.map_err(|error| NodeError::Access(error.to_string()))?))
+            }
+        };
+        tasks.spawn(seen.keep(directory.clone(), stopping.clone()).boxed());
+        let (entropy, steps) = (env.entropy.clone(), env.steps.clone());
+        let home = (groups.clone(), config.region.clone());
+        let pipeline = Pipeline::start(home, keys.clone(), (entropy, steps), metrics.audit.clone());
+        let times = config.capacity.budget_factor;
+        let (spending, shown) = Spending::new(directory.clone(), times, metrics.spending.clone());
+        keepers.spawn(spending.clone().keep(shown, served.clone()).boxed());
+        let teller = Teller {
+            directory: directory.clone(),
+            pipeline: pipeline.clone(),
+            clock: env.clock.clone(),
+            entropy: env.entropy.clone(),
+            caller: of_the_node(config.node, &config.port).map_err(|error| NodeError::Access(error.to_string()))?,
+        };
+        let backups = env.vault.as_ref().map(|_| Backups::default());
+        if let Some((vault, backups)) = env.vault.clone().zip(backups.clone()) {
+            let keeper = Keeper {
+                groups: groups.clone(),
+                keys: keys.clone(),
+                vault,
+                schedule: config.backups,
+                work: env.work,
+                events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+                backups,
+                metrics: metrics.of_backups().map_err(unregistered)?,
+            };
+            tasks.spawn(keeper.keep(stopping.clone()).boxed());
+        }
+        tasks.spawn(metrics.vitals.clone().keep(groups.clone(), config.disk_reserve, stopping.clone()).boxed());
+        if let Some(gauges) = env.gauges.clone() {
+            tasks.spawn(metrics.vitals.clone().keep_reading((gauges, env.work), stopping.clone()).boxed());
+        }
+        let started = Started {
+            pipeline: pipeline.clone(),
+            keys,
+            caller: teller.caller.clone(),
+            id: RequestId::new(env.clock.now(), env.entropy.sixteen()),
+            settings: format!("{config:?}"),
+        };
+        tasks.spawn(started.keep(stopping.clone()).boxed());
+        let (clock, entropy, caller) = (env.clock.clone(), env.entropy.clone(), teller.caller.clone());
+        let reconciler = Reconciler { groups: groups.clone(), pipeline: pipeline.clone(), clock, entropy, caller };
+        let (node_caller, mut island) = (teller.caller.clone(), None);
+        // Without a gate nobody could authorise one.
+        if config.gated && !env.spools.is_empty() {
+            let ground = island::Ground {
+                groups: groups.clone(),
+                pipeline: pipeline.clone(),
+                clock: env.clock.clone(),
+                entropy: env.entropy.clone(),
+                caller: teller.caller.clone(),
+                limits: config.island,
+                metrics: metrics.island.clone(),
+            };
+            let (own, waiting) = Island::open(ground, &env.spools).await;
+            keepers.spawn(own.clone().keep_spooling(waiting, served.clone()).boxed());
+            tasks.spawn(own.clone().keep_handing_over(stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_watch(stopping.clone()).boxed());
+            tasks.spawn(own.clone().keep_drilling(stopping.clone()).boxed());
+            island = Some(own);
+        }
+        tasks.spawn(reconciler.keep(stopping.clone()).boxed());
+        let admission = Admission::new(config.capacity, metrics.admission.clone());
+        let summaries = Summaries {
+            pipeline: pipeline.clone(),
+            clock: env.clock.clone(),
+            entropy: env.entropy.clone(),
+            node: teller.caller.clone(),
+        };
+        keepers.spawn(admission.clone().summarise(summaries, served.clone()).boxed());
+        let sweeper = Sweeper {
+            pipeline: pipeline.clone(),
+            clock: env.clock.clone(),
+            entropy: env.entropy.clone(),
+            caller: teller.caller.clone(),
+        };
+        let replicas = Replicas::default();
+        let logs = LogKeeper {
+            groups: groups.clone(),
+            ring: config.keyring.clone(),
+            witnesses: (config.witnesses.clone(), env.open_network.clone()),
+            metrics: metrics.publish.clone(),
+            events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+        };
+        let mut starter = Starter {
+            groups: groups.clone(),
+            replicas: replicas.clone(),
+            records: records.clone(),
+            sweeper,
+            indexes: env.indexes.clone(),
+            tables: tables.clone(),
+            metrics: metrics.search.clone(),
+            indexing: (env.work, config.index_linger),
+            logs,
+            started: Default::default(),
+            tasks: tasks.clone(),
+            stopping: stopping.clone(),
+        };
+        groups.iter().try_for_each(|group| starter.start(group))?;
+        tasks.spawn(raft::Seeded::scope(seed.rotate_left(32), starter.keep(directory)).boxed());
+        tasks.spawn(Mover::new(groups.clone(), replicas.clone(), env.work).keep(stopping.clone()).boxed());
+        keepers.spawn(denials.clone().keep(told, teller, served.clone()).boxed());
+        let (notices, asked) = Notices::new(metrics.notices_lost.clone());
+        keepers.spawn(notices.clone().keep(asked, groups.clone(), served.clone()).boxed());
+        let (looks_back, written) = services::LooksBack::new(metrics.looks_back.clone());
+        let api = Api::new(Parts {
+            admission,
+            gate: Gate::new((identity.cluster, config.node), env.clock.clone(), env.entropy.clone(), authority)
+                .with_cuts(config.cuts.clone())
+                .with_card_policies(config.card_policies.clone()),
+            denials: denials.clone(),
+            spending,
+            groups: groups.clone(),
+            replicas,
+            pipeline,
+            island,
+            backups,
+            journal: env.journal.clone(),
+            passwords: Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone()),
+            records,
+            store: Box::new(LocalStore(groups.clone())),
+            metrics: metrics.clone(),
+            tables,
+            policies: env.policies.clone(),
+            searches: metrics.searches.clone(),
+            colleagues: Colleagues::default(),
+            notices,
+            inquiries: Arc::new(tokio::sync::Semaphore::new(services::INQUIRIES_MAX)),
+            looks_back,
+            work: env.work,
+            stopping: stopping.clone(),
+            keepers: keepers.clone(),
+        });
+        tasks.spawn(api.clone().keep_looking_back(written).boxed());
+        tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
+        tasks.spawn(api.clone().keep_judging(node_caller).boxed());
+        tasks.spawn(api.clone().keep_ending_sessions().boxed());
+        if let Start::First { members, .. } = &config.start {
+            groups.initialise(&identity.groups, members).await.map_err(NodeError::Groups)?;
+        }
+        let info = ClusterInfo {
+            cluster: identity.cluster,
+            records_groups: identity.groups.iter().filter(|group| group.is_records()).count() as u16,
+            audit_groups: 1,
+        };
+        let me = NodeInfo {
+            node: config.node,
+            address: config.listen.clone(),
+            region: config.region.clone(),
+            port: config.port.clone(),
+        };
+        let held = HoldRootKeys { node: config.node, keys: config.keyring.root_marks() };
+        tasks
+            .spawn(bootstrap::run(groups.clone(), info, (me, held), config.ceremony.clone(), stopping.clone()).boxed());
+        tasks.spawn(level::keep(groups.clone(), (identity.clone(), env.storage.clone()), stopping.clone()).boxed());
+        let unserved = Arc::new(OnceLock::new());
+        let clock = env.clock.clone();
+        tasks.spawn(serve(listener, groups.clone(), api.clone(), clock, stopping.clone(), unserved.clone()).boxed());
+        if let Some(http) = http {
+            tasks.spawn(http::serve(http, api.clone(), stopping.clone().cancelled_owned()).boxed());
+        }
+        let version = env!("CARGO_PKG_VERSION");
+        tracing::info!(event = "start", version, node = %config.node, cluster = %identity.cluster, %address, "node started");
+        Ok(Self { groups, api, stopping, tasks, served, keepers, address, unserved })
+    }
+
+    /// Where the node listens.
+    pub fn address(&self) -> &str {
+        &self.address
+    }
+
+    /// Whether every group has a leader and this node serves.
+    pub fn ready(&self) -> bool {
+        self.api.ready()
+    }
+
+    /// The node's replicas, for whoever watches them.
+    pub fn groups(&self) -> &Groups {
+        &self.groups
+    }
+
+    /// The node's metrics, as `/metrics` gives them.
+    pub fn metrics(&self) -> Result<String, NodeError> {
+        self.metrics_of(|_| true)
+    }
+
+    /// The same of some of them, by their names: for whoever looks often.
+    pub fn metrics_of(&self, wanted: impl Fn(&str) -> bool) -> Result<String, NodeError> {
+        self.api.0.metrics.text_of(wanted).map_err(|error| NodeError::Metrics(error.to_string()))
+    }
+
+    /// The name, labels and value of each series of the wanted gauges.
+    pub fn gauges(&self, wanted: impl Fn(&str) -> bool) -> Vec<(String, String, f64)> {
+        let mut series = Vec::new();
+        for family in self.api.0.metrics.registry.gather().iter().filter(|family| wanted(family.name())) {
+            for metric in family.get_metric() {
+                let labels: Vec<_> =
+                    metric.get_label().iter().map(|it| format!("{}={:?}", it.name(), it.value())).collect();
+                series.push((family.name().to_owned(), labels.join(","), metric.get_gauge().get_value()));
+            }
+        }
+        series
+    }
+
+    /// Returns when a group has stopped by itself, since its storage failed and going on could lose data, when
+    /// another root key is in force than this node has, or when nothing is served any more.
+    pub async fn failed(&self) -> NodeError {
+        let mut look = 0;
+        loop {
+            if let Some(reason) = self.unserved.get() {
+                return NodeError::Unserved { reason: reason.clone() };
+            }
+            for group in self.groups.iter() {
+                if let Some(reason) = group.failure() {
+                    return NodeError::Failed { group: group.id(), reason };
+                }
+            }
+            if look == 0
+                && let Err(error) = refuse_other_root_keys(self.api.0.records.keys())
+            {
+                return error;
+            }
+            look = (look + 1) % STORED_EVERY;
+            tokio::time::sleep(Duration::from_millis(200)).await;
+        }
+    }
+
+    /// Stops in order: no new calls, leadership handed over, state flushed, so that nothing is left to replay.
+    pub async fn stop(self) -> Result<(), NodeError> {
+        // Leadership first, while the services still answer: clients are sent on instead of cut off.
+        // All groups at once: where nobody is left to take over, each waits for its attempt to end.
+        futures_util::future::join_all(self.groups.iter().map(|group| group.step_down())).await;
+        self.stopping.cancel();
+        self.tasks.close();
+        if tokio::time::timeout(DRAIN, self.tasks.wait()).await.is_err() {
+            tracing::warn!("calls under way did not end in time and are cut off");
+        }
+        self.served.cancel();
+        self.keepers.close();
+        if tokio::time::timeout(LAST_WORDS, self.keepers.wait()).await.is_err() {
+            tracing::warn!("timed out recording denials, rate-limit events or quota usage");
+        }
+        self.groups
+            .stop()
+            .await
+            .map_err(|error| NodeError::Failed { group: GroupId::Directory, reason: error.to_string() })?;
+        tracing::info!("node stopped");
+        Ok(())
+    }
+}
+
+/// A node without the root key in force can read nothing that is sealed from now on, and would seal what others
+/// cannot keep.
+fn refuse_other_root_keys(keys: &Keys) -> Result<(), NodeError> {
+    match keys.root_fault() {
+        Ok(Some(fault)) if fault.is_final() => Err(NodeError::RootKeys(fault)),
+        // That the directory cannot be read is told by its group.
+        _ => Ok(()),
+    }
+}
+
+impl Metrics {
+    /// Says which node this is, for those who join its labels to other series.
+    pub fn introduce(&self, Config { node, region, zone, port, .. }: &Config) -> Result<(), prometheus::Error> {
+        let labels = [&node.to_string(), env!("CARGO_PKG_VERSION"), region, zone, port];
+        self.info.get_metric_with_label_values::<&str>(&labels).map(|info| info.set(1))
+    }
+}

@@ -1,0 +1,166 @@
+//! /metrics, /livez and /readyz over the injected network, and of the audit log what says nothing of anybody: signed checkpoints and tiles
+//! of hashes (C2SP tlog-tiles), so that whoever monitors a log needs no account.
+
+use std::future::Future;
+
+use axum::Router;
+use axum::extract::{Path, State};
+use axum::http::{HeaderValue, StatusCode, header};
+use axum::response::IntoResponse;
+use axum::routing::get;
+use model::audit::shard::FIRST_YEAR;
+use model::audit::tiles::{Kind, Tile};
+use model::ids::GroupId;
+use model::time::UnixMillis;
+use proto::transport::{Listener, Stream};
+use raft::error::GroupError;
+use raft::group::Group;
+
+use crate::runtime::vitals::Vitals;
+use crate::services::Api;
+
+/// Serves until `stop` ends.
+pub async fn serve(listener: Box<dyn Listener>, api: Api, stop: impl Future<Output = ()> + Send + 'static) {
+    let listener = Accepting(listener, api.0.metrics.vitals.clone());
+    let router = Router::new()
+        .route("/metrics", get(metrics_text))
+        .route("/livez", get(livez))
+        .route("/readyz", get(readyz))
+        // As the origin of each year ends: the first year has none in it.
+        .route("/audit/{group}/checkpoint", get(first_checkpoint))
+        .route("/audit/{group}/tile/{*path}", get(first_tile))
+        .route("/audit/{group}/{year}/checkpoint", get(checkpoint))
+        .route("/audit/{group}/{year}/tile/{*path}", get(tile))
+        .fallback(not_found)
+        .with_state(api);
+    if let Err(error) = axum::serve(listener, router).with_graceful_shutdown(stop).await {
+        tracing::error!(%error, "the HTTP server ended");
+    }
+}
+
+struct Accepting(Box<dyn Listener>, Vitals);
+
+impl axum::serve::Listener for Accepting {
+    type Io = Box<dyn Stream>;
+    type Addr = String;
+
+    async fn accept(&mut self) -> (Self::Io, Self::Addr) {
+        loop {
+            match self.0.accept().await {
+                Ok(_) if !self.1.takes_open_connection() => {}
+                Ok((stream, remote)) => return (stream, remote.address),
+                // Too many open files, or the peer was gone already: the next one may be better.
+                Err(error) => {
+                    tracing::warn!(%error, "a connection was not accepted");
+                    tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+                }
+            }
+        }
+    }
+
+    fn local_addr(&self) -> std::io::Result<Self::Addr> {
+        self.0.address()
+    }
+}
+
+async fn metrics_text(State(api): State<Api>) -> Result<String, StatusCode> {
+    api.metrics_text().map_err(|_| StatusCode::INTERNAL_SERVER_ERROR)
+}
+
+async fn not_found() -> (StatusCode, &'static str) {
+    let text = "Not found. This port serves /metrics, /livez, /readyz and /audit/GROUP/checkpoint.\n\
+                The REST API and /v1/openapi.json are on the gRPC port (--listen), which requires a client \
+                certificate unless the node runs with --plain-text.\n";
+    (StatusCode::NOT_FOUND, text)
+}
+
+async fn livez() -> &'static str {
+    "alive\n"
+}
+
+async fn readyz(State(api): State<Api>) -> (StatusCode, &'static str) {
+    if api.ready() { (StatusCode::OK, "ready\n") } else { (StatusCode::SERVICE_UNAVAILABLE, "not ready\n") }
+}
+
+fn audit_group(api: &Api, name: &str) -> Result<Group, StatusCode> {
+    let id: GroupId = name.parse().map_err(|_| StatusCode::NOT_FOUND)?;
+    let group = api.0.groups.get(id).map_err(|_| StatusCode::NOT_FOUND)?;
+    if matches!(id, GroupId::Audit(_)) { Ok(group.clone()) } else { Err(StatusCode::NOT_FOUND) }
+}
+
+fn failed(error: GroupError) -> StatusCode {
+    tracing::error!(%error, "the audit log cannot be read");
+    StatusCode::INTERNAL_SERVER_ERROR
+}
+
+async fn first_checkpoint(api: State<Api>, Path(group): Path<String>) -> Result<impl IntoResponse, StatusCode> {
+    checkpoint_of(&api, &group, FIRST_YEAR)
+}
+
+async fn checkpoint(
+    api: State<Api>,
+    Path((group, year)): Path<(String, String)>,
+) -> Result<impl IntoResponse, StatusCode> {
+    checkpoint_of(&api, &group, later_year(&year)?)
+}
+
+/// A year that stands in an origin.
+fn later_year(text: &str) -> Result<u16, StatusCode> {
+    let year = text.parse().ok().filter(|year: &u16| *year > FIRST_YEAR && year.to_string() == text);
+    year.ok_or(StatusCode::NOT_FOUND)
+}
+
+/// The newest checkpoint of a year with cosignatures, else the newest.
+fn checkpoint_of(api: &Api, group: &str, year: u16) -> Result<impl IntoResponse + use<>, StatusCode> {
+    let published = audit_group(api, group)?.read(|state| state.published_of(year)).map_err(failed)?;
+    let noted = published.witnessed.or(published.latest).ok_or(StatusCode::NOT_FOUND)?;
+    let headers = [(header::CONTENT_TYPE, "text/plain; charset=utf-8"), (header::CACHE_CONTROL, "no-store")];
+    Ok((headers, noted.note))
+}
+
+async fn first_tile(
+    api: State<Api>,
+    Path((group, path)): Path<(String, String)>,
+) -> Result<impl IntoResponse, StatusCode> {
+    tile_of(&api, &group, FIRST_YEAR, &path)
+}
+
+async fn tile(
+    api: State<Api>,
+    Path((group, year, path)): Path<(String, String, String)>,
+) -> Result<impl IntoResponse, StatusCode> {
+    tile_of(&api, &group, later_year(&year)?, &path)
+}
+
+/// A tile of hashes. Leaves are for auditors, who sign on for them.
+fn tile_of(api: &Api, group: &str, year: u16, path: &str) -> Result<impl IntoResponse + use<>, StatusCode> {
+    let tile = Tile::parse(path).filter(|tile| tile.kind != Kind::Entries).ok_or(StatusCode::NOT_FOUND)?;
+    let hashes = audit_group(api, group)?.read(|state| state.tile(year, &tile)).map_err(failed)?;
+    let headers = [(header::CONTENT_TYPE, "application/octet-stream")];
+    Ok((headers, hashes.ok_or(StatusCode::NOT_FOUND)?.concat()))
+}
+
+/// A time as HTTP writes it.
+pub fn date_header(now: UnixMillis) -> HeaderValue {
+    let time = i64::try_from(now.0).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
+    let text = time.and_then(|time| jiff::fmt::rfc2822::DateTimePrinter::new().timestamp_to_rfc9110_string(&time).ok());
+    let header = text.and_then(|text| HeaderValue::from_str(&text).ok());
+    header.unwrap_or(HeaderValue::from_static("Thu, 01 Jan 1970 00:00:00 GMT"))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn dates_are_those_of_http() {
+        assert_eq!(date_header(UnixMillis(784_111_777_000)), "Sun, 06 Nov 1994 08:49:37 GMT");
+    }
+
+    #[tokio::test]
+    async fn an_unknown_path_points_to_the_api_port() {
+        let (status, text) = not_found().await;
+        assert_eq!(status, StatusCode::NOT_FOUND);
+        assert!(text.contains("/v1/openapi.json are on the gRPC port"), "{text}");
+    }
+}

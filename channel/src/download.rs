@@ -72,7 +72,7 @@ pub fn download(
     attempt(&agent, url, known, to)
 }
 
-fn agent(url: &str, authorities: &Path) -> Result<Agent, DownloadError> {
+pub(crate) fn agent(url: &str, authorities: &Path) -> Result<Agent, DownloadError> {
     let config = Agent::config_builder()
         .user_agent(concat!("portcullis/", env!("CARGO_PKG_VERSION")))
         .http_status_as_error(false)

@@ -8,6 +8,7 @@ mod accept;
 pub mod download;
 mod files;
 mod names;
+pub mod oidc;
 mod open;
 mod revocation;
 pub mod root_key;

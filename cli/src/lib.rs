@@ -14,6 +14,7 @@ pub mod import;
 pub mod output;
 pub mod pki;
 pub mod playground;
+pub mod portal_files;
 pub mod progress;
 pub mod replay;
 pub mod saved;

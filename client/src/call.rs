@@ -174,10 +174,9 @@ impl Client {
         let mut request = Request::new(message);
         request.set_timeout(timeout);
         let fields = request.metadata_mut();
-        fields.insert(metadata::USER, identity.user.clone());
-        fields.insert(metadata::AGENCY, identity.agency.clone());
-        fields.insert(metadata::PORT, identity.port.clone());
-        fields.insert(metadata::PURPOSE, identity.purpose.clone());
+        for (name, value) in identity {
+            fields.insert(*name, value.clone());
+        }
         if self.gives_way {
             fields.insert(metadata::PRIORITY, MetadataValue::from_static(metadata::BATCH));
         }
@@ -240,7 +239,7 @@ impl Client {
     }
 
     /// Boxed, so that the retry loop is compiled here and not in every caller.
-    fn answered_boxed<'a>(
+    pub(crate) fn answered_boxed<'a>(
         &'a self,
         plan: Plan,
         path: &'static str,

@@ -6,6 +6,7 @@ use model::audit::note::SignerKey;
 use model::error::Invalid;
 use model::ids::check_code;
 use model::limits::{DEADLINE_DEFAULT_MS, DEADLINE_MAX_MS};
+use proto::metadata;
 use tonic::metadata::{Ascii, MetadataValue};
 
 /// Where the cluster is, who asks, and how long is waited.
@@ -65,23 +66,17 @@ impl Config {
             text.parse::<MetadataValue<Ascii>>()
                 .map_err(|_| ConfigError::Invalid(Invalid::new(field, "is not a valid header value".into())))
         };
-        Ok(Identity {
-            user: code("user", &self.user)?,
-            agency: code("agency", &self.agency)?,
-            port: code("port", &self.port)?,
-            purpose: code("purpose", &self.purpose)?,
-        })
+        Ok(vec![
+            (metadata::USER, code("user", &self.user)?),
+            (metadata::AGENCY, code("agency", &self.agency)?),
+            (metadata::PORT, code("port", &self.port)?),
+            (metadata::PURPOSE, code("purpose", &self.purpose)?),
+        ])
     }
 }
 
-/// Who asks, as it goes into the metadata of each request.
-#[derive(Debug, Clone)]
-pub(crate) struct Identity {
-    pub user: MetadataValue<Ascii>,
-    pub agency: MetadataValue<Ascii>,
-    pub port: MetadataValue<Ascii>,
-    pub purpose: MetadataValue<Ascii>,
-}
+/// The headers that identify the caller in each request.
+pub(crate) type Identity = Vec<(&'static str, MetadataValue<Ascii>)>;
 
 /// Why a configuration is refused.
 #[derive(Debug, thiserror::Error)]

@@ -16,6 +16,7 @@ mod error;
 mod failover_test;
 #[cfg(test)]
 mod fake;
+mod forward;
 mod growth;
 mod images;
 mod import;
@@ -48,14 +49,16 @@ use model::time::{Clock, Entropy};
 
 pub use config::{Config, ConfigError};
 pub use error::{ClientError, ErrorKind, SLOW_DOWN};
+pub use forward::Credentials;
 pub use import::{Acknowledged, Batch, Entry, IMPORT_BATCH_BYTES_MAX, ImportSession, entry_bytes};
 pub use preview::{Preview, Previewable};
 pub use primary::as_advised;
 pub use proto::transport::{Network, Tcp};
-pub use proto::{convert, metadata, v1};
+pub use proto::{convert, metadata, rpc, v1};
 pub use receipt::{Receipt, Receipts};
 pub use session::{InMemory, SessionStore};
 pub use session_file::SessionFile;
+pub use signing::act_of;
 
 use endpoints::Endpoints;
 
@@ -71,7 +74,7 @@ pub struct Client {
 struct Shared {
     config: Config,
     identity: config::Identity,
-    endpoints: Endpoints,
+    endpoints: Arc<Endpoints>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
     keeper: Arc<session::Keeper>,
@@ -100,7 +103,7 @@ impl Client {
         let identity = config.validate()?;
         // Clients begin at different endpoints, so that a cluster's work is spread without anybody arranging it.
         let start = usize::from(entropy.sixteen()[0]);
-        let endpoints = Endpoints::new(&config, network, start)?;
+        let endpoints = Arc::new(Endpoints::new(&config, network, start)?);
         let keeper = Arc::new(session::Keeper::new(sessions));
         let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });
         Ok(Self { shared, gives_way: false, receipts: None })
@@ -110,7 +113,7 @@ impl Client {
     /// told from what another says. The address is the only endpoint of its configuration.
     pub fn per_endpoint(&self, deadline: Duration) -> Vec<Self> {
         let Shared { config, identity, endpoints, clock, entropy, keeper } = &*self.shared;
-        let alone = endpoints.alone().map(|endpoints| {
+        let alone = endpoints.alone().map(Arc::new).map(|endpoints| {
             let config = Config { endpoints: vec![endpoints.get(0).0.to_string()], deadline, ..config.clone() };
             let (identity, clock, entropy, keeper) = (identity.clone(), clock.clone(), entropy.clone(), keeper.clone());
             let shared = Arc::new(Shared { config, identity, endpoints, clock, entropy, keeper });

@@ -59,6 +59,15 @@ macro_rules! signable {
                 Ok($act)
             }
         })+
+
+        /// What the caller of a request must sign, given the name of its message type and its encoding.
+        pub fn act_of(message: &str, encoded: &[u8]) -> Result<Option<Act>, Invalid> {
+            let undecodable = |error: prost::DecodeError| Invalid::new("request", error.to_string());
+            match message {
+                $(stringify!($message) => <v1::$message as prost::Message>::decode(encoded).map_err(undecodable)?.act(),)+
+                _ => Ok(None),
+            }
+        }
     };
 }
 
@@ -102,6 +111,10 @@ signable! {
             serde_json::from_str(&it.budgets).map_err(|error| Invalid::new("budgets", error.to_string()))?;
         Some(Act::put_budgets(&budgets, it.expected_version))
     };
+    IssueApiKeyRequest(it) => Some(Act::issue_api_key(&proto::convert::api_keys::terms_from(it)?));
+    RevokeApiKeyRequest(_it) => None;
+    PutJobPartRequest(_it) => None;
+    DeleteJobRequest(_it) => None;
     CreateSubjectRequest(_it) => None;
     UpdateSubjectRequest(_it) => None;
     RemoveSubjectRequest(_it) => None;

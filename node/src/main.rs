@@ -152,7 +152,9 @@ async fn run(arguments: Arguments, mut config: Config, journal: Journal) -> Resu
         open_network: Arc::new(channel::Web::trusting(&arguments.witness_ca)),
         ..Env::production((&arguments.data_dir, &arguments.spool_dir), arguments.storage_memory, network)?
     };
-    let node = Node::start(config, env).await?;
+    let providers = arguments.oidc_providers.as_deref().map(channel::oidc::Providers::read).transpose();
+    let providers = providers.map_err(|error| NodeError::Access(format!("--oidc-providers: {error}")))?;
+    let node = Node::start_with_sign_on(config, env, providers.map(|it| Arc::new(it) as _)).await?;
     tokio::select! {
         () = asked_to_stop(arguments.exit_with_stdin) => node.stop().await,
         error = node.failed() => Err(error),

@@ -30,6 +30,7 @@ macro_rules! coded {
     };
 }
 
+pub mod api_keys;
 pub mod disclosure;
 pub mod documents;
 pub mod founding;

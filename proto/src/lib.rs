@@ -50,6 +50,10 @@ pub mod metadata {
     pub const PURPOSE: &str = "portcullis-purpose";
     /// The handle of a session, 64 hexadecimal digits.
     pub const SESSION: &str = "portcullis-session";
+    /// An API key, which a portal sends instead of user, agency and session.
+    pub const API_KEY: &str = "portcullis-api-key";
+    /// The IP address of the browser or program that a portal acts for.
+    pub const CLIENT: &str = "portcullis-client";
     /// The caller's signature under a statement of what he asks for, where it gives rights (`model::signed`).
     pub const SIGNATURE: &str = "portcullis-signature";
     /// Stable code of an error.

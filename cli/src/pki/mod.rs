@@ -128,6 +128,7 @@ impl Authority {
             Bearer::User(user) => format!("user-{user}"),
             Bearer::Service(agency, system) => format!("service-{agency}-{system}"),
             Bearer::Terminal(agency, station) => format!("terminal-{agency}-{station}"),
+            Bearer::Portal(name) => format!("portal-{name}"),
         };
         Pair { certificate: self.dir.join(format!("{name}.pem")), key: self.dir.join(format!("{name}.key")) }
     }
@@ -265,6 +266,7 @@ fn common_name(bearer: &Bearer) -> String {
         Bearer::User(user) => user.to_string(),
         Bearer::Service(agency, system) => format!("{system} of {agency}"),
         Bearer::Terminal(agency, station) => format!("terminal at {station} of {agency}"),
+        Bearer::Portal(name) => format!("portal {name}"),
     }
 }
 

@@ -4,10 +4,12 @@
 
 pub mod admission;
 pub mod admit;
+pub mod api_key;
 pub mod budget;
 pub mod denial;
 pub mod function;
 pub mod grants;
+pub mod id_token;
 pub mod people;
 pub mod policy_bundle;
 pub mod principal;

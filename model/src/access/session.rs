@@ -70,6 +70,7 @@ crate::coded! {
     pub enum LogOnPath {
         1 "certificate" => Certificate,
         2 "password" => Password,
+        3 "single-sign-on" => SingleSignOn,
     }
 }
 

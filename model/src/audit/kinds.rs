@@ -134,6 +134,12 @@ crate::coded! {
         154 "late-hit-list" => LateHitList,
         /// The cluster was made anew of backups: one for each who signed the plan, which is its text.
         160 "restore" => Restore,
+        170 "api-key-issue" => ApiKeyIssue,
+        171 "api-key-revoke" => ApiKeyRevoke,
+        172 "job-write" => JobWrite,
+        173 "job-view" => JobView,
+        174 "print" => Print,
+        175 "download" => Download,
     }
 }
 

@@ -33,8 +33,10 @@ impl Level {
     pub const CALIBRATION: Self = Self(5);
     /// Settings and change limits of sources, and the undo of imports.
     pub const SOURCES: Self = Self(6);
+    /// Single sign-on, API keys and stored batch jobs.
+    pub const PORTAL: Self = Self(7);
     /// This program's.
-    pub const NEWEST: Self = Self::SOURCES;
+    pub const NEWEST: Self = Self::PORTAL;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {

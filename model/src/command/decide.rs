@@ -10,7 +10,7 @@ use crate::command::envelope::Envelope;
 use crate::command::spec::Retry;
 use crate::command::{
     Command, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure, end_link,
-    end_override, hold, import, island, load, make_key, matching, move_slots, notices, people, place, publish,
+    end_override, hold, import, island, job, load, make_key, matching, move_slots, notices, people, place, publish,
     put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, source, sweep, undo_import,
     update,
 };
@@ -119,6 +119,12 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::OrderMove(command) => scale::order(view, command),
         Command::StopMove(id) => scale::stop(view, *id),
         Command::MoveSettled(id) => scale::settled(view, *id),
+        Command::BeginSingleSignOn(command) => people::single_sign_on::begin(view, context, envelope, command),
+        Command::ProveSingleSignOn(command) => people::single_sign_on::prove(view, context, envelope, command),
+        Command::IssueApiKey(command) => people::api_key::issue(view, context, envelope, command),
+        Command::RevokeApiKey(command) => people::api_key::revoke(view, context, envelope, command),
+        Command::PutJobPart(command) => job::put(view, context, envelope, command),
+        Command::DeleteJob(command) => job::delete(view, context, envelope, command),
         Command::MoveSlots(command) => move_slots::decide(view, context, command),
     }
 }

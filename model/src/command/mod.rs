@@ -17,6 +17,7 @@ mod envelope_v1;
 pub mod hold;
 pub mod import;
 pub mod island;
+pub mod job;
 pub mod load;
 pub mod make_key;
 pub mod matching;
@@ -43,6 +44,8 @@ pub mod update;
 
 #[cfg(test)]
 mod links_test;
+#[cfg(test)]
+mod portal_test;
 #[cfg(test)]
 mod source_test;
 #[cfg(test)]
@@ -142,5 +145,11 @@ crate::numbered! {
         161 => TrackImport(source::TrackImport),
         162 => BeginRun(undo_import::BeginRun),
         163 => UndoImport(undo_import::UndoImport),
+        170 => BeginSingleSignOn(people::single_sign_on::BeginSingleSignOn),
+        171 => ProveSingleSignOn(people::single_sign_on::ProveSingleSignOn),
+        172 => IssueApiKey(people::api_key::IssueApiKey),
+        173 => RevokeApiKey(people::api_key::RevokeApiKey),
+        174 => PutJobPart(job::PutJobPart),
+        175 => DeleteJob(job::DeleteJob),
     }
 }

@@ -11,6 +11,7 @@ use crate::command::Outcome;
 use crate::command::remember::is_on_its_way;
 use crate::crypto::sealed::Sealed;
 pub use crate::keys::body::Body;
+use crate::storage::tables::JOB_PARTS;
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -66,6 +67,14 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
                     && anew.replaces(&mut image.sealed)
                 {
                     writes.push(Write::PutImage(image));
+                }
+            }
+            Body::JobPart(id) => {
+                if !is_on_its_way(view, id.owner)?
+                    && let Some(mut part) = JOB_PARTS.read(view, id)?
+                    && anew.replaces(&mut part.sealed)
+                {
+                    writes.push(JOB_PARTS.put(id, &part)?);
                 }
             }
             Body::DataKey((id, _)) => {

@@ -177,6 +177,12 @@ specify! { it;
     TrackImport: Level::SOURCES, Reapplied, Small, [], unsigned;
     BeginRun: Level::SOURCES, Reapplied, Bulk, [], unsigned;
     UndoImport: Level::SOURCES, Reapplied, Bulk, [], unsigned;
+    BeginSingleSignOn: Level::PORTAL, Remembered, Small, [], unsigned;
+    ProveSingleSignOn: Level::PORTAL, Remembered, Small, [], unsigned;
+    IssueApiKey: Level::PORTAL, Remembered, Small, [], signed(Act::issue_api_key(&it.terms));
+    RevokeApiKey: Level::PORTAL, Remembered, Small, [], unsigned;
+    PutJobPart: Level::PORTAL, Remembered, Bulk, [], unsigned;
+    DeleteJob: Level::PORTAL, Remembered, Small, [], unsigned;
 }
 
 impl Level {

@@ -25,6 +25,8 @@ pub enum Bearer {
     Service(AgencyId, UserId),
     /// A machine at a station of an agency: whoever works at it proves himself by a password and a code.
     Terminal(AgencyId, PortId),
+    /// A web portal. It acts only with the session or API key of whoever uses it.
+    Portal(UserId),
 }
 
 impl CertificateName {
@@ -44,6 +46,7 @@ impl fmt::Display for CertificateName {
         write!(f, "{SCHEME}{}/", self.cluster)?;
         match &self.bearer {
             Bearer::Node(node) => write!(f, "node/{node}"),
+            Bearer::Portal(name) => write!(f, "portal/{name}"),
             Bearer::User(user) => write!(f, "user/{user}"),
             Bearer::Service(agency, system) => write!(f, "service/{agency}/{system}"),
             Bearer::Terminal(agency, station) => write!(f, "terminal/{agency}/{station}"),
@@ -65,6 +68,10 @@ impl FromStr for CertificateName {
             "user" => {
                 plain(rest)?;
                 Bearer::User(UserId::new(rest)?)
+            }
+            "portal" => {
+                plain(rest)?;
+                Bearer::Portal(UserId::new(rest)?)
             }
             "service" => {
                 let (agency, system) = rest.split_once('/').ok_or_else(bad)?;

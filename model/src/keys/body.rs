@@ -4,6 +4,7 @@ use crate::access::people::Party;
 use crate::base::ids::{OverrideId, RecordId, UserId};
 use crate::keys::data_key::Bucket;
 use crate::keys::seal::Scope;
+use crate::records::job::PartId;
 use crate::records::record::Dataset;
 
 crate::numbered! {
@@ -23,6 +24,7 @@ crate::numbered! {
         7 => DisclosureCase(RecordId),
         /// The bytes of an image.
         8 => Image((Dataset, RecordId)),
+        9 => JobPart(PartId),
     }
 }
 
@@ -38,6 +40,7 @@ impl Body {
             Self::Account(user) => Scope::Account(account(user)),
             Self::Password(user) => Scope::Password(account(user)),
             Self::Codes(user) => Scope::Codes(account(user)),
+            Self::JobPart(id) => Scope::Record(Dataset::Tecs, id.object()),
             Self::DisclosureCase(id) => Scope::DisclosureCase(*id),
         }
     }
@@ -46,7 +49,8 @@ impl Body {
     pub fn dataset(&self) -> Option<Dataset> {
         match self {
             Self::Version((dataset, ..)) | Self::Override((dataset, ..)) | Self::Image((dataset, _)) => Some(*dataset),
-            _ => None,
+            Self::JobPart(_) => Some(Dataset::Tecs),
+            Self::DataKey(_) | Self::Account(_) | Self::Password(_) | Self::Codes(_) | Self::DisclosureCase(_) => None,
         }
     }
 }

@@ -4,6 +4,7 @@ pub mod change;
 pub mod crossing;
 pub mod feed;
 pub mod image;
+pub mod job;
 pub mod justification;
 pub mod kind;
 pub mod labels;

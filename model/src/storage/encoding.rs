@@ -13,6 +13,7 @@ use crate::base::ids::{
 use crate::base::time::UnixMillis;
 use crate::cluster::outbox::{Destination, Lane};
 use crate::crypto::merkle::{Hash, Node};
+use crate::records::job::PartId;
 use crate::records::record::Dataset;
 use crate::storage::view::Timed;
 
@@ -115,6 +116,8 @@ converted_keys! {
     Lane => |it| (it.from, it.to), |(from, to)| Some(Self { from, to });
     Node => |it| (it.level, it.index), |(level, index)| Some(Self { level, index });
     Last => |it| (it.number, it.begun), |(number, begun)| Some(Self { number, begun });
+    PartId => |it| (Slotted(it.owner), it.job, it.name.clone()),
+        |(Slotted(owner), job, name)| Some(Self { owner, job, name });
     // Newest first.
     Timed => |it| (!it.at.0, it.dataset, it.id),
         |(UnixMillis(at), dataset, id)| Some(Self { at: UnixMillis(!at), dataset, id });

@@ -7,6 +7,7 @@ use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebui
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
 use super::table::Range;
 use super::{Opaque, Slotted, State, Table, Unterminated, Value};
+use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::access::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
@@ -43,6 +44,7 @@ use crate::keys::data_key::DataKey;
 use crate::keys::root_register::RootRegister;
 use crate::records::feed::Change;
 use crate::records::image::StoredImage;
+use crate::records::job::{Job, JobPart, PartId};
 use crate::records::life::Mailbox;
 use crate::records::record::{Dataset, RecordHeader, StoredRecord};
 use crate::records::source::ImportState;
@@ -180,6 +182,12 @@ declare! {
     [0x79] BUDGETS: () => BudgetsInForce, Group, Plain, Always;
     [0x7a] SIGNING_KEYS: UserId => SigningKey, Group, Plain, Always;
     [0x7b] SIGNATURES: () => Signatures, Group, Plain, Always;
+    /// By the SHA-256 of the key.
+    [0x81] API_KEYS: Hash => ApiKey, Group, Plain, Always;
+
+    // Batch jobs, by owner and job.
+    [0x82] JOBS: (Slotted, RecordId) => Job, Leading, Plain, Pruned;
+    [0x83] JOB_PARTS: PartId => JobPart, Leading, Rotated(|it| vec![(Body::JobPart(it.id), it.sealed)]), Pruned;
 }
 
 fn token_keys(record: &RecordHeader) -> Vec<Vec<u8>> {

@@ -149,6 +149,9 @@ impl Who {
         match &admitted.proof {
             Proof::Person { .. } => Self::Person(user.clone()),
             Proof::Terminal { certificate, .. } => Self::Terminal(*certificate),
+            // A portal keeps the name and the handle together in an encrypted cookie.
+            Proof::Portal { .. } if admitted.handle.is_some() => Self::Person(user.clone()),
+            Proof::Portal { .. } => Self::Terminal(admitted.origin()),
             Proof::System { .. } => Self::System(agency.clone(), user.clone()),
         }
     }
@@ -297,7 +300,7 @@ impl Admission {
     pub fn try_password(&self, admitted: &Admitted) -> Result<(), ApiError> {
         let Some(rates) = &self.0.rates else { return Ok(()) };
         let mut rates = lock(rates);
-        let Err(wait) = rates.passwords.take(&admitted.connection(), self.now(), 0) else { return Ok(()) };
+        let Err(wait) = rates.passwords.take(&admitted.origin(), self.now(), 0) else { return Ok(()) };
         rates.exceeded(&Who::of(admitted), &admitted.caller, 1);
         self.count_refused(Priority::Control, "passwords");
         let text = "too many password attempts from this client".to_string();
@@ -306,9 +309,14 @@ impl Admission {
 
     /// Counts a request that was refused before anybody knew whose it is: it has no event of its own.
     pub fn unidentified(&self, remote: Option<&Remote>, refused: &ApiError) {
+        self.count_unidentified(remote, refused);
+        self.0.brakes.refused(remote.filter(|_| self.0.rates.is_some()));
+    }
+
+    /// The same without slowing the connection, which others share.
+    pub fn count_unidentified(&self, remote: Option<&Remote>, refused: &ApiError) {
         if let Some(rates) = &self.0.rates {
             lock(rates).unidentified((refused.code(), whence(remote)), 1);
-            self.0.brakes.refused(remote);
         }
     }
 
@@ -327,7 +335,8 @@ impl Admission {
             Err(wait) => Duration::from_nanos(wait),
         };
         self.count_refused(priority, "rate");
-        self.0.brakes.refused(admitted.remote.as_ref());
+        // All users of a portal share its connection, so it is never slowed for one of them.
+        self.0.brakes.refused(admitted.remote.as_ref().filter(|_| admitted.forwarded.is_none()));
         if priority != Priority::Batch {
             lock(rates).exceeded(&Who::of(admitted), &admitted.caller, 1);
             let paused = &self.0.metrics.paused;

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use access::{Act, Bundle, BundleError, Library, Object, Recipient, Request, Verdict};
+use model::access::api_key::KeyTerms;
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::principal::Category;
@@ -20,6 +21,7 @@ use model::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
 use model::session::{
     Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
 };
+use model::storage::tables::API_KEYS;
 use model::time::UnixMillis;
 use prometheus::{IntCounter, IntCounterVec, Opts};
 use raft::error::GroupError;
@@ -44,8 +46,11 @@ pub enum Proof {
     Person { certificate: Option<[u8; 32]> },
     /// Whoever works at a machine of a station, on a connection with its certificate; only a session says who he is.
     Terminal { certificate: Option<[u8; 32]>, station: PortId },
-    /// A system, by the name in its certificate (R29).
-    System { name: String },
+    /// A system, by the name in its certificate (R29) or by the digest of an API key.
+    System { name: String, key: Option<Hash> },
+    /// A user of a portal, whom only a session identifies. The digest is of the portal's name, so that its instances and
+    /// renewed certificates share sessions.
+    Portal { certificate: Option<Hash> },
 }
 
 /// What a request was let in on.
@@ -194,12 +199,14 @@ impl Authority {
             self.fresh()?;
         }
         let (known, session) = match proof {
-            Proof::System { name } => (self.system((&caller.agency, &caller.user, name), now)?, None),
+            Proof::System { name, key } => {
+                (self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?, None)
+            }
             // How the cluster stands must be seen when nothing else is answered, and a session could not begin; and before
             // there is any account.
             Proof::Person { .. } if need == Need::Status && self.is_unfounded()? => return Ok(None),
             Proof::Person { .. } if need == Need::Status => (self.person((&caller.agency, &caller.user), now)?, None),
-            Proof::Person { certificate } | Proof::Terminal { certificate, .. } => {
+            Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
                 let session = self.session(caller, handle, (on_island, left)).await?;
                 let known = self.person((&caller.agency, &caller.user), now)?;
                 self.good(&session, &known, *certificate, now)?;
@@ -230,8 +237,10 @@ impl Authority {
         let now = self.time(clock);
         self.fresh()?;
         let known = match &before.proof {
-            Proof::System { name } => self.system((&caller.agency, &caller.user, name), now)?,
-            Proof::Person { .. } | Proof::Terminal { .. } => self.person((&caller.agency, &caller.user), now)?,
+            Proof::System { name, key } => self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?,
+            Proof::Person { .. } | Proof::Terminal { .. } | Proof::Portal { .. } => {
+                self.person((&caller.agency, &caller.user), now)?
+            }
         };
         if let Some(session) = &before.session {
             self.good(session, &known, session.certificate, now)?;
@@ -282,7 +291,12 @@ impl Authority {
             now,
             object,
             // The one call that exports does it by a case, which names its recipient (R28): somebody outside the system.
-            recipient: (act == Act::Export).then_some(Recipient::Other),
+            // A printout goes to the caller's own agency.
+            recipient: match act {
+                Act::Export => Some(Recipient::Other),
+                Act::Print => Some(Recipient::Member),
+                _ => None,
+            },
             system: matches!(on.proof, Proof::System { .. }),
             // A session begins with the banner in force and with nothing else (R08).
             consent: on.session.is_some() || on.function == Some(Function::ClusterStatus),
@@ -340,7 +354,21 @@ impl Authority {
         self.callers.person(&self.directory, &self.built_in, who, now).map_err(|why| self.unknown(why))
     }
 
-    fn system(&self, who: (&AgencyId, &UserId, &str), now: UnixMillis) -> Result<Arc<Known>, ApiError> {
+    /// The terms of an active API key.
+    pub fn api_key(&self, digest: &Hash, now: UnixMillis) -> Result<KeyTerms, ApiError> {
+        // A stale replica may lack a new key; the caller should then try another node.
+        self.fresh()?;
+        let key = self.directory.read(|state| API_KEYS.get(state.0, digest))?;
+        key.filter(|key| key.is_active(now)).map(|key| key.terms).ok_or(ApiError::ApiKey)
+    }
+
+    fn system(
+        &self,
+        who: (&AgencyId, &UserId, &str),
+        key: Option<&Hash>,
+        now: UnixMillis,
+    ) -> Result<Arc<Known>, ApiError> {
+        key.map(|key| self.api_key(key, now)).transpose()?;
         self.callers.system(&self.directory, &self.built_in, who, now).map_err(|why| match why {
             Unknown::Nobody => self.denied(vec![Denial::SystemLink]),
             other => self.unknown(other),

@@ -131,7 +131,9 @@ impl Callers {
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
         let powers = directory.machine().progress().borrow().powers;
-        let same = |known: &Arc<Known>| known.powers == powers && now.since(known.made_at) < GOOD_FOR_MS;
+        // Version 0 marks a system: an account of the same name must not lend it its rights.
+        let same =
+            |known: &Arc<Known>| known.version == 0 && known.powers == powers && now.since(known.made_at) < GOOD_FOR_MS;
         if let Some(known) = self.kept(agency, system).filter(same) {
             return Ok(known);
         }

@@ -10,11 +10,13 @@ pub mod cut;
 mod denials;
 mod known;
 mod need;
+mod portal;
 mod second;
 mod seen;
 mod spending;
 
 use std::collections::BTreeSet;
+use std::net::IpAddr;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
@@ -50,6 +52,7 @@ pub use spending::{Charged, Spending, SpendingMetrics};
 
 use crate::gate::cut::{Cut, Cuts};
 use crate::runtime::error::ApiError;
+use crate::runtime::topology::NO_PORT;
 
 /// Time kept back of a deadline to answer in.
 const ANSWER_MARGIN: Duration = Duration::from_millis(20);
@@ -100,6 +103,10 @@ pub struct Admitted {
     circumstances: Option<Circumstances>,
     /// Where it came from.
     remote: Option<Remote>,
+    /// The client that a portal acts for.
+    forwarded: Option<IpAddr>,
+    /// Whether level 4 needs a recent authentication. Any client may ask for that; a portal always gets it.
+    in_browser: bool,
     /// Whether an event tells of it, or will, whatever becomes of the call; clones share it.
     told: Arc<AtomicBool>,
     arrived: Instant,
@@ -139,13 +146,22 @@ impl Gate {
             })?;
             value.to_str().map_err(|_| Invalid::new(key, "is not printable ASCII".into()))
         };
-        let (user, agency) = (UserId::new(text(metadata::USER)?)?, AgencyId::new(text(metadata::AGENCY)?)?);
+        let portal = self.portal(remote);
+        let key = self.api_key(metadata, portal.is_some())?;
+        let (user, agency) = match &key {
+            Some(key) => (key.system.clone(), key.agency.clone()),
+            None => (UserId::new(text(metadata::USER)?)?, AgencyId::new(text(metadata::AGENCY)?)?),
+        };
         let certificate = remote.and_then(|remote| remote.certificate.as_ref()).map(|shown| shown.fingerprint);
         let person = Proof::Person { certificate };
         let (user, claimed, proof) = match self.proven(remote, &user, &agency) {
+            _ if portal.is_some() => match &key {
+                Some(key) => (user, None, Proof::System { name: key.certificate(self.cluster), key: Some(key.digest) }),
+                None => (user, None, Proof::Portal { certificate: portal }),
+            },
             None => (user, None, person),
             Some(Ok(name)) => match name.bearer {
-                Bearer::Service(..) => (user, None, Proof::System { name: name.to_string() }),
+                Bearer::Service(..) => (user, None, Proof::System { name: name.to_string(), key: None }),
                 Bearer::Terminal(_, station) => (user, None, Proof::Terminal { certificate, station }),
                 _ => (user, None, person),
             },
@@ -172,8 +188,11 @@ impl Gate {
         let caller = Caller {
             user,
             agency,
-            port: PortId::new(text(metadata::PORT)?)?,
-            purpose: Purpose::new(text(metadata::PURPOSE)?)?,
+            port: PortId::new(text(metadata::PORT).or_else(|error| key.as_ref().map(|_| NO_PORT).ok_or(error))?)?,
+            purpose: match key {
+                Some(key) if !metadata.contains_key(metadata::PURPOSE) => key.purpose,
+                _ => Purpose::new(text(metadata::PURPOSE)?)?,
+            },
             node: self.node,
         };
         let wanted = metadata.get("grpc-timeout").and_then(|value| value.to_str().ok()).and_then(timeout);
@@ -198,6 +217,8 @@ impl Gate {
             on_island: false,
             circumstances: None,
             remote: remote.cloned(),
+            forwarded: portal.map(|_| portal::client(metadata)),
+            in_browser: portal.is_some() || metadata.contains_key(metadata::CLIENT),
             told: Arc::default(),
             arrived: Instant::now(),
             end: Instant::now() + deadline.saturating_sub(ANSWER_MARGIN),
@@ -220,7 +241,7 @@ impl Gate {
                 Bearer::Service(of, named) => (named, Some(of)),
                 // It proves where somebody works, and nothing of who he is.
                 Bearer::Terminal(of, _) if of == agency => return Some(Ok(name)),
-                Bearer::Terminal(..) => continue,
+                Bearer::Terminal(..) | Bearer::Portal(_) => continue,
                 // A node asks its peers and never for records of its own.
                 Bearer::Node(_) => continue,
             };
@@ -372,21 +393,21 @@ impl Admitted {
     pub fn certificate(&self) -> Option<[u8; 32]> {
         match &self.proof {
             Proof::Person { certificate } => *certificate,
-            Proof::Terminal { .. } | Proof::System { .. } => None,
+            Proof::Terminal { .. } | Proof::Portal { .. } | Proof::System { .. } => None,
         }
     }
 
     /// SHA-256 of the certificate of a connection that people work on: a person's own, or a terminal's.
     pub fn connection(&self) -> Option<[u8; 32]> {
         match &self.proof {
-            Proof::Terminal { certificate, .. } => *certificate,
+            Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => *certificate,
             _ => self.certificate(),
         }
     }
 
-    /// Whether the connection is a terminal's: who asks is whom the request names, until a session proves it.
+    /// Whether the connection is a terminal's or a portal's: who asks is whom the request names, until a session proves it.
     pub fn at_terminal(&self) -> bool {
-        matches!(self.proof, Proof::Terminal { .. })
+        matches!(self.proof, Proof::Terminal { .. } | Proof::Portal { .. })
     }
 
     /// The handle that the request shows, be it good or not.
@@ -435,7 +456,9 @@ impl Admitted {
     pub fn payload(&self) -> EventPayload {
         EventPayload {
             terms: self.terms.clone(),
-            address: self.remote.as_ref().map(|remote| remote.address.clone()),
+            address: self.remote.as_ref().map(|Remote { address, .. }| {
+                self.forwarded.map_or_else(|| address.clone(), |client| format!("{client} via {address}"))
+            }),
             transaction: self.transaction(),
             epoch: self
                 .authorised

@@ -8,7 +8,9 @@ use model::image::StoredImage;
 use model::limits::PAGE_MAX;
 use model::overrides::StoredOverride;
 use model::record::{Dataset, StoredRecord};
-use model::storage::{self, Page};
+use model::records::job::{JOBS_MAX, Job, JobPart, PartId};
+use model::storage::tables::{JOB_PARTS, JOBS};
+use model::storage::{self, Page, Slotted};
 use model::view::Timed;
 use raft::groups::Groups;
 use raft::machine::State;
@@ -110,6 +112,14 @@ impl RecordStore for LocalStore {
 
     async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>> {
         self.read(id, |state| state.image(dataset, id))
+    }
+
+    async fn jobs(&self, owner: RecordId) -> Result<Vec<(RecordId, Job)>> {
+        self.read(owner, |state| JOBS.under(state.0, &(Slotted(owner),)).rows(JOBS_MAX, |(_, id), job| (id, job)))
+    }
+
+    async fn job_part(&self, id: &PartId) -> Result<Option<JobPart>> {
+        self.read(id.owner, |state| JOB_PARTS.get(state.0, id))
     }
 
     async fn remembers(&self, id: RecordId, request: RequestId) -> Result<bool> {

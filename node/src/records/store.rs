@@ -7,6 +7,7 @@ use model::ids::{GroupId, RecordId, RequestId, Token};
 use model::image::StoredImage;
 use model::overrides::StoredOverride;
 use model::record::{Dataset, StoredRecord};
+use model::records::job::{Job, JobPart, PartId};
 use model::storage::Page;
 use model::view::Timed;
 
@@ -47,6 +48,10 @@ pub trait RecordStore: Send + Sync {
     async fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>>;
     /// The encrypted bytes of an image.
     async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>>;
+    /// The batch jobs of a user.
+    async fn jobs(&self, owner: RecordId) -> Result<Vec<(RecordId, Job)>>;
+    /// One part of a batch job.
+    async fn job_part(&self, id: &PartId) -> Result<Option<JobPart>>;
     /// Whether a request about a record has already been applied.
     async fn remembers(&self, id: RecordId, request: RequestId) -> Result<bool>;
 }

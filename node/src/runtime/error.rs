@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use model::access::denial::Denial;
+use model::access::id_token::TokenError;
 use model::command::people::shown::{AGENCY_BUDGET_SPENT, BUDGET_SPENT};
 use model::error::{Invalid, Refusal, RefusalCode};
 use model::island::Closed;
@@ -36,6 +37,10 @@ pub enum ApiError {
          pki issue DIR user NAME`)"
     )]
     NotAUser,
+    #[error("the API key is unknown, expired or revoked, or was not sent through a portal")]
+    ApiKey,
+    #[error("{0}")]
+    IdToken(TokenError),
     /// A system, or a network without certificates.
     #[error("sessions are only for users: a system authenticates with its certificate and does not log on")]
     NotAPerson,
@@ -45,10 +50,7 @@ pub enum ApiError {
     #[error("log on first: the session is missing or has expired (`portcullis login`, or POST /v1/sessions/log-on)")]
     NoSession,
     /// Locked by its user, who is to show his factor again.
-    #[error(
-        "the session is locked: unlock it with the credentials you logged on with the factor that it was begun \
-         with (`portcullis session unlock`)"
-    )]
+    #[error("the session is locked: unlock it with the credentials you logged on (`portcullis session unlock`)")]
     SessionLocked,
     /// What gives powers asks for a factor that was shown within five minutes.
     #[error("re-authenticate to allow privileged commands for 5 minutes (`portcullis session unlock`)")]
@@ -107,6 +109,9 @@ impl ApiError {
             Self::Invalid(_) => "invalid",
             Self::Refused(refusal) => refusal.code.code(),
             Self::OtherIdentity { .. } => "other-identity",
+            Self::ApiKey => "api-key-refused",
+            Self::IdToken(TokenError::Unavailable(_)) => "unavailable",
+            Self::IdToken(_) => "id-token-refused",
             Self::NotAUser => "not-a-user",
             Self::NotAPerson => "not-a-person",
             Self::NoGate => "no-gate",
@@ -164,6 +169,8 @@ impl ApiError {
                 | Self::Hidden(_)
                 | Self::OtherIdentity { .. }
                 | Self::NotAUser
+                | Self::ApiKey
+                | Self::IdToken(_)
                 | Self::NotAPerson
                 | Self::NoGate
                 | Self::NoSession
@@ -210,7 +217,10 @@ impl ApiError {
             Self::Invalid(_) => Code::InvalidArgument,
             Self::NoRecord | Self::Hidden(_) => Code::NotFound,
             Self::OtherIdentity { .. } | Self::OtherTerminal { .. } | Self::Denied { .. } => Code::PermissionDenied,
+            Self::IdToken(TokenError::Unavailable(_)) => Code::Unavailable,
             Self::NotAUser
+            | Self::ApiKey
+            | Self::IdToken(_)
             | Self::NoSession
             | Self::SessionLocked
             | Self::StepUpNeeded

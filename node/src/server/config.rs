@@ -169,6 +169,9 @@ pub struct Arguments {
     /// The CAs that issue the certificates of https:// witnesses, PEM
     #[arg(long, value_name = "FILE", default_value = "/etc/ssl/certs/ca-certificates.crt")]
     pub witness_ca: PathBuf,
+    /// The OpenID Connect providers whose ID tokens are accepted, JSON; the same file as the portal's
+    #[arg(long, value_name = "FILE", env = "PORTCULLIS_OIDC_PROVIDERS")]
+    pub oidc_providers: Option<PathBuf>,
     /// Seconds between two cosignatures of the audit log
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = clap::value_parser!(u64).range(1..=3_600))]
     pub witness_every: u64,

@@ -4,6 +4,7 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use model::access::id_token::TokenVerifier;
 use model::certificate::CertificateName;
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
@@ -64,14 +65,28 @@ impl Node {
     ///
     /// Boxed, so that the node is compiled once, here, and not in each crate that starts one.
     pub fn start(config: Config, env: Env) -> BoxFuture<'static, Result<Self, NodeError>> {
+        Self::start_with_sign_on(config, env, None)
+    }
+
+    /// The same, with a verifier for single sign-on.
+    pub fn start_with_sign_on(
+        config: Config,
+        env: Env,
+        id_tokens: Option<Arc<dyn TokenVerifier>>,
+    ) -> BoxFuture<'static, Result<Self, NodeError>> {
         let mut seed = [0; 8];
         env.entropy.fill(&mut seed);
         // Election timeouts are drawn from this seed, in production as in the simulation.
         let seed = u64::from_le_bytes(seed);
-        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, seed)))
+        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, id_tokens, seed)))
     }
 
-    async fn start_seeded(config: Config, env: Env, seed: u64) -> Result<Self, NodeError> {
+    async fn start_seeded(
+        config: Config,
+        env: Env,
+        id_tokens: Option<Arc<dyn TokenVerifier>>,
+        seed: u64,
+    ) -> Result<Self, NodeError> {
         let unregistered = |error: prometheus::Error| NodeError::Metrics(error.to_string());
         let metrics = Metrics::new(config.searches).map_err(unregistered)?;
         metrics.introduce(&config).map_err(unregistered)?;
@@ -245,6 +260,7 @@ impl Node {
             journal: env.journal.clone(),
             passwords: Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone()),
             records,
+            id_tokens,
             store: Box::new(LocalStore(groups.clone())),
             metrics: metrics.clone(),
             tables,

@@ -108,6 +108,7 @@ macro_rules! asked {
 mod disclosure;
 mod documents;
 mod people;
+mod portal;
 mod primary;
 mod sources;
 mod subjects;

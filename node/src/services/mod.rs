@@ -52,6 +52,7 @@ pub mod other_world;
 mod overrides;
 mod people;
 mod placement;
+mod portal;
 mod primary;
 mod reading;
 mod reference;
@@ -129,6 +130,7 @@ use crate::runtime::journal::Journal;
 use crate::runtime::searches::Searches;
 use crate::services::metrics::Metrics;
 pub use inquiries::{INQUIRIES_MAX, LooksBack};
+use model::access::id_token::TokenVerifier;
 
 /// Decisions made for one command at most.
 const DECISIONS_MAX: usize = 3;
@@ -173,6 +175,8 @@ pub struct Parts {
     pub records: Records,
     pub store: Box<dyn RecordStore>,
     pub passwords: Passwords,
+    /// None: single sign-on is not configured.
+    pub id_tokens: Option<Arc<dyn TokenVerifier>>,
     pub metrics: Metrics,
     pub tables: Arc<search::Tables>,
     pub policies: Arc<access::Library>,
@@ -231,7 +235,10 @@ impl Api {
     fn admit<Q>(&self, request: &Request<Q>) -> Result<Admitted, ApiError> {
         let remote = request.extensions().get::<Remote>();
         let admitted = self.0.gate.admit(request.metadata(), remote);
-        admitted.inspect_err(|error| self.0.admission.unidentified(remote, error))
+        admitted.inspect_err(|error| match self.0.gate.portal(remote) {
+            Some(_) => self.0.admission.count_unidentified(remote, error),
+            None => self.0.admission.unidentified(remote, error),
+        })
     }
 
     /// Counts a call: as gone if its future is dropped before it has ended.
@@ -359,6 +366,7 @@ impl Api {
 
     /// Releases an answer, within the request's time: what it then waits for is the audit log, and the caller reads that.
     async fn release<T: Answer>(&self, admitted: &Admitted, answer: Unreleased<T>) -> Result<Released<T>, ApiError> {
+        self.step_up_for_level_four(admitted, answer.told().1).await?;
         self.charge(admitted, answer.told().1).await?;
         let disclosure = self.disclosed(admitted, answer.told()).await?;
         let answer = answer.accounted(disclosure);

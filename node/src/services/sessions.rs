@@ -3,11 +3,12 @@
 use model::access::function::Function;
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::event::{EventKind, EventPayload, Verdict};
+use model::audit::merkle::Hash;
 use model::command::people::session::{BeginSession, EndSession};
 use model::command::people::sign_on::{BeginPasswordSession, FailLogOn, LockSession, ProveSession, SetBy, SetPassword};
 use model::command::{Command, Outcome};
 use model::error::Invalid;
-use model::ids::{GroupId, Token, UserId, from_hex, to_hex};
+use model::ids::{GroupId, RequestId, Token, UserId, from_hex, to_hex};
 use model::password::Password;
 use model::people::founding::proof;
 use model::people::{LogOnFault, Proven};
@@ -57,14 +58,7 @@ impl Api {
             None => None,
             Some(factors) => Some(self.proven(LOG_ON, admitted, factors).await?),
         };
-        let mut handle: Handle = [0; 32];
-        self.0.gate.fill(&mut handle);
-        let body = message::LogOnResponse {
-            session: to_hex(&handle),
-            ends_at: admitted.at.after(TOTAL_MAX_MS).rfc3339_seconds(),
-            idle_seconds: (IDLE_MAX_MS / 1_000) as u32,
-            island: false,
-        };
+        let (handle, body) = self.new_session(admitted);
         // A password was just held against the directory, which so is in reach.
         if let Some(authority) = self.0.gate.authority().filter(|_| admitted.on_island && proven.is_none()) {
             let shown = (digest_of(&handle), certificate, banner);
@@ -75,17 +69,54 @@ impl Api {
             }
             return Ok(Released::session_alone(&receipt, body));
         }
-        let mut event = self.change_event(admitted, LOG_ON.kind, id)?;
-        // The first event of the session that begins by it.
-        let session = Some(session_name(&digest_of(&handle)));
-        event.header.circumstances = Some(Circumstances { session, ..Circumstances::default() });
-        let station = admitted.caller.port.clone();
-        let session =
-            BeginSession { handle: digest_of(&handle), station, path, certificate: Some(certificate), banner, event };
+        let session = self.session_command(admitted, id, (handle, path, certificate, banner))?;
         let command = match proven {
             None => Command::BeginSession(session),
             Some(proven) => Command::BeginPasswordSession(BeginPasswordSession { session, proven }),
         };
+        self.begin_session(admitted, id, command, body).await
+    }
+
+    /// A new handle, and the answer that delivers it.
+    pub(super) fn new_session(&self, admitted: &Admitted) -> (Handle, message::LogOnResponse) {
+        let mut handle: Handle = [0; 32];
+        self.0.gate.fill(&mut handle);
+        let body = message::LogOnResponse {
+            session: to_hex(&handle),
+            ends_at: admitted.at.after(TOTAL_MAX_MS).rfc3339_seconds(),
+            idle_seconds: (IDLE_MAX_MS / 1_000) as u32,
+            island: false,
+        };
+        (handle, body)
+    }
+
+    pub(super) fn session_command(
+        &self,
+        admitted: &Admitted,
+        id: RequestId,
+        (handle, path, certificate, banner): (Handle, LogOnPath, Hash, Hash),
+    ) -> Result<BeginSession, ApiError> {
+        let (handle, mut event) = (digest_of(&handle), self.change_event(admitted, LOG_ON.kind, id)?);
+        // The first event of the session that begins by it.
+        event.header.circumstances =
+            Some(Circumstances { session: Some(session_name(&handle)), ..Circumstances::default() });
+        Ok(BeginSession {
+            handle,
+            station: admitted.caller.port.clone(),
+            path,
+            certificate: Some(certificate),
+            banner,
+            event,
+        })
+    }
+
+    pub(super) async fn begin_session(
+        &self,
+        admitted: &Admitted,
+        id: RequestId,
+        command: Command,
+        body: message::LogOnResponse,
+    ) -> Result<Released<message::LogOnResponse>, ApiError> {
         match self.propose(GroupId::Directory, admitted, id, command).await? {
             Outcome::Changed(changed) => Ok(Released::session(&changed, body)),
             Outcome::Refused(refusal) => Err(refusal.into()),

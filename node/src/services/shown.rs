@@ -3,9 +3,11 @@
 
 use std::collections::BTreeSet;
 
+use model::access::admit::Hidden;
 use model::audit::event::{EventDraft, EventKind, EventPayload};
 use model::budget::{Mark, Way};
 use model::ids::RecordId;
+use model::record::AccessLevel;
 use model::screen::Hit;
 use search::sentence;
 
@@ -14,6 +16,25 @@ use crate::gate::{Admitted, Charged};
 use crate::runtime::error::ApiError;
 
 impl Api {
+    /// Refuses an answer that shows a record of level 4 in a browser, unless the user has just authenticated.
+    pub(super) async fn step_up_for_level_four(
+        &self,
+        admitted: &Admitted,
+        payload: &EventPayload,
+    ) -> Result<(), ApiError> {
+        if !admitted.needs_step_up_for_level_four() {
+            return Ok(());
+        }
+        let shown: Vec<_> = payload.records().collect();
+        for (id, _) in shown {
+            let restricted = self.0.store.any(id, 0).await?.filter(|record| record.header.level == AccessLevel::Four);
+            if restricted.is_some_and(|record| admitted.cut.admit(Hidden::new(record)).is_ok()) {
+                return Err(ApiError::StepUpNeeded);
+            }
+        }
+        Ok(())
+    }
+
     /// Charges an answer. What a lane shows is charged as its hits are made.
     pub(super) async fn charge(&self, admitted: &Admitted, payload: &EventPayload) -> Result<(), ApiError> {
         let Some(charged) = Charged::of(admitted).filter(|charged| charged.way != Way::Lane) else { return Ok(()) };

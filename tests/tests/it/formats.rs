@@ -31,6 +31,8 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
     }
     reads! {
         model::access::policy_bundle => PolicyBundle, ProposedBundle;
+        model::access::api_key => ApiKey;
+        model::records::job => Job, JobPart;
         model::audit::event => EventDraft;
         model::audit::groups => AuditGroups;
         model::audit::leaf => StoredLeaf;

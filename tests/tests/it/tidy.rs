@@ -8,7 +8,7 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 15] = [
+const MAY_DEPEND_ON: [(&str, &[&str]); 16] = [
     ("model", &[]),
     ("table", &[]),
     ("access", &["model"]),
@@ -20,7 +20,8 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 15] = [
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
     ("node", &["access", "channel", "model", "proto", "raft", "rest", "search"]),
-    ("cli", &["access", "channel", "client", "generator", "model", "table"]),
+    ("portal", &["channel", "client", "model", "proto", "rest", "table"]),
+    ("cli", &["access", "channel", "client", "generator", "model", "portal", "table"]),
     ("tests", &["channel", "client", "generator", "model", "proto", "table"]),
     ("bench", &["channel", "client", "generator", "model", "proto", "search"]),
     ("chaos", &["client", "generator", "model", "node", "raft", "search"]),
@@ -36,7 +37,7 @@ const ONLY_IN: [(&str, &[&str]); 17] = [
     ("getrandom", &["node", "cli", "bench"]),
     ("argon2", &["node"]),
     ("rpassword", &["cli"]),
-    ("axum", &["node", "cli"]),
+    ("axum", &["node", "cli", "portal"]),
     ("clap", &["node", "cli", "bench", "chaos"]),
     ("indicatif", &["cli"]),
     ("turmoil", &["chaos"]),

@@ -53,6 +53,7 @@ pub fn nature(kind: Option<EventKind>) -> &'static str {
         Some(EventKind::DocumentView) => "a travel document",
         Some(EventKind::ImageView) => "the images of a record",
         Some(EventKind::LinkShow) => "a record linked with another one",
+        Some(EventKind::Print) => "a printed record",
         _ => "a record",
     }
 }

@@ -3,6 +3,7 @@
 
 pub mod agency;
 pub mod agreement;
+pub mod api_key;
 pub mod budgets;
 mod credential;
 pub mod denials;
@@ -16,6 +17,7 @@ pub mod role;
 pub mod session;
 pub mod shown;
 pub mod sign_on;
+pub mod single_sign_on;
 mod standing;
 mod superiors;
 mod suspension;

@@ -209,14 +209,14 @@ pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &P
     }
 }
 
-fn put(session: Session) -> Done {
+pub(super) fn put(session: Session) -> Done {
     let id = object(&session.handle);
     let changed = Changed { id, version: 1, change: Some(ChangeKind::Updated) };
     Done { writes: vec![Write::PutSession(session)], changed, also: Vec::new(), floors: Vec::new() }
 }
 
 /// The caller's session, unless it has ended.
-fn own(view: &dyn View, context: Context, envelope: &Envelope, handle: &Hash) -> Step<Session> {
+pub(super) fn own(view: &dyn View, context: Context, envelope: &Envelope, handle: &Hash) -> Step<Session> {
     let user: Option<&UserId> = envelope.caller.as_ref().map(|caller| &caller.user);
     let found = view.session(handle)?.filter(|session| Some(&session.user) == user);
     let session = found.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such session"))?;

@@ -2,6 +2,7 @@
 
 use std::fmt::{Display, Write};
 
+use crate::access::api_key::KeyTerms;
 use crate::access::budget::Budgets;
 use crate::access::function::Function;
 use crate::access::people::agreement::AgreementTerms;
@@ -92,6 +93,16 @@ impl Act {
     /// Lets a port be an island until a time.
     pub fn authorise_island(port: &PortId, until: UnixMillis) -> Self {
         Self::new("authorise an island").with("port", port).with("until", until)
+    }
+
+    /// Issues an API key.
+    pub fn issue_api_key(KeyTerms { digest, agency, system, purpose, expires }: &KeyTerms) -> Self {
+        Self::new("issue an API key")
+            .with("digest", to_hex(digest))
+            .with("agency", agency)
+            .with("system", system)
+            .with("purpose", purpose)
+            .with("expires", expires)
     }
 
     /// Asks for an account.

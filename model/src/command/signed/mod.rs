@@ -2,7 +2,7 @@
 //! no node has, and every replica checks it when it applies the entry. So no member of the cluster, bought or broken, gives anybody
 //! anything.
 //!
-//! Which commands are signed, and what their statements say, stands in `act.rs`, one table. A statement is made anew from the command
+//! `spec.rs` says which commands are signed, and `act.rs` what their statements say. A statement is made anew from the command
 //! wherever it is needed, so that what is signed and what is done cannot differ.
 
 mod act;

@@ -149,7 +149,7 @@ impl Api {
     pub(super) async fn crossings_by(
         &self,
         admitted: &Admitted,
-        (ways, is_wanted): (&[Way], &(dyn Fn(&Crossing) -> bool + Sync)),
+        (ways, is_wanted): (&[Way], &(impl Fn(&Crossing) -> bool + Sync)),
         (from, mut after): (Option<UnixMillis>, Option<Timed>),
         size: usize,
     ) -> Result<(Vec<Seen>, Option<Timed>), ApiError> {

@@ -1,0 +1,71 @@
+//! Issues and revokes API keys.
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::api_key::{ApiKey, KeyTerms};
+use crate::access::function::Function;
+use crate::access::people::principal::links_of;
+use crate::audit::event::EventDraft;
+use crate::base::error::{Invalid, RefusalCode};
+use crate::base::ids::{RecordId, to_hex};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::people::ground::{Done, actor, content, directory, raise_agency, unfit};
+use crate::crypto::merkle::Hash;
+use crate::storage::tables::API_KEYS;
+use crate::storage::view::{Effects, Read, View};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct IssueApiKey {
+    pub terms: KeyTerms,
+    pub event: EventDraft,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RevokeApiKey {
+    pub digest: Hash,
+    pub event: EventDraft,
+}
+
+fn object(digest: &Hash) -> RecordId {
+    RecordId::of_object("api-key", &to_hex(digest))
+}
+
+pub fn issue(view: &dyn View, context: Context, envelope: &Envelope, command: &IssueApiKey) -> Read<Effects> {
+    let (terms, now) = (&command.terms, context.time);
+    let id = object(&terms.digest);
+    directory(view, context, envelope, (id, content(terms)?), &command.event, || {
+        let actor = actor(view, context, envelope, Function::AgreementApprove)?;
+        actor.is_of_operator()?;
+        if terms.expires <= now || terms.expires > now.years_later(2) {
+            return Err(Invalid::new("expires", "must be within the next two years".into()).into());
+        }
+        let name = terms.certificate(view.cluster()?.map(|info| info.cluster).unwrap_or_default());
+        if !links_of(view.agreements(&terms.agency)?, &terms.system, &name).iter().any(|link| link.in_force(now)) {
+            let reason = format!("no active ISA of {} lists it with the certificate {name}", terms.agency);
+            return Err(Invalid::new("system", reason).into());
+        }
+        if API_KEYS.read(view, &terms.digest)?.is_some() {
+            return Err(unfit(RefusalCode::WrongState, "this key was issued before; generate a new one"));
+        }
+        let key = ApiKey { terms: terms.clone(), issued: actor.stamp(), revoked: None };
+        Ok(Done::new(API_KEYS.put(&terms.digest, &key)?, id, 1))
+    })
+}
+
+pub fn revoke(view: &dyn View, context: Context, envelope: &Envelope, command: &RevokeApiKey) -> Read<Effects> {
+    let (digest, id) = (&command.digest, object(&command.digest));
+    directory(view, context, envelope, (id, content(digest)?), &command.event, || {
+        let actor = actor(view, context, envelope, Function::AgreementApprove)?;
+        actor.is_of_operator()?;
+        let key = API_KEYS.read(view, digest)?.filter(|key| key.revoked.is_none());
+        let key =
+            key.ok_or_else(|| unfit(RefusalCode::UnknownObject, "there is no such key, or it is already revoked"))?;
+        // The floor stops writes that were authorised before this entry.
+        let (agency, floor) = raise_agency(view, &key.terms.agency)?;
+        let mut done = Done::new(API_KEYS.put(digest, &ApiKey { revoked: Some(actor.stamp()), ..key })?, id, 2);
+        done.writes.push(agency);
+        done.floors.push(floor);
+        Ok(done)
+    })
+}

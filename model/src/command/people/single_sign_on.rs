@@ -1,0 +1,63 @@
+//! Sessions that an identity provider vouches for. The node has verified the ID token.
+
+use serde::{Deserialize, Serialize};
+
+use crate::access::session::{LogOnPath, Session};
+use crate::audit::event::EventDraft;
+use crate::base::error::RefusalCode;
+use crate::base::time::UnixMillis;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::people::ground::{content, directory, unfit};
+use crate::command::people::session::{BeginSession, begun, object};
+use crate::command::people::sign_on::{own, put};
+use crate::crypto::merkle::Hash;
+use crate::storage::view::{Effects, Read, View, Write};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BeginSingleSignOn {
+    pub session: BeginSession,
+    /// When the user authenticated at the provider, which may be hours ago.
+    pub authenticated: UnixMillis,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProveSingleSignOn {
+    pub handle: Hash,
+    pub certificate: Option<Hash>,
+    pub authenticated: UnixMillis,
+    pub event: EventDraft,
+}
+
+pub fn begin(view: &dyn View, context: Context, envelope: &Envelope, command: &BeginSingleSignOn) -> Read<Effects> {
+    let BeginSingleSignOn { session, authenticated } = command;
+    let digest = content(&(&session.handle, &session.station, &session.banner, &session.certificate))?;
+    directory(view, context, envelope, (object(&session.handle), digest), &session.event, || {
+        let mut done = begun(view, context, envelope, session)?;
+        for write in &mut done.writes {
+            if let Write::PutSession(session) = write {
+                session.factor = *authenticated;
+            }
+        }
+        Ok(done)
+    })
+}
+
+pub fn prove(view: &dyn View, context: Context, envelope: &Envelope, command: &ProveSingleSignOn) -> Read<Effects> {
+    let ProveSingleSignOn { handle, certificate, authenticated, event } = command;
+    directory(view, context, envelope, (object(handle), content(&(certificate, authenticated))?), event, || {
+        let before = own(view, context, envelope, handle)?;
+        if before.path != LogOnPath::SingleSignOn || before.certificate != *certificate {
+            return Err(unfit(RefusalCode::WrongState, "the session was started in another way; sign in again"));
+        }
+        let after = Session { locked: false, factor: *authenticated, seen: context.time, ..before.clone() };
+        // Otherwise the provider's own cookie would unlock an unattended screen.
+        if after.factor <= before.factor || !after.is_fresh(context.time) {
+            return Err(unfit(
+                RefusalCode::LogOnRefused,
+                "the identity provider did not ask for your credentials again",
+            ));
+        }
+        Ok(put(after))
+    })
+}

@@ -1,0 +1,71 @@
+//! Sessions by OpenID Connect. The portal runs the code flow; the node trusts only the token.
+
+use model::access::id_token::TokenError;
+use model::audit::event::EventKind;
+use model::audit::merkle::Hash;
+use model::command::Command;
+use model::command::people::single_sign_on::{BeginSingleSignOn, ProveSingleSignOn};
+use model::error::Invalid;
+use model::session::{LogOnPath, digest_of};
+use model::time::UnixMillis;
+use proto::convert::api_keys::digest_from;
+use proto::v1 as message;
+
+use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
+use crate::services::handlers::Reply;
+use crate::services::{Api, Call, request_id};
+
+const LOG_ON: Call = Call { name: "sso_log_on", kind: EventKind::LogOn, need: Need::Identity };
+const PROVE: Call = Call { name: "sso_prove", kind: EventKind::SessionProve, need: Need::Identity };
+
+impl Api {
+    /// When the caller authenticated, and the portal that the session is bound to.
+    async fn verify_token(
+        &self,
+        admitted: &Admitted,
+        request: &message::SingleSignOnRequest,
+    ) -> Result<(UnixMillis, Hash), ApiError> {
+        let portal = admitted.connection().filter(|_| admitted.is_of_portal_user());
+        let portal = portal.ok_or_else(|| Invalid::new("id_token", "is accepted only from a portal".into()))?;
+        let verifier = self.0.id_tokens.clone().ok_or(ApiError::IdToken(TokenError::Issuer))?;
+        let (agency, token) = (admitted.caller.agency.clone(), request.id_token.clone());
+        let verified = self.0.work.run(move || verifier.verify(agency.as_str(), &token)).await;
+        let (provider, claims) = verified.unwrap_or(Err(TokenError::Signature)).map_err(ApiError::IdToken)?;
+        claims.check(&provider, &admitted.caller, &request.nonce_secret, admitted.at).map_err(ApiError::IdToken)?;
+        Ok((claims.authenticated, portal))
+    }
+
+    async fn sso_log_on(
+        &self,
+        admitted: &Admitted,
+        request: message::SingleSignOnRequest,
+    ) -> Reply<message::LogOnResponse> {
+        let (id, banner) = (request_id(&request.request_id)?, digest_from("banner_sha256", &request.banner_sha256)?);
+        let (authenticated, portal) = self.verify_token(admitted, &request).await?;
+        let (handle, body) = self.new_session(admitted);
+        let session = self.session_command(admitted, id, (handle, LogOnPath::SingleSignOn, portal, banner))?;
+        let command = Command::BeginSingleSignOn(BeginSingleSignOn { session, authenticated });
+        self.begin_session(admitted, id, command, body).await
+    }
+
+    async fn sso_prove(
+        &self,
+        admitted: &Admitted,
+        request: message::SingleSignOnRequest,
+    ) -> Reply<message::ChangeResponse> {
+        let handle = digest_of(admitted.handle().ok_or(ApiError::NoSession)?);
+        let (authenticated, portal) = self.verify_token(admitted, &request).await?;
+        let prove = |event| {
+            Command::ProveSingleSignOn(ProveSingleSignOn { handle, certificate: Some(portal), authenticated, event })
+        };
+        self.change_powers(PROVE, admitted, &request.request_id, prove).await
+    }
+}
+
+serve! {
+    single_sign_on_server::SingleSignOn {
+        log_on: LOG_ON => sso_log_on,
+        prove: PROVE => sso_prove,
+    }
+}

@@ -1,0 +1,76 @@
+// What every page shares: the idle lock, the loading state of forms, and the steps of a sign-in.
+
+const tabs = new BroadcastChannel("portcullis");
+
+/**
+ * Locks the session when no tab has had input for its limit, and tells the portal of input that sends no request.
+ * @param {HTMLFormElement} form
+ */
+function watchIdle(form) {
+  const limit = Number(form.dataset.idleSeconds) * 1000;
+  let [active, reported] = [Date.now(), Date.now()];
+  const onInput = () => {
+    active = Date.now();
+    tabs.postMessage("active");
+    if (active - reported > limit / 5) {
+      reported = active;
+      // A failure needs no handling: the next page shows it.
+      fetch("/active", { method: "POST", body: new FormData(form) }).catch(() => {});
+    }
+  };
+  for (const name of ["keydown", "pointerdown", "wheel"]) addEventListener(name, onInput, { passive: true });
+  const clear = () => {
+    clearInterval(timer);
+    document.querySelector("main")?.replaceChildren();
+  };
+  const timer = setInterval(() => {
+    if (Date.now() - active < limit) return;
+    clear();
+    form.submit();
+  }, 1000);
+  tabs.onmessage = ({ data }) => {
+    active = Date.now();
+    if (data !== "closed") return;
+    clear();
+    location.replace(String(new FormData(form).get("back")));
+  };
+  tabs.postMessage("active");
+}
+
+const session = document.querySelector("form[data-idle-seconds]");
+if (session instanceof HTMLFormElement) watchIdle(session);
+if (document.querySelector("[data-signed-out]")) tabs.postMessage("closed");
+
+// A page that the browser restored from memory may belong to a session that has ended.
+addEventListener("pageshow", (event) => {
+  if (event.persisted) location.reload();
+});
+
+addEventListener("submit", (event) => {
+  const form = event.target;
+  if (event.defaultPrevented || !(form instanceof HTMLFormElement) || form.classList.contains("download")) return;
+  (event.submitter ?? form).setAttribute("aria-busy", "true");
+});
+
+for (const button of document.querySelectorAll("[data-back]")) {
+  button.toggleAttribute("hidden", history.length < 2);
+  button.addEventListener("click", () => history.back());
+}
+
+const invalid = document.querySelector("[aria-invalid=true]");
+if (invalid instanceof HTMLElement) invalid.focus();
+
+const leave = document.querySelector("a[data-leave]");
+if (leave instanceof HTMLAnchorElement) {
+  sessionStorage.setItem("next", leave.dataset.leave ?? "");
+  location.replace(leave.href);
+}
+
+const restored = document.querySelector("[data-restore]");
+if (restored instanceof HTMLInputElement) {
+  restored.value = sessionStorage.getItem("next") ?? "";
+  sessionStorage.removeItem("next");
+}
+
+const pending = document.querySelector("[data-auto-submit]");
+if (pending instanceof HTMLFormElement) pending.requestSubmit();

@@ -1,0 +1,4 @@
+//! The file readers that the portal shares with the command line.
+
+/// Reads traveller files and watchlists.
+pub trait Files: Send + Sync {}

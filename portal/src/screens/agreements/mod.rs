@@ -1,0 +1,7 @@
+//! agreements
+
+use crate::web::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

@@ -1,0 +1,7 @@
+//! api_docs
+
+use crate::web::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

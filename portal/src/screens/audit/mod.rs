@@ -1,0 +1,7 @@
+//! audit
+
+use crate::web::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

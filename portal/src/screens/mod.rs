@@ -1,0 +1,38 @@
+//! The screens, one folder for each area.
+
+mod accounts;
+mod agreements;
+mod api_docs;
+mod audit;
+mod batch;
+mod cluster;
+mod home;
+mod lane;
+mod lists;
+mod manual;
+mod print;
+mod records;
+mod search;
+mod supervisor;
+
+use crate::web::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    let areas = [
+        home::routes,
+        lane::routes,
+        supervisor::routes,
+        search::routes,
+        records::routes,
+        print::routes,
+        batch::routes,
+        lists::routes,
+        accounts::routes,
+        agreements::routes,
+        audit::routes,
+        cluster::routes,
+        manual::routes,
+        api_docs::routes,
+    ];
+    areas.into_iter().fold(routes, |routes, add| add(routes))
+}

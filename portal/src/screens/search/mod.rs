@@ -1,0 +1,7 @@
+//! search
+
+use crate::web::Routes;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+}

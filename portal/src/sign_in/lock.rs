@@ -1,0 +1,67 @@
+//! The idle lock, and re-authentication.
+
+use axum::http::StatusCode;
+use axum::response::IntoResponse;
+use client::rpc::sessions;
+use serde_json::{Value, json};
+
+use super::{factors, oidc, refresh, resume, unless_offline};
+use crate::web::{Cx, Error, Method, Reply};
+
+pub(super) const UNLOCK: &str = "sign_in/unlock.html";
+
+/// Refuses a locked session, locks an idle one, and otherwise notes the activity.
+pub async fn keep_active(cx: &Cx) -> Result<(), Error> {
+    let (session, now) = (cx.session()?, cx.now());
+    let (idle, limit) = (u128::from(now.since(session.seen)), cx.portal.settings.idle_lock.as_millis());
+    if session.locked || (idle >= limit && lock_at_node(cx).await?) {
+        return Err(Error::Locked);
+    }
+    // Not on every request: concurrent responses would overwrite each other's cookies.
+    if idle >= limit / 20 {
+        cx.visitor().session.iter_mut().for_each(|session| session.seen = now);
+    }
+    Ok(())
+}
+
+/// False if the port is offline. Nobody could unlock the session then, which would stop the lane; the node still ends it
+/// after 15 idle minutes.
+async fn lock_at_node(cx: &Cx) -> Result<bool, Error> {
+    let client = cx.client()?;
+    let locked = unless_offline(async { Ok(client.lock_session().await.map(|_| Value::Null)?) }).await?.is_some();
+    cx.visitor().session.iter_mut().for_each(|session| session.locked = locked);
+    Ok(locked)
+}
+
+pub(super) async fn lock(cx: Cx) -> Reply {
+    match lock_at_node(&cx).await? {
+        true => Err(Error::Locked),
+        false => cx.page("sign_in/offline.html", json!({})),
+    }
+}
+
+/// Keeps the session of a user who is typing or reading.
+pub(super) async fn active(cx: Cx) -> Reply {
+    refresh(&cx).await?;
+    Ok(StatusCode::NO_CONTENT.into_response())
+}
+
+pub(super) async fn unlock(cx: Cx) -> Reply {
+    let next = cx.form().get("next");
+    let attempt = match cx.session()?.method {
+        Method::Provider(name) => oidc::start(&cx, &name, None, next).await,
+        Method::Password => proved(&cx, cx.call(sessions::PROVE, factors(&cx)).await, next),
+        Method::Sample => proved(&cx, cx.call(sessions::PROVE, json!({})).await, next),
+    };
+    attempt.or_else(|error| cx.page_with_error(UNLOCK, json!({ "next": next }), error))
+}
+
+/// Continues after a re-authentication.
+pub(super) fn proved(cx: &Cx, answer: Result<Value, Error>, next: &str) -> Reply {
+    match answer {
+        Err(Error::Api(error)) if error.code == "unknown-object" => return resume::sign_in_page(cx, next),
+        answer => answer?,
+    };
+    cx.visitor().session.iter_mut().for_each(|session| (session.locked, session.seen) = (false, cx.now()));
+    resume::resume(cx, next)
+}

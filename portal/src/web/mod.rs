@@ -1,0 +1,21 @@
+//! What all screens share. A handler is `async fn(Cx) -> Reply`; [`Routes`] checks the session and the CSRF token first.
+
+mod api;
+mod assets;
+mod context;
+mod error;
+mod form;
+mod routes;
+mod sealer;
+mod templates;
+mod visitor;
+
+pub use api::Methods;
+pub use assets::Assets;
+pub use context::Cx;
+pub use error::{Error, Reply};
+pub use form::Form;
+pub use routes::Routes;
+pub use sealer::Sealer;
+pub use templates::Templates;
+pub use visitor::{Method, Session};

@@ -7,6 +7,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::{HeaderValue, Request, Uri, header};
 use axum::response::Response;
+use futures_util::TryFutureExt;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use proto::transport::Listener;
 use tokio::sync::Semaphore;
@@ -114,7 +115,7 @@ impl Portal {
                 let service = hyper::service::service_fn(move |request: Request<hyper::body::Incoming>| {
                     let https = portal.https;
                     let request = portal.with_peer(request.map(Body::new), from);
-                    router.clone().map_response(move |response| secured(response, https)).oneshot(request)
+                    router.clone().oneshot(request).map_ok(move |response| secured(response, https))
                 });
                 tokio::spawn(async move {
                     let mut http = hyper::server::conn::http1::Builder::new();

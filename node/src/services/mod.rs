@@ -74,8 +74,8 @@ pub mod v1 {
     use futures_util::Stream;
     use tonic::{Request, Response, Status, Streaming};
 
-    use super::Api;
     use crate::audit::Released;
+    use crate::services::Api;
     use crate::services::wire;
 
     include!(concat!(env!("OUT_DIR"), "/services.rs"));

@@ -44,7 +44,7 @@ impl Api {
         .await
     }
 
-    async fn list_keys(
+    async fn list_api_keys(
         &self,
         admitted: &Admitted,
         request: message::ListApiKeysRequest,
@@ -66,6 +66,6 @@ serve! {
     api_keys_server::ApiKeys {
         issue: ISSUE => issue_key,
         revoke: REVOKE => revoke_key,
-        list: LIST => list_keys,
+        list: LIST => list_api_keys,
     }
 }

@@ -579,7 +579,14 @@ mod tests {
         assert_eq!(at.payload().address.as_deref(), Some("test"), "where he asks from is evidence");
         let name = format!("{CLUSTER}/terminal/CBP/2404");
         assert_eq!(ask(Some(&shown(&[&name]))), Err("not-a-user"), "a terminal of another agency");
-        for nobody in [format!("{CLUSTER}/node/1"), format!("{other}/user/vetting"), "nonsense".into()] {
+        let portal = gate().admit(&metadata, Some(&shown(&[&format!("{CLUSTER}/portal/main")]))).expect("admits");
+        assert!(portal.is_of_portal_user() && portal.at_terminal() && portal.certificate().is_none());
+        for nobody in [
+            format!("{CLUSTER}/node/1"),
+            format!("{other}/portal/main"),
+            format!("{other}/user/vetting"),
+            "nonsense".into(),
+        ] {
             assert_eq!(ask(Some(&shown(&[&nobody]))), Err("not-a-user"), "{nobody}");
         }
         assert_eq!(ask(Some(&shown(&[]))), Err("not-a-user"));

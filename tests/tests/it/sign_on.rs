@@ -249,3 +249,20 @@ fn a_card_of_another_issuer_is_known_by_the_name_that_stands_in_its_holders_acco
     holder("officer").run(&["whoami"]).fails(7, &["other-identity"]);
     at(&[3], "holder").run(&["whoami"]).fails(7, &["not-a-user"]);
 }
+
+#[tokio::test]
+async fn a_system_does_not_get_the_rights_of_an_account_with_its_name() {
+    let playground = Playground::start();
+    let pki = playground.path("data/pki");
+    playground.cli().run(&["pki", "issue", pki.to_str().unwrap(), "service", "CBP", "officer"]).ok();
+    let [certificate, key, authorities] =
+        ["service-CBP-officer.pem", "service-CBP-officer.key", "ca.pem"].map(|name| pki.join(name));
+    let files = channel::Files { certificate, key, authorities, revoked: Vec::new() };
+    let (officer, system) =
+        (playground.client_of(1), portcullis_tests::client_of(vec![playground.node(1).grpc], files, SOON));
+    for _ in 0..3 {
+        // This puts the account into the node's cache of callers.
+        officer.who_am_i().await.unwrap();
+        assert_eq!(system.who_am_i().await.unwrap_err().code, "ISA");
+    }
+}

@@ -1,7 +1,28 @@
-//! lane
+//! The lane: check a party, read the verdict, record the decision.
 
-use crate::web::Routes;
+mod check;
+mod compare;
+mod decide;
+mod party;
+mod photograph;
+
+use model::access::function::Function;
+use serde_json::json;
+
+use crate::web::{Cx, Routes};
+
+const PAGE: &str = "lane/page.html";
 
 pub fn routes(routes: Routes) -> Routes {
     routes
+        // It makes no call, so it also loads on an island.
+        .get("/lane", &[Function::PrimaryQuery], |cx: Cx| async move { cx.page(PAGE, json!({})) })
+        .post("/lane", &[Function::PrimaryQuery], check::check)
+        .post("/lane/decision", &[Function::CrossingRecord], decide::decide)
+        .get("/lane/photographs/{id}", &[Function::RecordView], photograph::photograph)
+}
+
+/// The fragment if the lane's script sent the request, otherwise the whole page.
+fn template(cx: &Cx, fragment: &'static str) -> &'static str {
+    if cx.header("x-fragment").is_empty() { PAGE } else { fragment }
 }

@@ -1,0 +1,86 @@
+//! Records the officer's decision about the party that was checked.
+
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use client::rpc::primary;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+
+use super::party::Party;
+use super::template;
+use crate::web::{Cx, Error, Form, Reply};
+
+pub const SEALED_AS: &str = "encounter";
+/// Long enough for a change of leader. A port that has just gone offline would take the call's whole deadline.
+const WAIT: Duration = Duration::from_secs(6);
+
+/// What was checked. The form carries it sealed, so a decision is about exactly these travellers and this advice.
+#[derive(Serialize, Deserialize)]
+pub struct Encounter {
+    pub id: String,
+    pub lane: String,
+    pub direction: String,
+    pub mode: String,
+    pub party: Party,
+    /// In the order of the party's travellers.
+    pub advised: Vec<Advised>,
+    pub referral: String,
+    pub offline: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Advised {
+    pub name: String,
+    /// Whether the traveller can be admitted without a reason.
+    pub clear: bool,
+}
+
+pub async fn decide(cx: Cx) -> Reply {
+    let (template, sealed) = (template(&cx, "lane/outcome.html"), cx.form().get("encounter"));
+    let encounter: Encounter = cx.unseal(SEALED_AS, sealed)?;
+    match record(&cx, &encounter).await {
+        Ok(decided) => cx.page(template, json!({ "encounter": encounter, "decided": decided })),
+        Err(error) => {
+            // With the same request id, another attempt cannot record the party twice.
+            let values = json!({ "encounter": encounter, "sealed": sealed, "request_id": cx.form().get("request_id") });
+            cx.page_with_error(template, values, error)
+        }
+    }
+}
+
+async fn record(cx: &Cx, encounter: &Encounter) -> Result<Vec<Value>, Error> {
+    let Encounter { id, lane, direction, mode, party, advised, offline, .. } = encounter;
+    let decided = (0..advised.len()).map(|place| disposition(cx.form(), encounter, place));
+    let decided = decided.collect::<Result<Vec<_>, _>>()?;
+    // An island cannot record it. The page says so, and what to write down.
+    if *offline {
+        return Ok(decided);
+    }
+    let request = json!({
+        "encounter": id, "lane": lane, "direction": direction, "mode": mode,
+        "travellers": decided, "plate": party.plate, "conveyance": party.conveyance,
+    });
+    let late = |_| Error::Http(StatusCode::SERVICE_UNAVAILABLE, "The cluster did not answer in time.".into());
+    tokio::time::timeout(WAIT, cx.call(primary::DISPOSE, request)).await.map_err(late)??;
+    Ok(decided)
+}
+
+fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<Value, Error> {
+    let own = form.get(&format!("decision-{place}"));
+    let (disposition, class, referral) = match if own.is_empty() { form.get("decision") } else { own } {
+        "admit" if !encounter.advised[place].clear && form.get("comment").is_empty() => {
+            return Err(Error::invalid("comment", "give a reason for letting a traveller pass against the advice"));
+        }
+        "admit" if encounter.direction == "outbound" => ("departed", "", ""),
+        "admit" => ("admitted", form.get("class_of_admission"), ""),
+        "refer" => ("referred", "", form.get("referral")),
+        "refuse" => ("refused", "", ""),
+        "withdraw" => ("withdrawn", "", ""),
+        _ => return Err(Error::invalid("decision", "must be admit, refer, refuse or withdraw")),
+    };
+    Ok(json!({
+        "traveller": encounter.party.travellers.get(place), "disposition": disposition,
+        "class_of_admission": class, "referral": referral, "comment": form.get("comment"),
+    }))
+}

@@ -1,0 +1,32 @@
+//! What the queues share: their limits, and the answer to an action.
+
+use serde_json::Value;
+
+use crate::web::{Cx, Error, Reply};
+
+/// Rows of a page. Each counts towards the user's daily quota of records.
+pub const ROWS: usize = 25;
+/// Calls to fill one page, where a node may answer with few rows or none.
+pub const CALLS_MAX: usize = 10;
+
+/// Takes the elements out of a JSON array.
+pub fn take(list: &mut Value) -> Vec<Value> {
+    list.as_array_mut().map(std::mem::take).unwrap_or_default()
+}
+
+/// Returns to the same page of the queue with a confirmation, or shows the queue with the error.
+pub async fn finish(
+    cx: &Cx,
+    outcome: Result<impl AsRef<str>, Error>,
+    template: &str,
+    queue: impl Future<Output = Result<Value, Error>>,
+) -> Reply {
+    match outcome {
+        Ok(message) => cx.done(cx.url(), message),
+        Err(error) if error.interrupts() => Err(error),
+        Err(error) => match queue.await {
+            Ok(values) => cx.page_with_error(template, values, error),
+            Err(_) => Err(error),
+        },
+    }
+}

@@ -40,7 +40,7 @@ fn text(value: &Value) -> &str {
 fn advised(traveller: &Traveller, place: usize, answer: &Value) -> Advised {
     let own = &answer["travellers"][place];
     let scanned = own["document_checks"].as_array().into_iter().flatten().find(|check| check["field"] == "name");
-    let names = [&traveller.name, scanned.map_or("", |check| text(&check["value"])), &traveller.document];
+    let names = [&*traveller.name, scanned.map_or("", |check| text(&check["value"])), &traveller.document];
     let only_others_are_referred = answer["advice"] == "refer"
         && own["refer"] == false
         && answer["unchecked"] == json!([])

@@ -1,0 +1,94 @@
+// A supervisor works through the queues.
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "./harness.js";
+import { lookout } from "./lane.js";
+
+test("a supervisor works through the queues", async ({ page, cluster, signIn, check }) => {
+  const open = (name) => page.getByRole("navigation", { name: "Queues" }).getByRole("link", { name }).click();
+  const press = (within, name) => within.getByRole("button", { name, exact: true }).click();
+  const confirmed = (text) => expect(page.locator(".usa-alert--success")).toContainText(text);
+  /** Other specs fill the queues too, so the item may be on a later page. */
+  const item = async (hasText) => {
+    const found = page.getByRole("article").filter({ hasText });
+    await page.waitForLoadState();
+    while (!(await found.count())) await page.goto(await page.getByRole("link", { name: "Next page" }).getAttribute("href"));
+    return found;
+  };
+  const [name, own] = ["Philippa Grimsditch", "Cornelius Haverbrook"];
+  const [id, ownId] = await Promise.all([lookout(cluster, { name, nationality: "GBR" }), lookout(cluster, { name: own, as: "supervisor" })]);
+  await signIn("supervisor");
+
+  await test.step("approve and recertify, but not one's own", async () => {
+    await page.goto("/queues");
+    await expect(await item(own)).toContainText("another supervisor must approve it");
+    await open("Approvals");
+    await press(await item(name), "Take off primary");
+    await expect(page.getByRole("alert")).toContainText("Reason: is needed");
+    await check("queues-approvals");
+    await press(await item(name), "Approve");
+    await confirmed("approved");
+    await open("Expiring");
+    await page.getByRole("link", { name: "A year" }).click();
+    await press(await item(name), "Recertify");
+    await confirmed("recertified");
+    await check("queues-expiring");
+  });
+
+  await test.step("end an override that was used at a lane", async () => {
+    const namesake = ["--name", name, "--dob", "1985-06-07"];
+    const expires = `${new Date().getFullYear() + 1}-06-30`;
+    await cluster.cli("override", "record", id, ...namesake, "--reason", "Another woman, compared by photograph", "--expires", expires);
+    await cluster.cli("primary", "inspect", "--lane", 4, ...namesake);
+    await open("Overrides");
+    await check("queues-overrides");
+    await page.getByRole("row", { name }).getByRole("link", { name: "Review" }).click();
+    await check("queues-override");
+    await press(page, "End override");
+    await expect(page.getByRole("heading", { name: "Override for" })).toContainText("Ended");
+  });
+
+  await test.step("read the notice of a removal request, and complete it", async () => {
+    await cluster.cli("--as", "officer", "lookout", "remove", ownId, "--reason", "Entered twice");
+    await open("Notices");
+    await check("queues-notices");
+    await press(page.getByRole("row", { name: own }), "Mark as read");
+    await confirmed("Marked as read");
+    await expect(page.getByRole("row", { name: own })).toHaveCount(0);
+    await open("Removals");
+    await (await item(own)).getByLabel("Your reason").fill("Duplicate confirmed");
+    await check("queues-removals");
+    await press(await item(own), "Remove");
+    await confirmed("is removed");
+  });
+
+  await test.step("approve a held import", async () => {
+    const [source, file] = ["queue-warrants", join(cluster.dir, "queue-warrants.csv")];
+    const load = (...rows) => {
+      writeFileSync(file, `id,name,action,reason\n${rows.map((row) => `${row},refer,Warrant\n`).join("")}`);
+      return cluster.cli("import", "--source", source, "--yes", file);
+    };
+    await load("1,Barnaby Quenneville", "2,Hesper Lockridge");
+    await cluster.cli("source", "limit", source, 10);
+    await expect(load("1,Barnaby Quenneville")).rejects.toMatchObject({ code: 7 });
+    await open("Held imports");
+    await expect(await item(source)).toContainText("1 of 2 entries");
+    await check("queues-imports");
+    await press(await item(source), "Approve");
+    await confirmed("approved");
+    await load("1,Barnaby Quenneville");
+  });
+
+  await test.step("authorise the port to work offline", async () => {
+    await open("Late hits");
+    await check("queues-late-hits");
+    await page.getByLabel("Authorise port").selectOption("72 hours");
+    await press(page, "Authorise");
+    await page.getByRole("main").getByRole("button", { name: "Sign" }).click();
+    await confirmed("may work offline until");
+    await press(page, "Withdraw");
+    await page.getByRole("main").getByRole("button", { name: "Sign" }).click();
+    await confirmed("no longer");
+  });
+});

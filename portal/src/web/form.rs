@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::Error;
 
-const FIELDS_MAX: usize = 2_000;
+const FIELDS_MAX: usize = 6_000;
 const ARRIVAL: Duration = Duration::from_secs(60);
 
 /// The fields of a POST, or the query of a GET.

@@ -1,7 +1,44 @@
-//! print
+//! Printouts. A node authorises and audits each one, with every record on it, before it is rendered.
 
-use crate::web::Routes;
+use client::rpc;
+use model::access::function::Function;
+use serde_json::{Value, json};
+
+use super::records::{self, Record, items};
+use super::search;
+use crate::web::{Cx, Reply, Routes};
 
 pub fn routes(routes: Routes) -> Routes {
     routes
+        .post("/print/search", &[Function::Print], results)
+        .post("/print/records/{kind}", &[Function::Print], list)
+        .post("/print/records/{kind}/{id}", &[Function::Print], record)
+}
+
+async fn print(cx: &Cx, template: &str, mut values: Value, copy: Value) -> Reply {
+    values["copy"] = cx.call(rpc::copies::PRINT, copy).await?;
+    cx.page(template, values)
+}
+
+async fn record(cx: Cx) -> Reply {
+    let record = Record::of(&cx)?;
+    let values = records::overview(&cx, &record, cx.form().number("version")?).await?;
+    let copy = json!({ "what": format!("record, version {}", values["shown"]["version"]), "records": [record.id] });
+    print(&cx, "print/record.html", values, copy).await
+}
+
+async fn list(cx: Cx) -> Reply {
+    let values = records::listing(&cx).await?;
+    let ids: Vec<_> = items(&values["records"]).iter().map(|record| &record["id"]).collect();
+    let copy = json!({ "what": "list of records", "records": ids });
+    print(&cx, "print/list.html", values, copy).await
+}
+
+async fn results(cx: Cx) -> Reply {
+    let results = search::run(&cx, &search::sealed_terms(&cx)?).await?;
+    // A lane query is an audit event, not a record; the event of the search names those that were shown.
+    let (queries, records): (Vec<_>, Vec<_>) = items(&results["found"]).iter().partition(|row| row["kind"] == "query");
+    let ids: Vec<_> = records.iter().map(|row| &row["id"]).collect();
+    let copy = json!({ "what": format!("search results with {} lane queries", queries.len()), "records": ids });
+    print(&cx, "print/results.html", json!({ "results": results }), copy).await
 }

@@ -1,7 +1,84 @@
-//! records
+//! Lookouts, subject records and travel documents: lists, the record page and its tabs, and the forms.
 
-use crate::web::Routes;
+mod describe;
+mod editor;
+mod fields;
+mod graph;
+mod images;
+mod input;
+mod life;
+mod links;
+mod list;
+mod merge;
+mod notes;
+mod overrides;
+mod page;
+mod record;
+mod schema;
+mod versions;
+
+use axum::http::StatusCode;
+use model::access::function::Function;
+use serde_json::Value;
+
+use crate::web::{Cx, Error, Routes};
+pub use list::listing;
+pub use page::overview;
+pub use record::Record;
 
 pub fn routes(routes: Routes) -> Routes {
+    use Function::*;
     routes
+        .get("/records", &[RecordList], list::show)
+        .get("/records/{kind}", &[RecordList], list::show)
+        .get("/records/{kind}/new", &[LookoutCreate, RecordCreate], editor::show)
+        .post("/records/{kind}/new", &[LookoutCreate, RecordCreate], editor::submit)
+        .get("/records/{kind}/{id}", &[RecordView], page::show)
+        .post("/records/{kind}/{id}", &[RecordView], life::take_step)
+        .get("/records/{kind}/{id}/edit", &[LookoutUpdate, RecordUpdate], editor::show)
+        .post("/records/{kind}/{id}/edit", &[LookoutUpdate, RecordUpdate], editor::submit)
+        .get("/records/{kind}/{id}/versions", &[RecordHistory], versions::show)
+        .get("/records/{kind}/{id}/images", &[RecordView], images::show)
+        .upload("/records/{kind}/{id}/images", &[RecordUpdate], images::attach)
+        .get("/records/{kind}/{id}/images/{image}", &[RecordView], images::content)
+        .post("/records/{kind}/{id}/images/{image}/detach", &[RecordUpdate], images::detach)
+        .get("/records/{kind}/{id}/links", &[RecordView], links::show)
+        .post("/records/{kind}/{id}/links", &[RecordCreate], links::create)
+        .post("/records/{kind}/{id}/links/find", &[RecordCreate], links::find)
+        .post("/records/{kind}/{id}/links/{link}/end", &[RecordRemove], links::end)
+        .get("/records/{kind}/{id}/overrides", &[OverrideList], overrides::show)
+        .post("/records/{kind}/{id}/overrides", &[OverrideRecord], overrides::create)
+        .post("/records/{kind}/{id}/overrides/{override}/end", &[OverrideEnd], overrides::end)
+        .get("/records/{kind}/{id}/notes", &[RecordView], notes::show)
+        .post("/records/{kind}/{id}/notes", &[RecordView], notes::report)
+        .post("/records/{kind}/{id}/notes/{note}/settle", &[RecordRemove], notes::settle)
+        .post("/records/{kind}/{id}/narratives", &[RecordUpdate], notes::narrate)
+}
+
+/// Refuses without asking a node, where a denial would count towards a suspension.
+pub fn require(cx: &Cx, function: Function) -> Result<(), Error> {
+    if cx.may(function) {
+        return Ok(());
+    }
+    Err(Error::Http(StatusCode::FORBIDDEN, format!("This needs {function}. Ask your control officer.")))
+}
+
+/// The elements of an array; none if the value is absent.
+pub fn items(value: &Value) -> &[Value] {
+    value.as_array().map_or(&[], Vec::as_slice)
+}
+
+fn text(value: &Value) -> &str {
+    value.as_str().unwrap_or_default()
+}
+
+/// Points an error about a field of the API at a field of the form.
+fn rename_field(mut error: Error, rename: impl FnOnce(&str) -> String) -> Error {
+    if let Error::Api(refusal) = &mut error
+        && let Some(field) = refusal.field.take()
+    {
+        refusal.text = refusal.text.trim_start_matches(&format!("{field}: ")).into();
+        refusal.field = Some(rename(&field));
+    }
+    error
 }

@@ -1,0 +1,48 @@
+//! Lays out a link graph in columns by distance from the record, so that no two boxes overlap.
+
+use std::collections::BTreeMap;
+
+use serde_json::{Value, json};
+
+use super::text;
+
+const BOX_WIDTH: usize = 220;
+const COLUMN: usize = 380;
+const ROW: usize = 84;
+const MARGIN: usize = 8;
+/// How far a link within one column curves out.
+const BULGE: usize = 80;
+const LABEL_HEIGHT: usize = 15;
+
+/// Positions for the `nodes` and `edges` of a `LinksResponse`. A node's position is the middle of its left side.
+pub fn lay_out(nodes: &[Value], edges: &[Value]) -> Value {
+    let columns: Vec<_> = nodes.chunk_by(|a, b| a["distance"] == b["distance"]).collect();
+    let height = columns.iter().map(|column| column.len()).max().unwrap_or_default() * ROW;
+    let (mut places, mut boxes, mut width) = (BTreeMap::new(), Vec::new(), 0);
+    for (across, column) in columns.iter().enumerate() {
+        for (down, node) in column.iter().enumerate() {
+            let (x, y) = (MARGIN + across * COLUMN, (height - column.len() * ROW + ROW) / 2 + down * ROW);
+            places.insert(text(&node["id"]), ((x, y), node));
+            boxes.push(json!({ "record": node, "x": x, "y": y }));
+            width = x + BOX_WIDTH + MARGIN;
+        }
+    }
+    let (mut lines, mut labels) = (Vec::new(), BTreeMap::new());
+    for edge in edges {
+        let Some((&(start, from), &(end, to))) = places.get(text(&edge["from"])).zip(places.get(text(&edge["to"])))
+        else {
+            continue;
+        };
+        let side = |own, other| if own <= other { own + BOX_WIDTH } else { own };
+        let ((x1, y1), (x2, y2)) = ((side(start.0, end.0), start.1), (side(end.0, start.0), end.1));
+        let bend = if x1 == x2 { x1 + BULGE } else { (x1 + x2) / 2 };
+        let (x, y) = ((x1 + x2 + 6 * bend) / 8, (y1 + y2) / 2);
+        // Labels that would fall on one spot are stacked.
+        let above = *labels.entry((x, y)).and_modify(|count| *count += 1).or_insert(0);
+        let path = format!("M{x1} {y1}C{bend} {y1} {bend} {y2} {x2} {y2}");
+        lines
+            .push(json!({ "link": edge, "from": from, "to": to, "path": path, "x": x, "y": y + above * LABEL_HEIGHT }));
+        width = width.max(x + BULGE);
+    }
+    json!({ "width": width, "height": height, "box_width": BOX_WIDTH, "nodes": boxes, "edges": lines })
+}

@@ -1,7 +1,38 @@
-//! manual
+//! The manual as the reference library. Pages keep their file names, so that their relative links work.
 
-use crate::web::Routes;
+mod library;
+mod markdown;
+mod search;
+
+use axum::http::header;
+use axum::response::IntoResponse;
+use serde_json::json;
+
+use self::library::{DOCS, PAGES};
+use crate::web::{Cx, Error, Reply, Routes};
 
 pub fn routes(routes: Routes) -> Routes {
-    routes
+    routes.get("/manual", &[], contents).get("/manual/{*file}", &[], page)
+}
+
+async fn contents(cx: Cx) -> Reply {
+    if cx.form().get("q").is_empty() {
+        let pages: Vec<_> = PAGES.iter().map(|(file, page)| json!({ "file": file, "title": page.title() })).collect();
+        return cx.page("manual/contents.html", json!({ "pages": pages }));
+    }
+    match search::find(cx.form().get("q"), cx.form().number("from")? as usize) {
+        Ok(found) => cx.page("manual/search.html", found),
+        Err(error) => cx.page_with_error("manual/search.html", json!({}), error),
+    }
+}
+
+async fn page(cx: Cx) -> Reply {
+    let file = cx.param("file");
+    if let Some(page) = PAGES.get(file) {
+        return cx
+            .page("manual/page.html", json!({ "title": page.title(), "html": page.html, "sections": page.sections }));
+    }
+    let media_type = library::image_type(file).ok_or_else(Error::not_found)?;
+    Ok(([(header::CONTENT_TYPE, media_type)], DOCS.get_file(file).ok_or_else(Error::not_found)?.contents())
+        .into_response())
 }

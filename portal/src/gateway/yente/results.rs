@@ -1,0 +1,123 @@
+//! Reads the records of the best candidates until a page is full, within the limits of one request.
+
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::time::Duration;
+
+use axum::http::StatusCode;
+use client::Client;
+use client::v1::{GetLookoutRequest, Hit, LookoutRecord, ScreenRequest};
+use prost::Message;
+use serde_json::{Map, Value, json};
+
+use super::candidates::{Candidates, Scores};
+use super::entity;
+use super::filter::{Filter, Subjects, may_be};
+use crate::gateway::problem::{Answer, Problem};
+
+const RECORDS_MAX: usize = 2_000;
+const RECORD_BYTES_MAX: usize = 4_000_000;
+const DEADLINE: Duration = Duration::from_secs(60);
+
+pub async fn in_time(answer: impl Future<Output = Answer>) -> Answer {
+    let late = |_| Problem::new(StatusCode::GATEWAY_TIMEOUT, "deadline", "the request took over a minute");
+    tokio::time::timeout(DEADLINE, answer).await.map_err(late)?
+}
+
+#[derive(Default)]
+pub struct Page {
+    pub results: Vec<Value>,
+    pub matches: usize,
+    /// Whether further lookouts may match.
+    has_more: bool,
+}
+
+impl Page {
+    pub fn total(&self, value: usize) -> Value {
+        json!({ "value": value, "relation": if self.has_more { "gte" } else { "eq" } })
+    }
+
+    fn push(&mut self, mut entity: Value, score: f64, is_match: bool) {
+        entity["score"] = score.into();
+        entity["match"] = is_match.into();
+        self.matches += usize::from(is_match);
+        self.results.push(entity);
+    }
+}
+
+/// Answers the queries of one request.
+pub struct Finder<'a> {
+    client: &'a Client,
+    filter: Filter<'a>,
+    scores: Option<Scores>,
+    limit: usize,
+    records: AtomicUsize,
+    bytes: AtomicUsize,
+}
+
+impl<'a> Finder<'a> {
+    pub fn new(client: &'a Client, filter: Filter<'a>, scores: Option<Scores>, limit: usize) -> Self {
+        Self { client, filter, scores, limit, records: 0.into(), bytes: 0.into() }
+    }
+
+    pub async fn find(&self, requests: Vec<ScreenRequest>, subjects: Subjects) -> Result<Page, Problem> {
+        let candidates = Candidates::screen(self.client, requests, self.scores).await?;
+        let mut page = Page { has_more: candidates.more_matches, ..Page::default() };
+        if self.filter.datasets.is_empty() {
+            candidates.document_states.iter().for_each(|state| page.push(entity::reported_document(state), 1.0, true));
+        }
+        // Reported documents are listed besides the limit, so that they never displace a lookout.
+        let limit = self.limit + page.results.len();
+        let mut ranked = candidates.ranked();
+        ranked.retain(|candidate| self.filter.admits_hit(&candidate.hit));
+        for candidate in ranked {
+            if page.results.len() >= limit {
+                page.has_more |= candidate.is_match;
+                break;
+            }
+            let record = self.read(&candidate.hit.id).await?;
+            let lookout = entity::content(&record)?;
+            // A car's plate may be on the lookout for its driver.
+            if (candidate.shares_number || may_be(lookout, subjects)) && self.filter.admits_record(&record, lookout) {
+                let mut entity = entity::of(&record, lookout);
+                entity["explanations"] = explanations(&candidate.hit).into();
+                page.push(entity, candidate.hit.score, candidate.is_match);
+            }
+        }
+        candidates.check_page(page.results.len(), page.matches, limit)?;
+        Ok(page)
+    }
+
+    async fn read(&self, id: &str) -> Result<LookoutRecord, Problem> {
+        if self.records.fetch_add(1, Ordering::Relaxed) >= RECORDS_MAX
+            || self.bytes.load(Ordering::Relaxed) > RECORD_BYTES_MAX
+        {
+            let detail = "the answer is too large; send fewer queries or lower the limit";
+            return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "too-broad", detail));
+        }
+        let record = self.client.get_lookout(GetLookoutRequest { id: id.into(), version: 0 }).await;
+        let record = record.map_err(Problem::from).map_err(|problem| match problem.status {
+            // A client could take a 404 to mean that nothing matched.
+            StatusCode::NOT_FOUND => Problem::new(
+                StatusCode::SERVICE_UNAVAILABLE,
+                "partial",
+                "a matching lookout could not be read; try again",
+            ),
+            _ => problem,
+        })?;
+        self.bytes.fetch_add(record.encoded_len(), Ordering::Relaxed);
+        Ok(record)
+    }
+}
+
+fn explanations(hit: &Hit) -> Map<String, Value> {
+    let mut all = Map::from_iter([("summary".into(), json!({ "score": hit.score, "detail": hit.sentence }))]);
+    for (at, it) in hit.explanation.iter().enumerate() {
+        let name = if all.contains_key(&it.field) { format!("{}_{at}", it.field) } else { it.field.clone() };
+        all.insert(name, json!({ "score": it.agreement, "detail": it.note, "query": it.asked, "candidate": it.found }));
+    }
+    if let Some(mark) = &hit.overridden {
+        let detail = format!("Recorded as a false match until {}.", mark.expires);
+        all.insert("overridden".into(), json!({ "score": 0.0, "detail": detail }));
+    }
+    all
+}

@@ -1,0 +1,42 @@
+//! Finds the sections of the manual that contain every word of a query.
+
+use std::cmp::Reverse;
+
+use serde_json::{Value, json};
+
+use super::library::PAGES;
+use crate::web::Error;
+
+const QUERY_CHARS_MAX: usize = 100;
+const PAGE_SIZE: usize = 20;
+const EXCERPT_WORDS: usize = 36;
+
+pub fn find(query: &str, from: usize) -> Result<Value, Error> {
+    if query.chars().count() > QUERY_CHARS_MAX {
+        return Err(Error::invalid("search", format!("use at most {QUERY_CHARS_MAX} characters")));
+    }
+    let query = query.to_lowercase();
+    let words: Vec<_> = query.split_whitespace().collect();
+    let count_in = |text: &str| {
+        let text = text.to_lowercase();
+        words.iter().filter(|word| text.contains(**word)).count()
+    };
+    let sections = PAGES.iter().flat_map(|(file, page)| page.sections.iter().map(move |it| (file, page.title(), it)));
+    let mut found: Vec<_> =
+        sections.filter(|(.., it)| count_in(&format!("{} {}", it.heading, it.text)) == words.len()).collect();
+    found.sort_by_cached_key(|(file, title, section)| {
+        let is_background = file.starts_with("decisions/") || file.starts_with("reference/");
+        (is_background, Reverse((count_in(&section.heading), count_in(title), file.starts_with("portal/"))))
+    });
+    let results = found.iter().skip(from).take(PAGE_SIZE).map(|(file, title, section)| {
+        let marked: Vec<_> = section.text.split_whitespace().map(|word| (word, count_in(word) > 0)).collect();
+        let start = marked.iter().position(|(_, is_match)| *is_match).unwrap_or(0).saturating_sub(EXCERPT_WORDS / 3);
+        let end = marked.len().min(start + EXCERPT_WORDS);
+        json!({
+            "file": file, "title": title, "section": section, "excerpt": marked[start..end],
+            "cut_before": start > 0, "cut_after": end < marked.len(),
+        })
+    });
+    let next = from.checked_add(PAGE_SIZE).filter(|next| *next < found.len());
+    Ok(json!({ "results": results.collect::<Vec<_>>(), "total": found.len(), "next": next }))
+}

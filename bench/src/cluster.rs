@@ -91,7 +91,7 @@ impl Cluster {
         let log = File::create(&remarks).map_err(|error| BenchError::path(&remarks, error))?;
         let mut command = Command::new(program);
         command.args(["playground", "--nodes", &NODES.to_string(), "--records-groups", &records_groups.to_string()]);
-        command.args(manner.flags());
+        command.arg("--no-portal").args(manner.flags());
         command.arg("--data-dir").arg(&dir).arg("--ready-file").arg(ready_file(&dir));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
         bind_to_us(&mut command);

@@ -23,7 +23,11 @@ const ACCEPTED_MAX: usize = 64;
 /// After a failure to accept.
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// Connections whose other side proved who it is.
+type Connection = (Box<dyn Stream>, Remote);
+/// Secures one connection.
+type Handshake = Box<dyn Fn(Box<dyn Stream>, Remote) -> BoxFuture<'static, io::Result<Connection>> + Send>;
+
+/// Connections that have completed their handshake.
 pub(crate) struct Accepting {
     address: Result<String, String>,
     accepted: mpsc::Receiver<(Box<dyn Stream>, Remote)>,
@@ -32,9 +36,14 @@ pub(crate) struct Accepting {
 impl Accepting {
     /// Accepts from a listener until this is dropped.
     pub fn over(listener: Box<dyn Listener>, side: Arc<Side>) -> Self {
+        Self::with(listener, Box::new(move |stream, remote| Box::pin(shake(side.clone(), stream, remote))))
+    }
+
+    /// The same with a handshake other than mutual TLS.
+    pub fn with(listener: Box<dyn Listener>, handshake: Handshake) -> Self {
         let address = listener.address().map_err(|error| error.to_string());
         let (sender, accepted) = mpsc::channel(ACCEPTED_MAX);
-        tokio::spawn(accept(listener, side, sender));
+        tokio::spawn(accept(listener, handshake, sender));
         Self { address, accepted }
     }
 }
@@ -52,7 +61,7 @@ impl Listener for Accepting {
     }
 }
 
-async fn accept(mut listener: Box<dyn Listener>, side: Arc<Side>, accepted: mpsc::Sender<(Box<dyn Stream>, Remote)>) {
+async fn accept(mut listener: Box<dyn Listener>, handshake: Handshake, accepted: mpsc::Sender<Connection>) {
     let places = Arc::new(Semaphore::new(HANDSHAKES_MAX));
     loop {
         let Ok(place) = places.clone().acquire_owned().await else { return };
@@ -68,10 +77,10 @@ async fn accept(mut listener: Box<dyn Listener>, side: Arc<Side>, accepted: mpsc
                 continue;
             }
         };
-        let (side, accepted) = (side.clone(), accepted.clone());
+        let (address, accepted) = (remote.address.clone(), accepted.clone());
+        let shaking = handshake(stream, remote);
         tokio::spawn(async move {
-            let address = remote.address.clone();
-            match tokio::time::timeout(HANDSHAKE, shake(&side, stream, remote)).await {
+            match tokio::time::timeout(HANDSHAKE, shaking).await {
                 Ok(Ok(connection)) => {
                     drop(place);
                     // The node stops: nobody is served any more.
@@ -84,7 +93,7 @@ async fn accept(mut listener: Box<dyn Listener>, side: Arc<Side>, accepted: mpsc
     }
 }
 
-async fn shake(side: &Side, stream: Box<dyn Stream>, remote: Remote) -> io::Result<(Box<dyn Stream>, Remote)> {
+async fn shake(side: Arc<Side>, stream: Box<dyn Stream>, remote: Remote) -> io::Result<(Box<dyn Stream>, Remote)> {
     // The newest files for each handshake.
     let acceptor = TlsAcceptor::from(side.material().server.clone());
     let stream = acceptor.accept(stream).await?;

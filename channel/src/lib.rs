@@ -7,6 +7,7 @@
 mod accept;
 pub mod download;
 mod files;
+pub mod https;
 mod names;
 pub mod oidc;
 mod open;

@@ -206,6 +206,11 @@ pub enum Command {
     Replay(replay::Args),
     /// Print a shell completion script.
     Completion(completion::Args),
+    /// Serve the web portal and the yente-compatible API.
+    Portal(Box<crate::commands::portal::Args>),
+    /// Issue, list and revoke the API keys of partner systems.
+    #[command(subcommand)]
+    ApiKey(crate::commands::api_key::Command),
 }
 
 #[cfg(test)]

@@ -17,7 +17,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Data managers", &["import", "source", "matcher", "table"]),
     (
         "Access administrators",
-        &["user", "grant", "certify", "suspend", "role", "agency", "agreement", "memorandum", "policy"],
+        &["user", "grant", "certify", "suspend", "role", "agency", "agreement", "api-key", "memorandum", "policy"],
     ),
     ("Auditors and privacy officers", &["audit", "disclosure", "witness"]),
     (
@@ -27,6 +27,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "top",
             "events",
             "cluster",
+            "portal",
             "placement",
             "slots",
             "backup",

@@ -15,6 +15,7 @@ pub mod output;
 pub mod pki;
 pub mod playground;
 pub mod portal_files;
+mod portal_setup;
 pub mod progress;
 pub mod replay;
 pub mod saved;

@@ -129,6 +129,8 @@ impl Playground {
         command.env_remove("PORTCULLIS_CONTEXT").arg("playground").arg("--nodes").arg(self.options.nodes.to_string());
         command.arg("--data-dir").arg(self.data_dir()).arg("--ready-file").arg(self.ready_file());
         command.arg("--records-groups").arg(self.options.records_groups.to_string());
+        // The portal's API key would add an agency, sessions and audit events; tests/browser covers it.
+        command.arg("--no-portal");
         command.env("PORTCULLIS_PLAYGROUND_PORTS", self.ports.range());
         if let Some(factor) = self.options.rate_factor {
             command.arg("--rate-factor").arg(factor.to_string());

@@ -1,5 +1,6 @@
 //! One file per command: its flags, what it does, what it prints.
 
+pub mod api_key;
 pub mod audit;
 pub mod audit_activity;
 pub mod audit_checkpoint;
@@ -46,6 +47,7 @@ pub mod people;
 pub mod pki;
 pub mod placement;
 pub mod playground;
+pub mod portal;
 pub mod primary;
 pub mod query;
 pub mod question;
@@ -79,6 +81,8 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
     let globals = Globals { context: cli.context, identity: cli.identity, output: Output::new(cli.output) };
     match cli.command {
         Command::Playground(args) => playground::run(&globals, args).await,
+        Command::Portal(args) => portal::run(&globals, *args).await,
+        Command::ApiKey(command) => api_key::run(&globals, command).await,
         Command::Import(args) => import::run(&globals, args).await,
         Command::Source(args) => source::run(&globals, args).await,
         Command::Vet(args) => vet::run(&globals, *args).await,

@@ -19,6 +19,7 @@ certificates must carry these names:
   portcullis://cluster/CLUSTER-ID/user/NAME       of a user
   portcullis://cluster/CLUSTER-ID/service/A/S     of system S of agency A
   portcullis://cluster/CLUSTER-ID/terminal/A/P    of a machine at station P of agency A, for log-on by password
+  portcullis://cluster/CLUSTER-ID/portal/NAME     of a web portal; it grants no access by itself
 
 Examples:
   portcullis pki init ./pki
@@ -89,6 +90,12 @@ pub enum To {
         #[arg(long, default_value_t = 90)]
         days: u64,
     },
+    /// A web portal, which forwards the requests of its users. Instances that share sessions need the same name.
+    Portal {
+        name: String,
+        #[arg(long, default_value_t = 90)]
+        days: u64,
+    },
 }
 
 impl To {
@@ -102,6 +109,10 @@ impl To {
             Self::User { name, days } => {
                 file(&name)?;
                 Order { bearer: Bearer::User(UserId::new(&name)?), hosts: Vec::new(), days }
+            }
+            Self::Portal { name, days } => {
+                file(&name)?;
+                Order { bearer: Bearer::Portal(UserId::new(&name)?), hosts: Vec::new(), days }
             }
             Self::Terminal { agency, station, days } => {
                 file(&agency)?;

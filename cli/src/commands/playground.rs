@@ -14,6 +14,7 @@ use crate::playground::control::{self, Reply, Request};
 use crate::playground::layout::{Dir, Layout, Site};
 use crate::playground::node;
 use crate::playground::supervisor::{self, Settings};
+use crate::playground::web::{Web, WebFlags};
 use crate::system::{SystemClock, SystemEntropy};
 
 const NODES_MAX: u64 = 9;
@@ -52,12 +53,15 @@ pub struct Args {
     /// Maximum time to wait for the cluster to become ready.
     #[arg(long, value_name = "SECONDS", default_value_t = 120)]
     pub ready_within: u64,
+    #[command(flatten)]
+    pub web: WebFlags,
 }
 
 const HELP: &str = r#"Runs until Ctrl-C or SIGTERM, then stops all nodes cleanly. Start it on the same directory to resume with the same
 data. A killed node stays down until `restart-node`, unless you use --restart; the other nodes keep running.
 
-The ready file: {"context": "path of a context file", "nodes": [{"id","pid","grpc","http"}]}. Each node's log is
+The ready file: {"context": "path of a context file", "nodes": [{"id","pid","grpc","http"}], "portal": URL,
+"yente": {"url","api_key"}}; the last two are absent with --no-portal or --plain-text. Each node's log is
 DIR/node-N/log. The node's program is portcullis-node beside this one, or PORTCULLIS_NODE.
 
 Examples:
@@ -142,6 +146,7 @@ pub(crate) async fn with_node(
         rate_factor: None,
         restart: false,
         ready_within: 120,
+        web: WebFlags { no_portal: true, ..WebFlags::default() },
     };
     let (owner, mut ready) = mpsc::channel(1);
     let mut node = std::pin::pin!(start(globals, args, Some(owner)));
@@ -155,7 +160,7 @@ pub(crate) async fn with_node(
 
 async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf>>) -> Result<(), CliError> {
     let Args { nodes, records_groups, data_dir, ready_file, plain_text, rate_factor, backups, .. } = args;
-    let Args { restart, ready_within, .. } = args;
+    let Args { restart, ready_within, web, .. } = args;
     let program = node::program()?;
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
     // Kept to the end of this function: then it is removed.
@@ -213,6 +218,7 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     layout.write_contexts(&dir, &authority, &control)?;
     let witnesses = layout.witnesses(&dir, &entropy)?;
     let ready_file = ready_file.map(|path| absolute(&path)).transpose()?;
+    let web = Web::start(web, &dir, &layout, entropy).await?;
     let result = supervisor::run_for(
         Settings {
             dir,
@@ -227,6 +233,7 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
             entropy,
             witnesses,
         },
+        web,
         requests,
         owner,
     )

@@ -32,7 +32,7 @@ const FORMAT: u32 = 1;
 /// Where its nodes listen.
 const LOCAL: &str = "127.0.0.1";
 /// How long certificates of a playground are good.
-const CERTIFICATE_DAYS: u64 = 365;
+pub(super) const CERTIFICATE_DAYS: u64 = 365;
 /// Witnesses of its audit log.
 const WITNESSES: usize = 2;
 /// Longest path of a unix socket, with a margin below what every system takes.
@@ -119,6 +119,15 @@ impl Dir {
     }
     pub fn context(&self) -> PathBuf {
         self.0.join("context.json")
+    }
+    pub fn portal_port(&self) -> PathBuf {
+        self.0.join("portal.port")
+    }
+    pub fn cookie_key(&self) -> PathBuf {
+        self.0.join("cookie.key")
+    }
+    pub fn api_key(&self) -> PathBuf {
+        self.0.join("api.key")
     }
     pub fn pki(&self) -> PathBuf {
         self.0.join("pki")
@@ -331,7 +340,7 @@ impl Layout {
     }
 }
 
-fn local(port: u16) -> String {
+pub(super) fn local(port: u16) -> String {
     format!("{LOCAL}:{port}")
 }
 

@@ -6,9 +6,11 @@
 pub mod control;
 pub mod layout;
 pub mod node;
+mod partner;
 pub mod people;
 pub mod ports;
 pub mod probe;
 pub mod ready;
 pub mod supervisor;
 pub mod suspension;
+pub mod web;

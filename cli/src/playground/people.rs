@@ -15,6 +15,8 @@ pub const STATION: &str = "2404";
 /// Somebody with a certificate, a context and an account of his own.
 pub struct Person {
     pub user: &'static str,
+    /// For the portal's sign-in page.
+    pub description: &'static str,
     category: &'static str,
     /// Why he asks.
     pub purpose: &'static str,
@@ -46,62 +48,77 @@ const KEEPING: &[Function] =
     &[UserRequest, UserCertify, UserSuspend, UserReinstate, UserClose, UserView, FunctionGrant, SessionEnd];
 
 /// What control officers of a playground may assign, and so must hold (R21).
-const ASSIGNED: &[&[Function]] = &[ASKING, WRITING, RECORDING, IMPORTING, &[LookoutApprove]];
-const CONTROL_OFFICER: &[&[Function]] = &[KEEPING, ASKING, WRITING, RECORDING, IMPORTING, &[LookoutApprove]];
+const ASSIGNED: &[&[Function]] = &[ASKING, WRITING, RECORDING, IMPORTING, &[LookoutApprove, Print]];
+const CONTROL_OFFICER: &[&[Function]] = &[KEEPING, ASKING, WRITING, RECORDING, IMPORTING, &[LookoutApprove, Print]];
 
 /// Everybody; the first one's is the context of the cluster.
 pub const PEOPLE: [Person; 10] = [
     Person {
         user: "officer",
+        description: "Works the lane; as an analyst, searches, enters records and vets files",
         category: "general",
         purpose: "primary",
-        duties: &[ASKING, WRITING, RECORDING, IMPORTING, DISCLOSING],
+        duties: &[ASKING, WRITING, RECORDING, IMPORTING, DISCLOSING, &[Print]],
     },
     Person {
         user: "supervisor",
+        description: "Approves lookouts and works the queues",
         category: "supervisor",
         purpose: "primary",
-        duties: &[ASKING, WRITING, RECORDING, APPROVING],
+        duties: &[ASKING, WRITING, RECORDING, APPROVING, &[Print]],
     },
     Person {
         user: "administrator",
+        description: "Watches the cluster",
         category: "maintenance",
         purpose: "administration",
         duties: &[&[ClusterStatus, ClusterAdministration, MatchingPolicies]],
     },
     Person {
         user: "auditor",
+        description: "Searches and verifies the audit log",
         category: "security-administrator",
         purpose: "audit",
         duties: &[&[AuditRead, FindingsRead, SessionEnd, ClusterStatus, UserView]],
     },
-    Person { user: "control-officer", category: "control-officer", purpose: "administration", duties: CONTROL_OFFICER },
+    Person {
+        user: "control-officer",
+        description: "Requests, certifies and suspends accounts",
+        category: "control-officer",
+        purpose: "administration",
+        duties: CONTROL_OFFICER,
+    },
     Person {
         user: "control-officer-2",
+        description: "Confirms changes that need two control officers",
         category: "control-officer",
         purpose: "administration",
         duties: CONTROL_OFFICER,
     },
     Person {
         user: "registrar",
+        description: "Approves accounts and drafts agreements",
         category: "general",
         purpose: "administration",
         duties: &[&[UserApprove, StandingRecord, AgencyAdministration, AgreementDraft, ReferenceTables, UserView]],
     },
     Person {
         user: "privacy-officer",
+        description: "Reviews agreements and disclosures",
         category: "general",
         purpose: "administration",
-        duties: &[&[AgreementReview, UserView, DisclosureApprove, DisclosureRead]],
+        duties: &[&[AgreementReview, UserView, DisclosureApprove, DisclosureRead, Print]],
     },
     Person {
         user: "custodian",
+        description: "Approves agreements and issues API keys",
         category: "general",
         purpose: "administration",
         duties: &[&[AgreementApprove, MemorandumAccept, AccessPolicies, UserView]],
     },
     Person {
         user: "policy-officer",
+        description: "Confirms access policies",
         category: "general",
         purpose: "administration",
         duties: &[&[AccessPolicies, UserView]],

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use serde::Serialize;
 
 use super::layout::NodeLayout;
+use super::web::Web;
 use crate::error::CliError;
 use crate::files::write_atomically;
 
@@ -53,6 +54,25 @@ impl Ready {
             "In another terminal:\n  export PORTCULLIS_CONTEXT={context}\n  portcullis cluster status\nCtrl-C stops it."
         ));
         text
+    }
+}
+
+/// The ready file with the portal's part.
+#[derive(Serialize)]
+pub(super) struct WithWeb<'a> {
+    #[serde(flatten)]
+    pub cluster: Ready,
+    #[serde(flatten)]
+    pub web: &'a Web,
+}
+
+impl WithWeb<'_> {
+    pub fn write(&self, path: &Path) -> Result<(), CliError> {
+        write_atomically(path, (crate::output::json(self)? + "\n").as_bytes())
+    }
+
+    pub fn to_text(&self) -> String {
+        format!("{}\n\n{}", self.cluster.to_text(), self.web.to_text()).trim_end().into()
     }
 }
 

@@ -19,7 +19,8 @@ use super::layout::{Dir, Layout, NodeLayout, Site};
 use super::node::{Exited, Running, arguments, log_tail};
 use super::people::founding;
 use super::probe::is_ready;
-use super::ready::{Ready, ReadyNode};
+use super::ready::{Ready, ReadyNode, WithWeb};
+use super::web::Web;
 use crate::context::Context;
 use crate::error::CliError;
 use crate::output::{Output, note};
@@ -57,6 +58,7 @@ pub struct Settings {
 /// A playground that runs.
 pub struct Supervisor {
     settings: Settings,
+    web: Web,
     running: BTreeMap<u64, Running>,
     /// The last process of each node, running or not.
     pids: BTreeMap<u64, u32>,
@@ -95,12 +97,13 @@ impl Signals {
 
 /// Runs a playground until a signal ends it.
 pub async fn run(settings: Settings, requests: mpsc::Receiver<Asked>) -> Result<(), CliError> {
-    run_for(settings, requests, None).await
+    run_for(settings, Web::default(), requests, None).await
 }
 
 /// The same for a command that uses it: `owner` is sent the context's path, and ends the playground by closing.
 pub(crate) async fn run_for(
     settings: Settings,
+    web: Web,
     mut requests: mpsc::Receiver<Asked>,
     owner: Option<mpsc::Sender<PathBuf>>,
 ) -> Result<(), CliError> {
@@ -110,6 +113,7 @@ pub(crate) async fn run_for(
     let (again, mut waiting) = mpsc::unbounded_channel();
     let mut playground = Supervisor {
         settings,
+        web,
         running: BTreeMap::new(),
         pids: BTreeMap::new(),
         pauses: BTreeMap::new(),
@@ -178,7 +182,8 @@ impl Supervisor {
             std::fs::create_dir_all(dir.backups(node.id))
                 .map_err(|error| CliError::path(&dir.backups(node.id), error))?;
         }
-        let arguments = arguments(dir, layout, node, join.as_deref());
+        let mut arguments = arguments(dir, layout, node, join.as_deref());
+        arguments.extend(self.web.node_argument());
         self.generation += 1;
         let running =
             Running::start(program, &arguments, &dir.log(node.id), (node.id, self.generation), self.exited.clone())?;
@@ -296,6 +301,7 @@ impl Supervisor {
             if !self.found().await? {
                 return self.late(started, Vec::new());
             }
+            self.web.provide_key(&self.settings.dir, &self.settings.layout, self.settings.entropy).await;
             self.serves = true;
             self.write_ready_file();
             if let Some(owner) = owner {
@@ -303,7 +309,7 @@ impl Supervisor {
                 return Ok(());
             }
             // The nodes serve, whether or not anybody reads that they do.
-            if let Err(error) = self.settings.output.show(&self.ready(), Ready::to_text) {
+            if let Err(error) = self.settings.output.show(&self.ready(), WithWeb::to_text) {
                 note(format!("the playground is ready, but reporting that failed: {error}"));
             }
             return Ok(());
@@ -346,12 +352,13 @@ impl Supervisor {
         Err(CliError::Failed(format!("not ready within {within} s: {}", late.join(", "))))
     }
 
-    fn ready(&self) -> Ready {
+    fn ready(&self) -> WithWeb<'_> {
         let nodes = self.settings.layout.nodes.iter();
-        Ready {
+        let cluster = Ready {
             context: self.settings.dir.context(),
             nodes: nodes.map(|node| ReadyNode::new(node, self.pids.get(&node.id).copied())).collect(),
-        }
+        };
+        WithWeb { cluster, web: &self.web }
     }
 
     /// What was done stands when the file cannot be written.

@@ -28,6 +28,7 @@ fn playground(dir: &std::path::Path) -> (Supervisor, mpsc::UnboundedReceiver<Exi
     };
     let playground = Supervisor {
         settings,
+        web: Web::default(),
         pids: BTreeMap::from([(1, running.pid)]),
         running: BTreeMap::from([(1, running)]),
         pauses: BTreeMap::new(),

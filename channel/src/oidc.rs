@@ -14,6 +14,7 @@ use serde_json::Value;
 use ureq::http::{Request, Response};
 
 use crate::download::{agent, uses_tls};
+use crate::files::FileError;
 
 const TIMEOUT: Duration = Duration::from_secs(5);
 const BODY_BYTES_MAX: u64 = 256 << 10;
@@ -73,14 +74,34 @@ impl Providers {
     /// Reads the providers file. No provider is contacted until someone signs in.
     pub fn read(path: &Path) -> Result<Self, ProvidersError> {
         let refused = |reason: String| ProvidersError { path: path.into(), reason };
-        let bytes = crate::files::read(path).map_err(|error| refused(error.to_string()))?;
-        let text = bytes.strip_prefix("\u{feff}".as_bytes()).unwrap_or(&bytes);
-        let mut file: Self = serde_json::from_slice(text).map_err(|error| refused(error.to_string()))?;
+        let bytes = crate::files::read(path).map_err(|error| match error {
+            FileError::File { reason, .. } => refused(reason),
+            other => refused(other.to_string()),
+        })?;
+        let text = std::str::from_utf8(&bytes).map_err(|_| refused("is not UTF-8; save it as UTF-8".into()))?;
+        let mut file: Self =
+            serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| refused(error.to_string()))?;
         for (at, provider) in file.providers.iter().enumerate() {
             uses_tls(&provider.issuer).map_err(|error| refused(format!("providers[{at}].issuer: {error}")))?;
             model::ids::check_code("agency", &provider.agency)
                 .map_err(|error| refused(format!("providers[{at}].{error}")))?;
+            for (field, value) in [("name", &provider.name), ("client_id", &provider.client_id)] {
+                if value.is_empty() || value.trim() != value {
+                    return Err(refused(format!("providers[{at}].{field}: is empty, or starts or ends with a space")));
+                }
+            }
+            let is_same = |it: &Provider| {
+                it.name == provider.name || (it.issuer == provider.issuer && it.agency == provider.agency)
+            };
+            if file.providers[..at].iter().any(is_same) {
+                return Err(refused(format!("providers[{at}]: repeats an earlier name, or issuer and agency")));
+            }
             file.cache.push(Mutex::default());
+        }
+        let folder = path.parent().unwrap_or(Path::new(""));
+        file.ca_file = file.ca_file.map(|it| folder.join(it));
+        for secret in file.providers.iter_mut().filter_map(|it| it.client_secret_file.as_mut()) {
+            *secret = folder.join(&secret).display().to_string();
         }
         Ok(file)
     }

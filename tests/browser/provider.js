@@ -42,7 +42,7 @@ export async function startProvider() {
   await once(server, "listening");
   const [issuer, secret] = [`http://localhost:${server.address().port}`, randomUUID()];
   const dir = mkdtempSync(join(tmpdir(), "pcb-"));
-  const entry = { name: "Agency SSO", issuer, client_id: "portal", agency: "CBP", acr: ["phr"], client_secret_file: join(dir, "secret") };
+  const entry = { name: "Agency SSO", issuer, client_id: "portal", agency: "CBP", acr: ["phr"], client_secret_file: "secret" };
   const handle = {
     file: join(dir, "providers.json"),
     next: {},
@@ -51,7 +51,7 @@ export async function startProvider() {
       rmSync(dir, { recursive: true });
     },
   };
-  writeFileSync(entry.client_secret_file, secret);
+  writeFileSync(join(dir, entry.client_secret_file), secret);
   writeFileSync(handle.file, JSON.stringify({ providers: [entry] }));
 
   const provider = new Provider(issuer, configuration(secret));

@@ -23,7 +23,7 @@ Examples:
   portcullis portal --playground /tmp/demo --listen 127.0.0.1:0
   portcullis pki issue pki portal main
   openssl rand -hex 32 >cookie.key
-  portcullis portal --endpoints node-1:7100,node-2:7100,node-3:7100 --cookie-key-file cookie.key \
+  portcullis portal --endpoints node-1:7000,node-2:7000,node-3:7000 --cookie-key-file cookie.key \
     --tls-ca pki/ca.pem --tls-certificate pki/portal-main.pem --tls-key pki/portal-main.key \
     --listen 0.0.0.0:443 --public-url https://portal.example.gov --https-certificate web.pem --https-key web.key"#;
 

@@ -85,7 +85,7 @@ def playground():
     need("prometheus")
     need_programs()
     with scratch() as work:
-        command = [BIN / "portcullis", "playground", "--backups", "--data-dir", work / "data", "--ready-file", work / "ready.json"]
+        command = [BIN / "portcullis", "playground", "--no-portal", "--backups", "--data-dir", work / "data", "--ready-file", work / "ready.json"]
         with started(work / "playground.log", *command):
             nodes = eventually(lambda: json.loads((work / "ready.json").read_text()))["nodes"]
             scraped = {"job_name": "portcullis", "static_configs": [{"targets": [node["http"] for node in nodes]}]}

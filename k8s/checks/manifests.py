@@ -28,6 +28,17 @@ def overlays():
     return {path.name: list(yaml.safe_load_all(run("kubectl", "kustomize", path))) for path in sorted(K8S.glob("overlays/*"))}
 
 
+@functools.cache
+def portal():
+    need_kustomize()
+    return list(yaml.safe_load_all(run("kubectl", "kustomize", K8S / "portal")))
+
+
+def portal_pod():
+    (deployment,) = of_kind(portal(), "Deployment")
+    return template(deployment)["spec"]
+
+
 def of_kind(objects, *kinds):
     return [it for it in objects if it["kind"] in kinds]
 
@@ -42,7 +53,7 @@ def schemas():
     except ModuleNotFoundError:
         raise Skipped("Python has no kubernetes-validate (scripts/setup --full)") from None
     versions = list(dict.fromkeys(map(utils.major_minor, utils.all_versions())))[-SUPPORTED:]
-    objects = {json.dumps(it): it for built in overlays().values() for it in built if it["apiVersion"] != OPERATORS}
+    objects = {json.dumps(it): it for built in [*overlays().values(), portal()] for it in built if it["apiVersion"] != OPERATORS}
     faults = []
     for it in objects.values():
         for version in versions:
@@ -51,7 +62,7 @@ def schemas():
             except (utils.ValidationError, utils.SchemaNotFoundError) as error:
                 faults.append(f"{utils.kn(it)} in {version}: {error.message}")
     none(faults)
-    return f"{len(objects)} objects of {', '.join(overlays())} fit {', '.join(versions)}; not the operator's two kinds, for lack of a schema"
+    return f"{len(objects)} objects of {', '.join(overlays())} and the portal fit {', '.join(versions)}; not the operator's two kinds, for lack of a schema"
 
 
 def selects(selector, labels):
@@ -67,7 +78,7 @@ def pod_rules(pod):
     yield "seccomp", outer.get("seccompProfile") == {"type": "RuntimeDefault"}
     yield "nothing of the host", not any(pod.get(key) for key in ("hostNetwork", "hostPID", "hostIPC"))
     yield "no token", pod.get("automountServiceAccountToken") is False
-    yield "plain volumes", all(set(it) <= {"name", "secret", "configMap", "persistentVolumeClaim"} for it in pod["volumes"])
+    yield "plain volumes", all(set(it) <= {"name", "secret", "configMap", "emptyDir", "persistentVolumeClaim"} for it in pod["volumes"])
     locked = {"allowPrivilegeEscalation": False, "readOnlyRootFilesystem": True, "capabilities": {"drop": ["ALL"]}}
     for container in pod["containers"] + pod.get("initContainers", []):
         yield "a read-only root, no capabilities, no escalation", container.get("securityContext") == locked
@@ -100,7 +111,7 @@ def cluster_rules(objects):
 
 
 def policies():
-    faults = []
+    faults = [f"the portal: {rule}" for rule, holds in pod_rules(portal_pod()) if not holds]
     for overlay, objects in overlays().items():
         faults += [f"{overlay}: {rule}" for rule, holds in cluster_rules(objects) if not holds]
         for it in of_kind(objects, "StatefulSet", "CronJob"):
@@ -181,6 +192,7 @@ def names():
     faults = [fault for objects in overlays().values() for fault in wiring(objects)]
     lines = [line for unit in K8S.glob("systemd/*.service")
              for line in re.findall(r"^ExecStart=\S*/(.*)", unit.read_text().replace("\\\n", ""), re.M)]
+    lines += [" ".join(it["command"] + it["args"]) for it in portal_pod()["containers"]]
     pages = [(ROOT / "docs" / page).read_text() for page in ("runbooks.md", "install.md")]
     lines += [line for page in pages for line in re.findall(r"`(portcullis(?:-node)?\s[^`]*)`", page)]
     lines += [f"portcullis-node {flag}" for page in pages for flag in re.findall(r"`(--[a-z-]+)[^`]*`", page)]

@@ -130,7 +130,7 @@ def store():
     need_programs()
     with scratch() as work:
         site, ready = Site(work), work / "ready.json"
-        playground = [BIN / "portcullis", "playground", "--nodes", "1", "--backups", "--data-dir", work / "data", "--ready-file", ready]
+        playground = [BIN / "portcullis", "playground", "--no-portal", "--nodes", "1", "--backups", "--data-dir", work / "data", "--ready-file", ready]
         with started(work / "playground.log", *playground):
             eventually(ready.read_text)
             site.back_up()

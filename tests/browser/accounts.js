@@ -1,0 +1,29 @@
+// Accounts of a test's own, and their one-time codes.
+
+import { createHmac } from "node:crypto";
+
+/** Creates an active account with the officer's station and one function. */
+export async function createUser(cluster, user, granted) {
+  const day = new Date(Date.now() - 86_400_000).toISOString().slice(0, 10);
+  const commands = [
+    `request ${user} --agency CBP --category general --control-officer control-officer --station 2404 --name ${user}`,
+    `standing ${user} --background bi --completed ${day} --adjudicated`,
+    `standing ${user} --course ${day}`,
+    `standing ${user} --nationality national`,
+    `approve ${user}`,
+    `grant ${user} --function ${granted}`,
+  ];
+  for (const command of commands) await cluster.cli("user", ...command.split(" "));
+}
+
+/** An authenticator (RFC 6238) for a base 32 secret. A code works once, so each call uses a later time step. */
+export function authenticator(secret) {
+  const bits = [...secret].map((it) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(it).toString(2).padStart(5, "0"));
+  const key = Buffer.from(bits.join("").match(/.{8}/g).map((byte) => parseInt(byte, 2)));
+  let step = 0;
+  return () => {
+    step = Math.max(step + 1, Math.floor(Date.now() / 30_000));
+    const digest = createHmac("sha1", key).update(step.toString(16).padStart(16, "0"), "hex").digest();
+    return String((digest.readUInt32BE(digest[19] & 15) & 0x7fffffff) % 1e6).padStart(6, "0");
+  };
+}

@@ -55,7 +55,7 @@ spec:
             - {name: https, mountPath: /secrets/https, readOnly: true}
             - {name: cookie-key, mountPath: /secrets/cookie, readOnly: true}
             - {name: trust, mountPath: /trust, readOnly: true}
-            - {name: uploads, mountPath: /tmp}
+            - {name: uploads, mountPath: /dev/shm}
       volumes:
         - {name: certificate, secret: {secretName: portal, defaultMode: 0440}}
         - {name: https, secret: {secretName: https, defaultMode: 0440}}

@@ -159,3 +159,27 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     globals.output.show(&Listening { url, address }, |it| format!("The portal is at {}", it.url))?;
     Ok(portal.serve(listener, stop).await?)
 }
+
+#[cfg(test)]
+mod tests {
+    use crate::args::Command;
+
+    #[test]
+    fn plain_http_and_sample_users_stay_on_loopback() {
+        let is_allowed = |flags: String| {
+            let line = format!("portcullis portal --listen 0.0.0.0:443 {flags}");
+            match crate::command_line::parse(line.split(' ').map(Into::into)).expect("parses").command {
+                Command::Portal(args) => args.check_exposure().is_ok(),
+                other => panic!("{other:?}"),
+            }
+        };
+        let cluster = "--endpoints a:1 --tls-ca a --tls-certificate b --tls-key c --cookie-key-file d";
+        let (https, url) = ("--https-certificate e --https-key f", "--public-url https://portal.example");
+        assert!(is_allowed(format!("{cluster} {https} {url}")));
+        assert!(is_allowed(format!("{cluster} --behind-proxy {url}")));
+        assert!(!is_allowed(cluster.into()));
+        assert!(!is_allowed(format!("{cluster} {url}")));
+        assert!(!is_allowed(format!("{cluster} {https}")));
+        assert!(!is_allowed(format!("--playground dir {https} {url}")));
+    }
+}

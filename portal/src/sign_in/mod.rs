@@ -97,8 +97,16 @@ async fn begin(cx: &Cx, session: Session, call: &'static str, mut request: Value
     request["banner_sha256"] = to_hex(&banner_digest()).into();
     let begun = cx.call_as(Ok(session.clone()), call, request).await?;
     let handle = begun["session"].as_str().unwrap_or_default().into();
-    *cx.visitor() = cx.portal.new_visitor(Some(Session { handle, ..session }));
-    refresh(cx).await.map(drop)
+    let mut session = Session { handle, ..session };
+    // With the full deadline: a session whose functions are unknown would be refused every page.
+    let account = cx.call_as(Ok(session.clone()), sessions::WHO_AM_I.path, json!({})).await?;
+    session.functions = functions(&account)?;
+    *cx.visitor() = cx.portal.new_visitor(Some(session));
+    Ok(())
+}
+
+fn functions(account: &Value) -> Result<Vec<String>, Error> {
+    serde_json::from_value(account["functions"].clone()).map_err(Error::internal)
 }
 
 /// Makes a call; None if the cluster is out of reach.
@@ -113,7 +121,7 @@ async fn unless_offline(call: impl Future<Output = Result<Value, Error>>) -> Res
 pub async fn refresh(cx: &Cx) -> Result<Option<Value>, Error> {
     let account = unless_offline(cx.call(sessions::WHO_AM_I, json!({}))).await?;
     if let Some((session, account)) = cx.visitor().session.as_mut().zip(account.as_ref()) {
-        session.functions = serde_json::from_value(account["functions"].clone()).map_err(Error::internal)?;
+        session.functions = functions(account)?;
     }
     Ok(account)
 }

@@ -110,16 +110,20 @@ pub(super) async fn returned(cx: Cx) -> Reply {
 
 pub(super) async fn finish(cx: Cx) -> Reply {
     let next = cx.form().get("next");
-    let mut response =
-        exchange(&cx, next).await.or_else(|error| cx.page_with_error(SIGN_IN, choices(&cx, next), error))?;
+    let flow: Option<Flow> = cx.portal.read_cookie(&cx.head.headers, COOKIE);
+    let (page, values) = match &flow {
+        Some(Flow { station: None, .. }) if cx.session().is_ok() => (lock::UNLOCK, json!({ "next": next })),
+        _ => (SIGN_IN, choices(&cx, next)),
+    };
+    let mut response = exchange(&cx, flow, next).await.or_else(|error| cx.page_with_error(page, values, error))?;
     cx.portal.write_cookie(response.headers_mut(), COOKIE, &())?;
     Ok(response)
 }
 
-async fn exchange(cx: &Cx, next: &str) -> Reply {
+async fn exchange(cx: &Cx, flow: Option<Flow>, next: &str) -> Reply {
     let form = cx.form();
     let is_current = |flow: &Flow| flow.state == form.get("state") && cx.now().since(flow.begun) < FLOW_MS;
-    let flow = cx.portal.read_cookie(&cx.head.headers, COOKIE).filter(is_current);
+    let flow = flow.filter(is_current);
     let flow = flow.ok_or_else(|| failed("it has expired or was started in another browser. Try again."))?;
     let (at, provider, mut client) = provider(cx, &flow.provider)?;
     if !form.get("error").is_empty() {

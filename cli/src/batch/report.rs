@@ -1,7 +1,7 @@
 //! The report of a batch: the user's columns, followed by the result. It gets its name only when it is complete.
 
 use std::fs::File;
-use std::io::{self, Seek};
+use std::io::{self, Seek, Write};
 use std::path::{Path, PathBuf};
 
 use table::limits::{COLUMNS_MAX, SHEET_ROWS_MAX};
@@ -28,7 +28,12 @@ const ADDED: [(&str, u16); 10] = [
 /// A report that is being written.
 pub struct Report {
     path: PathBuf,
-    writer: Writer<File>,
+    sheet: Sheet<File>,
+}
+
+/// The content of a report.
+pub struct Sheet<W: Write> {
+    writer: Writer<W>,
     /// The number of the user's columns.
     width: usize,
 }
@@ -55,25 +60,57 @@ impl Report {
     /// Starts the report on a table.
     pub fn create(path: &Path, table: &Table) -> Result<Self, CliError> {
         let (file, format) = draft(path)?;
-        let mut columns: Vec<(String, u16)> = table.headers().into_iter().map(|header| (header, 20)).collect();
-        let width = columns.len();
+        let width = table.headers().len();
         if format == OutputFormat::Xlsx && (table.row_count() >= SHEET_ROWS_MAX || width + ADDED.len() > COLUMNS_MAX) {
             let reason = format!("a sheet holds {SHEET_ROWS_MAX} rows and {COLUMNS_MAX} columns; write a .csv report");
             return Err(CliError::flag("--report", reason));
         }
-        for (title, characters) in ADDED {
+        let sheet = Sheet::new(file, format, table, &[]).map_err(|error| failed(path, error))?;
+        Ok(Self { path: path.to_path_buf(), sheet })
+    }
+
+    /// Adds the next row.
+    pub fn push(&mut self, cells: &[String], verdict: &Verdict, is_resumed: bool) -> Result<(), CliError> {
+        self.sheet.push(cells, verdict, is_resumed, &[]).map_err(|error| failed(&self.path, error))
+    }
+
+    /// Puts the complete report in place, readable only by its owner.
+    pub fn finish(self) -> Result<(), CliError> {
+        let mut draft = self.sheet.finish().map_err(|error| failed(&self.path, error))?;
+        let mut place = || -> io::Result<()> {
+            let mut file = tempfile::Builder::new().prefix(".portcullis-").tempfile_in(directory_of(&self.path))?;
+            draft.rewind()?;
+            io::copy(&mut draft, file.as_file_mut())?;
+            file.as_file().sync_all()?;
+            Ok(file.persist(&self.path).map(drop)?)
+        };
+        place().map_err(|error| CliError::path(&self.path, error))
+    }
+}
+
+impl<W: Write + Send> Sheet<W> {
+    /// Writes the header. `extra` has the titles and widths of columns after the result.
+    pub fn new(output: W, format: OutputFormat, table: &Table, extra: &[(&str, u16)]) -> Result<Self, table::Error> {
+        let mut columns: Vec<(String, u16)> = table.headers().into_iter().map(|header| (header, 20)).collect();
+        let width = columns.len();
+        for &(title, characters) in ADDED.iter().chain(extra) {
             // The result keeps the plain title, or an old outcome in the input could be taken for the new one.
             for (header, _) in columns.iter_mut().filter(|(header, _)| header.trim().eq_ignore_ascii_case(title)) {
                 header.push_str(" (input)");
             }
             columns.push((title.to_string(), characters));
         }
-        let writer = Writer::new(file, format, &columns).map_err(|error| failed(path, error))?;
-        Ok(Self { path: path.to_path_buf(), writer, width })
+        Ok(Self { writer: Writer::new(output, format, &columns)?, width })
     }
 
     /// Adds the next row.
-    pub fn push(&mut self, cells: &[String], verdict: &Verdict, is_resumed: bool) -> Result<(), CliError> {
+    pub fn push(
+        &mut self,
+        cells: &[String],
+        verdict: &Verdict,
+        is_resumed: bool,
+        extra: &[&str],
+    ) -> Result<(), table::Error> {
         let mut notes = verdict.notes();
         if is_resumed {
             notes.push("answered by an earlier run".into());
@@ -103,20 +140,11 @@ impl Report {
             Value::Text(&notes),
         ];
         let own = (0..self.width).map(|at| text(cells.get(at)));
-        self.writer.push(own.chain(added)).map_err(|error| failed(&self.path, error))
+        self.writer.push(own.chain(added).chain(extra.iter().map(|text| Value::Text(text))))
     }
 
-    /// Puts the complete report in place, readable only by its owner.
-    pub fn finish(self) -> Result<(), CliError> {
-        let mut draft = self.writer.finish().map_err(|error| failed(&self.path, error))?;
-        let mut place = || -> io::Result<()> {
-            let mut file = tempfile::Builder::new().prefix(".portcullis-").tempfile_in(directory_of(&self.path))?;
-            draft.rewind()?;
-            io::copy(&mut draft, file.as_file_mut())?;
-            file.as_file().sync_all()?;
-            Ok(file.persist(&self.path).map(drop)?)
-        };
-        place().map_err(|error| CliError::path(&self.path, error))
+    pub fn finish(self) -> Result<W, table::Error> {
+        self.writer.finish()
     }
 }
 

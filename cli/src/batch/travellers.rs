@@ -8,7 +8,8 @@ use crate::commands::question::{Manner, Question};
 use crate::error::CliError;
 use crate::import::TableOptions;
 
-const SCHEMA: Schema = Schema {
+/// The fields of a table of travellers.
+pub const SCHEMA: Schema = Schema {
     purpose: Purpose::Screening,
     fields: &[
         NAME,
@@ -27,6 +28,8 @@ const SCHEMA: Schema = Schema {
     ],
 };
 
+/// Hits for one query, unless the user asks for another number.
+pub const HITS_DEFAULT: u32 = 10;
 /// Queries for one row.
 const QUERIES_MAX: usize = 16;
 const OPEN_QUOTE: &str = "a quote is not closed: the file is cut short, or what follows the quote was read as one row";

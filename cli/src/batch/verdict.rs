@@ -1,18 +1,10 @@
 //! What a line of answers means for its row. New and resumed lines are both read through this.
 
+pub use portal::files::Outcome;
 use serde::Deserialize;
 use serde::de::IgnoredAny;
 
 use crate::error::CliError;
-
-/// The result of a row.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub enum Outcome {
-    Hit,
-    Possible,
-    Clear,
-    NotChecked,
-}
 
 /// The parts of a line that the report and the summary need.
 #[derive(Debug, Default, Deserialize)]
@@ -56,6 +48,11 @@ impl Verdict {
     pub fn parse(line: &str) -> Result<Self, CliError> {
         serde_json::from_str(line)
             .map_err(|_| CliError::flag("--out", "holds a damaged answer; delete it and run again"))
+    }
+
+    /// Of a row that has no answer.
+    pub fn unanswered(reason: &str) -> Self {
+        Self { error: Some(reason.into()), ..Self::default() }
     }
 
     pub fn outcome(&self) -> Outcome {

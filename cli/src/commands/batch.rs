@@ -16,7 +16,7 @@ use crate::batch::report::Report;
 use crate::batch::results::{Results, Summary};
 use crate::batch::screening::screen;
 use crate::batch::sink::Sink;
-use crate::batch::travellers::{Travellers, refusal};
+use crate::batch::travellers::{HITS_DEFAULT, Travellers, refusal};
 use crate::commands::question::{Manner, Question};
 use crate::context::Globals;
 use crate::error::CliError;
@@ -47,7 +47,7 @@ pub struct Args {
     #[arg(long, value_name = "T")]
     pub threshold: Option<f64>,
     /// Maximum hits per query.
-    #[arg(long, value_name = "N", default_value_t = 10)]
+    #[arg(long, value_name = "N", default_value_t = HITS_DEFAULT)]
     pub limit: u32,
     #[command(flatten)]
     pub options: Options,

@@ -15,7 +15,7 @@ use crate::commands::lookout_read::{History, show_versions};
 use crate::commands::zone;
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::import::{ReadOptions, open_documents_with};
+use crate::import::ReadOptions;
 use crate::system::SystemClock;
 use crate::view::document::{Checked, Found, Record};
 use crate::view::record::{Change, Versions};
@@ -324,10 +324,6 @@ pub(crate) async fn import(globals: &Globals, args: Import) -> Result<ImportRepo
     let Import { source, partial, remove_missing, path, guards, options } = args;
     source_of(&source)?;
     let manner = Manner { what: "document import", source, remove_missing, partial, started: Instant::now() };
-    let job = Job { client: globals.client_for(Function::DocumentFeed)?, manner, guards, options };
-    let begin = async |id: &str| match partial {
-        true => job.client.feed_document_changes(&job.manner.source, id).await,
-        false => job.client.feed_documents(&job.manner.source, id).await,
-    };
-    job.run(move |options| open_documents_with(&path, options), begin).await
+    let client = globals.client_for(Function::DocumentFeed)?;
+    Job { observer: &super::import::observer::Terminal, client, manner, guards, options }.feed(path).await
 }

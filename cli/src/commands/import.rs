@@ -2,6 +2,7 @@
 //! not be read.
 
 mod guarded;
+pub(crate) mod observer;
 mod pass;
 mod summary;
 
@@ -95,12 +96,8 @@ pub(crate) async fn import(globals: &Globals, args: Args) -> Result<Report, CliE
     let source = source.unwrap_or_else(|| format.source_for(&path));
     check_code("--source", &source)?;
     let manner = Manner { what: "import", source, remove_missing, partial: false, started };
-    let job = Job { client: globals.client_for(Function::ListImport)?, manner, guards, options };
-    job.run(
-        move |options| lists::open_with(format, &path, options),
-        async |id| job.client.begin_import(&job.manner.source, id).await,
-    )
-    .await
+    let client = globals.client_for(Function::ListImport)?;
+    Job { observer: &observer::Terminal, client, manner, guards, options }.list(format, path).await
 }
 
 /// How a list is brought in.

@@ -25,7 +25,7 @@ mod prose;
 mod published;
 mod reader;
 mod references;
-mod schemas;
+pub(crate) mod schemas;
 mod source;
 pub mod un;
 mod un_document;

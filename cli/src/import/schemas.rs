@@ -4,7 +4,7 @@ use table::fields::*;
 use table::{Field, Kind};
 
 /// Lookouts and subject records.
-pub(super) const LIST: &[Field] = &[
+pub(crate) const LIST: &[Field] = &[
     REFERENCE,
     Field::new("type", Kind::Keyword, "subject type|entity type|record type"),
     NAME,
@@ -30,7 +30,7 @@ pub(super) const LIST: &[Field] = &[
 ];
 
 /// Travel documents.
-pub(super) const DOCUMENTS: &[Field] = &[
+pub(crate) const DOCUMENTS: &[Field] = &[
     REFERENCE,
     DOCUMENT_KIND.named("kind").or_else("type"),
     DOCUMENT.named("number"),

@@ -1,6 +1,76 @@
 //! Lends the command line's file readers to the portal.
 
-/// The readers of `portcullis batch` and `portcullis import`.
+mod columns;
+mod lists;
+mod memory;
+mod travellers;
+mod wording;
+
+use client::Client;
+use futures_util::future::BoxFuture;
+use portal::files::{
+    Description, FileError, Files, ImportMode, Imported, Layout, List, ListDescription, ReportRow, Screened, Traveller,
+    Travellers,
+};
+use table::OutputFormat;
+
+use crate::error::CliError;
+
+/// The readers of `portcullis batch` and `portcullis import`. Using them moves the process's temporary files to memory.
 pub struct CliFiles;
 
-impl portal::files::Files for CliFiles {}
+impl Files for CliFiles {
+    fn describe_travellers(&self, file: Vec<u8>, layout: &Layout) -> Result<Description, FileError> {
+        Ok(travellers::describe(&memory::input(file)?, layout))
+    }
+
+    fn read_travellers(&self, file: Vec<u8>, layout: &Layout) -> Result<Travellers, FileError> {
+        travellers::read(&memory::input(file)?, layout)
+    }
+
+    fn screen(&self, client: Client, rows: Vec<Traveller>) -> BoxFuture<'static, Result<Vec<Screened>, FileError>> {
+        Box::pin(travellers::screen(client, rows))
+    }
+
+    fn report(
+        &self,
+        file: Vec<u8>,
+        layout: &Layout,
+        rows: Vec<ReportRow>,
+        format: OutputFormat,
+    ) -> Result<Vec<u8>, FileError> {
+        travellers::report(&memory::input(file)?, layout, rows, format)
+    }
+
+    fn describe_list(&self, list: &List) -> Result<ListDescription, FileError> {
+        lists::describe(list)
+    }
+
+    fn import(
+        &self,
+        client: Client,
+        list: &List,
+        mode: ImportMode,
+        progress: &(dyn Fn(u64) + Sync),
+    ) -> Result<Imported, FileError> {
+        lists::import(client, list, mode, progress)
+    }
+}
+
+impl From<CliError> for FileError {
+    fn from(error: CliError) -> Self {
+        match error {
+            CliError::Client(error) => Self::Api(error),
+            CliError::Usage(_) | CliError::Failed(_) | CliError::Import(_) => unusable(error),
+            other => internal(other),
+        }
+    }
+}
+
+fn unusable(reason: impl ToString) -> FileError {
+    FileError::Unusable(wording::without_flags(&reason.to_string()))
+}
+
+fn internal(reason: impl ToString) -> FileError {
+    FileError::Internal(reason.to_string())
+}

@@ -1,21 +1,25 @@
 //! The steps of an import: preview, warnings, confirmation, the import itself, and its report.
 
+use std::path::PathBuf;
+
 use client::{Client, ClientError, ErrorKind, ImportSession, Previewable, v1};
 use model::error::RefusalCode;
 
+use super::observer::{COMPARE, Observer, Terminal};
 use super::pass::Pass;
 use super::summary::{Change, Summary};
 use super::{Checks, Guards, Manner, blocking, import_id};
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::import::{Content, Format, ImportError, ReadOptions, Reader};
+use crate::import::{Content, Format, ImportError, ReadOptions, Reader, open_documents_with, open_with};
 use crate::output::{Output, confirm, note};
 
 /// A preview whose node fails starts over so often.
 const PREVIEW_ATTEMPTS: u32 = 3;
 
 /// An import of a list or a feed.
-pub struct Job {
+pub struct Job<'a> {
+    pub observer: &'a dyn Observer,
     pub client: Client,
     pub manner: Manner,
     pub guards: Guards,
@@ -38,9 +42,24 @@ impl Report {
     }
 }
 
-impl Job {
+impl Job<'_> {
+    /// Imports a list of lookouts.
+    pub async fn list(&self, format: Format, path: PathBuf) -> Result<Report, CliError> {
+        let begin = async |id: &str| self.client.begin_import(&self.manner.source, id).await;
+        self.run(move |options| open_with(format, &path, options), begin).await
+    }
+
+    /// Imports a feed of travel documents.
+    pub async fn feed(&self, path: PathBuf) -> Result<Report, CliError> {
+        let begin = async |id: &str| match self.manner.partial {
+            true => self.client.feed_document_changes(&self.manner.source, id).await,
+            false => self.client.feed_documents(&self.manner.source, id).await,
+        };
+        self.run(move |options| open_documents_with(&path, options), begin).await
+    }
+
     /// Previews the file and, unless that is all or the change is held, imports it.
-    pub async fn run<C: Content<Sent: Previewable>>(
+    async fn run<C: Content<Sent: Previewable>>(
         &self,
         open: impl Fn(&ReadOptions) -> Result<Reader<C>, ImportError> + Clone + Send + 'static,
         begin: impl AsyncFnOnce(&str) -> Result<ImportSession<C::Sent>, ClientError>,
@@ -58,7 +77,7 @@ impl Job {
             default_limit: !matches!(first.format(), Format::OfacSdn | Format::UnXml | Format::Csv | Format::Ndjson),
             fields: findings.fields,
         };
-        findings.columns.iter().for_each(note);
+        findings.columns.iter().for_each(|columns| self.observer.note(&columns.to_string()));
         let mut unread = Some(first);
         let mut reader = async || match unread.take() {
             Some(reader) => Ok(reader),
@@ -80,32 +99,33 @@ impl Job {
         };
         let change = Change::of(&preview);
         let warnings = self.warnings(&preview, change.as_ref(), &finish.fields, C::Sent::OF_A_FEED);
-        warnings.iter().for_each(|warning| note(format!("WARNING {warning}")));
+        warnings.iter().for_each(|warning| self.observer.warn(warning));
         change
             .iter()
             .filter(|change| change.counts.is_large() || self.guards.dry_run)
-            .for_each(|change| note(change.examples_text()));
+            .for_each(|change| self.observer.note(&change.examples_text()));
 
         let mut report = match pass {
             Some(mut pass) if self.guards.dry_run => {
                 let (counts, summary) = (preview.change.unwrap_or_default(), &mut pass.summary);
                 (summary.created, summary.updated, summary.unchanged, summary.removed) =
                     (counts.created, counts.updated, counts.unchanged, counts.removed);
-                note(if preview.held.is_empty() {
+                self.observer.note(if preview.held.is_empty() {
                     "dry run: nothing is changed"
                 } else {
                     "dry run: nothing is changed; the import would be held for approval"
                 });
-                report(pass, &self.manner, self.guards.checks)?
+                report(pass, &self.manner, self.guards.checks, self.observer)?
             }
             _ if !preview.held.is_empty() => return Err(held(preview.held)),
             pass => {
+                change.iter().try_for_each(|change| self.observer.allow(&change.counts))?;
                 if change.as_ref().is_some_and(|change| change.large) && !self.guards.yes && !preview.approved {
                     let notes =
                         pass.iter().flat_map(|pass| &pass.summary.notes).map(|text| format!("WARNING {text}\n"));
                     confirm(&format!("{}Apply this change?", notes.collect::<String>()))?;
                 }
-                apply(reader().await?, begin(&id).await?, &self.manner, self.guards.checks).await?
+                apply(reader().await?, begin(&id).await?, &self.manner, self.guards.checks, self.observer).await?
             }
         };
         report.summary.notes.extend(warnings);
@@ -130,13 +150,16 @@ impl Job {
             if self.guards.dry_run {
                 return Err(CliError::flag("--dry-run", "the node is too old for it; upgrade the cluster"));
             }
-            note("WARNING the node is too old to preview imports, so a large change or a lifted report goes unnoticed");
+            self.observer
+                .warn("the node is too old to preview imports, so a large change or a lifted report goes unnoticed");
             return Ok((None, v1::PreviewResponse::default()));
         };
         let pass = match preview.is_new() && !self.guards.dry_run {
             true => None,
             false => {
-                Some(Pass::over(reader().await?, &mut preview, "compare", (&self.manner, self.guards.checks)).await?)
+                let reader = reader().await?;
+                let progress = self.observer.pass(COMPARE, reader.bytes_total());
+                Some(Pass::over(reader, &mut preview, progress, (&self.manner, self.guards.checks)).await?)
             }
         };
         finish.removes = !self.manner.partial && pass.as_ref().is_some_and(|pass| pass.ends(&self.manner));
@@ -195,7 +218,7 @@ pub async fn unguarded<C: Content>(
     checks: Checks,
 ) -> Result<(), CliError> {
     reader.findings().columns.iter().for_each(note);
-    apply(reader, session, manner, checks).await?.show(globals.output)
+    apply(reader, session, manner, checks, &Terminal).await?.show(globals.output)
 }
 
 async fn apply<C: Content>(
@@ -203,30 +226,32 @@ async fn apply<C: Content>(
     mut session: ImportSession<C::Sent>,
     manner: &Manner,
     checks: Checks,
+    observer: &dyn Observer,
 ) -> Result<Report, CliError> {
-    let mut pass = Pass::over(reader, &mut session, manner.what, (manner, checks)).await?;
-    pass.messages.drain(..).for_each(note);
+    let progress = observer.pass(manner.what, reader.bytes_total());
+    let mut pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+    pass.messages.drain(..).for_each(|text| observer.note(&text));
     if pass.ends(manner) {
         pass.summary.removed = session.finish().await?.removed;
     }
     if session.repeated() {
-        note("some batches were retried: the created, updated and removed counts may be too low");
+        observer.warn("some batches were retried: the created, updated and removed counts may be too low");
     }
-    report(pass, manner, checks)
+    report(pass, manner, checks, observer)
 }
 
-fn report(mut pass: Pass, manner: &Manner, checks: Checks) -> Result<Report, CliError> {
-    pass.messages.drain(..).for_each(note);
+fn report(mut pass: Pass, manner: &Manner, checks: Checks, observer: &dyn Observer) -> Result<Report, CliError> {
+    pass.messages.drain(..).for_each(|text| observer.note(&text));
     if let Some(error) = pass.error {
         let Summary { created, updated, unchanged, rejected, .. } = pass.summary;
-        note(format!(
+        observer.note(&format!(
             "{created} created, {updated} updated, {unchanged} unchanged, {rejected} rejected; nothing was removed"
         ));
         return Err(error.into());
     }
     let (is_complete, failure) = (pass.ends(manner), pass.failure(checks));
     if !is_complete && failure.is_none() {
-        note("nothing was removed, since rows were rejected; fix them, or add --remove-missing");
+        observer.note("nothing was removed, since rows were rejected; fix them, or add --remove-missing");
     }
     pass.summary.seconds = (manner.started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
     Ok(Report { summary: pass.summary, is_complete, failure })

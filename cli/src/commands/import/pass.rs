@@ -4,12 +4,12 @@ use client::{Acknowledged, Batch, ClientError, Entry, ImportSession, Preview, Pr
 use model::limits::{IMPORT_BATCH_MAX, REJECTIONS_SHOWN_MAX};
 use tokio::sync::mpsc;
 
+use super::observer::{Meter, WARNING};
 use super::summary::Summary;
 use super::{Checks, Manner};
 use crate::error::CliError;
 use crate::import::batches::{self, Piece};
 use crate::import::{Content, ImportError, Reader, Rejection};
-use crate::progress::Progress;
 
 /// Where the batches go. A batch has entries or kept references.
 pub trait Destination<E> {
@@ -65,10 +65,9 @@ impl Pass {
     pub async fn over<C: Content>(
         mut reader: Reader<C>,
         to: &mut impl Destination<C::Sent>,
-        what: &'static str,
+        mut progress: Meter<'_>,
         (manner, checks): (&Manner, Checks),
     ) -> Result<Self, CliError> {
-        let mut progress = Progress::new(what, reader.bytes_total());
         let summary = Summary { source: manner.source.clone(), ..Summary::default() };
         let mut pass =
             Self { summary, file: reader.place().0, remove_missing: manner.remove_missing, ..Self::default() };
@@ -84,8 +83,7 @@ impl Pass {
                     if let Some(done) = to.put(Batch { entries, kept: Vec::new() }).await? {
                         pass.take(done);
                     }
-                    progress
-                        .set(bytes_read, || format!("{} entries, {} rejected", pass.accepted, pass.summary.rejected));
+                    progress(bytes_read, format!("{} entries, {} rejected", pass.accepted, pass.summary.rejected));
                 }
             }
             pass.keep(to, IMPORT_BATCH_MAX).await?;
@@ -155,7 +153,7 @@ impl Pass {
         self.summary.warnings += 1;
         let shown = REJECTIONS_SHOWN_MAX as u64;
         if self.summary.warnings <= shown {
-            self.messages.push(format!("WARNING {text}"));
+            self.messages.push(format!("{WARNING}{text}"));
         } else if self.summary.warnings == shown + 1 {
             self.messages.push(format!("more than {shown} warnings; the others are counted"));
         }

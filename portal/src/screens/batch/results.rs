@@ -1,0 +1,126 @@
+//! Screened rows with their decisions, and the filters over them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::files::{Outcome, ReportRow, Screened};
+
+/// Stands for a record's ID in a decision about a reported document.
+const DOCUMENT: &str = "document";
+pub const NOTE_CHARS_MAX: usize = 500;
+/// Room for one decision: a note of four bytes a character, and the other fields.
+pub const DECISION_BYTES_MAX: usize = 4 * NOTE_CHARS_MAX + 250;
+
+#[derive(Serialize, Deserialize)]
+pub struct Row {
+    pub screened: Screened,
+    /// By the ID of the match.
+    pub decisions: BTreeMap<String, Decision>,
+}
+
+#[derive(Serialize, Deserialize)]
+pub struct Decision {
+    pub confirmed: bool,
+    pub note: String,
+    pub by: String,
+    pub at: String,
+    /// From 1.
+    pub version: u64,
+}
+
+pub fn decision_text(confirmed: bool) -> &'static str {
+    if confirmed { "confirmed" } else { "false match" }
+}
+
+impl Row {
+    /// The ID and name of everything that needs a decision.
+    pub fn matches(&self) -> impl Iterator<Item = (&str, &str)> {
+        let document = self.screened.has_reported_document.then_some((DOCUMENT, "Reported document"));
+        document.into_iter().chain(self.screened.matches.iter().map(|(id, name)| (id.as_str(), name.as_str())))
+    }
+
+    pub fn is(&self, filter: Filter) -> bool {
+        match filter {
+            Filter::All => true,
+            Filter::Hit => self.screened.outcome == Outcome::Hit,
+            Filter::Possible => self.screened.outcome == Outcome::Possible,
+            Filter::Clear => self.screened.outcome == Outcome::Clear,
+            Filter::NotChecked => self.screened.gaps.is_some(),
+            Filter::Undecided => self.matches().any(|(id, _)| !self.decisions.contains_key(id)),
+            Filter::Confirmed => self.decisions.values().any(|decision| decision.confirmed),
+        }
+    }
+
+    /// A decision never changes the outcome. A row is a false match only if nothing about it remains open.
+    pub fn for_report(&self) -> ReportRow {
+        let answer = &self.screened.answer;
+        let decision = if self.is(Filter::Confirmed) {
+            decision_text(true)
+        } else if self.is(Filter::Undecided) {
+            "undecided"
+        } else if self.decisions.is_empty() {
+            ""
+        } else if self.is(Filter::NotChecked) || answer["more_hits"] == true {
+            "incomplete"
+        } else {
+            decision_text(false)
+        };
+        let note = |(id, name): (&str, &str)| match self.decisions.get(id) {
+            Some(Decision { confirmed, note, by, at, .. }) => {
+                format!("{name}: {} ({by}, {at}) {note}", decision_text(*confirmed))
+            }
+            None => format!("{name}: undecided"),
+        };
+        let notes = self.matches().map(note).collect::<Vec<_>>().join("\n");
+        ReportRow::Answered { file_row: self.screened.file_row, answer: answer.to_string(), decision, notes }
+    }
+}
+
+/// The records that rows quote.
+pub fn records(rows: &[Row]) -> Vec<String> {
+    let ids: BTreeSet<_> = rows.iter().flat_map(|row| &row.screened.matches).map(|(id, _)| id).collect();
+    ids.into_iter().cloned().collect()
+}
+
+/// Stored [`Counts`] depend on the order.
+#[derive(Clone, Copy, PartialEq)]
+pub enum Filter {
+    Undecided,
+    Hit,
+    /// Includes a hit in a row that was not fully checked.
+    NotChecked,
+    Possible,
+    All,
+    Clear,
+    Confirmed,
+}
+
+impl Filter {
+    /// The most urgent first.
+    pub const ALL: [Self; 7] =
+        [Self::Undecided, Self::Hit, Self::NotChecked, Self::Possible, Self::All, Self::Clear, Self::Confirmed];
+
+    pub fn code(self) -> &'static str {
+        ["undecided", "hit", "unchecked", "possible", "all", "clear", "confirmed"][self as usize]
+    }
+}
+
+/// The rows of a part that pass each filter, so that a page reads only the parts that it shows.
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+pub struct Counts([usize; Filter::ALL.len()]);
+
+impl Counts {
+    pub fn of(rows: &[Row]) -> Self {
+        Self(Filter::ALL.map(|filter| rows.iter().filter(|row| row.is(filter)).count()))
+    }
+
+    pub fn get(self, filter: Filter) -> usize {
+        self.0[filter as usize]
+    }
+
+    /// The same rows when their results cannot be shown.
+    pub fn withheld(self) -> Self {
+        Self(Filter::ALL.map(|filter| if filter == Filter::All { self.get(filter) } else { 0 }))
+    }
+}

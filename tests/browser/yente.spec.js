@@ -75,10 +75,14 @@ test("an incomplete check fails the whole request", async ({ cluster }) => {
   expect((await call("/match/default", " ".repeat(500_001))).status).toBe(413);
 
   const [file, name] = [join(cluster.dir, "crowd.csv"), "Umberline Voskuijlen"];
-  writeFileSync(file, `ref,name\n${Array.from({ length: 101 }, (_, row) => `${row},${name}\n`).join("")}`);
+  const crowd = Array.from({ length: 101 }, (_, row) => `${row},${name},refer\n`).join("");
+  writeFileSync(file, `ref,name,action\n${crowd}mild,Umberline Tarrasque,information-only\n`);
   await load(cluster, "yente-crowd", file);
   await expect.poll(() => call("/match/yente-test", query({ name }))).toMatchObject({ status: 422 });
   expect((await call("/match/default?cutoff=0.5", query({ name }))).json.responses.q.total).toEqual({ value: 5, relation: "gte" });
+  // Nodes keep the most severe lookouts, which here are the least similar.
+  const { results, total } = (await call("/search/default?q=Umberline+Tarrasque")).json;
+  expect([results[0].caption, total.relation]).toEqual(["Umberline Tarrasque", "gte"]);
 });
 
 test("the REST API takes the same key, and no other identity", async ({ cluster }) => {

@@ -30,7 +30,7 @@ pub struct Candidates {
     /// What issuers report about the query's documents.
     pub document_states: BTreeSet<String>,
     pub more_matches: bool,
-    more_weak: bool,
+    pub more_weak: bool,
 }
 
 impl Candidates {

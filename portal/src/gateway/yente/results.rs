@@ -26,14 +26,24 @@ pub async fn in_time(answer: impl Future<Output = Answer>) -> Answer {
 #[derive(Default)]
 pub struct Page {
     pub results: Vec<Value>,
-    pub matches: usize,
+    matches: usize,
     /// Whether further lookouts may match.
-    has_more: bool,
+    more_matches: bool,
+    /// The same for results that are not matches.
+    more_weak: bool,
+}
+
+fn total(value: usize, has_more: bool) -> Value {
+    json!({ "value": value, "relation": if has_more { "gte" } else { "eq" } })
 }
 
 impl Page {
-    pub fn total(&self, value: usize) -> Value {
-        json!({ "value": value, "relation": if self.has_more { "gte" } else { "eq" } })
+    pub fn total_matches(&self) -> Value {
+        total(self.matches, self.more_matches)
+    }
+
+    pub fn total_results(&self) -> Value {
+        total(self.results.len(), self.more_matches || self.more_weak)
     }
 
     fn push(&mut self, mut entity: Value, score: f64, is_match: bool) {
@@ -61,7 +71,8 @@ impl<'a> Finder<'a> {
 
     pub async fn find(&self, requests: Vec<ScreenRequest>, subjects: Subjects) -> Result<Page, Problem> {
         let candidates = Candidates::screen(self.client, requests, self.scores).await?;
-        let mut page = Page { has_more: candidates.more_matches, ..Page::default() };
+        let mut page =
+            Page { more_matches: candidates.more_matches, more_weak: candidates.more_weak, ..Page::default() };
         if self.filter.datasets.is_empty() {
             candidates.document_states.iter().for_each(|state| page.push(entity::reported_document(state), 1.0, true));
         }
@@ -71,7 +82,8 @@ impl<'a> Finder<'a> {
         ranked.retain(|candidate| self.filter.admits_hit(&candidate.hit));
         for candidate in ranked {
             if page.results.len() >= limit {
-                page.has_more |= candidate.is_match;
+                page.more_matches |= candidate.is_match;
+                page.more_weak = true;
                 break;
             }
             let record = self.read(&candidate.hit.id).await?;

@@ -12,8 +12,8 @@ use super::system::System;
 use crate::gateway::problem::{Answer, Problem, json};
 
 const LIMIT: usize = 10;
-/// Low enough that a part of a name finds its lookouts.
-const SCORES: Scores = Scores { threshold: 0.1, cutoff: 0.1 };
+/// The cutoff lets a part of a name find its lookouts; the threshold keeps those from displacing a close match.
+const SCORES: Scores = Scores { threshold: 0.7, cutoff: 0.1 };
 /// A word within a longer text is also tried as a number from this length on.
 const NUMBER_BYTES_MIN: usize = 5;
 /// The longest text that is tried as one number with blanks in it.
@@ -56,6 +56,6 @@ async fn answer(system: &System, dataset: &str) -> Answer {
     // A search makes no claim that a result is the same party.
     page.results.iter_mut().filter_map(|it| it.as_object_mut()).for_each(|it| drop(it.remove("match")));
     let results: Vec<_> = page.results.iter().skip(offset).take(limit).collect();
-    let total = page.total(page.results.len());
+    let total = page.total_results();
     Ok(json(&json!({ "results": results, "total": total, "limit": limit, "offset": offset, "facets": {} })))
 }

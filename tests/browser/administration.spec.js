@@ -1,6 +1,8 @@
 // Accounts, agreements, the audit log and the cluster's status, each as the people who do that work.
 
-import { test, expect } from "./harness.js";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { test, expect, startPlayground } from "./harness.js";
 
 const day = (offset) => new Date(Date.now() + offset * 86_400_000).toISOString().slice(0, 10);
 
@@ -239,4 +241,49 @@ test("a memorandum is drafted and ended @full", async ({ page, signIn, check }) 
   await check("memoranda");
   await press("End memorandum");
   await shows("The memorandum is ended.");
+});
+
+test("a log that the policy does not trust fails verification @full", async ({ page, signIn, check, cluster }) => {
+  const policy = join(cluster.dir, "no-logs.policy");
+  writeFileSync(policy, "quorum none\n");
+  const { audit } = await cluster.cli("screen", "--name", "Playground supervisor");
+  const portal = await cluster.portal("--audit-policy", policy);
+  await signIn("auditor", portal.url);
+  for (const path of [`events/${audit.receipt}`, "verification"]) {
+    await page.goto(`${portal.url}/audit/${path}`);
+    await screen(page).shows("Verification failed.");
+  }
+  await check("audit-verification-failed");
+  await portal.stop();
+});
+
+test("an auditor follows a sign of misuse and pages through events @full", async ({ page, signIn, check, cluster }) => {
+  const { main, follow, shows } = screen(page);
+  for (let n = 0; n < 55; n++) await cluster.cli("screen", "--name", "Wystan Pellerin", "--document", `KX${5512000 + n}`);
+  await signIn("auditor");
+  await page.goto("/audit/findings?only=sequence");
+  await check("audit-findings-found");
+  await follow("Query");
+  await shows("Query by officer");
+  await page.goto("/audit?name=Wystan+Pellerin&kinds=query");
+  await expect(main.locator("tbody tr")).toHaveCount(50);
+  await follow("Next page");
+  await shows("KX5512054");
+  await expect(main).not.toContainText("KX5512000");
+});
+
+test("the cluster's status reports a lost node @full", async ({ page, signIn, check }) => {
+  const cluster = await startPlayground(["--nodes", "3"]);
+  const { portal, nodes } = cluster.ready;
+  try {
+    await signIn("administrator", portal);
+    process.kill(nodes[2].pid, "SIGKILL");
+    await expect(async () => {
+      await page.goto(`${portal}/cluster`);
+      expect(await page.locator("main").innerText()).toContain("Node 3 is unreachable");
+    }).toPass({ timeout: 60_000 });
+    await check("cluster-degraded");
+  } finally {
+    await cluster.stop();
+  }
 });

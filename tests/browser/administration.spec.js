@@ -164,7 +164,7 @@ test("three people make an agreement, and its key works until it is revoked", as
   await follow("Draft an agreement");
   await fill({ agreement: "isa-1", authority: "19 U.S.C. 1628", expires: day(700) });
   await page.locator("#kind").selectOption("isa");
-  for (const box of ["functions-subject-query", "datasets-tecs", "levels-1"]) await page.locator(`#${box}`).check();
+  for (const box of ["Subject query", "Record view", "TECS", "1"]) await page.getByLabel(box, { exact: true }).check();
   await press("Save draft");
   await expect(page.locator("#systems")).toHaveAttribute("aria-invalid", "true");
   await check("agreement-draft");
@@ -187,6 +187,7 @@ test("three people make an agreement, and its key works until it is revoked", as
   await shows("In force");
   await check("agreement");
   await follow("Issue a key");
+  await check("api-key-form");
   await sign("Issue key");
   const key = await page.locator(".secret").innerText();
   await check("api-key");
@@ -198,6 +199,10 @@ test("three people make an agreement, and its key works until it is revoked", as
   await check("api-keys");
   await press("Revoke key");
   await expect.poll(status).toBe(401);
+  await follow("HPA");
+  await main.getByText("End this agreement").click();
+  await press("End agreement");
+  await shows("The agreement is ended.");
 });
 
 test("a privacy officer prints a DHS-191, which is audited", async ({ page, signIn, check, cluster }) => {
@@ -222,13 +227,54 @@ test("a privacy officer prints a DHS-191, which is audited", async ({ page, sign
   expect(event).toMatchObject({ kind: "print", user: "privacy-officer" });
 });
 
-test("a memorandum is drafted and ended @full", async ({ page, signIn, check }) => {
+test("a control officer maintains an account and closes it @full", async ({ page, signIn, check }) => {
+  const { press, follow, shows, fill, sign } = screen(page);
+  const cluster = await startPlayground(["--nodes", "1"]);
+  try {
+    await cluster.cli("whoami");
+    await signIn("control-officer", cluster.ready.portal);
+    await page.goto(`${cluster.ready.portal}/accounts`);
+    await follow("officer");
+    await shows("Live");
+    await check("account-sessions");
+    await follow("End sessions");
+    await press("End sessions");
+    await shows("sessions are ended");
+    await follow("Revoke access");
+    await page.locator("#access").selectOption("role officer");
+    await press("Revoke access");
+    await shows("No roles or functions");
+    for (const [step, fields, result] of [
+      ["Unlock account", {}, "is unlocked"],
+      ["Register signing key", {}, "is registered"],
+      ["Change ports", { stations: "2404, 2506" }, "2404, 2506"],
+      ["Change superiors", { control_officer: "control-officer-2" }, "Waiting for control-officer-2"],
+    ]) {
+      await follow(step);
+      await fill(fields);
+      await sign(step);
+      await shows(result);
+    }
+    await follow("Close account");
+    await page.getByLabel("cannot be undone").check();
+    await sign("Close account");
+    await shows("There is no step for you");
+  } finally {
+    await cluster.stop();
+  }
+});
+
+test("an agency is edited, and a memorandum drafted and ended @full", async ({ page, signIn, check }) => {
   const { press, follow, shows, fill, sign } = screen(page);
   await signIn("registrar");
   await page.goto("/agreements/agency");
   await fill({ id: "RVP", name: "River Patrol" });
   await check("agency-form");
   await sign("Save agency");
+  await follow("Edit agency");
+  await fill({ name: "River Police" });
+  await sign("Save agency");
+  await shows("River Police");
   await follow("Agencies");
   await follow("Memoranda");
   await follow("Draft a memorandum");
@@ -258,14 +304,17 @@ test("a log that the policy does not trust fails verification @full", async ({ p
 });
 
 test("an auditor follows a sign of misuse and pages through events @full", async ({ page, signIn, check, cluster }) => {
-  const { main, follow, shows } = screen(page);
+  const { main, press, follow, shows, fill } = screen(page);
   for (let n = 0; n < 55; n++) await cluster.cli("screen", "--name", "Wystan Pellerin", "--document", `KX${5512000 + n}`);
   await signIn("auditor");
   await page.goto("/audit/findings?only=sequence");
   await check("audit-findings-found");
   await follow("Query");
   await shows("Query by officer");
-  await page.goto("/audit?name=Wystan+Pellerin&kinds=query");
+  await follow("Audit");
+  await fill({ name: "Wystan Pellerin" });
+  await press("Search");
+  await shows("Matching events");
   await expect(main.locator("tbody tr")).toHaveCount(50);
   await follow("Next page");
   await shows("KX5512054");

@@ -29,6 +29,7 @@ test("an analyst enters a lookout, finds it, edits it through a conflict and pri
   page.on("request", (request) => urls.push(decodeURIComponent(request.url())));
   await signIn("officer");
   await page.goto("/records/lookout/new");
+  await input(page, "level").selectOption("1");
   await input(page, "action").selectOption("armed-and-dangerous");
   await input(page, "notify_on_query").selectOption("true");
   await input(page, "documents[0].kind").selectOption("social-security");
@@ -83,6 +84,7 @@ test("a level 4 record stays hidden in search, list, graph and by URL", async ({
     create("Ilsabet Quorndale"),
     create("Brindlewick Freight", "--subject", "business"),
     create("Tavish Quorndale", "--level", 4, "--as", "supervisor"),
+    cluster.cli("lookout", "create", "--name", "Tavish Quorndale", "--action", "refer", "--reason", "Inquiry", "--level", 4, "--as", "supervisor"),
   ]);
   await cluster.cli("link", "add", open, hidden, "--kind", "family", "--evidence", "Same address", "--as", "supervisor");
   const hides = async () => expect(await page.content()).not.toMatch(new RegExp(`Tavish|Same address|${hidden}`));
@@ -93,6 +95,8 @@ test("a level 4 record stays hidden in search, list, graph and by URL", async ({
   await hides();
   await check("search-results");
 
+  await page.goto("/records/lookout?stage=provisional");
+  await hides();
   await page.goto("/records/subject");
   let listed = "";
   for (const next = page.getByRole("link", { name: "Next page" }); ; await Promise.all([page.waitForEvent("load"), next.click()])) {
@@ -127,7 +131,7 @@ test("a level 4 record stays hidden in search, list, graph and by URL", async ({
 
 test("a lookout gets an image, an override and a note, and is removed by two people @full", async ({ page, signIn, check, cluster }) => {
   const { id } = await cluster.cli("lookout", "create", "--name", "Pell Drumhaldy", "--dob", "1980-05-06", "--nationality", "IRL",
-    "--document", "passport:PD7710042:IRL:stolen", "--reason", "Undeclared currency", "--draft");
+    "--document", "passport:PD7710042:IRL:stolen", "--action", "refer", "--reason", "Undeclared currency", "--draft");
   const step = async (label, fields, outcome) => {
     await follow(page, `${label}…`);
     await send(page, fields, label);
@@ -183,6 +187,8 @@ test("subject records keep their narratives, and documents, results and lists pr
   await page.goto("/records/subject/new");
   await check("records-subject-form");
   await follow(page, "Vehicle");
+  await input(page, "level").selectOption("4");
+  await input(page, "shared_with").fill("supervisor");
   await send(page, { "plates[0].number": "QZV7731", "registrations[0].number": "1M8GDM9A1KP042788", "vehicle.year": "2019" }, "Create subject record");
   await shows(page, "Saved with warnings");
   await check("records-warnings");
@@ -212,7 +218,7 @@ test("subject records keep their narratives, and documents, results and lists pr
     await expect(page.getByRole("link", { name: "QZV7731" })).toBeVisible();
   }
   await press(page, "Print this page");
-  await shows(page, "Audit receipt");
+  await shows(page, "Access level 4");
   await check("print-results");
   const prints = () => cluster.cli("audit", "search", "--kind", "print", "--record", id, "--as", "auditor");
   await expect.poll(async () => JSON.stringify(await prints())).toContain(await page.locator(".marking code").innerText());
@@ -227,7 +233,7 @@ test("subject records keep their narratives, and documents, results and lists pr
   await shows(page, "Reported stolen");
   await check("records-document");
 
-  await cluster.cli("lookout", "create", "--name", "Corvin Ashgrelle", "--reason", "Overstay");
+  await cluster.cli("lookout", "create", "--name", "Corvin Ashgrelle", "--action", "refer", "--reason", "Overstay");
   await page.goto("/records");
   await check("records-list");
   await press(page, "Print this page");

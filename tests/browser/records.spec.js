@@ -209,6 +209,8 @@ test("subject records keep their narratives, and documents, results and lists pr
   await check("search");
   await search(page, ZONE);
   await shows(page, /machine readable zone.*Born 1974-08-12.*Document L898902C3/s);
+  await search(page, "Nobodie Xylphrast 1970");
+  await shows(page, /full date of birth.*Inconclusive/s);
   await search(page, "Nobodie Xylphrast 19700102");
   await shows(page, /read as a number.*Inconclusive/s);
   await page.locator("summary").click();
@@ -220,7 +222,7 @@ test("subject records keep their narratives, and documents, results and lists pr
   await press(page, "Print this page");
   await shows(page, "Access level 4");
   await check("print-results");
-  const prints = () => cluster.cli("audit", "search", "--kind", "print", "--record", id, "--as", "auditor");
+  const prints = () => cluster.cli("audit", "search", "--kind", "print", "--user", "officer", "--as", "auditor");
   await expect.poll(async () => JSON.stringify(await prints())).toContain(await page.locator(".marking code").innerText());
 
   await cluster.cli("document", "add", "--number", "WK5520917", "--country", "SWE", "--name", "Yrsa Wennerkvist", "--expires", "2039-04-15");

@@ -60,7 +60,9 @@ async function screen(form) {
     const page = new DOMParser().parseFromString(text ?? "", "text/html");
     // The idle lock removes the form.
     if (!form.isConnected) return;
-    if (status === 401 || (status === 200 && !adopt(page, "#progress"))) return location.reload();
+    // An ordinary request asks the user to authenticate, and then repeats the step.
+    if (status === 401) return form.submit();
+    if (status === 200 && !adopt(page, "#progress")) return location.reload();
     if (status === 200) {
       failures = 0;
       showInterruption("");

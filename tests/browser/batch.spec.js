@@ -22,16 +22,16 @@ const download = async (page, button) => {
 
 test("a job and its decisions survive a reload and a restart of the portal", async ({ page, signIn, check, cluster }) => {
   const list = join(cluster.dir, "batch-wanted.csv");
-  await writeFile(list, "ref,name,dob,action,reason\n1,Ottokar Quillfeather,1971-03-04,refer,Fraud\n2,Zenobia Marrowgate,1980-05-06,refer,Smuggling\n");
+  await writeFile(list, "ref,name,dob,action,reason\n1,Casimir Oddlethorpe,1971-03-04,refer,Fraud\n2,Dorothea Plinkhurst,1980-05-06,refer,Smuggling\n");
   await cluster.cli("import", "--source", "batch-wanted", list);
   await signIn("officer");
   let portal = await cluster.portal();
   await page.goto(`${portal.url}/batch`);
   await choose(page, "ferry.csv", [
     "Name,Name,Date of birth,Passport No,Seat",
-    "Agency,Ottokar Quillfeather,04/03/1971,,=1+1",
-    "Agency,Zenobia Marrowgate,06/05/1980,,<img src=x>",
-    "Agency,Ysolde Brackwater,01/02/1990,1.23457E+11,4C",
+    "Agency,Casimir Oddlethorpe,04/03/1971,,=1+1",
+    "Agency,Dorothea Plinkhurst,06/05/1980,,<img src=x>",
+    "Agency,Hesper Brackwater,01/02/1990,1.23457E+11,4C",
     ...Array.from({ length: 100 }, (_, n) => `Agency,,,QZ${7_310_001 + 7 * n},`),
   ]);
   await press(page, "Upload");
@@ -49,6 +49,7 @@ test("a job and its decisions survive a reload and a restart of the portal", asy
   await page.reload();
   await expect(page.getByText("100 of 103 rows screened")).toBeVisible();
   await check("batch-progress");
+  expect(await (await page.request.get(`${portal.url}/batch`)).text()).toContain("Unfinished: 97%");
   const partial = String(await download(page, "Download the incomplete report"));
   expect(partial.match(/,not checked,.*has not screened this row/g)).toHaveLength(3);
 
@@ -59,6 +60,7 @@ test("a job and its decisions survive a reload and a restart of the portal", asy
   await page.goto(portal.url + job);
   await expect(page.getByRole("link", { name: "2 To review" })).toBeVisible();
   await expect(page.locator("#row-2")).toContainText("<img src=x>");
+  await expect(page.locator("#row-1")).not.toContainText("Not identical");
   await check("batch-review");
 
   /** @type {(tab: Page, row: number, name: string, note: string) => Promise<void>} */
@@ -86,17 +88,19 @@ test("a job and its decisions survive a reload and a restart of the portal", asy
   await page.getByRole("link", { name: "Next page" }).click();
   await expect(page.locator("article").first()).toHaveId("row-21");
   const report = String(await download(page, "Download CSV"));
-  expect(report).toMatch(/,'=1\+1,hit,Ottokar Quillfeather,.*,confirmed,.*Same <b>photograph/);
-  expect(report).toMatch(/,hit,Zenobia Marrowgate,.*,false match,.*Another birthplace/);
+  expect(report).toMatch(/,'=1\+1,hit,Casimir Oddlethorpe,.*,confirmed,.*Same <b>photograph/);
+  expect(report).toMatch(/,hit,Dorothea Plinkhurst,.*,false match,.*Another birthplace/);
   expect(report).toContain(",4C,not checked,");
   expect(report.match(/,clear,/g)).toHaveLength(100);
   expect(String((await download(page, "Download for Excel")).subarray(0, 2))).toBe("PK");
   const events = async () => JSON.stringify(await cluster.cli("audit", "search", "--kind", "download", "--as", "auditor"));
   await expect.poll(events).toContain(job.replace("/batch/", "job "));
 
+  await press(page, "Screen this file again");
+  await expect(page.getByLabel("Date order")).toHaveValue("dmy");
   await page.goto("/batch");
   await check("batch-jobs");
-  await page.getByRole("row", { name: "ferry.csv" }).getByText("Delete", { exact: true }).click();
+  await page.getByRole("row", { name: "ferry.csv 103" }).getByText("Delete", { exact: true }).click();
   await press(page, "Delete permanently");
   await expect(page.getByText("The job was deleted")).toBeVisible();
   expect((await page.goto(job))?.status()).toBe(404);
@@ -121,7 +125,7 @@ test("a file beyond the limits is refused", async ({ page, signIn }) => {
 });
 
 test("a list is previewed, imported, held and undone", async ({ page, signIn, check, cluster }) => {
-  const rows = ["a1,Leopold Thistlewick,1960-01-20,refer,Fraud", "a2,Marisol Venncroft,1975-07-21,refer,Theft"];
+  const rows = ["a1,Lambert Fossgrave,1960-01-20,refer,Fraud", "a2,Marisol Venncroft,1975-07-21,refer,Theft"];
   const [figures, source] = [page.locator(".figures"), page.getByRole("row", { name: "batch-local" })];
   await signIn("officer");
   await page.goto("/lists/import");
@@ -152,6 +156,7 @@ test("a list is previewed, imported, held and undone", async ({ page, signIn, ch
   await expect(figures).toContainText("1 To remove");
   await press(page, "Request approval");
   await expect(page.getByText("The import is held")).toBeVisible();
+  expect(await (await page.request.get("/lists")).text()).toContain("A change to batch-local is held");
   await cluster.cli("source", "approve", "batch-local", "--as", "supervisor");
   await press(page, "Preview the change");
   await press(page, "Import this large change");

@@ -20,7 +20,7 @@ test("a shift goes on while each node in turn is killed", async ({ page, cluster
       await expect(page.locator("#outcome")).toContainText("recorded: Thaddeus Wrenfield referred", { timeout: 8_000 });
     });
     await eventually(() => cluster.cli("playground", "restart-node", id));
-    await eventually(async () => expect((await fetch(`${http}/readyz`)).ok).toBe(true));
+    await eventually(async () => expect((await fetch(`http://${http}/readyz`)).ok).toBe(true));
   }
   await inspect(page, traveller, "REFER");
   await expect(page.getByRole("cell", { name: "Referred" })).toHaveCount(nodes.length);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { expect, startPlayground, test } from "./harness.js";
 import { enter, inspect, lookout, passport, verdict } from "./lane.js";
 
-async function attachSilhouette(page, cluster, id, user) {
+async function attachSilhouette(page, cluster, id) {
   const url = await page.evaluate(() => {
     const pen = Object.assign(document.createElement("canvas"), { width: 300, height: 380 }).getContext("2d");
     pen.fillStyle = "#d5dde6";
@@ -16,7 +16,7 @@ async function attachSilhouette(page, cluster, id, user) {
   });
   const file = join(cluster.dir, "silhouette.png");
   writeFileSync(file, url.split(",")[1], "base64");
-  await cluster.cli("--as", user, "image", "attach", id, file, "--caption", "Visa application, 2024");
+  await cluster.cli("image", "attach", id, file, "--caption", "Visa application, 2024");
 }
 
 test("an officer works a shift by keyboard", async ({ page, cluster, signIn, check }) => {
@@ -47,7 +47,7 @@ test("an officer works a shift by keyboard", async ({ page, cluster, signIn, che
       action: "armed-and-dangerous",
       reason: "Arrest warrant 17/2026 for armed robbery. Call for support.",
     });
-    await attachSilhouette(page, cluster, id, "officer");
+    await attachSilhouette(page, cluster, id);
     await page.reload();
     await inspect(page, wanted.join(""), "REFER");
     await expect(page.locator("#announcement")).toHaveText(/^Officer safety: Armed and dangerous\.\s+REFER/);
@@ -139,6 +139,23 @@ test("names stay text, hidden lookouts stay hidden, and no failure reads GO", as
     await expect(verdict(page)).toHaveText("REFER");
     await expect(page.getByLabel("Scan documents")).toHaveValue("Perpetua Oddleigh\nIsolde Marchbanks\n");
   });
+});
+
+test("a stolen document, a wanted vehicle and a possible match are explained", async ({ page, cluster, signIn, check }) => {
+  await Promise.all([
+    cluster.cli("document", "create", "--kind=passport", "--number=LN7700123", "--country=SWE", "--name=Gudrun Tollefsrud", "--status=stolen"),
+    lookout(cluster, { subject: "vehicle", plate: "LNV9034:TX", action: "refer-to-customs" }),
+    lookout(cluster, { name: "Evander Pellingbrook", dob: "1961-02-03" }),
+  ]);
+  await signIn("officer");
+  await page.goto("/lane");
+  await inspect(page, "Evander Pellingbrook; 1964-11-23", "GO");
+  await expect(page.locator(".hit")).toContainText("Possible match");
+  const misread = passport("TOLLEFSRUD<<GUDRUN", "LN7700123", "800506").join("").replace("800506", "800507");
+  await enter(page, `${misread}plate TX:LNV9034`);
+  await expect(verdict(page)).toHaveText("REFER");
+  await expect(page.locator(".checked")).toContainText(["Document stolen", "Refer to customs", "Possible match"]);
+  await check("lane-findings");
 });
 
 test.describe("without script", () => {

@@ -87,8 +87,8 @@ test("a supervisor works through the queues", async ({ page, cluster, signIn, ch
     await press(page, "Authorise");
     await page.getByRole("main").getByRole("button", { name: "Sign" }).click();
     await confirmed("may work offline until");
+    await page.getByText("End the authorisation").click();
     await press(page, "Withdraw");
-    await page.getByRole("main").getByRole("button", { name: "Sign" }).click();
     await confirmed("no longer");
   });
 });

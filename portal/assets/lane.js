@@ -141,6 +141,7 @@ async function decide(form, decision) {
   }
   outcome.replaceChildren();
   form.hidden = false;
+  for (const it of form.querySelectorAll("[name=decision]")) it.classList.toggle("usa-button--outline", it.getAttribute("value") !== decision);
   problem.replaceChildren(fragment ?? copyOf("unconfirmed"));
   const wrong = form.elements.namedItem(fragment?.getAttribute("data-field") ?? "");
   if (cleared === turn) (wrong instanceof HTMLElement ? wrong : comment).focus();

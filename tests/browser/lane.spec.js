@@ -143,13 +143,13 @@ test("names stay text, hidden lookouts stay hidden, and no failure reads GO", as
 
 test("a stolen document, a wanted vehicle and a possible match are explained", async ({ page, cluster, signIn, check }) => {
   await Promise.all([
-    cluster.cli("document", "create", "--kind=passport", "--number=LN7700123", "--country=SWE", "--name=Gudrun Tollefsrud", "--status=stolen"),
+    cluster.cli("document", "add", "--kind=passport", "--number=LN7700123", "--country=SWE", "--name=Gudrun Tollefsrud", "--status=stolen"),
     lookout(cluster, { subject: "vehicle", plate: "LNV9034:TX", action: "refer-to-customs" }),
-    lookout(cluster, { name: "Evander Pellingbrook", dob: "1961-02-03" }),
+    lookout(cluster, { name: "Osric Hallowmere", document: "passport:LN5519274:NOR" }),
   ]);
   await signIn("officer");
   await page.goto("/lane");
-  await inspect(page, "Evander Pellingbrook; 1964-11-23", "GO");
+  await inspect(page, "Evander Pellingbrook; 1964-11-23; CAN; passport:LN5519274:CAN", "GO");
   await expect(page.locator(".hit")).toContainText("Possible match");
   const misread = passport("TOLLEFSRUD<<GUDRUN", "LN7700123", "800506").join("").replace("800506", "800507");
   await enter(page, `${misread}plate TX:LNV9034`);

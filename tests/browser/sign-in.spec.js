@@ -53,7 +53,7 @@ test("a user sets a password, signs in, signs a change with a key file, unlocks 
   const code = nextCode();
   await fill(page, { ...who, password: "not the right password", code });
   await press(page, "Sign in");
-  await expect(page.getByRole("alert")).toBeVisible();
+  await expect(page.getByRole("alert")).toContainText("not accepted");
   await expect(page.locator("#user")).toHaveValue(who.user);
   await expect(page.locator("#password")).toHaveValue("");
   await fill(page, { password, code });
@@ -82,7 +82,7 @@ test("a user sets a password, signs in, signs a change with a key file, unlocks 
     await fill(page, { password, code });
     expect(await withCopy()).toBe(401);
     await press(page, "Unlock");
-    await expect(page.getByRole("alert")).toBeVisible();
+    await expect(page.getByRole("alert")).toContainText("not accepted");
     await check("sign-in-locked");
     await fill(page, { password, code: nextCode() });
     await press(page, "Unlock");

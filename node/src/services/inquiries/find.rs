@@ -20,7 +20,7 @@ use proto::v1 as message;
 use search::PreparedQuery;
 use tokio::time::Instant;
 
-use super::{Alike, Findings, Kind, NEWEST_QUERIES, OLDER_PASSAGES, Row};
+use super::{Alike, Findings, Kind, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Row, lacks_crossing_key};
 use crate::audit::Released;
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
@@ -43,7 +43,6 @@ const HIDDEN_SCORED_MAX: usize = 64;
 const PARTIAL: &str = "part of the records did not answer in time: ask again";
 const MORE_LOOKOUTS: &str = "lookouts after the 100 most severe: narrow the query";
 const NO_HISTORY: &str = "crossings and queries: they take the function query-history";
-const NAME_ALONE: &str = "crossings: they are found by a date of birth, a document or a plate, not by a name alone";
 
 fn kinds_of(asked: &[String]) -> Result<Vec<Kind>, Invalid> {
     let unknown = || codes("kinds", Kind::ALL.iter().map(|kind| kind.code()));
@@ -77,7 +76,9 @@ impl Api {
         let (asked, begun) = (Arc::new(vec![question.telling_denied()]), Instant::now());
         // Whichever kinds are asked for: it says as well whether a replica is too old to answer.
         let Answered { mut hits, shortened, partial, denied, .. } = self.ask(admitted, &asked, freshness).await?;
-        let mut findings = Findings { denied, ..Findings::default() };
+        let unchecked_input =
+            asks.presented.checklist.unchecked().map(|it| format!("{}: {}", it.field, it.reason)).collect();
+        let mut findings = Findings { denied, unchecked_input, ..Findings::default() };
         findings.unchecked.extend(partial.then_some(PARTIAL));
         findings.unchecked.extend((kinds.contains(&Kind::Query) && !logs.behind.is_empty()).then_some(NEWEST_QUERIES));
         if kinds.contains(&Kind::Lookout) {
@@ -189,8 +190,7 @@ impl Api {
                 break;
             };
             let passages = if kind == Kind::Crossing {
-                let by_name_alone = whom.birth_dates.is_empty() && whom.documents.is_empty() && whom.plates.is_empty();
-                findings.unchecked.extend(by_name_alone.then_some(NAME_ALONE));
+                findings.unchecked.extend(lacks_crossing_key(&whom).then_some(NO_CROSSING_KEY));
                 self.crossings_like(reader, &whom, from).await?
             } else {
                 self.queries_like(reader, &whom, from).await?

@@ -22,7 +22,7 @@ use search::PreparedRecord;
 use search::grade::Grade;
 use tokio::sync::mpsc;
 
-use super::{Alike, Findings, NEWEST_QUERIES, OLDER_PASSAGES, Page, Row};
+use super::{Alike, Findings, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Page, Row, lacks_crossing_key};
 use crate::audit::Released;
 use crate::gate::{Admitted, Need, PRIMARY};
 use crate::records::DATASET;
@@ -75,15 +75,20 @@ impl Api {
         };
         let record = self.read_record(admitted, RecordKind::Lookout, &request.id, 0).await?.into_inner();
         let quoted = Some(record.header.id);
-        let has_registrations = !self.0.records.open(&record)?.registrations.is_empty();
+        let lookout = self.0.records.open(&record)?;
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_cut) = self
             .aside(admitted, move |api, admitted| async move { api.missed(&admitted, &record, days).await })
             .await?;
         let rows = missed.into_iter().map(|(_, row)| row).collect();
-        let unchecked = [(is_cut, OLDER_PASSAGES), (is_behind, NEWEST_QUERIES), (has_registrations, REGISTRATIONS)];
+        let unchecked = [
+            (is_cut, OLDER_PASSAGES),
+            (is_behind, NEWEST_QUERIES),
+            (!lookout.registrations.is_empty(), REGISTRATIONS),
+            (!lookout.names.is_empty() && lacks_crossing_key(&lookout), NO_CROSSING_KEY),
+        ];
         let unchecked = unchecked.into_iter().filter_map(|(is_so, what)| is_so.then_some(what));
-        let findings = Findings { rows, unchecked: unchecked.collect(), denied: None, quoted };
+        let findings = Findings { rows, unchecked: unchecked.collect(), quoted, ..Findings::default() };
         self.release_page((LOOK_BACK, admitted), findings, page).await
     }
 

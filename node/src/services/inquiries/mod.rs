@@ -41,6 +41,15 @@ model::coded! {
 pub const INQUIRIES_MAX: usize = 2;
 const OLDER_PASSAGES: &str = "older crossings and queries: there are many; `crossing list` and `query list` show all";
 const NEWEST_QUERIES: &str = "the newest queries of an audit group that does not answer";
+const NO_CROSSING_KEY: &str =
+    "crossings: they are found by a full date of birth, a document or a plate, not by a name alone";
+
+/// Whether it has nothing that crossings are indexed by.
+fn lacks_crossing_key(whom: &Lookout) -> bool {
+    let has_full_date =
+        whom.birth_dates.iter().any(|date| date.from.day().is_some() && date.to.is_none() && !date.circa);
+    !has_full_date && whom.documents.is_empty() && whom.plates.is_empty()
+}
 
 /// How like a question somebody is.
 struct Alike {
@@ -103,6 +112,8 @@ const PLACE_BYTES: usize = 4 + 8 + 16;
 struct Findings {
     rows: Vec<Row>,
     unchecked: Vec<&'static str>,
+    /// Fields of the query that could not be used, with the reason.
+    unchecked_input: Vec<String>,
     denied: Option<Denied>,
     /// The lookout that the sentences of the rows quote.
     quoted: Option<RecordId>,
@@ -149,7 +160,7 @@ impl Api {
     async fn release_page(
         &self,
         (call, admitted): (Call, &Admitted),
-        Findings { mut rows, mut unchecked, denied, quoted }: Findings,
+        Findings { mut rows, mut unchecked, unchecked_input, denied, quoted }: Findings,
         page: Page,
     ) -> Result<Released<message::FindResponse>, ApiError> {
         rows.retain(|row| page.after.as_ref().is_none_or(|after| row.place() < *after));
@@ -167,7 +178,7 @@ impl Api {
         let body = message::FindResponse {
             found: rows.into_iter().map(Row::message).collect(),
             next_page_token: next.transpose()?.unwrap_or_default(),
-            unchecked: unchecked.into_iter().map(str::to_string).collect(),
+            unchecked: unchecked.into_iter().map(str::to_string).chain(unchecked_input).collect(),
             audit: None,
         };
         let answer = Unreleased::new(body, None, admitted.event(call.kind), payload);

@@ -8,7 +8,7 @@ use model::access::function::Function;
 use model::ssn;
 use serde_json::{Value, json};
 
-use super::records::{items, require};
+use super::records::require;
 use crate::web::{Cx, Error, Form, Reply, Routes};
 use reading::{BOX, FIELDS, Reading};
 
@@ -18,8 +18,6 @@ const PAGE_SIZE: u32 = 25;
 const TERMS_BYTES_MAX: usize = 2_000;
 const BROAD: f64 = 0.05;
 const CLOSE: f64 = 0.9;
-/// A node looks crossings up by the exact date, and does not report this gap itself.
-const PARTIAL_DATE: &str = "crossings: they are found by a full date of birth, a document or a plate";
 
 pub fn routes(routes: Routes) -> Routes {
     routes.get("/search", &[Function::SubjectQuery], show).post("/search", &[Function::SubjectQuery], submit)
@@ -97,9 +95,6 @@ pub async fn run(cx: &Cx, terms: &Form) -> Result<Value, Error> {
     let request =
         json!({ "question": question, "kinds": kinds, "from": from, "page_size": PAGE_SIZE, "page_token": page });
     let mut results = cx.call(rpc::inquiries::FIND, request).await?;
-    if reading.has_only_partial_date() && (kinds.is_empty() || kinds.contains(&"crossing")) {
-        results["unchecked"] = items(&results["unchecked"]).iter().cloned().chain([json!(PARTIAL_DATE)]).collect();
-    }
     reading.terms.values_mut().for_each(|term| *term = ssn::guarded(term));
     results["reading"] = json!(reading);
     results["scope"] = json!({ "kinds": kinds, "from": from, "matching": matching, "page": page });

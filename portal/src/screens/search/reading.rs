@@ -2,7 +2,6 @@
 
 use std::collections::BTreeMap;
 
-use model::date::PartialDate;
 use model::ids::RecordId;
 use model::time::UnixMillis;
 use model::{country, mrz, ssn, written};
@@ -82,13 +81,6 @@ impl Reading {
     pub fn is_one_word(&self) -> bool {
         self.terms.get("name").is_some_and(|name| !name.contains(' '))
             && !NUMBERS.iter().any(|field| self.terms.contains_key(field))
-    }
-
-    /// Whether the date of birth is not one day, and there is no document or plate beside it.
-    pub fn has_only_partial_date(&self) -> bool {
-        let is_partial = |date: &String| date.parse().ok().and_then(PartialDate::day).is_none();
-        self.terms.get("birth_date").is_some_and(is_partial)
-            && !["document", "plate"].iter().any(|field| self.terms.contains_key(field))
     }
 
     fn set(&mut self, input: &str, field: &'static str, value: &str) -> Result<(), Error> {

@@ -20,6 +20,8 @@ use crate::{Settings, gateway, screens, sign_in};
 const CONNECTIONS_MAX: u32 = 4_096;
 /// Uploads that are held in memory at a time.
 const UPLOADS_MAX: usize = 4;
+/// Files that are parsed at a time. Lanes share the process, so files must not take all its memory.
+const READERS_MAX: usize = 3;
 const HEADER_BYTES_MAX: usize = 32 << 10;
 /// Also ends idle connections.
 const HEADER_TIMEOUT: Duration = Duration::from_secs(60);
@@ -64,6 +66,7 @@ pub struct Portal {
     pub(crate) templates: Templates,
     pub(crate) assets: Assets,
     pub(crate) uploads: Semaphore,
+    pub(crate) readers: Arc<Semaphore>,
 }
 
 /// Whether `HOST[:PORT]` is this machine.
@@ -86,6 +89,7 @@ impl Portal {
             templates: Templates::new(settings.live_files.clone()),
             assets: Assets::default(),
             uploads: Semaphore::new(UPLOADS_MAX),
+            readers: Arc::new(Semaphore::new(READERS_MAX)),
             settings,
         })
     }

@@ -1,5 +1,7 @@
 //! Size limits of tables.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 /// Bytes of a file or stream.
 pub const FILE_BYTES_MAX: u64 = 16 << 30;
 /// Bytes of one row.
@@ -18,3 +20,14 @@ pub const WORKBOOK_PARTS_MAX: usize = 4_096;
 pub const SHEET_ROWS_MAX: u64 = 1_048_576;
 /// Bytes of a pipe, which is copied so that it can be read twice.
 pub const PIPE_BYTES_MAX: u64 = 1 << 30;
+
+static WORKBOOK_BYTES: AtomicU64 = AtomicU64::new(WORKBOOK_BYTES_MAX);
+
+/// Lowers [`WORKBOOK_BYTES_MAX`] for a process that keeps its temporary files in memory.
+pub fn lower_workbook_bytes_max(bytes: u64) {
+    WORKBOOK_BYTES.fetch_min(bytes, Ordering::Relaxed);
+}
+
+pub(crate) fn workbook_bytes_max() -> u64 {
+    WORKBOOK_BYTES.load(Ordering::Relaxed)
+}

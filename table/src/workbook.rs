@@ -110,7 +110,7 @@ impl Rows<'_> {
         }
         // Empty cells count as they do in memory, or a few cells far to the right would take minutes.
         *self.converted += std::mem::take(&mut self.bytes) + (size_of::<String>() * (1 + self.cells.len())) as u64;
-        within("the content of the workbook", *self.converted, WORKBOOK_BYTES_MAX)?;
+        within("the content of the workbook", *self.converted, workbook_bytes_max())?;
         self.index += 1;
         Ok(self.csv.write_record(self.cells.drain(..)).map_err(io::Error::from)?)
     }
@@ -154,7 +154,7 @@ fn check_archive(input: &Input) -> Result<(), Error> {
             return Err(Error::NotATable("an OpenDocument file"));
         }
         all = all.saturating_add(part.size());
-        within("the unpacked workbook", all, WORKBOOK_BYTES_MAX)?;
+        within("the unpacked workbook", all, workbook_bytes_max())?;
         if ["sharedstrings.xml", "styles.xml", "workbook.xml", ".rels"].iter().any(|it| name.ends_with(it.as_bytes())) {
             held += part.size();
             within("the shared text of the workbook", held, WORKBOOK_HELD_BYTES_MAX)?;

@@ -1,5 +1,6 @@
 // An analyst vets files of travellers and imports lists.
 
+import { execFileSync } from "node:child_process";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 
@@ -116,6 +117,14 @@ test("a file beyond the limits is refused", async ({ page, signIn }) => {
   await page.locator("main form").first().evaluate((form) => form.setAttribute("novalidate", ""));
   await press(page, "Upload");
   await expect(page.getByRole("heading", { name: "Too large" })).toBeVisible();
+
+  const bomb = join(test.info().outputPath(), "bomb.xlsx");
+  const pack = "import sys, zipfile\nwith zipfile.ZipFile(sys.argv[1], 'w', 8) as z: z.writestr('xl/sheet.xml', bytes(65 << 20))";
+  execFileSync("python3", ["-c", pack, bomb]);
+  await page.goto("/batch");
+  await page.locator("#file").setInputFiles(bomb);
+  await press(page, "Upload");
+  await expect(page.getByRole("alert")).toContainText("64 MiB");
 
   await page.goto("/batch");
   await choose(page, "long.csv", ["name", ...Array(10_001).fill("Al Bo")]);

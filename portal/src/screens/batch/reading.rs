@@ -1,10 +1,14 @@
 //! What batch jobs and list imports share: the form of a table's layout, and running the readers.
 
+use std::time::Duration;
+
 use axum::http::StatusCode;
 use serde_json::Value;
 
 use crate::files::{COLUMNS_MAX, FileError, Files, Layout};
 use crate::web::{Cx, Error, Form, Reply};
+
+const READER_WAIT: Duration = Duration::from_secs(10);
 
 impl From<FileError> for Error {
     fn from(error: FileError) -> Self {
@@ -22,9 +26,16 @@ pub async fn with_files<T: Send + 'static>(
     work: impl FnOnce(&dyn Files) -> Result<T, FileError> + Send + 'static,
 ) -> Result<T, Error> {
     let files = cx.portal.settings.files.clone();
-    Ok(tokio::task::spawn_blocking(move || work(&*files))
-        .await
-        .map_err(|_| Error::internal("the file reader stopped"))??)
+    let busy = || {
+        Error::Http(StatusCode::SERVICE_UNAVAILABLE, "The portal is busy with other files. Try again shortly.".into())
+    };
+    let permit = tokio::time::timeout(READER_WAIT, cx.portal.readers.clone().acquire_owned()).await;
+    let permit = permit.map_err(|_| busy())?.map_err(Error::internal)?;
+    let read = move || {
+        let _permit = permit;
+        work(&*files)
+    };
+    Ok(tokio::task::spawn_blocking(read).await.map_err(|_| Error::internal("the file reader stopped"))??)
 }
 
 /// Whether the columns in the form are those of the chosen sheet.

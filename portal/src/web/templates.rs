@@ -29,6 +29,7 @@ impl Templates {
         environment.add_filter("sentence", |text: Option<&str>| sentence(text.unwrap_or_default()));
         environment
             .add_filter("label", |code: Option<&str>| sentence(&code.unwrap_or_default().replace(['-', '_'], " ")));
+        environment.add_filter("percent", |score: Option<f64>| format!("{:.0}%", 100.0 * score.unwrap_or_default()));
         Self { environment, live }
     }
 

@@ -135,6 +135,9 @@ impl Args {
 /// Serves until SIGINT or SIGTERM.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     args.check_exposure()?;
+    // Fails only if a program that embeds this command has its own logger.
+    let _ =
+        tracing_subscriber::fmt().json().with_env_filter("warn,channel=info").with_writer(std::io::stderr).try_init();
     let setup = args.setup()?;
     let mut listener = Tcp.listen(&args.listen.to_string()).await.map_err(|error| CliError::io(args.listen, error))?;
     let address = listener.address().map_err(|error| CliError::io(args.listen, error))?;

@@ -1,4 +1,4 @@
-// Accounts of a test's own, and their one-time codes.
+// Accounts of a test's own, and how they sign in.
 
 import { createHmac } from "node:crypto";
 
@@ -26,4 +26,19 @@ export function authenticator(secret) {
     const digest = createHmac("sha1", key).update(step.toString(16).padStart(16, "0"), "hex").digest();
     return String((digest.readUInt32BE(digest[19] & 15) & 0x7fffffff) % 1e6).padStart(6, "0");
   };
+}
+
+export async function atProvider(page, account) {
+  await page.waitForURL(/\/\/localhost:\d+\/interaction\//);
+  await page.getByLabel("Account").fill(account);
+  await page.getByRole("button", { name: "Log in" }).click();
+}
+
+export async function singleSignOn(page, account, path = "/") {
+  await page.context().clearCookies();
+  await page.goto(path);
+  await page.getByText("I have read this notice").click();
+  await page.locator("#port").fill("2404");
+  await page.getByRole("button", { name: "Sign in with Agency SSO" }).click();
+  await atProvider(page, account);
 }

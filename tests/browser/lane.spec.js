@@ -2,6 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { singleSignOn } from "./accounts.js";
 import { expect, startPlayground, test } from "./harness.js";
 import { enter, inspect, lookout, passport, verdict } from "./lane.js";
 
@@ -179,8 +180,8 @@ test.describe("without script", () => {
   });
 });
 
-test("a signed-in lane keeps working while its port is an island @full", async ({ page, signIn, check }) => {
-  const cluster = await startPlayground(["--nodes", "3"]);
+test("a signed-in lane keeps working while its port is an island @full", async ({ page, signIn, check, provider }) => {
+  const cluster = await startPlayground(["--nodes", "3", "--oidc-providers", provider.file]);
   const eventually = (attempt) => expect(attempt).toPass({ timeout: 90_000 });
   try {
     const { grpc } = await cluster.cli("playground", "add-node", 4, "--port", 2404);
@@ -190,9 +191,9 @@ test("a signed-in lane keeps working while its port is an island @full", async (
     const atThePort = ["--context", join(cluster.dir, "context-port-2404.json")];
     const status = (wanted) => eventually(async () => expect(await cluster.cli(...atThePort, "island", "status")).toMatchObject(wanted));
     await status({ spools: "ready", authorisations: [{ port: "2404" }] });
-    const { url } = await cluster.portal("--endpoints", grpc);
-    await signIn("officer", url);
-    await page.goto(`${url}/lane`);
+    const { url } = await cluster.portal("--endpoints", grpc, "--oidc-providers", provider.file);
+    await singleSignOn(page, "officer", `${url}/lane`);
+    await page.waitForURL(`${url}/lane`);
     await inspect(page, "Ottilie Vandermolen", "REFER");
 
     await eventually(() => cluster.cli("drill", "start", "--port", 2404, "--for", "10m"));

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { authenticator, createUser } from "./accounts.js";
+import { atProvider, authenticator, createUser, singleSignOn } from "./accounts.js";
 import { expect, test } from "./harness.js";
 
 const HOLDER = "sign-in-holder";
@@ -11,21 +11,6 @@ const press = (page, name) => page.getByRole("button", { name, exact: true }).cl
 
 async function fill(page, fields) {
   for (const [name, value] of Object.entries(fields)) await page.locator(`#${name}`).fill(value);
-}
-
-async function atProvider(page, account) {
-  await page.waitForURL(/\/\/localhost:\d+\/interaction\//);
-  await page.getByLabel("Account").fill(account);
-  await press(page, "Log in");
-}
-
-async function singleSignOn(page, account, path = "/") {
-  await page.context().clearCookies();
-  await page.goto(path);
-  await page.getByText("I have read this notice").click();
-  await fill(page, { port: "2404" });
-  await press(page, "Sign in with Agency SSO");
-  await atProvider(page, account);
 }
 
 async function grant(page, granted) {

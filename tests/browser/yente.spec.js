@@ -61,6 +61,13 @@ test("a key works in three forms until it is revoked", async ({ cluster }) => {
   }
 });
 
+test("a key's purpose cannot give a system the lane's view", async ({ cluster }) => {
+  const { api_key } = await cluster.cli("api-key", "issue", "PARTNER", "screening", "--purpose", "primary");
+  const call = caller({ ...cluster.ready.yente, api_key });
+  await expect.poll(async () => (await call("/match/default", query({ name: NAME }))).status).toBe(403);
+  expect((await call("/v1/screening/screen", { name: NAME })).status).toBe(403);
+});
+
 test("an incomplete check fails the whole request", async ({ cluster }) => {
   const call = caller(cluster.ready.yente);
   const good = query({ registrationNumber: "YQZ7741", color: "red" }, "Vehicle");

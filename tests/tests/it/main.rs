@@ -35,6 +35,7 @@ mod input_limits;
 mod inquiries;
 mod inspector;
 mod islands;
+mod jobs;
 mod keys;
 mod kill;
 mod kill_audit;

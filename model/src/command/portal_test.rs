@@ -82,6 +82,7 @@ fn an_api_key_needs_an_agreement_and_stays_revoked() {
 #[test]
 fn only_a_new_authentication_at_the_provider_steps_a_session_up() {
     let world = &mut World::with_people();
+    world.edit("officer", |it| it.stations = [caller().port].into());
     let (handle, certificate, now) = ([1; 32], Some([2; 32]), world.time);
     let session = BeginSession {
         handle,

@@ -458,9 +458,10 @@ pub fn get(http: &str, path: &str) -> (u16, String) {
         .timeout_global(Some(Duration::from_secs(5)))
         .build();
     let response = ureq::Agent::from(config).get(format!("http://{http}{path}")).call();
-    // `read_to_string` limits the body to 10 MB.
+    // `read_to_vec` limits the body to 10 MB. Audit tiles are not text.
     response
-        .and_then(|mut response| Ok((response.status().as_u16(), response.body_mut().read_to_string()?)))
+        .and_then(|mut response| Ok((response.status().as_u16(), response.body_mut().read_to_vec()?)))
+        .map(|(status, body)| (status, String::from_utf8_lossy(&body).into_owned()))
         .unwrap_or_default()
 }
 

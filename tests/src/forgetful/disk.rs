@@ -3,12 +3,13 @@
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
 use fuser::{BackgroundSession, Config, MountOption};
 
 use super::Survives;
 use super::mount::{Power, Served, Shared, State, locked};
-use crate::Rng;
+use crate::{Rng, wait_for};
 
 /// A mounted disk.
 pub struct Disk {
@@ -70,6 +71,10 @@ impl Disk {
     /// Forgets what was not synced when the power went off, but for what survives, and is there again. Nobody may use the
     /// disk; the kernel forgets with it.
     pub fn power_on(&self, survives: Survives, rng: &mut Rng) {
+        // A process that another test is starting holds copies of our descriptors until it calls exec.
+        wait_for("the disk's files are closed", Duration::from_secs(10), || {
+            (!is_in_use(&self.directory)).then_some(())
+        });
         let mut mounted = self.mounted.lock().unwrap_or_else(PoisonError::into_inner);
         let ended = mounted.take().map_or(Ok(()), BackgroundSession::umount_and_join);
         ended.unwrap_or_else(|error| panic!("{} is in use: {error}", self.directory.display()));
@@ -80,6 +85,13 @@ impl Disk {
         drop(state);
         *mounted = Some(serve(&self.directory, &self.shared).expect("mounts as before"));
     }
+}
+
+/// Whether any process has a file below the directory open.
+fn is_in_use(directory: &Path) -> bool {
+    let entries = |path: PathBuf| std::fs::read_dir(path).into_iter().flatten().flatten().map(|entry| entry.path());
+    let mut descriptors = entries("/proc".into()).flat_map(|process| entries(process.join("fd")));
+    descriptors.any(|descriptor| descriptor.read_link().is_ok_and(|file| file.starts_with(directory)))
 }
 
 impl Drop for Disk {

@@ -21,7 +21,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     }
     // By user, when it was in the log that he was refused what counts most: a function that he does not hold. (The times in
     // events are of clocks that may be wrong.)
-    let mut refused: BTreeMap<&str, Vec<u64>> = BTreeMap::new();
+    let mut refused: BTreeMap<&str, BTreeMap<_, u64>> = BTreeMap::new();
     for event in case.evidence.events() {
         let header = &event.leaf.header;
         // The directory may never hear of what an island refused.
@@ -29,11 +29,14 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             && header.verdict == Verdict::Refused.number()
             && header.code.as_deref() == Some(Denial::Function.code())
         {
-            refused.entry(header.user.as_str()).or_default().push(event.applied_ms);
+            // An audit group that returns may commit an event that another group has logged meanwhile. It is one denial.
+            let first = refused.entry(header.user.as_str()).or_default().entry(header.id).or_insert(u64::MAX);
+            *first = event.applied_ms.min(*first);
         }
     }
     let needed = SHORT_SCORE.div_ceil(u32::from(model::people::scores::DenialKind::Function.weight())) as usize;
-    for (user, mut times) in refused {
+    for (user, events) in refused {
+        let mut times: Vec<u64> = events.into_values().collect();
         times.sort_unstable();
         for together in times.windows(needed) {
             let (Some(first), Some(last)) = (together.first(), together.last()) else { continue };

@@ -88,7 +88,7 @@ test("an auditor sees what an officer was shown, but no hidden record", async ({
   await check("cluster");
 });
 
-test("an account goes from request to suspension and back", async ({ page, signIn, check }) => {
+test("an account goes from request to suspension and back @full", async ({ page, signIn, check }) => {
   const { main, press, follow, shows, fill, sign } = screen(page);
   const as = async (user, path = "/accounts/t.okonkwo") => {
     await signIn(user);
@@ -155,7 +155,7 @@ test("an account goes from request to suspension and back", async ({ page, signI
   await shows("Your password is set.");
 });
 
-test("three people make an agreement, and its key works until it is revoked", async ({ page, request, signIn, check }) => {
+test("three people make an agreement, and its key works until it is revoked @full", async ({ page, request, signIn, check }) => {
   const { main, press, follow, shows, fill, sign } = screen(page);
   await signIn("registrar");
   await page.goto("/agreements/agency");

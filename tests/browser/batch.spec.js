@@ -133,7 +133,7 @@ test("a file beyond the limits is refused", async ({ page, signIn }) => {
   await expect(page.getByRole("button", { name: "Start screening" })).toHaveCount(0);
 });
 
-test("a list is previewed, imported, held and undone", async ({ page, signIn, check, cluster }) => {
+test("a list is previewed, imported, held and undone @full", async ({ page, signIn, check, cluster }) => {
   const rows = ["a1,Lambert Fossgrave,1960-01-20,refer,Fraud", "a2,Marisol Venncroft,1975-07-21,refer,Theft"];
   const [figures, source] = [page.locator(".figures"), page.getByRole("row", { name: "batch-local" })];
   await signIn("officer");

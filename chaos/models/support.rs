@@ -33,7 +33,7 @@ use model::slots::SlotMap;
 use model::storage::{self, MemoryRows, Reader, Slotted, Tables, Value, Visit, tables};
 use model::time::UnixMillis;
 use model::view::Write;
-use stateright::{HasDiscoveries, Model};
+use stateright::{Checker, HasDiscoveries, Model};
 
 /// Log time at which every model begins.
 pub const BEGIN: UnixMillis = UnixMillis(1_800_000_000_000);

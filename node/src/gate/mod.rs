@@ -405,7 +405,7 @@ impl Admitted {
         }
     }
 
-    /// Whether the connection is a terminal's or a portal's: who asks is whom the request names, until a session proves it.
+    /// Whether a terminal or portal made the connection. The user that a request names is then unproven without a session.
     pub fn at_terminal(&self) -> bool {
         matches!(self.proof, Proof::Terminal { .. } | Proof::Portal { .. })
     }

@@ -67,7 +67,7 @@ pub enum ApiError {
     #[error("{} {}: {}", .denial.rule(), .denial.code(), .denial.text())]
     Denied { denial: Denial, codes: Vec<Denial> },
     /// He was shown as many distinct records as he may be, or his agency was and he more than his part (T02).
-    #[error("{} shown the daily quota of records; retry after {}", whose(*by_agency), until.rfc3339_seconds())]
+    #[error("{} daily record quota is reached; retry after {}", whose(*by_agency), until.rfc3339_seconds())]
     BudgetSpent { by_agency: bool, until: UnixMillis },
     /// Missing, hidden and purged read the same (SECURITY.md 1.5).
     #[error("no record available")]
@@ -94,7 +94,7 @@ pub enum ApiError {
 }
 
 fn whose(by_agency: bool) -> &'static str {
-    if by_agency { "your agency was" } else { "you were" }
+    if by_agency { "your agency's" } else { "your" }
 }
 
 impl ApiError {

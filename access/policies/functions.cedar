@@ -59,20 +59,26 @@ forbid (principal, action == Action::"read", resource)
 unless {
   [
     "primary-query", "subject-query", "batch-vetting", "ncic-query", "record-view", "record-history", "record-list",
-    "override-list", "matching-compare", "query-history"
+    "override-list", "matching-compare", "query-history", "secondary-inspect", "redress-case", "management-report",
+    "legal-hold", "retention-manage"
   ].contains(context.function)
 };
 
 @id("R13-create") @code("TXN_REC") @stage("function")
 forbid (principal, action == Action::"create", resource)
 unless {
-  ["lookout-create", "list-import", "record-create", "document-feed", "crossing-record"].contains(context.function)
+  [
+    "lookout-create", "list-import", "record-create", "document-feed", "crossing-record", "case-write", "redress-case"
+  ].contains(context.function)
 };
 
 @id("R13-update") @code("TXN_REC") @stage("function")
 forbid (principal, action == Action::"update", resource)
 unless {
-  ["lookout-update", "list-import", "record-update", "document-feed", "crossing-record"].contains(context.function)
+  [
+    "lookout-update", "list-import", "record-update", "document-feed", "crossing-record", "secondary-inspect",
+    "case-write", "case-approve", "redress-case", "legal-hold"
+  ].contains(context.function)
 };
 
 @id("R13-remove") @code("TXN_REC") @stage("function")

@@ -78,7 +78,13 @@ impl Priority {
             | F::RecordCreate
             | F::RecordUpdate
             | F::RecordRemove
-            | F::CrossingRecord => Self::Write,
+            | F::CrossingRecord
+            | F::CaseWrite
+            | F::CaseApprove
+            | F::LegalHold => Self::Write,
+            F::SecondaryInspect => Self::Secondary,
+            F::RedressCase => Self::Subject,
+            F::ManagementReport | F::RetentionManage => Self::Batch,
             F::MatchingPolicies
             | F::ClusterStatus
             | F::ClusterAdministration

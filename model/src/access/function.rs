@@ -70,6 +70,19 @@ crate::coded! {
         96 "reference-tables" => ReferenceTables,
         /// Lets the officers of one's own port be answered while it is cut off, and reads what they missed (SECURITY.md 3.7).
         97 "island-authorise" => IslandAuthorise,
+        /// Works the secondary queue of one's own port.
+        100 "secondary-inspect" => SecondaryInspect,
+        /// Writes MOIRs, currency reports, seizures, warnings, I-94s and record checks.
+        101 "case-write" => CaseWrite,
+        /// A supervisor's sign-off of secondary inspections, and review of MOIRs.
+        102 "case-approve" => CaseApprove,
+        /// Handles access, amendment and misidentification requests.
+        103 "redress-case" => RedressCase,
+        104 "management-report" => ManagementReport,
+        /// Places and releases legal holds.
+        105 "legal-hold" => LegalHold,
+        /// Sets retention schedules, purges records and destroys keys.
+        106 "retention-manage" => RetentionManage,
     }
 }
 

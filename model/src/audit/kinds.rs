@@ -140,6 +140,8 @@ crate::coded! {
         173 "job-view" => JobView,
         174 "print" => Print,
         175 "download" => Download,
+        180 "case-write" => CaseWrite,
+        181 "case-view" => CaseView,
     }
 }
 
@@ -159,6 +161,7 @@ impl EventKind {
                 | Self::Dispose
                 | Self::DocumentWrite
                 | Self::ImageWrite
+                | Self::CaseWrite
         )
     }
 }

@@ -35,8 +35,10 @@ impl Level {
     pub const SOURCES: Self = Self(6);
     /// Single sign-on, API keys and stored batch jobs.
     pub const PORTAL: Self = Self(7);
+    /// Case records, retention and management reports.
+    pub const CASES: Self = Self(8);
     /// This program's.
-    pub const NEWEST: Self = Self::PORTAL;
+    pub const NEWEST: Self = Self::CASES;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {
@@ -45,7 +47,18 @@ impl Level {
 
     /// From which on somebody may be given a function.
     pub fn of_function(function: Function) -> Self {
-        if function == Function::IslandAuthorise { Self::ISLANDS } else { Self::FIRST }
+        use Function as F;
+        match function {
+            F::IslandAuthorise => Self::ISLANDS,
+            F::SecondaryInspect
+            | F::CaseWrite
+            | F::CaseApprove
+            | F::RedressCase
+            | F::ManagementReport
+            | F::LegalHold
+            | F::RetentionManage => Self::CASES,
+            _ => Self::FIRST,
+        }
     }
 }
 

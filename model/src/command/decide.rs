@@ -12,7 +12,7 @@ use crate::command::{
     Command, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure, end_link,
     end_override, hold, import, island, job, load, make_key, matching, move_slots, notices, people, place, publish,
     put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, source, sweep, undo_import,
-    update,
+    update, write_records,
 };
 use crate::storage::outcome::Outcome;
 use crate::storage::view::{Effects, Read, View};
@@ -125,6 +125,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::RevokeApiKey(command) => people::api_key::revoke(view, context, envelope, command),
         Command::PutJobPart(command) => job::put(view, context, envelope, command),
         Command::DeleteJob(command) => job::delete(view, context, envelope, command),
+        Command::WriteRecords(command) => write_records::decide(view, context, envelope, command),
         Command::MoveSlots(command) => move_slots::decide(view, context, command),
     }
 }

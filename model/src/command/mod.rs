@@ -41,6 +41,7 @@ pub mod spec;
 pub mod sweep;
 pub mod undo_import;
 pub mod update;
+pub mod write_records;
 
 #[cfg(test)]
 mod links_test;
@@ -151,5 +152,6 @@ crate::numbered! {
         173 => RevokeApiKey(people::api_key::RevokeApiKey),
         174 => PutJobPart(job::PutJobPart),
         175 => DeleteJob(job::DeleteJob),
+        176 => WriteRecords(write_records::WriteRecords),
     }
 }

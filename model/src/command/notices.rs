@@ -47,7 +47,12 @@ pub fn tell(view: &dyn View, command: &TellOwners) -> Read<Effects> {
     for met in command.met.iter().take(NOTICES_BATCH_MAX) {
         let Met { dataset, id, version, at, port, kind, question } = met.clone();
         let record = view.record(dataset, id)?;
-        let Some(owner) = record.as_ref().and_then(|record| owner(&record.header)) else { continue };
+        // A confirmed match also goes to the user who imported a listed lookout.
+        let recipient = record.as_ref().and_then(|record| match kind {
+            NoticeKind::MatchConfirmed => Some(&record.header.created.by),
+            _ => owner(&record.header),
+        });
+        let Some(owner) = recipient else { continue };
         let notice = Notice {
             number: 0,
             kind,

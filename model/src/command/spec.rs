@@ -183,6 +183,7 @@ specify! { it;
     RevokeApiKey: Level::PORTAL, Remembered, Small, [], unsigned;
     PutJobPart: Level::PORTAL, Remembered, Bulk, [], unsigned;
     DeleteJob: Level::PORTAL, Remembered, Small, [], unsigned;
+    WriteRecords: Level::CASES, Remembered, Small, [], unsigned;
 }
 
 impl Level {
@@ -212,8 +213,12 @@ fn personal_data(change: &UserChange) -> Option<&Sealed> {
 }
 
 fn of_notices(tell: &TellOwners) -> Level {
-    let incomplete = tell.met.iter().any(|met| met.kind == NoticeKind::LookBackIncomplete);
-    if incomplete { Level::CALIBRATION } else { Level::FIRST }
+    let levels = tell.met.iter().map(|met| match met.kind {
+        NoticeKind::MatchConfirmed => Level::CASES,
+        NoticeKind::LookBackIncomplete => Level::CALIBRATION,
+        _ => Level::FIRST,
+    });
+    levels.max().unwrap_or(Level::FIRST)
 }
 
 fn of_functions<'a>(functions: impl IntoIterator<Item = &'a Function>) -> Level {

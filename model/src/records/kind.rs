@@ -16,6 +16,18 @@ crate::coded! {
         7 "enhanced-document" => EnhancedDocument,
         /// What is said of an image of a record (F19.5).
         8 "image" => Image,
+        10 "secondary" => Secondary,
+        /// A memorandum of information received.
+        11 "moir" => Moir,
+        /// A currency or monetary instruments report.
+        12 "cmir" => Cmir,
+        13 "seizure" => Seizure,
+        /// A warning in lieu of penalty.
+        14 "warning" => Warning,
+        15 "i94" => I94,
+        16 "redress" => Redress,
+        /// A record check for a benefit, a visa or a background investigation.
+        17 "check" => Check,
     }
 }
 
@@ -42,9 +54,18 @@ pub enum Removal {
 }
 
 impl RecordKind {
+    /// The kinds whose body is a [`crate::records::case::Case`].
+    pub const CASES: [Self; 8] =
+        [Self::Secondary, Self::Moir, Self::Cmir, Self::Seizure, Self::Warning, Self::I94, Self::Redress, Self::Check];
+
+    /// Whether it is one of [`Self::CASES`].
+    pub fn is_case(self) -> bool {
+        Self::CASES.contains(&self)
+    }
+
     /// The kind's specification. There is no default.
     pub const fn spec(self) -> KindSpec {
-        use Dataset::{Bci, Tecs};
+        use Dataset::{Bci, Niis, Seacats, Tecs};
         use Removal::{One, Two, TwoUnlessListed};
         let (dataset, since, newest_first, has_images, linkable, removal) = match self {
             Self::Lookout => (Tecs, 1, false, true, true, TwoUnlessListed),
@@ -52,6 +73,11 @@ impl RecordKind {
             Self::TravelDocument => (Tecs, 1, false, true, true, One),
             Self::Crossing => (Bci, 1, true, false, true, One),
             Self::Link | Self::Note | Self::EnhancedDocument | Self::Image => (Tecs, 1, false, false, false, One),
+            Self::Secondary | Self::Cmir | Self::Warning | Self::Check => (Tecs, 8, true, false, true, Two),
+            Self::Moir => (Tecs, 8, true, true, true, Two),
+            Self::Seizure => (Seacats, 8, true, true, true, Two),
+            Self::I94 => (Niis, 8, true, false, true, Two),
+            Self::Redress => (Tecs, 8, true, false, false, Two),
         };
         KindSpec { dataset, since, newest_first, has_images, linkable, removal }
     }

@@ -1,5 +1,6 @@
 //! The stored record, and the body of each kind.
 
+pub mod case;
 pub mod change;
 pub mod crossing;
 pub mod feed;

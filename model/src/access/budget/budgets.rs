@@ -35,7 +35,7 @@ impl Way {
     pub fn of(function: Function, is_system: bool) -> Option<Self> {
         use Function as F;
         match function {
-            F::PrimaryQuery => Some(Self::Lane),
+            F::PrimaryQuery | F::SecondaryInspect => Some(Self::Lane),
             F::BatchVetting | F::MatchingCompare => Some(Self::Vetting),
             F::SubjectQuery
             | F::NcicQuery
@@ -45,6 +45,10 @@ impl Way {
             | F::OverrideList
             | F::QueryHistory
             | F::Print
+            | F::RedressCase
+            | F::ManagementReport
+            | F::LegalHold
+            | F::RetentionManage
             | F::Export => Some(if is_system { Self::Vetting } else { Self::Desk }),
             F::LookoutCreate
             | F::LookoutUpdate
@@ -83,6 +87,8 @@ impl Way {
             | F::DocumentFeed
             | F::CrossingRecord
             | F::ReferenceTables
+            | F::CaseWrite
+            | F::CaseApprove
             | F::IslandAuthorise => None,
         }
     }

@@ -50,7 +50,7 @@ fn keeps_accounts(function: Function) -> bool {
 
 /// A supervisor's, and in part a control officer's.
 fn needs_rank(function: Function) -> bool {
-    matches!(function, UserRequest | UserReinstate | LookoutApprove | IslandAuthorise)
+    matches!(function, UserRequest | UserReinstate | LookoutApprove | IslandAuthorise | CaseApprove)
 }
 
 /// Whether a category may change people and powers, or end a session, by a function (R09). Control officers keep accounts; they approve

@@ -32,6 +32,8 @@ crate::coded! {
         8 "late-hit" => LateHit,
         /// The automatic look-back stopped at its limit: there may be more encounters than it reported.
         9 "look-back-incomplete" => LookBackIncomplete,
+        /// Secondary inspection confirmed that a traveller is its subject.
+        10 "match-confirmed" => MatchConfirmed,
     }
 }
 

@@ -1,0 +1,170 @@
+//! The I-94: a nonimmigrant's admission, its term and the departure.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{Case, CaseState, Day, Details, Person, require};
+use crate::base::error::Invalid;
+use crate::base::ids::RecordId;
+use crate::base::time::UnixMillis;
+use crate::records::crossing::{Crossing, Direction};
+
+/// The classes of citizens and permanent residents, who get no I-94.
+pub const RESIDENT_CLASSES: [&str; 2] = ["USC", "LPR"];
+
+crate::numbered! {
+    /// The term of an admission.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum AdmitUntil {
+        /// The last day of the stay.
+        1 => Day(Day),
+        2 => DurationOfStatus(()),
+    }
+}
+
+impl AdmitUntil {
+    /// Parses the field `admit_until`; None if it is empty.
+    pub fn read(text: &str) -> Result<Option<Self>, Invalid> {
+        match text.trim().to_ascii_uppercase().as_str() {
+            "" => Ok(None),
+            "D/S" | "DS" => Ok(Some(Self::DurationOfStatus(()))),
+            day => match Day::read("", day) {
+                Ok(day) => Ok(Some(Self::Day(day))),
+                Err(_) => Err(Invalid::new("admit_until", "expected YYYY-MM-DD or D/S".into())),
+            },
+        }
+    }
+
+    /// The usual term of a class, counting the day of arrival. None where a petition or programme sets it.
+    pub fn usual(class: &str, arrived: Day) -> Option<Self> {
+        let after_last = match class {
+            "A1" | "A2" | "F1" | "F2" | "G1" | "J1" | "J2" => return Some(Self::DurationOfStatus(())),
+            "B1" | "B2" => arrived.plus_months(6),
+            "E1" | "E2" => arrived.plus_months(24),
+            "WB" | "WT" | "K1" => arrived.plus(90),
+            "C1" | "D1" | "D2" => arrived.plus(29),
+            _ => return None,
+        };
+        Some(Self::Day(Day(after_last.0.saturating_sub(1))))
+    }
+}
+
+impl fmt::Display for AdmitUntil {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Day(day) => day.fmt(f),
+            Self::DurationOfStatus(()) => f.write_str("D/S"),
+        }
+    }
+}
+
+crate::coded! {
+    /// The form that an admission is recorded on.
+    pub enum Form {
+        1 "i-94" => Standard,
+        2 "i-94w" => VisaWaiver,
+        3 "i-95" => Crew,
+    }
+}
+
+crate::coded! {
+    /// How a departure is known.
+    pub enum DepartureSource {
+        1 "crossing" => Crossing,
+        2 "manual" => Manual,
+        /// The person arrived again, so had left by then.
+        3 "later-arrival" => LaterArrival,
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct I94 {
+    pub form: Form,
+    pub arrived: Day,
+    pub class: String,
+    /// None until an officer sets it, if the class has no usual term.
+    pub until: Option<AdmitUntil>,
+    pub conveyance: String,
+    pub visa: String,
+    /// The admission; None for a paper form.
+    pub crossing: Option<RecordId>,
+    pub departure: Option<(Day, DepartureSource)>,
+}
+
+impl I94 {
+    /// The I-94 that a crossing calls for: an inbound admission in a nonimmigrant class.
+    pub fn of(
+        id: RecordId,
+        crossing: &Crossing,
+        until: Option<AdmitUntil>,
+        arrived: Day,
+    ) -> Result<Option<Self>, Invalid> {
+        let is_admission = crossing.direction == Direction::Inbound && crossing.disposition == "admitted";
+        let class = crossing.class_of_admission.as_deref().filter(|it| is_admission && !RESIDENT_CLASSES.contains(it));
+        let Some(class) = class else {
+            require(until.is_none(), "admit_until", "requires an inbound admission in a nonimmigrant class")?;
+            return Ok(None);
+        };
+        let form = match class {
+            "WB" | "WT" => Form::VisaWaiver,
+            "D1" | "D2" => Form::Crew,
+            _ => Form::Standard,
+        };
+        let i94 = Self {
+            form,
+            arrived,
+            class: class.into(),
+            until: until.or(AdmitUntil::usual(class, arrived)),
+            conveyance: crossing.conveyance.clone().unwrap_or_default(),
+            visa: String::new(),
+            crossing: Some(id),
+            departure: None,
+        };
+        i94.validate().map(|()| Some(i94))
+    }
+
+    /// Days past the term, until the departure or today. A later arrival does not say when the stay ended, so it gives 0.
+    pub fn days_over(&self, today: Day) -> u32 {
+        match (self.until, self.departure) {
+            (_, Some((_, DepartureSource::LaterArrival))) => 0,
+            (Some(AdmitUntil::Day(until)), departure) => departure.map_or(today, |it| it.0).0.saturating_sub(until.0),
+            _ => 0,
+        }
+    }
+
+    /// A port's local date can be a day behind UTC, so the day before the arrival is allowed.
+    pub(super) fn validate(&self) -> Result<(), Invalid> {
+        let early = format!("is before the arrival on {}", self.arrived);
+        if let Some(AdmitUntil::Day(until)) = self.until {
+            require(until.plus(1) >= self.arrived, "admit_until", &early)?;
+        }
+        require(self.departure.is_none_or(|(day, _)| day.plus(1) >= self.arrived), "departed", &early)
+    }
+}
+
+impl Case {
+    /// Closes an open I-94, recorded at `created`, by the earliest of these crossings that shows that its holder left.
+    pub fn match_departure(&mut self, created: UnixMillis, crossings: &[(UnixMillis, Crossing)]) -> bool {
+        let (Details::I94(i94), CaseState::Admitted) = (&mut self.details, self.state) else { return false };
+        let evidence = crossings.iter().filter_map(|(at, crossing)| {
+            let source = match (crossing.direction, crossing.disposition.as_str()) {
+                (_, "departed") => DepartureSource::Crossing,
+                (Direction::Inbound, _) => DepartureSource::LaterArrival,
+                (Direction::Outbound, _) => return None,
+            };
+            // A paper form has only a local day, and its own arrival may be among the crossings.
+            let is_later = match (i94.crossing, source) {
+                (Some(_), _) => *at > created,
+                (None, DepartureSource::Crossing) => *at > created || Day::of(*at) > i94.arrived,
+                (None, _) => Day::of(*at) > i94.arrived.plus(1),
+            };
+            let is_own = source == DepartureSource::LaterArrival && self.encounter == Some(crossing.encounter);
+            let is_holder = self.people.iter().any(|person| person.is(&Person::of(crossing)));
+            (is_later && !is_own && is_holder).then_some((*at, source))
+        });
+        let Some((at, source)) = evidence.min() else { return false };
+        (i94.departure, self.state) = (Some((Day::of(at), source)), CaseState::Departed);
+        true
+    }
+}

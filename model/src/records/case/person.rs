@@ -1,0 +1,62 @@
+//! The people that a case is about, and when two records are of the same one.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::date::BirthDate;
+use crate::identity::country;
+use crate::identity::fields::sorted_words;
+use crate::identity::number::normalise_number;
+use crate::records::crossing::{Crossing, DocumentUsed, Way};
+
+/// A person, or by its name alone a business.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Person {
+    pub name: String,
+    pub birth_date: Option<BirthDate>,
+    pub nationality: Option<String>,
+    pub document: Option<DocumentUsed>,
+    pub address: String,
+}
+
+impl Person {
+    /// The traveller of a crossing. A tribal card or enhanced licence is left out, since cases are shared.
+    pub fn of(crossing: &Crossing) -> Self {
+        let Crossing { name, birth_date, nationality, document, .. } = crossing.clone().without_enhanced_document();
+        Self { name: name.unwrap_or_default(), birth_date, nationality, document, address: String::new() }
+    }
+
+    /// The exact keys of the person's crossings.
+    pub fn ways(&self) -> Vec<Way> {
+        let documents = self.document.iter().flat_map(|document| Way::document(&document.number));
+        documents.chain(self.birth_date.and_then(|date| Way::person(&self.name, date))).collect()
+    }
+
+    /// Whether the two share a document, or a name with a date of birth.
+    pub fn may_be(&self, other: &Self) -> bool {
+        self.shares_document(other) || self.shares_name_and_birth(other)
+    }
+
+    /// As [`Self::may_be`], and nothing that both state speaks against it.
+    pub fn is(&self, other: &Self) -> bool {
+        if self.shares_document(other) {
+            return self.birth_date.zip(other.birth_date).is_none_or(|(one, other)| one == other);
+        }
+        let nationalities = self.nationality.as_ref().zip(other.nationality.as_ref());
+        self.shares_name_and_birth(other)
+            && self.birth_date.is_some_and(|date| date.from.day().is_some())
+            && nationalities.is_none_or(|(one, other)| one == other)
+    }
+
+    fn shares_document(&self, other: &Self) -> bool {
+        self.document.as_ref().zip(other.document.as_ref()).is_some_and(|(one, other)| {
+            let issuers = one.country.as_deref().zip(other.country.as_deref());
+            normalise_number(&one.number) == normalise_number(&other.number)
+                && issuers.is_none_or(|(one, other)| country::may_be_one_issuer(one, other))
+        })
+    }
+
+    fn shares_name_and_birth(&self, other: &Self) -> bool {
+        let key = |person: &Self| sorted_words(&person.name).zip(person.birth_date);
+        key(self).is_some_and(|own| Some(own) == key(other))
+    }
+}

@@ -7,6 +7,7 @@
 mod audit;
 mod batch;
 mod call;
+mod cases;
 mod cluster;
 mod config;
 mod documents;

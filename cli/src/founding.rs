@@ -73,8 +73,10 @@ pub struct Founder {
 pub const FORM: &str = r#"The founders' file (JSON):
   {"agency": {"id": "CBP", "name": "...", "national_control_officers": ["nco-1", "nco-2"]},
    "roles": [{"id": "primary-officer", "functions": ["primary-query", "record-view"]}],
-   "founders": [{"user": "nco-1", "category": "control-officer", "roles": [], "functions": ["function-grant"],
-     "stations": ["2404"], "datasets": ["tecs"], "assigns": ["primary-query"], "control_officer": "", "supervisors": [],
+   "founders": [{"user": "nco-1", "category": "control-officer", "roles": ["primary-officer"],
+     "functions": ["function-grant"],
+     "stations": ["2404"], "datasets": ["tecs", "niis", "bci", "seacats"], "assigns": ["primary-query", "record-view"],
+     "control_officer": "", "supervisors": [],
      "certificates": [], "signing_key": "portcullis://cluster/.../user/nco-1+1a2b3c4d+AX...",
      "investigation": "bi", "investigation_completed": "2026-01-31", "course_passed": "2026-02-01"}]}
 Name at least two national control officers, a supervisor, and somebody else who approves accounts: one alone can do nothing

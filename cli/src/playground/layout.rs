@@ -17,7 +17,7 @@ use model::time::{Entropy, UnixMillis};
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
-use super::people::{AGENCY, PEOPLE, Person, STATION};
+use super::people::{AGENCY, PEOPLE, Person, STATION, everyone};
 use super::ports;
 use crate::commands::founding::make_secret;
 use crate::context::{Context, PlaygroundContext, TlsContext};
@@ -226,7 +226,7 @@ impl Layout {
         }
         let signing = dir.0.join("signing");
         std::fs::create_dir_all(&signing).map_err(|error| CliError::path(&signing, error))?;
-        for person in &PEOPLE {
+        for person in everyone() {
             let user = UserId::new(person.user)?;
             let name = key_name(self.cluster_id, &user);
             signing_key::open(&dir.signing_key(person.user), &name, SignatureKind::Log, entropy)?;
@@ -293,7 +293,7 @@ impl Layout {
     /// takes the one whose duty it is.
     pub fn write_contexts(&self, dir: &Dir, authority: &Authority, control: &Path) -> Result<(), CliError> {
         let mut identities = Vec::new();
-        for person in &PEOPLE {
+        for person in everyone() {
             let Pair { certificate, key } = authority.pair(&Bearer::User(UserId::new(person.user)?));
             let tls = TlsContext { ca: dir.pki().join("ca.pem"), certificate, key };
             let text = self.context(dir, (person, tls.clone()), Vec::new(), control).to_text()?;
@@ -368,7 +368,7 @@ mod tests {
         assert_eq!((context.endpoints.len(), &*context.user), (4, "officer"));
         assert_eq!(Context::read(&dir.0.join("context-auditor.json")).expect("reads").user, "auditor");
         let issued = authority.ledger().issued.len();
-        assert_eq!(issued, 4 + PEOPLE.len());
+        assert_eq!(issued, 4 + everyone().count());
         let again = layout.authority(&dir, now, &entropy).expect("opens");
         assert_eq!(again.ledger().issued.len(), issued, "what is good is kept");
         let key = std::fs::read_to_string(dir.key()).expect("reads");

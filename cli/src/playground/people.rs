@@ -47,25 +47,36 @@ const DISCLOSING: &[Function] = &[DisclosureCase, Export];
 const KEEPING: &[Function] =
     &[UserRequest, UserCertify, UserSuspend, UserReinstate, UserClose, UserView, FunctionGrant, SessionEnd];
 
-/// What control officers of a playground may assign, and so must hold (R21).
-const ASSIGNED: &[&[Function]] = &[ASKING, WRITING, RECORDING, IMPORTING, &[LookoutApprove, Print]];
-const CONTROL_OFFICER: &[&[Function]] = &[KEEPING, ASKING, WRITING, RECORDING, IMPORTING, &[LookoutApprove, Print]];
+/// Secondary inspection and the records that follow it.
+const CASE_WORK: &[Function] = &[SecondaryInspect, CaseWrite];
+const CASE_REVIEW: &[Function] = &[CaseApprove, ManagementReport, LegalHold];
+const REDRESS: &[&[Function]] = &[
+    &[RedressCase, RecordView, RecordList, RecordHistory, SubjectQuery, QueryHistory],
+    &[OverrideRecord, OverrideList, LookoutUpdate, RecordUpdate, Print],
+];
+const RETENTION: &[&[Function]] = &[&[RetentionManage, LegalHold, RecordView, RecordList]];
+const OTHERS: &[Function] = &[LookoutApprove, Print, RedressCase, RetentionManage];
 
-/// Everybody; the first one's is the context of the cluster.
+/// What control officers of a playground may assign, and so must hold (R21).
+const ASSIGNED: &[&[Function]] = &[ASKING, WRITING, RECORDING, IMPORTING, CASE_WORK, CASE_REVIEW, OTHERS];
+const CONTROL_OFFICER: &[&[Function]] =
+    &[KEEPING, ASKING, WRITING, RECORDING, IMPORTING, CASE_WORK, CASE_REVIEW, OTHERS];
+
+/// The users of the lane and of administration. The first is the cluster context's own user.
 pub const PEOPLE: [Person; 10] = [
     Person {
         user: "officer",
         description: "Works the lane; as an analyst, searches, enters records and vets files",
         category: "general",
         purpose: "primary",
-        duties: &[ASKING, WRITING, RECORDING, IMPORTING, DISCLOSING, &[Print]],
+        duties: &[ASKING, WRITING, RECORDING, IMPORTING, DISCLOSING, CASE_WORK, &[Print]],
     },
     Person {
         user: "supervisor",
         description: "Approves lookouts and works the queues",
         category: "supervisor",
         purpose: "primary",
-        duties: &[ASKING, WRITING, RECORDING, APPROVING, &[Print]],
+        duties: &[ASKING, WRITING, RECORDING, APPROVING, CASE_WORK, CASE_REVIEW, &[Print]],
     },
     Person {
         user: "administrator",
@@ -125,6 +136,43 @@ pub const PEOPLE: [Person; 10] = [
     },
 ];
 
+/// The users of redress and retention, where some steps take two people.
+const BACK_OFFICE: [Person; 4] = [
+    Person {
+        user: "redress",
+        description: "Handles access, amendment and misidentification requests",
+        category: "general",
+        purpose: "redress",
+        duties: REDRESS,
+    },
+    Person {
+        user: "redress-2",
+        description: "Decides appeals against redress decisions",
+        category: "general",
+        purpose: "redress",
+        duties: REDRESS,
+    },
+    Person {
+        user: "records",
+        description: "Manages retention schedules, legal holds and purges",
+        category: "general",
+        purpose: "administration",
+        duties: RETENTION,
+    },
+    Person {
+        user: "records-2",
+        description: "Confirms retention changes that need two people",
+        category: "general",
+        purpose: "administration",
+        duties: RETENTION,
+    },
+];
+
+/// All sample users.
+pub fn everyone() -> impl Iterator<Item = &'static Person> {
+    PEOPLE.iter().chain(&BACK_OFFICE)
+}
+
 /// A day before now, so that investigation and course have been passed when the ceremony is held.
 fn yesterday(now: UnixMillis) -> String {
     now.before(24 * 60 * 60 * 1_000).day().map(|day| day.to_string()).unwrap_or_default()
@@ -138,6 +186,10 @@ pub fn founding(
 ) -> Result<Founding, CliError> {
     let day = yesterday(now);
     let officer = "control-officer";
+    let available = |mut functions: Vec<Function>| {
+        functions.retain(|function| Level::of_function(*function) <= level);
+        functions
+    };
     let founder = |person: &Person| -> Result<Founder, CliError> {
         let control = person.category == officer;
         let above = if person.user == officer { "control-officer-2" } else { officer };
@@ -148,29 +200,26 @@ pub fn founding(
             category: person.category.to_string(),
             roles: vec![person.user.to_string()],
             stations: vec![STATION.to_string()],
-            datasets: vec!["tecs".to_string(), "bci".to_string()],
+            datasets: ["tecs", "niis", "bci", "seacats"].map(String::from).into(),
             certificates: vec![CertificateName::user(cluster, UserId::new(person.user)?).to_string()],
             signing_key: key(person.user)?,
             control_officer: above.to_string(),
             supervisors: supervisor.into_iter().collect(),
-            assigns: if control { ASSIGNED.concat() } else { Vec::new() },
+            assigns: if control { available(ASSIGNED.concat()) } else { Vec::new() },
             investigation: "bi".to_string(),
             investigation_completed: day.clone(),
             course_passed: day.clone(),
             ..Founder::default()
         })
     };
-    let role = |person: &Person| {
-        let functions = person.duties().into_iter().filter(|function| Level::of_function(*function) <= level);
-        Role { id: person.user.to_string(), functions: functions.collect() }
-    };
+    let role = |person: &Person| Role { id: person.user.to_string(), functions: available(person.duties()) };
     Ok(Founding {
         agency: Agency {
             id: AGENCY.to_string(),
             name: "U.S. Customs and Border Protection (playground)".to_string(),
             national_control_officers: vec![officer.to_string(), "control-officer-2".to_string()],
         },
-        roles: PEOPLE.iter().map(role).collect(),
-        founders: PEOPLE.iter().map(founder).collect::<Result<_, _>>()?,
+        roles: everyone().map(role).collect(),
+        founders: everyone().map(founder).collect::<Result<_, _>>()?,
     })
 }

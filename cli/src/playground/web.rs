@@ -10,7 +10,7 @@ use portal::Portal;
 use serde::Serialize;
 
 use super::layout::{CERTIFICATE_DAYS, Dir, Layout, local};
-use super::people::{AGENCY, PEOPLE, STATION};
+use super::people::{AGENCY, STATION, everyone};
 use super::{partner, ports};
 use crate::error::CliError;
 use crate::files::{read_text, replace_secret, write_atomically};
@@ -128,7 +128,7 @@ pub(crate) fn setup(dir: &Dir) -> Result<Setup, CliError> {
         channel::Files { certificate, key, authorities: authority.certificate(), revoked: Vec::new() }
     };
     let mut samples = Vec::new();
-    for person in &PEOPLE {
+    for person in everyone() {
         let mut config = Config::new(Vec::new(), person.user, AGENCY, STATION, person.purpose);
         config.signing_key = Some(signing_key::read(&dir.signing_key(person.user))?);
         let tls = tls(&Bearer::User(UserId::new(person.user)?));

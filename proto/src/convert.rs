@@ -31,6 +31,7 @@ macro_rules! coded {
 }
 
 pub mod api_keys;
+pub mod cases;
 pub mod disclosure;
 pub mod documents;
 pub mod founding;

@@ -288,6 +288,11 @@ impl Keyring {
         self.keyed(purpose, value)
     }
 
+    /// The token by which case records are found.
+    pub fn case(&self, key: &crate::records::case::CaseKey) -> Token {
+        self.keyed("portcullis/case", key.0.as_bytes())
+    }
+
     /// What stands for a record among those that somebody was shown.
     pub fn shown(&self, record: RecordId) -> Mark {
         let [first, second, third, fourth, ..] = self.keyed("portcullis/shown", &record.0).0;

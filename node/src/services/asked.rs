@@ -105,6 +105,7 @@ macro_rules! asked {
     )+ };
 }
 
+mod cases;
 mod disclosure;
 mod documents;
 mod people;

@@ -26,6 +26,7 @@ mod audit_shown;
 mod backups;
 mod bands;
 mod calibration;
+mod cases;
 mod cluster;
 mod disclosed;
 mod document_status;

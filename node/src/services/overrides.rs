@@ -37,7 +37,7 @@ fn lookout_id(text: &str) -> Result<RecordId, ApiError> {
 }
 
 impl Api {
-    async fn record_override(
+    pub(super) async fn record_override(
         &self,
         admitted: &Admitted,
         request: message::RecordOverrideRequest,

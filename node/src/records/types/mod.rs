@@ -1,5 +1,6 @@
 //! [`RecordType`]: what a kind of record supplies to the shared handlers.
 
+mod case;
 mod document;
 mod image;
 mod subject;
@@ -11,6 +12,7 @@ use model::ids::Token;
 use model::image::Image;
 use model::lookout::SubjectKind;
 use model::record::{Draft, RecordHeader, RecordKind, StoredRecord};
+use model::records::case::Case;
 use model::subject::{Discrepancy, SubjectRecord};
 use model::travel_document::TravelDocument;
 
@@ -64,6 +66,14 @@ impl Records {
             RecordKind::Image => self.name_in::<Image>(record),
             RecordKind::Lookout => Ok(self.open(record)?.display_name().to_owned()),
             RecordKind::Crossing => Ok(self.open_as::<Crossing>(record)?.name.unwrap_or_default()),
+            RecordKind::Secondary
+            | RecordKind::Moir
+            | RecordKind::Cmir
+            | RecordKind::Seizure
+            | RecordKind::Warning
+            | RecordKind::I94
+            | RecordKind::Redress
+            | RecordKind::Check => self.name_in::<Case>(record),
             RecordKind::Link => Ok(String::new()),
         }
     }

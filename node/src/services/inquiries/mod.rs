@@ -1,6 +1,7 @@
 //! Questions at the desk that reach across kinds of records: the subject query (`find.rs`) and reverse screening
 //! (`look_back.rs`). Both give rows in the order of evidence, which are paged and released here.
 
+mod cases;
 mod find;
 mod look_back;
 
@@ -34,6 +35,14 @@ model::coded! {
         3 "travel-document" => TravelDocument,
         4 "crossing" => Crossing,
         5 "query" => Query,
+        10 "secondary" => Secondary,
+        11 "moir" => Moir,
+        12 "cmir" => Cmir,
+        13 "seizure" => Seizure,
+        14 "warning" => Warning,
+        15 "i94" => I94,
+        16 "redress" => Redress,
+        17 "check" => Check,
     }
 }
 
@@ -99,6 +108,8 @@ impl Row {
     fn message(self) -> message::Found {
         let Self { kind, id, version, alike: Alike { name, score, sentence }, stood } = self;
         let (at, port) = stood.map(|(at, port)| (at.rfc3339_seconds(), port.to_string())).unwrap_or_default();
+        // Not every reader may know how much happened in an inspection.
+        let version = if kind == Kind::Secondary { 0 } else { version };
         let (kind, id, score) = (kind.to_string(), id.to_string(), score.fraction());
         message::Found { kind, id, version, name, score, sentence, at, port }
     }

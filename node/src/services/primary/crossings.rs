@@ -32,7 +32,7 @@ pub(super) const CROSSING_LIST: Call =
 const ROWS: usize = 100;
 
 /// A crossing that the caller sees.
-pub(super) struct Seen {
+pub(in crate::services) struct Seen {
     pub header: RecordHeader,
     pub crossing: Crossing,
     /// Of what is stored of it.
@@ -40,7 +40,7 @@ pub(super) struct Seen {
 }
 
 /// A text that is there, without what surrounds it.
-pub(super) fn given(text: &str) -> Option<&str> {
+pub(in crate::services) fn given(text: &str) -> Option<&str> {
     Some(text.trim()).filter(|text| !text.is_empty())
 }
 
@@ -190,7 +190,7 @@ impl Api {
 
     /// A crossing, if the caller sees it, as he sees it: with documents that are asked about at primary alone or without
     /// (R19).
-    pub(super) async fn seen_crossing(
+    pub(in crate::services) async fn seen_crossing(
         &self,
         admitted: &Admitted,
         id: RecordId,
@@ -214,7 +214,7 @@ impl Api {
 }
 
 /// A crossing as the API gives it.
-pub(super) fn crossing_message(Seen { header, crossing, .. }: Seen) -> message::CrossingRecord {
+pub(in crate::services) fn crossing_message(Seen { header, crossing, .. }: Seen) -> message::CrossingRecord {
     // Without `..`: a new field must be decided on here.
     let Crossing {
         encounter,

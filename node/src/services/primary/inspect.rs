@@ -110,7 +110,7 @@ impl Api {
     }
 
     /// None if no document was presented, or if a reader error may conceal one that is reported.
-    async fn standing_at_the_lane(
+    pub(super) async fn standing_at_the_lane(
         &self,
         admitted: &Admitted,
         presented: &Presented,

@@ -69,7 +69,7 @@ pub(super) fn check_count(travellers: usize) -> Result<(), Invalid> {
 }
 
 /// An error about a field of something, named as a part of it.
-pub(super) fn within(error: ApiError, outer: &str) -> ApiError {
+pub(in crate::services) fn within(error: ApiError, outer: &str) -> ApiError {
     match error {
         ApiError::Invalid(invalid) => invalid.within(outer).into(),
         other => other,
@@ -79,8 +79,16 @@ pub(super) fn within(error: ApiError, outer: &str) -> ApiError {
 /// Reads one traveller as of a time.
 pub(super) fn traveller(traveller: &message::Traveller, at: UnixMillis, tables: &Tables) -> Result<Asks, Invalid> {
     // Without `..`, so that a new field cannot go unscreened.
-    let message::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country } =
-        traveller;
+    let message::Traveller {
+        mrz,
+        name,
+        birth_date,
+        nationality,
+        document,
+        document_kind,
+        document_country,
+        redress_number: _,
+    } = traveller;
     let input =
         Input { mrz, name, birth_date, nationality, document, document_kind, document_country, ..Input::default() };
     let mut presented = Presented::read(input, at, tables)?;

@@ -9,6 +9,7 @@ mod inspect;
 mod lane;
 mod passages;
 mod queries;
+mod referral;
 
 use access::Object;
 use model::access::labels::Labels;
@@ -18,9 +19,10 @@ use super::Api;
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use crossings::CROSSING_LIST;
-pub(super) use crossings::time;
+pub(super) use crossings::{crossing_message, given, time};
 use dispose::DISPOSE;
 use inspect::INSPECT;
+pub(super) use lane::within;
 pub(super) use passages::Passage;
 use queries::QUERY_HISTORY;
 

@@ -1,0 +1,51 @@
+//! Case records of all kinds.
+
+use std::collections::BTreeSet;
+
+use model::ids::Token;
+use model::record::{RecordHeader, RecordKind};
+use model::records::case::{Case, CaseKey};
+use proto::convert::cases::person_to;
+use proto::v1;
+
+use crate::records::{RecordType, Records};
+
+impl Records {
+    /// The token that lists the cases with a key, newest first.
+    pub fn case_token(&self, key: &CaseKey) -> Token {
+        self.keys().ring().case(key)
+    }
+}
+
+impl RecordType for Case {
+    const KIND: RecordKind = RecordKind::Secondary;
+    type Message = v1::CaseRecord;
+
+    fn name(&self) -> &str {
+        self.people.first().map_or("", |person| &person.name)
+    }
+
+    fn tokens(&self, records: &Records) -> Vec<Token> {
+        Vec::from_iter(self.keys().iter().map(|key| records.case_token(key)).collect::<BTreeSet<_>>())
+    }
+
+    /// What every reader sees. The service adds the parts that depend on the reader.
+    fn message(self, header: &RecordHeader) -> Self::Message {
+        v1::CaseRecord {
+            id: header.id.to_string(),
+            kind: header.kind.to_string(),
+            number: self.number,
+            owner: header.owner.to_string(),
+            level: header.level.to_string(),
+            labels: header.labels.clone(),
+            port: self.port.to_string(),
+            created_at: header.created.at.rfc3339_seconds(),
+            people: self.people.iter().map(person_to).collect(),
+            ..Default::default()
+        }
+    }
+
+    fn kind(&self) -> RecordKind {
+        self.details.kind()
+    }
+}

@@ -1,0 +1,40 @@
+//! The terms of requests about cases. Their texts stay out of the audit log, which has other readers and another term.
+
+use model::audit::event::Term;
+use model::ssn;
+use proto::convert::cases::step_name;
+use proto::v1;
+
+use super::{Asked, number, stated};
+
+asked! {
+    CreateCaseRequest(it) => [
+        "name" = it.people.first().map(|person| ssn::guarded_text(&person.name)).unwrap_or_default(),
+        "level" = it.level.clone(),
+        "labels" = it.labels.join(", "),
+    ],
+    ChangeCaseRequest(it) => [
+        "id" = it.id.clone(),
+        "expected_version" = number(it.expected_version),
+        "steps" = it.steps.iter().map(step_name).collect::<Vec<_>>().join(", "),
+    ],
+    OverrideMatchRequest(it) => ["id" = it.id.clone(), "expected_version" = number(it.expected_version)],
+    GetCaseRequest(it) => ["id" = it.id.clone(), "version" = number(it.version)],
+    ListCasesRequest(it) => [
+        "kind" = it.kind.clone(),
+        "case_number" = ssn::guarded(it.number.trim()),
+        "id" = it.parent.clone(),
+        "port" = it.port.clone(),
+        "state" = it.state.clone(),
+        "from" = it.from.clone(),
+        "to" = it.to.clone(),
+        "page_token" = it.page_token.clone(),
+    ],
+    QueueRequest(it) => ["page_token" = it.page_token.clone(), "page_size" = number(it.page_size)],
+    TimelineRequest(it) => [
+        "name" = it.name.trim().to_string(),
+        "birth_date" = it.birth_date.trim().to_string(),
+        "document" = ssn::guarded(it.document.trim()),
+        "page_token" = it.page_token.clone(),
+    ],
+}

@@ -1,0 +1,98 @@
+//! Creates cases that a user enters.
+
+use model::access::function::Function;
+use model::error::Invalid;
+use model::ids::RecordId;
+use model::record::{AccessLevel, RecordKind, Stamp};
+use model::records::case::{Case, Details};
+use model::reference::TableName;
+use proto::convert::cases::{details_from, people_from};
+use proto::v1 as message;
+
+use super::sight::worked_by;
+use super::write::optional_id;
+use crate::gate::Admitted;
+use crate::records::Heading;
+use crate::services::handlers::Reply;
+use crate::services::reference::Codes;
+use crate::services::writing::{change_answer, present};
+use crate::services::{Api, request_id};
+
+impl Api {
+    pub(super) async fn create_case(
+        &self,
+        admitted: &Admitted,
+        request: message::CreateCaseRequest,
+    ) -> Reply<message::ChangeResponse> {
+        self.create_as(Function::CaseWrite, admitted, request).await
+    }
+
+    pub(super) async fn open_redress(
+        &self,
+        admitted: &Admitted,
+        request: message::CreateCaseRequest,
+    ) -> Reply<message::ChangeResponse> {
+        self.create_as(Function::RedressCase, admitted, request).await
+    }
+
+    async fn create_as(
+        &self,
+        function: Function,
+        admitted: &Admitted,
+        request: message::CreateCaseRequest,
+    ) -> Reply<message::ChangeResponse> {
+        let (own, caller) = (request_id(&request.request_id)?, &admitted.caller);
+        let stamp = Stamp { by: caller.user.clone(), at: admitted.at };
+        let details = details_from(present("details", request.details.as_ref())?, &stamp);
+        let mut details = details.map_err(|error| error.within("details"))?;
+        let (id, kind) = (RecordId::of_request(own), details.kind());
+        if worked_by(kind) != function {
+            return Err(Invalid::new(
+                "details",
+                "use Redress.Open for redress, and Cases.Create for other kinds".into(),
+            )
+            .into());
+        }
+        if let Details::I94(i94) = &mut details {
+            i94.class = Codes::new(self).in_force(
+                "details.i94.class_of_admission",
+                TableName::ClassesOfAdmission,
+                &i94.class,
+            )?;
+        }
+        let mut case = Case::new(id, caller.port.clone(), people_from(&request.people)?, details);
+        (case.parent, case.encounter) =
+            (optional_id("parent", &request.parent)?, optional_id("encounter", &request.encounter)?);
+        let is_private = matches!(kind, RecordKind::Redress | RecordKind::Check);
+        let (mut level, mut labels) =
+            (if is_private { AccessLevel::Three } else { AccessLevel::One }, request.labels.clone());
+        if let Some(parent) = case.parent {
+            let parent = self.case_by_id(&self.as_viewer(admitted), parent).await?;
+            if parent.header.kind == RecordKind::Redress && kind != RecordKind::Redress {
+                return Err(Invalid::new("parent", "only a redress case can follow from a redress case".into()).into());
+            }
+            if case.people.is_empty() {
+                case.people = self.shown_people(&parent.case).await?;
+            }
+            case.encounter = case.encounter.or(parent.case.encounter.filter(|_| !parent.result_only));
+            if request.level.is_empty() && parent.header.level != AccessLevel::One {
+                level = parent.header.level;
+                labels = if labels.is_empty() { parent.header.labels_beside() } else { labels };
+            }
+        }
+        case.validate()?;
+        let heading = Heading::new(id, &case, caller.agency.clone());
+        let level = if request.level.is_empty() { level.code() } else { &request.level };
+        let level = self.may_create(admitted, heading.dataset, level, &labels)?;
+        if is_private && level == AccessLevel::One {
+            return Err(Invalid::new("level", format!("must be 3 or 4 for a {kind} case")).into());
+        }
+        let warnings =
+            if kind == RecordKind::Redress { self.link_stops(admitted, &mut case).await? } else { Vec::new() };
+        let draft = self.case_draft(admitted, Heading { level, labels, ..heading }, &case).await?;
+        change_answer(
+            self.write_case(admitted, (own, self.request_digest(&request)), (draft, None), Vec::new()).await?,
+            warnings,
+        )
+    }
+}

@@ -1,0 +1,95 @@
+//! Lists cases by kind, port, state, number or parent, among them the overstays.
+
+use model::error::Invalid;
+use model::ids::PortId;
+use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
+use model::record::{RecordHeader, RecordKind};
+use model::records::case::{CaseKey, CaseState, Day};
+use proto::v1 as message;
+
+use super::sight::SeenCase;
+use super::write::optional_id;
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::handlers::Reply;
+use crate::services::primary::{given, time};
+use crate::services::writing::codes;
+use crate::services::{Api, page_size};
+
+/// A page that is being filled.
+pub(super) struct Page<T> {
+    size: usize,
+    bytes: usize,
+    pub headers: Vec<RecordHeader>,
+    pub rows: Vec<T>,
+}
+
+impl<T> Page<T> {
+    pub fn new(size: u32) -> Result<Self, ApiError> {
+        Ok(Self { size: page_size(size)?, bytes: 0, headers: Vec::new(), rows: Vec::new() })
+    }
+
+    pub fn is_full(&self) -> bool {
+        self.rows.len() >= self.size || self.bytes >= PAGE_BYTES_MAX
+    }
+
+    pub fn push(&mut self, header: RecordHeader, bytes: usize, row: T) {
+        self.bytes += bytes;
+        self.headers.push(header);
+        self.rows.push(row);
+    }
+}
+
+impl Api {
+    pub(super) async fn list_case_records(
+        &self,
+        admitted: &Admitted,
+        request: message::ListCasesRequest,
+    ) -> Reply<message::ListCasesResponse> {
+        let kinds = || codes("kind", RecordKind::CASES.iter().map(|kind| kind.code()));
+        let kind =
+            given(&request.kind).map(|code| RecordKind::from_code(code).filter(|it| it.is_case()).ok_or_else(kinds));
+        let states = || codes("state", CaseState::ALL.iter().map(|state| state.code()));
+        let state = given(&request.state).map(|code| CaseState::from_code(code).ok_or_else(states)).transpose()?;
+        let (kind, port) = (kind.transpose()?, given(&request.port).map(PortId::new).transpose()?);
+        let (parent, today) = (optional_id("parent", &request.parent)?, Day::of(admitted.at));
+        let keys = match (given(&request.number), parent, kind) {
+            (Some(number), ..) => vec![CaseKey::number(number)],
+            (None, Some(parent), _) => vec![CaseKey::parent(parent)],
+            (None, None, Some(RecordKind::I94)) if state == Some(CaseState::Overstay) => CaseKey::overdue(today),
+            (None, None, Some(kind)) => vec![CaseKey::list(kind, port.as_ref(), state.is_some_and(CaseState::is_open))],
+            (None, None, None) => return Err(Invalid::new("kind", "give a kind, a number or a parent".into()).into()),
+        };
+        let is_wanted = |seen: &SeenCase| {
+            let shown = seen.state(today);
+            kind.is_none_or(|kind| kind == seen.header.kind)
+                && port.as_ref().is_none_or(|port| *port == seen.case.port)
+                && (parent.is_none() || parent == seen.case.parent)
+                && state.is_none_or(|state| state == shown || (state == CaseState::Open && shown.is_open()))
+        };
+        let mut walk = self.walk_cases(admitted, &keys, (time("from", &request.from)?, time("to", &request.to)?));
+        walk.after = self.timed_place(&request.page_token)?.or(walk.after);
+        let mut page = Page::new(request.page_size)?;
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        if let Some(parent) = parent {
+            self.case_by_id(admitted, parent).await?;
+        }
+        let next = loop {
+            let before = walk.after;
+            let Some(row) = walk.next_row().await? else { break None };
+            if walk.taken > LIST_LOOKED_AT_MAX {
+                break before;
+            }
+            let Some(seen) = walk.open(row).await? else { continue };
+            let Some(seen) = Some(self.with_departure(admitted, seen).await?).filter(is_wanted) else { continue };
+            if page.is_full() {
+                break before;
+            }
+            let summary = self.case_summary(admitted, &seen).await?;
+            page.push(seen.header, seen.bytes, summary);
+        };
+        let body =
+            message::ListCasesResponse { cases: page.rows, next_page_token: self.timed_token(next)?, audit: None };
+        self.release_cases(admitted, (&page.headers, Vec::new()), body).await
+    }
+}

@@ -1,0 +1,121 @@
+//! The secondary queue of a port, and the records that a sign-off writes.
+
+use std::collections::VecDeque;
+
+use model::crossing::{Crossing, Way};
+use model::error::Invalid;
+use model::ids::{RecordId, RequestId};
+use model::limits::LIST_LOOKED_AT_MAX;
+use model::record::{Draft, RecordHeader, RecordKind};
+use model::records::case::i94::I94;
+use model::records::case::secondary::Secondary;
+use model::records::case::{Case, CaseKey, Day, Details, Person, StepKind};
+use proto::v1 as message;
+
+use super::departures::missing_term;
+use super::list::Page;
+use super::write::follow_up;
+use crate::gate::Admitted;
+use crate::records::{CROSSINGS, Heading};
+use crate::runtime::error::ApiError;
+use crate::services::Api;
+use crate::services::handlers::Reply;
+
+/// How long a closed inspection can be read without spending the daily quota.
+const RECENT_MS: u64 = 24 * 60 * 60 * 1_000;
+
+impl Api {
+    pub(super) async fn secondary_queue(
+        &self,
+        admitted: &Admitted,
+        request: message::QueueRequest,
+    ) -> Reply<message::ListCasesResponse> {
+        let (mut page, mut last) = (Page::new(request.page_size)?, self.timed_place(&request.page_token)?);
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let open = CaseKey::list(RecordKind::Secondary, Some(&admitted.caller.port), true);
+        let (mut walk, mut oldest) = (self.walk_cases(admitted, &[open], (None, None)), VecDeque::new());
+        // The index is newest first.
+        while let Some(row) = walk.next_row().await?.filter(|row| last.is_none_or(|last| row.order() < last.order())) {
+            oldest.push_front(row);
+            oldest.truncate(LIST_LOOKED_AT_MAX);
+        }
+        let mut has_more = oldest.len() == LIST_LOOKED_AT_MAX;
+        for row in oldest {
+            if let Some(seen) = walk.open(row).await?.filter(|seen| !seen.result_only && seen.case.state.is_open()) {
+                if page.is_full() {
+                    has_more = true;
+                    break;
+                }
+                let summary = self.case_summary(admitted, &seen).await?;
+                page.push(seen.header, seen.bytes, summary);
+            }
+            last = Some(row);
+        }
+        let next_page_token = self.timed_token(last.filter(|_| has_more))?;
+        let body = message::ListCasesResponse { cases: page.rows, next_page_token, audit: None };
+        self.release_cases(admitted, (&page.headers, Vec::new()), body).await
+    }
+
+    pub(super) async fn read_inspection(
+        &self,
+        admitted: &Admitted,
+        request: message::GetCaseRequest,
+    ) -> Reply<message::CaseRecord> {
+        let seen = self.case_to_read(admitted, &request.id).await?;
+        let is_recent = seen.case.first(&[StepKind::SignOff]).is_none_or(|it| admitted.at.since(it.at) <= RECENT_MS);
+        let is_here = seen.header.kind == RecordKind::Secondary && seen.case.port == admitted.caller.port;
+        if !is_here || !is_recent || seen.result_only || ![0, seen.header.version].contains(&request.version) {
+            return Err(Invalid::new("id", "is not a current inspection at this port: read it as a case".into()).into());
+        }
+        self.release_case(admitted, &seen, true).await
+    }
+
+    /// The final crossing of an inspection and any I-94, in the inspection's slot.
+    pub(super) async fn outcome_records(
+        &self,
+        admitted: &Admitted,
+        request: RequestId,
+        (header, case): (&RecordHeader, &Case),
+    ) -> Result<(Vec<Draft>, Vec<message::Warning>), ApiError> {
+        let (Details::Secondary(Secondary { crossing, outcome: Some(outcome), .. }), [person]) =
+            (&case.details, &case.people[..])
+        else {
+            return Err(ApiError::Internal(format!("inspection {} was closed without an outcome", header.id)));
+        };
+        let crossing = outcome.crossing(crossing.clone(), person);
+        if self.was_recorded_at_a_lane(admitted, &crossing).await? {
+            let text = "a lane already recorded this outcome, so no second crossing or I-94 was written".into();
+            return Ok((Vec::new(), vec![message::Warning { field: "sign_off".into(), text }]));
+        }
+        let [crossing_id, i94_id] = [request, follow_up(request, header.id)].map(|it| RecordId::of_note(header.id, it));
+        self.0.records.keys().ready_for(CROSSINGS, admitted.left()?).await?;
+        let mut drafts = vec![self.0.records.crossing_draft(crossing_id, &crossing, header.owner.clone())?];
+        // The stay counts from the officer's decision, however late the sign-off is.
+        let decided =
+            case.log.iter().rfind(|entry| entry.step == StepKind::Conclude).map_or(admitted.at, |it| it.stamp.at);
+        let Some(i94) = I94::of(crossing_id, &crossing, outcome.admit_until, Day::of(decided))? else {
+            return Ok((drafts, Vec::new()));
+        };
+        let warnings = Vec::from_iter(missing_term("admit_until", &i94));
+        let i94 = Case::new(i94_id, case.port.clone(), case.people.clone(), Details::I94(i94));
+        let i94 = Case { encounter: case.encounter, parent: Some(header.id), ..i94 };
+        drafts.push(self.case_draft(admitted, Heading::new(i94_id, &i94, header.owner.clone()), &i94).await?);
+        Ok((drafts, warnings))
+    }
+
+    /// An offline port records the outcome of secondary inspection as a second disposition of the encounter.
+    async fn was_recorded_at_a_lane(&self, admitted: &Admitted, outcome: &Crossing) -> Result<bool, ApiError> {
+        let mut walk = self.walk_cases(admitted, &[], (None, None));
+        walk.tokens.push(self.0.records.keys().ring().crossing(&Way::Encounter(outcome.encounter)));
+        while let Some(row) = walk.next_row().await? {
+            let Some(record) = self.0.store.get(row.dataset, row.id).await? else { continue };
+            let other: Crossing = self.0.records.open_as(&record)?;
+            if (&other.disposition, &other.class_of_admission) == (&outcome.disposition, &outcome.class_of_admission)
+                && Person::of(&other).is(&Person::of(outcome))
+            {
+                return Ok(true);
+            }
+        }
+        Ok(false)
+    }
+}

@@ -1,0 +1,95 @@
+//! A traveller's crossings and cases in one order, each under the access rule of its own dataset (F1).
+
+use model::access::function::Function;
+use model::error::Invalid;
+use model::limits::LIST_LOOKED_AT_MAX;
+use model::record::Dataset;
+use model::records::case::{CaseKey, Person};
+use prost::Message;
+use proto::convert::cases::document_from;
+use proto::convert::date_from;
+use proto::v1 as message;
+
+use super::CaseWalk;
+use super::list::Page;
+use crate::gate::Admitted;
+use crate::records::CROSSINGS;
+use crate::services::Api;
+use crate::services::handlers::Reply;
+use crate::services::primary::crossing_message;
+
+fn person_of(request: &message::TimelineRequest) -> Result<Person, Invalid> {
+    let (name, birth_date) = (request.name.trim().to_string(), date_from("birth_date", &request.birth_date)?);
+    let person = Person { name, birth_date, document: document_from(&request.document)?, ..Person::default() };
+    match (CaseKey::name(&person.name), person.birth_date, &person.document) {
+        (Some(_), None, _) => Err(Invalid::new("birth_date", "is missing: a name needs a date of birth".into())),
+        (None, Some(_), _) => Err(Invalid::new("name", "is missing: a date of birth needs a name".into())),
+        (None, None, None) => Err(Invalid::new("document", "give a document, or a name with a date of birth".into())),
+        _ => Ok(person),
+    }
+}
+
+impl Api {
+    /// The cases that may be a person's.
+    pub(super) fn walk_person<'a>(&'a self, admitted: &'a Admitted, person: &Person) -> CaseWalk<'a> {
+        self.walk_cases(admitted, &Vec::from_iter(person.ways().iter().map(CaseKey::traveller)), (None, None))
+    }
+
+    /// Adds the rows of the crossings that may be a person's to a walk.
+    pub(super) fn with_crossings<'a>(&self, mut walk: CaseWalk<'a>, person: &Person) -> CaseWalk<'a> {
+        walk.tokens.extend(person.ways().iter().map(|way| self.0.records.keys().ring().crossing(way)));
+        walk
+    }
+
+    pub(super) async fn traveller_timeline(
+        &self,
+        admitted: &Admitted,
+        request: message::TimelineRequest,
+    ) -> Reply<message::TimelineResponse> {
+        let (person, mut page) = (person_of(&request)?, Page::new(request.page_size)?);
+        let [history, viewer] =
+            [Function::QueryHistory, Function::RecordView].map(|it| self.0.gate.also_as(admitted, it));
+        let mut walk = viewer
+            .as_ref()
+            .map_or_else(|| self.walk_cases(admitted, &[], (None, None)), |viewer| self.walk_person(viewer, &person));
+        if history.is_some() {
+            walk = self.with_crossings(walk, &person);
+        }
+        walk.after = self.timed_place(&request.page_token)?;
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let next = loop {
+            let before = walk.after;
+            let Some(row) = walk.next_row().await? else { break None };
+            if walk.taken > LIST_LOOKED_AT_MAX {
+                break before;
+            }
+            let (header, entry) = if let Some(reader) = history.as_ref().filter(|_| row.dataset == CROSSINGS) {
+                let seen = self.seen_crossing(reader, row.id, false).await?;
+                let Some(seen) = seen.filter(|seen| person.may_be(&Person::of(&seen.crossing))) else { continue };
+                (seen.header.clone(), message::TimelineEntry { crossing: Some(crossing_message(seen)), case: None })
+            } else {
+                let Some(seen) = walk.open(row).await? else { continue };
+                if !self.shown_people(&seen.case).await?.iter().any(|other| person.may_be(other)) {
+                    continue;
+                }
+                let seen = self.with_departure(admitted, seen).await?;
+                let case = Some(self.case_summary(admitted, &seen).await?);
+                (seen.header, message::TimelineEntry { crossing: None, case })
+            };
+            if page.is_full() {
+                break before;
+            }
+            page.push(header, entry.encoded_len(), entry);
+        };
+        let is_closed =
+            |it: &Dataset| admitted.authorised.as_ref().is_some_and(|on| !on.known.principal.datasets.contains(it));
+        let mut unchecked = Vec::from_iter(
+            Dataset::in_use().filter(is_closed).map(|it| format!("dataset {it}: your account does not include it")),
+        );
+        unchecked.extend(history.is_none().then(|| "crossings: they need the function query-history".into()));
+        unchecked.extend(viewer.is_none().then(|| "cases: they need the function record-view".into()));
+        let next_page_token = self.timed_token(next)?;
+        let body = message::TimelineResponse { entries: page.rows, next_page_token, unchecked, audit: None };
+        self.release_cases(admitted, (&page.headers, Vec::new()), body).await
+    }
+}

@@ -1,0 +1,111 @@
+//! Walks the cases of some keys, newest first.
+
+use std::collections::VecDeque;
+
+use model::error::Invalid;
+use model::ids::{RecordId, Token};
+use model::record::Dataset;
+use model::records::case::CaseKey;
+use model::time::UnixMillis;
+use model::view::Timed;
+
+use super::sight::{Rights, SeenCase};
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::services::Api;
+
+/// Index rows per read.
+const CHUNK: usize = 128;
+
+/// A cursor over an index of records by time. The request's deadline limits it.
+pub(in crate::services) struct CaseWalk<'a> {
+    api: &'a Api,
+    admitted: &'a Admitted,
+    pub(super) tokens: Vec<Token>,
+    from: Option<UnixMillis>,
+    rights: Rights,
+    rows: VecDeque<Timed>,
+    is_last: bool,
+    /// The last row taken.
+    pub after: Option<Timed>,
+    /// How many rows were taken.
+    pub taken: usize,
+}
+
+impl Api {
+    /// The cases with any of these keys that were created from one time and before another.
+    pub(in crate::services) fn walk_cases<'a>(
+        &'a self,
+        admitted: &'a Admitted,
+        keys: &[CaseKey],
+        (from, to): (Option<UnixMillis>, Option<UnixMillis>),
+    ) -> CaseWalk<'a> {
+        CaseWalk {
+            api: self,
+            admitted,
+            tokens: keys.iter().map(|key| self.0.records.case_token(key)).collect(),
+            from,
+            rights: Rights::default(),
+            rows: VecDeque::new(),
+            is_last: false,
+            after: to.map(|at| Timed { at, dataset: Dataset::Seacats, id: RecordId([u8::MAX; 16]) }),
+            taken: 0,
+        }
+    }
+
+    /// The page token of a position; empty for none.
+    pub(super) fn timed_token(&self, place: Option<Timed>) -> Result<String, ApiError> {
+        let Some(Timed { at, dataset, id }) = place else { return Ok(String::new()) };
+        self.0.records.place_token(&[&at.0.to_be_bytes()[..], &dataset.number().to_be_bytes(), &id.0].concat())
+    }
+
+    /// The position in a page token.
+    pub(super) fn timed_place(&self, token: &str) -> Result<Option<Timed>, Invalid> {
+        let place = self.0.records.place_of(token).and_then(|bytes| {
+            let (at, rest) = bytes.split_first_chunk()?;
+            let (dataset, id) = rest.split_first_chunk()?;
+            let dataset = Dataset::from_number(u16::from_be_bytes(*dataset))?;
+            Some(Timed { at: UnixMillis(u64::from_be_bytes(*at)), dataset, id: RecordId(id.try_into().ok()?) })
+        });
+        match place {
+            None if !token.is_empty() => Err(Invalid::new("page_token", "is not a token from this list".into())),
+            place => Ok(place),
+        }
+    }
+}
+
+impl CaseWalk<'_> {
+    /// The next index row, whether or not the caller may see its record.
+    pub async fn next_row(&mut self) -> Result<Option<Timed>, ApiError> {
+        if self.rows.is_empty() && !self.is_last {
+            if self.taken > 0 {
+                tokio::task::yield_now().await;
+            }
+            self.admitted.left()?;
+            self.api.routing()?.whole()?;
+            self.rows = self.api.0.store.timeline(&self.tokens, self.after, CHUNK).await?.into();
+            self.is_last = self.rows.len() < CHUNK;
+        }
+        let row = self.rows.pop_front().filter(|row| self.from.is_none_or(|from| row.at >= from));
+        (self.after, self.taken) = (row.or(self.after), self.taken + 1);
+        Ok(row)
+    }
+
+    /// The case of a row, if the caller may see it.
+    pub async fn open(&self, row: Timed) -> Result<Option<SeenCase>, ApiError> {
+        match self.api.see_case(self.admitted, &self.rights, self.api.0.store.get(row.dataset, row.id).await?) {
+            Err(ApiError::NoRecord | ApiError::Hidden(_)) => Ok(None),
+            seen => seen.map(Some),
+        }
+    }
+
+    /// The next case that the caller may see.
+    pub async fn next(&mut self) -> Result<Option<SeenCase>, ApiError> {
+        while let Some(row) = self.next_row().await? {
+            if let Some(seen) = self.open(row).await? {
+                return Ok(Some(seen));
+            }
+        }
+        Ok(None)
+    }
+}

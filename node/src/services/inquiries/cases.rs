@@ -1,0 +1,81 @@
+//! Cases in a subject query. Candidates share a document, a date of birth or a whole name with the query.
+
+use std::collections::BTreeSet;
+
+use model::crossing::Way;
+use model::limits::PASSAGES_MAX;
+use model::records::case::{CaseKey, CaseState, Person};
+use model::screen::Query;
+use model::time::UnixMillis;
+use search::PreparedQuery;
+
+use super::{Alike, Findings, Kind, Row};
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::screening::question::Question;
+use crate::services::Api;
+use crate::services::cases::SeenCase;
+
+const OLDER_CASES: &str = "older cases: there are many; the traveller's timeline shows all";
+
+impl Api {
+    pub(super) async fn find_cases(
+        &self,
+        admitted: &Admitted,
+        question: &Question,
+        (kinds, from): (&[Kind], UnixMillis),
+        findings: &mut Findings,
+    ) -> Result<(), ApiError> {
+        // The search for lookouts reports missing slots.
+        if kinds.iter().all(|kind| *kind < Kind::Secondary) || self.routing()?.whole().is_err() {
+            return Ok(());
+        }
+        let (query, _) = question.beside(None);
+        let prepared = PreparedQuery::new(&query, &self.0.tables);
+        let alike = |Person { name, birth_date, nationality, document, .. }| {
+            let (name, document) = (Some(name).filter(|name| !name.is_empty()), document.map(|it| it.number));
+            let who = Query {
+                name,
+                birth_date,
+                nationality,
+                document,
+                plate: None,
+                registration: None,
+                ..question.query.clone()
+            };
+            Alike::of((&query, &prepared), &who.likeness(), &self.0.tables)
+        };
+        let mut found = BTreeSet::new();
+        for key in keys(&question.query) {
+            let (mut walk, mut candidates) = (self.walk_cases(admitted, &[key], (Some(from), None)), 0);
+            while let Some(SeenCase { header, case, .. }) = walk.next().await? {
+                candidates += 1;
+                if candidates > PASSAGES_MAX {
+                    findings.unchecked.push(OLDER_CASES);
+                    break;
+                }
+                let kind = Kind::from_code(header.kind.code())
+                    .filter(|it| kinds.contains(it) && case.state != CaseState::Void);
+                let Some(kind) = kind.filter(|_| found.insert(header.id)) else { continue };
+                let best = self.shown_people(&case).await?.into_iter().filter_map(alike).max_by_key(|it| it.score);
+                let stood = Some((header.created.at, case.port));
+                findings.rows.extend(best.map(|alike| Row {
+                    kind,
+                    id: header.id,
+                    version: header.version,
+                    alike,
+                    stood,
+                }));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn keys(query: &Query) -> Vec<CaseKey> {
+    let (name, born) = (query.name.as_deref(), query.birth_date);
+    let mut ways = Vec::from_iter(query.document.iter().flat_map(|it| Way::document(model::written::number_in(it))));
+    ways.extend(name.zip(born).and_then(|(name, born)| Way::person(name, born)));
+    ways.extend(born.map(|date| Way::Born(date.to_string())));
+    ways.iter().map(CaseKey::traveller).chain(name.and_then(CaseKey::name)).collect()
+}

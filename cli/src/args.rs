@@ -73,7 +73,9 @@ pub enum Command {
     Primary(primary::Command),
     /// Run an interactive inspection lane in this terminal.
     Lane(lane::Args),
-    /// Search lookouts, subject records, documents, crossings and queries.
+    #[command(flatten)]
+    Case(crate::commands::cases::Command),
+    /// Search lookouts, subject records, documents, crossings, cases and queries.
     #[command(alias = "search")]
     Find(Box<find::Args>),
     /// List border crossings, or load them from another system.

@@ -12,6 +12,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Getting started", &["playground", "vet", "generate", "replay", "completion"]),
     ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
     ("Officers", &["screen", "primary", "lane", "document", "crossing", "override"]),
+    ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
     ("Analysts", &["find", "explain", "batch", "lookout", "subject", "link", "image", "notice"]),
     ("Supervisors", &["query", "island"]),
     ("Data managers", &["import", "source", "matcher", "table"]),

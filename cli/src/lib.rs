@@ -11,6 +11,7 @@ pub mod files;
 pub mod founding;
 pub mod identity;
 pub mod import;
+mod messages;
 pub mod output;
 pub mod pki;
 pub mod playground;

@@ -43,12 +43,20 @@ pub fn as_advised(question: v1::InspectRequest, answer: &v1::InspectResponse) ->
         referral: if answer.refer { answer.referral.clone() } else { String::new() },
         ..v1::Disposition::default()
     };
+    let mut travellers: Vec<_> = travellers.into_iter().zip(&answer.travellers).map(decided).collect();
+    // A hit on the vehicle alone refers its driver.
+    if answer.refer
+        && answer.travellers.iter().all(|traveller| !traveller.refer)
+        && let Some(driver) = travellers.first_mut()
+    {
+        (driver.disposition, driver.referral) = ("referred".to_string(), answer.referral.clone());
+    }
     v1::DisposeRequest {
         encounter: answer.encounter.clone(),
         lane,
         direction,
         mode,
-        travellers: travellers.into_iter().zip(&answer.travellers).map(decided).collect(),
+        travellers,
         plate,
         conveyance,
         ..v1::DisposeRequest::default()

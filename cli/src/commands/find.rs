@@ -23,7 +23,7 @@ pub struct Args {
     pub question: screen::Args,
     /// Only these kinds [default: all].
     #[arg(long, value_name = "KINDS", value_delimiter = ',')]
-    #[arg(value_parser = ["lookout", "subject", "travel-document", "crossing", "query"])]
+    #[arg(value_parser = kinds())]
     pub kind: Vec<String>,
     /// Crossings and queries at that time or later: YYYY-MM-DD, or RFC 3339.
     #[arg(long, value_name = "TIME")]
@@ -45,6 +45,11 @@ pub struct Args {
     pub forget: Option<String>,
 }
 
+fn kinds() -> Vec<&'static str> {
+    let cases = model::record::RecordKind::CASES.map(|kind| kind.code());
+    ["lookout", "subject", "travel-document", "crossing", "query"].into_iter().chain(cases).collect()
+}
+
 const HELP: &str = r#"Examples:
   portcullis find --name "Iwan Petrow" --dob 1970-01-02
   portcullis find --plate "TX ABC1234" --kind crossing,subject --from 2026-11-01 --save the-van
@@ -52,6 +57,7 @@ const HELP: &str = r#"Examples:
 Every field counts as evidence, and results of all kinds are ranked together. Lookouts match as in `screen`. Subject
 records and documents must share a number with the query, or two of: the date of birth and the sound of each name
 word. Crossings must share a number or the date of birth; past queries may also match on the full name.
+Open a case with the command of its kind, such as `seizure show ID`; for `check` that is `record-check`.
 JSON: {"found":[{"kind","id","version","name","score","sentence","at","port"}],"unchecked":[],"next_page_token","audit"}."#;
 
 /// Flags of `lookout look-back`.

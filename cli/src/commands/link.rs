@@ -30,8 +30,8 @@ pub enum Command {
     Show(Show),
 }
 
-const HELP: &str = "You can link lookouts, subject records, travel documents and crossings. A link is visible only to users who \
-     can see both records.";
+const HELP: &str = "You can link lookouts, subject records, travel documents, crossings and cases other than redress. \
+     A link is visible only to users who can see both records.";
 
 /// Flags of `link add`.
 #[derive(Debug, clap::Args)]

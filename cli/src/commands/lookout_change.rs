@@ -143,6 +143,11 @@ fn visibility_warning(level: &str, labels: &[String], creator: &v1::WhoAmIRespon
 
 /// Reads, changes, writes; the expected version sees to it that nothing came between.
 pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
+    globals.output.show(&updated(globals, args).await?, Change::to_text)
+}
+
+/// The same, without printing.
+pub(super) async fn updated(globals: &Globals, args: Update) -> Result<Change, CliError> {
     let Update { id, expected_version, fields, once } = args;
     let client = globals.client_for(Function::LookoutUpdate)?;
     let mut lookout = match fields.file()? {
@@ -157,8 +162,7 @@ pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
     let lookout = Some(checked(lookout)?);
     let request_id = once.id(&client);
     let message = v1::UpdateLookoutRequest { request_id: request_id.clone(), id, expected_version, lookout };
-    let change = Change::new(client.update_lookout(message).await?, request_id);
-    globals.output.show(&change, Change::to_text)
+    Ok(Change::new(client.update_lookout(message).await?, request_id))
 }
 
 /// Takes out of force: the first word, and that of another where the context has one.

@@ -16,6 +16,7 @@ pub mod audit_tail;
 pub mod audit_verify;
 pub mod backup;
 pub mod batch;
+pub mod cases;
 pub mod cluster;
 pub mod completion;
 pub mod crossing;
@@ -89,6 +90,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Screen(args) => screen::run(&globals, args).await,
         Command::Primary(command) => primary::run(&globals, command).await,
         Command::Lane(args) => lane::run(&globals, args).await,
+        Command::Case(command) => cases::run(&globals, command).await,
         Command::Find(args) => find::run(&globals, *args).await,
         Command::Crossing(command) => crossing::run(&globals, command).await,
         Command::Query(command) => query::run(&globals, command).await,

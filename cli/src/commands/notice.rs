@@ -23,7 +23,7 @@ pub enum Command {
 
 const HELP: &str = r#"You are notified when another user changes your lookout or requests its removal, when it lacks approval, 30 days
 before it expires and when it expires. With --notify-on-query or --notify-on-encounter you also get the time and
-place of each match, but not the user."#;
+place of each match, but not the user. A match that secondary inspection confirms is always notified."#;
 
 /// Flags of `notice list`.
 #[derive(Debug, clap::Args)]
@@ -39,7 +39,8 @@ pub struct List {
 
 const LIST_HELP: &str = r#"JSON: {"notices":[{"id","owner","kind","at","port","by","record","version","name","read"}],"more","dropped","audit"};
 kind is queried, encountered, met-before or look-back-incomplete (see `lookout look-back`), late-hit (see `island`),
-expires-soon, approval-missing, expired, or another user's action, such as updated, approved or removal-requested.
+match-confirmed (by a secondary inspection), expires-soon, approval-missing, expired, or another user's action,
+such as updated, approved or removal-requested.
 "dropped" counts unread notices discarded because there were too many."#;
 
 /// Flags of `notice read`.

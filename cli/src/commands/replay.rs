@@ -22,12 +22,14 @@ use crate::output::{Output, note};
 use crate::progress::Progress;
 use crate::replay::day::Day;
 use crate::replay::scenes::{Scene, manifest, scenes};
+use crate::replay::secondary::{Outcomes, Referral, referrals};
 use crate::view::replay::Summary;
 
 /// The list and the feed that a border is brought in as.
 const SOURCE: &str = "border";
 /// Clients that take turns, each with connections of its own.
 const CLIENTS_MAX: u16 = 4;
+const INSPECTIONS_AT_ONCE: usize = 4;
 /// The share of those who are looked for that must be stopped.
 const FOUND_LEAST: f64 = 0.995;
 /// Failures that are told one by one, and how many in a row end the replay: the cluster is gone then.
@@ -52,9 +54,13 @@ pub struct Args {
     /// Skip the import and reuse lookouts and documents from an earlier replay.
     #[arg(long)]
     pub no_load: bool,
-    /// Also record a crossing for each traveller, with the recommended disposition.
+    /// Also record a crossing for each traveller, with the recommended disposition. Referrals wait in the secondary queue.
     #[arg(long)]
     pub dispose: bool,
+    /// Record referrals, then work and sign off each secondary inspection by the ground truth. Needs a context with an
+    /// officer and a supervisor.
+    #[arg(long)]
+    pub secondary: bool,
 }
 
 const HELP: &str = r#"Example:
@@ -65,7 +71,9 @@ lane request from the context's port and compares the results with the ground tr
 JSON: {"people","vehicles","queries","referred","true_hits","missed","false_hits","found_share","errors","seconds",
 "p50_ms","p99_ms"}. `queries` counts lane requests and `referred` those referred. `true_hits` counts people and
 vehicles stopped for the right record, `missed` those not stopped for it, and `false_hits` unlisted ones that were
-stopped. `errors` counts failed or partial responses. Exits 1 on any error or if recall is below 0.995."#;
+stopped. `errors` counts failed or partial responses. Exits 1 on any error or if recall is below 0.995.
+--secondary adds "secondary":{"opened","closed","confirmed","rejected","overridden","seizures","dispositions"}, read
+back from the cluster. Its overrides stay in force, so a second replay has fewer false hits."#;
 
 fn speed(text: &str) -> Result<f64, String> {
     let speed = text.parse::<f64>().ok().filter(|speed| SPEEDS.contains(speed));
@@ -74,8 +82,13 @@ fn speed(text: &str) -> Result<f64, String> {
 
 /// Replays and judges.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
-    let Args { dir, speed, concurrency, no_load, dispose } = args;
+    let Args { dir, speed, concurrency, no_load, dispose, secondary } = args;
     let Manifest { crossings, .. } = manifest(&dir)?;
+    if secondary {
+        // Fails now, and not after the day, if the cluster or the account has no secondary inspection.
+        let request = v1::QueueRequest { page_size: 1, ..Default::default() };
+        globals.client_for(Function::SecondaryInspect)?.secondary_queue(request).await?;
+    }
     if !no_load {
         load(globals, &dir).await?;
     }
@@ -91,14 +104,15 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
         let client = &clients[nth % clients.len()];
         async move {
             sleep_until(started + due).await;
-            let crossed = cross(client, &scene, dispose).await;
+            let crossed = cross(client, &scene, dispose, secondary).await;
             (scene, crossed)
         }
     });
     let mut calls = pin!(calls.buffer_unordered(usize::from(concurrency)));
-    let (mut day, mut in_a_row) = (Day::default(), 0);
+    let (mut day, mut in_a_row, mut referred) = (Day::default(), 0, Vec::new());
     let mut progress = Progress::new("replay", crossings);
-    while let Some((scene, Crossed { answer, took, failure })) = calls.next().await {
+    while let Some((scene, Crossed { answer, took, failure, referrals })) = calls.next().await {
+        referred.extend(referrals);
         in_a_row = if failure.is_some() { in_a_row + 1 } else { 0 };
         // What was not answered is counted with its answer.
         day.errors += u64::from(failure.is_some() && answer.is_some());
@@ -116,13 +130,47 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     drop(progress);
     reading.await.map_err(|error| CliError::Failed(format!("reader stopped: {error}")))??;
     let seconds = (started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
+    // After the lanes, so that overrides and case work do not change their figures.
+    let secondary = if secondary { Some(work(globals, &referred, &mut day.errors).await?) } else { None };
     let summary = Summary::new(&mut day, seconds);
-    globals.output.show(&summary, |summary| summary.to_text(&day))?;
+    let text = summary.to_text(&day) + &secondary.as_ref().map(Outcomes::to_text).unwrap_or_default();
+    globals.output.show(&Report { summary: &summary, secondary }, |_| text)?;
     match summary.errors {
         0 if summary.found_share >= FOUND_LEAST => Ok(()),
         0 => Err(CliError::Failed(format!("{} listed travellers or vehicles were missed", summary.missed))),
         errors => Err(CliError::Failed(format!("{errors} calls failed or returned partial results"))),
     }
+}
+
+#[derive(serde::Serialize)]
+struct Report<'a> {
+    #[serde(flatten)]
+    summary: &'a Summary,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    secondary: Option<Outcomes>,
+}
+
+/// Works the referrals, and adds those that fail to `errors`.
+async fn work(globals: &Globals, referrals: &[Referral], errors: &mut u64) -> Result<Outcomes, CliError> {
+    let officer = globals.client_for(Function::SecondaryInspect)?;
+    let supervisor = globals.client_for(Function::CaseApprove)?;
+    let (mut outcomes, mut failures) = (Outcomes { opened: referrals.len() as u64, ..Outcomes::default() }, 0);
+    let mut progress = Progress::new("secondary", outcomes.opened);
+    let inspections = futures_util::stream::iter(referrals).map(|referral| referral.work(&officer, &supervisor));
+    let mut inspections = pin!(inspections.buffer_unordered(INSPECTIONS_AT_ONCE));
+    while let Some(result) = inspections.next().await {
+        match result {
+            Ok(records) => records.into_iter().for_each(|record| outcomes.count(record)),
+            Err(error) if failures == FAILURES_TOLD_MAX => return Err(error.into()),
+            Err(error) => {
+                failures += 1;
+                progress.note(&format!("secondary inspection: {error}"));
+            }
+        }
+        progress.set(outcomes.closed + failures, || format!("{} signed off", outcomes.closed));
+    }
+    *errors += failures;
+    Ok(outcomes)
 }
 
 /// Brings in who is looked for, and what issuers told of documents.
@@ -194,19 +242,25 @@ struct Crossed {
     /// How long the answer took.
     took: Duration,
     failure: Option<ClientError>,
+    referrals: Vec<Referral>,
 }
 
 /// Asks about those who stand at a lane and, where that is wanted, records what was decided.
-async fn cross(client: &Client, scene: &Scene, dispose: bool) -> Crossed {
+async fn cross(client: &Client, scene: &Scene, dispose: bool, secondary: bool) -> Crossed {
     let begun = Instant::now();
     let answer = client.inspect(scene.question()).await;
     let took = begun.elapsed();
     match answer {
-        Err(failure) => Crossed { answer: None, took, failure: Some(failure) },
+        Err(failure) => Crossed { answer: None, took, failure: Some(failure), referrals: Vec::new() },
         Ok(answer) => {
-            let failure =
-                if dispose { client.dispose(client::as_advised(scene.question(), &answer)).await.err() } else { None };
-            Crossed { answer: Some(answer), took, failure }
+            let (mut failure, mut opened) = (None, Vec::new());
+            if dispose || (secondary && answer.refer) {
+                match client.dispose(client::as_advised(scene.question(), &answer)).await {
+                    Ok(disposed) => opened = referrals(scene, &answer, disposed.cases),
+                    Err(error) => failure = Some(error),
+                }
+            }
+            Crossed { answer: Some(answer), took, failure, referrals: opened }
         }
     }
 }

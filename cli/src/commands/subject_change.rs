@@ -99,6 +99,11 @@ pub async fn create(globals: &Globals, args: Create) -> Result<(), CliError> {
 
 /// Reads, changes, writes; the expected version sees to it that nothing came between.
 pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
+    globals.output.show(&updated(globals, args).await?, Change::to_text)
+}
+
+/// The same, without printing.
+pub(super) async fn updated(globals: &Globals, args: Update) -> Result<Change, CliError> {
     let Update { id, expected_version, fields, once } = args;
     let client = globals.client_for(Function::RecordUpdate)?;
     let mut subject = match fields.file()? {
@@ -113,8 +118,7 @@ pub async fn update(globals: &Globals, args: Update) -> Result<(), CliError> {
     let subject = Some(checked(subject)?);
     let request_id = once.id(&client);
     let message = v1::UpdateSubjectRequest { request_id: request_id.clone(), id, expected_version, subject };
-    let change = Change::new(client.update_subject(message).await?, request_id);
-    globals.output.show(&change, Change::to_text)
+    Ok(Change::new(client.update_subject(message).await?, request_id))
 }
 
 /// Takes out of force, or asks for it.

@@ -3,3 +3,4 @@
 
 pub mod day;
 pub mod scenes;
+pub mod secondary;

@@ -74,7 +74,16 @@ impl Scene {
 
 fn message(traveller: Traveller) -> v1::Traveller {
     let Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country } = traveller;
-    v1::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }
+    v1::Traveller {
+        mrz,
+        name,
+        birth_date,
+        nationality,
+        document,
+        document_kind,
+        document_country,
+        ..Default::default()
+    }
 }
 
 #[cfg(test)]
@@ -126,5 +135,10 @@ mod tests {
             decided.travellers.iter().map(|one| (one.disposition.as_str(), one.referral.as_str())).collect();
         assert_eq!(dispositions, [("departed", ""), ("referred", "customs")]);
         assert_eq!((decided.encounter.as_str(), decided.lane.as_str()), ("e", "2504-C07"));
+
+        let travellers = vec![v1::TravellerAnswer::default(); 2];
+        let wanted_vehicle = v1::InspectResponse { refer: true, referral: "customs".into(), travellers, ..answer };
+        let decided = client::as_advised(scene.question(), &wanted_vehicle).travellers;
+        assert_eq!([&decided[0].disposition, &decided[1].disposition], ["referred", "departed"]);
     }
 }

@@ -2,6 +2,7 @@
 
 pub mod answer;
 pub mod backup;
+pub mod cases;
 pub mod cluster;
 pub mod crossing;
 pub mod disclosure;

@@ -72,6 +72,10 @@ impl Notices {
         }) {
             lines.push(format!("met-before lists at most {LOOK_BACK_NOTICES_MAX} encounters per lookout; `lookout look-back ID` lists the rest."));
         }
+        if self.notices.iter().any(|notice| notice.kind == NoticeKind::MatchConfirmed.code()) {
+            lines
+                .push("match-confirmed: `secondary list --port PORT` shows the inspection and its result.".to_string());
+        }
         if self.more {
             lines.push("There are older ones: read some, or raise --limit.".to_string());
         }

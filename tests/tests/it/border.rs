@@ -37,6 +37,17 @@ fn whoever_is_looked_for_is_stopped_on_a_small_day() {
     for field in ["true_hits", "missed"] {
         assert_eq!(again[field], figures[field], "{again}");
     }
+
+    let worked = cli.json(&["replay", &border, "--no-load", "--secondary"]);
+    let outcome = |field| count(&worked["secondary"], field);
+    assert!(outcome("opened") >= count(&worked, "referred") && outcome("closed") == outcome("opened"), "{worked}");
+    assert!(outcome("confirmed") > 0 && outcome("seizures") > 0, "{worked}");
+    let seizures = cli.json(&["seizure", "list", "--page-size", "100"]);
+    assert_eq!(seizures["cases"].as_array().unwrap().len() as u64, outcome("seizures"));
+    // Overrides clear only innocents.
+    let after = cli.json(&["replay", &border, "--no-load"]);
+    assert_eq!(after["true_hits"], figures["true_hits"], "{after}");
+    assert_eq!(count(&after, "false_hits") < count(&worked, "false_hits"), outcome("overridden") > 0, "{after}");
 }
 
 #[test]

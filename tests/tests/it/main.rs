@@ -16,6 +16,7 @@ mod bad_node;
 mod batch;
 mod border;
 mod budgets;
+mod case_commands;
 mod channel;
 mod damage;
 mod default_policy;

@@ -1,0 +1,191 @@
+//! `moir`, `cmir`, `seizure` and `warning`: the records that follow an inspection.
+
+use model::record::RecordKind;
+use model::records::case::StepKind as K;
+
+use super::flag::{Flag, Shape, may, must, switch, today};
+use super::verb::Action::{Create, Review, Step};
+use super::verb::{CORRECT_PERSON, Kind, LINK, LIST, NOTE, REASON, REMARK, SEND_BACK, SHOW, SIGN_OFF, VOID, verb};
+
+const REVISE: &str = "Replace the given fields; the others stay";
+
+const MOIR_FIELDS: &[Flag] = &[
+    must("category", "C", "What it is about, such as smuggling"),
+    must("narrative", "T", "The information received"),
+    today("occurred", "When it happened"),
+    may("place", "T", "Where it happened"),
+];
+
+pub const MOIR: Kind = Kind {
+    name: "moir",
+    kind: RecordKind::Moir,
+    about: "Write and review memoranda of information received",
+    help: r#"Examples:
+  portcullis moir create --parent CASE --category security --narrative "Photographed the fence at gate 3"
+  portcullis moir submit CASE
+  portcullis moir nominate CASE --behaviour photo,survl --nexus "Third visit; asked about patrols"
+States: draft, submitted, closed, nominated, sent, void."#,
+    verbs: &[
+        verb("create", Create, "Start a draft", MOIR_FIELDS),
+        SHOW,
+        LIST,
+        verb("revise", Step(K::Revise), REVISE, MOIR_FIELDS),
+        LINK,
+        verb("submit", Step(K::Submit), "Submit a draft for review", REMARK),
+        SIGN_OFF,
+        SEND_BACK,
+        verb(
+            "nominate",
+            Review(K::Nominate),
+            "Nominate it as a suspicious activity report (supervisor)",
+            &[
+                must(
+                    "behaviour",
+                    "CODES",
+                    "ISE-SAR codes: aviation, cyber, elicit, expert, intrsn, matrls, misrep, photo, recrut, sabot, \
+                     sector, survl, testsec, theft, threat, wpns",
+                )
+                .field("behaviours")
+                .shape(Shape::List),
+                must("nexus", "T", "Why there is a potential nexus to terrorism"),
+            ],
+        ),
+        verb(
+            "sar-sent",
+            Review(K::SarSent),
+            "Record that the nominated report was sent (supervisor)",
+            &[must("receipt", "T", "The recipient's receipt").field("")],
+        ),
+        NOTE,
+        CORRECT_PERSON,
+        VOID,
+    ],
+};
+
+const INSTRUMENT: &[Flag] = &[
+    must("amount", "AMOUNT", "The amount"),
+    may("kind", "K", "currency (default), coin, travellers-cheque, money-order, cheque, security or other"),
+    may("currency", "C", "ISO 4217 code; USD by default"),
+    may("usd", "AMOUNT", "Value in USD; required for other currencies"),
+    may("person", "N", "Who carries it, counted from 1").shape(Shape::Number(model::limits::TRAVELLERS_MAX as u32)),
+    switch("undeclared", "true if it was not declared"),
+];
+const CMIR_FIELDS: &[Flag] = &[
+    must("direction", "D", "inbound or outbound"),
+    must("amount", "AMOUNT", "An amount carried").field("instruments").shape(Shape::Rows(INSTRUMENT)),
+    may("origin", "T", "Where the money comes from"),
+    may("destination", "T", "Where it goes"),
+    may("shipment", "T", "Method, carrier and dates, if it was shipped or mailed"),
+    may("on-behalf-of", "T", "Name, address and business of its owner"),
+];
+
+pub const CMIR: Kind = Kind {
+    name: "cmir",
+    kind: RecordKind::Cmir,
+    about: "Report currency and monetary instruments that cross the border",
+    help: r#"Example:
+  portcullis cmir create --direction inbound --origin Madrid --destination Dallas \
+    --person "Ann Lee,dob=1970-01-02" --person "Bo Lee" \
+    --amount 6000 --amount 4000,currency=EUR,usd=4350,person=2,undeclared=true
+A report is required above USD 10,000, summed over all reports of one encounter and direction.
+States: recorded, void."#,
+    verbs: &[
+        verb("create", Create, "Record a report, and show the party's total", CMIR_FIELDS),
+        SHOW,
+        LIST,
+        verb("revise", Step(K::Revise), REVISE, CMIR_FIELDS),
+        NOTE,
+        CORRECT_PERSON,
+        VOID,
+    ],
+};
+
+const ITEM: &[Flag] = &[
+    must("description", "T", "What was seized"),
+    must("kind", "K", "currency, narcotics, weapon, merchandise, agriculture, conveyance, document or other"),
+    must("quantity", "N", "A positive decimal"),
+    may("unit", "U", "Such as kg or each"),
+    may("value", "USD", "Appraised value, if known").field("value_usd"),
+    may("hts", "NO", "Tariff number, if any"),
+];
+
+pub const SEIZURE: Kind = Kind {
+    name: "seizure",
+    kind: RecordKind::Seizure,
+    about: "Record seized items, their custody and the dates of the case",
+    help: r#"Examples:
+  portcullis seizure create --parent CASE --statute "19 USC 1497" \
+    --item "Watches,kind=merchandise,quantity=12,unit=each,value=8400"
+  portcullis seizure custody CASE --item 1 --custodian "Port vault" --disposal forfeited
+  portcullis seizure dates CASE --closed 2026-11-30
+States: open, closed, void."#,
+    verbs: &[
+        verb(
+            "create",
+            Create,
+            "Record a seizure, with you as the first custodian",
+            &[
+                must("statute", "T", "The law that allows it"),
+                must("item", "DESCRIPTION", "A seized item").field("items").shape(Shape::Rows(ITEM)),
+                today("seized", "Day of the seizure"),
+                may("method", "T", "How it was found"),
+                may("warrant", "T", "The warrant, if any"),
+            ],
+        ),
+        SHOW,
+        LIST,
+        verb("add-item", Step(K::AddItem), "Add an item", ITEM),
+        verb(
+            "custody",
+            Step(K::Custody),
+            "Hand an item over, or dispose of it",
+            &[
+                must("item", "N", "The item's number").shape(Shape::Number(u32::MAX)),
+                must("custodian", "T", "Who receives it"),
+                may("disposal", "D", "Ends custody: returned, forfeited, destroyed or transferred"),
+                may("text", "T", "Location, or condition of release"),
+            ],
+        ),
+        verb(
+            "dates",
+            Step(K::Dates),
+            "Set dates or the penalty; --closed closes the case",
+            &[
+                may("notice", "DAY", "When notice of the seizure was sent"),
+                may("petition", "DAY", "When a petition was received"),
+                may("forfeiture", "DAY", "Day of forfeiture"),
+                may("limitation", "DAY", "When the statute of limitations expires"),
+                may("closed", "DAY", "End of all associated matters; every item must be disposed of"),
+                may("penalty", "USD", "The penalty").field("penalty_usd"),
+            ],
+        ),
+        verb("reopen", Step(K::Reopen), "Reopen a closed case", REASON),
+        NOTE,
+        CORRECT_PERSON,
+        VOID,
+    ],
+};
+
+const WARNING_FIELDS: &[Flag] = &[
+    must("violation", "T", "The rule that was broken"),
+    may("text", "T", "The warning"),
+    today("issued", "When it was issued"),
+];
+
+pub const WARNING: Kind = Kind {
+    name: "warning",
+    kind: RecordKind::Warning,
+    about: "Record warnings in lieu of a penalty",
+    help: r#"Example:
+  portcullis warning create --name "Ann Lee" --dob 1970-01-02 --violation "7 CFR 319" --text "Undeclared fruit"
+States: recorded, void."#,
+    verbs: &[
+        verb("create", Create, "Record a warning", WARNING_FIELDS),
+        SHOW,
+        LIST,
+        verb("revise", Step(K::Revise), REVISE, WARNING_FIELDS),
+        NOTE,
+        CORRECT_PERSON,
+        VOID,
+    ],
+};

@@ -1,0 +1,130 @@
+//! Finds a case by number or id, and prints cases and lists.
+
+use client::{Client, ErrorKind, v1};
+use model::access::function::Function;
+use model::error::RefusalCode;
+use model::ids::RecordId;
+use model::record::RecordKind;
+use model::records::case::{CaseState, StepKind};
+use serde_json::json;
+
+use super::KINDS;
+use super::verb::{Action, Typed};
+use super::write::refusal;
+use crate::commands::crossing::PAGE_SHOWN;
+use crate::context::Globals;
+use crate::error::CliError;
+use crate::messages::{from_json, to_json};
+use crate::view::cases as view;
+
+fn reader(globals: &Globals, kind: RecordKind, function: Function) -> Result<Client, CliError> {
+    globals.client_for(if kind == RecordKind::Redress { Function::RedressCase } else { function })
+}
+
+fn print<M: prost::Message>(globals: &Globals, name: &str, message: M, text: fn(&M) -> String) -> Result<(), CliError> {
+    globals.output.show(&to_json(name, &message)?, |_| text(&message))
+}
+
+/// The id of the case with this number or id.
+async fn id_of(client: &Client, flag: &str, case: &str) -> Result<String, CliError> {
+    if case.parse::<RecordId>().is_ok() {
+        return Ok(case.to_string());
+    }
+    if case.chars().filter(char::is_ascii_alphanumeric).count() != 11 {
+        return Err(CliError::flag(flag, "expected a case number of 11 characters, or an id of 32 hexadecimal digits"));
+    }
+    let page = client.list_cases(v1::ListCasesRequest { number: case.into(), ..Default::default() }).await?;
+    match page.cases.as_slice() {
+        [only] => Ok(only.id.clone()),
+        [] => Err(refusal(RefusalCode::NoRecordAvailable, format!("{flag}: no record available"))),
+        _ => Err(CliError::flag(flag, "several cases have this number: give the id")),
+    }
+}
+
+/// Replaces the number in `--parent` with its id.
+pub async fn resolve_parent(client: &Client, parent: &mut String) -> Result<(), CliError> {
+    if !parent.is_empty() {
+        *parent = id_of(client, "--parent", parent).await?;
+    }
+    Ok(())
+}
+
+/// The case that a command names, which must be of the command's kind. Version 0 is the newest.
+pub async fn case_of(client: &Client, typed: &Typed, version: u64) -> Result<v1::CaseRecord, CliError> {
+    let id = id_of(client, "CASE", &typed.get::<String>("case").unwrap_or_default()).await?;
+    let request = v1::GetCaseRequest { id, version };
+    // The port's own service has no daily quota. Calls without its function would count towards a suspension.
+    if typed.kind == RecordKind::Secondary
+        && version == 0
+        && client.who_am_i().await?.functions.iter().any(|it| it == Function::SecondaryInspect.code())
+    {
+        match client.get_secondary(request.clone()).await {
+            // Not a current inspection at this port.
+            Err(error) if error.kind == ErrorKind::Invalid => {}
+            answer => return Ok(answer?),
+        }
+    }
+    let case = client.get_case(request).await?;
+    if case.kind != typed.kind.code() {
+        let command = KINDS.iter().find(|it| it.kind.code() == case.kind).map_or(case.kind.as_str(), |it| it.name);
+        return Err(CliError::flag("CASE", format!("is another kind of case: use `portcullis {command}`")));
+    }
+    Ok(case)
+}
+
+/// A case as text, with the commands that the reader can use on it now.
+pub fn describe(case: &v1::CaseRecord) -> String {
+    let verbs = KINDS.iter().filter(|it| it.kind.code() == case.kind).flat_map(|it| it.verbs);
+    let next = verbs.filter(|verb| match verb.action {
+        Action::Step(step) => case.steps.contains(&step.field()),
+        Action::Review(step) => case.review_steps.contains(&step.field()),
+        Action::Override => case.steps.contains(&StepKind::Override.field()),
+        Action::CorrectRecord => case.steps.contains(&StepKind::Correction.field()),
+        _ => false,
+    });
+    view::case(case, &next.map(|verb| verb.name).collect::<Vec<_>>())
+}
+
+/// `show`, `stops` and `letter`.
+pub async fn one(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
+    let mut request: v1::GetCaseRequest = from_json("GetCaseRequest", typed.fill(json!({}))?)?;
+    let client = reader(globals, typed.kind, Function::RecordView)?;
+    let case = case_of(&client, typed, request.version).await?;
+    request.id = case.id.clone();
+    match typed.verb.action {
+        Action::Stops => print(globals, "StopsResponse", client.redress_stops(request).await?, view::stops),
+        Action::Letter => print(globals, "RedressLetter", client.redress_letter(request).await?, view::letter),
+        _ => print(globals, "CaseRecord", case, describe),
+    }
+}
+
+/// `list`, `overstays`, `queue` and `timeline`.
+pub async fn page(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
+    let request = typed.fill(json!({ "page_size": PAGE_SHOWN }))?;
+    match typed.verb.action {
+        Action::Timeline => {
+            let page =
+                globals.client_for(Function::SubjectQuery)?.timeline(from_json("TimelineRequest", request)?).await?;
+            print(globals, "TimelineResponse", page, view::timeline)
+        }
+        Action::Queue => {
+            let client = globals.client_for(Function::SecondaryInspect)?;
+            print(
+                globals,
+                "ListCasesResponse",
+                client.secondary_queue(from_json("QueueRequest", request)?).await?,
+                view::queue,
+            )
+        }
+        action => {
+            let client = reader(globals, typed.kind, Function::RecordList)?;
+            let mut request: v1::ListCasesRequest = from_json("ListCasesRequest", request)?;
+            request.kind = typed.kind.to_string();
+            if action == Action::Overstays {
+                request.state = CaseState::Overstay.to_string();
+            }
+            resolve_parent(&client, &mut request.parent).await?;
+            print(globals, "ListCasesResponse", client.list_cases(request).await?, view::list)
+        }
+    }
+}

@@ -1,0 +1,85 @@
+//! `secondary`: from referral to sign-off.
+
+use model::record::RecordKind;
+use model::records::case::StepKind as K;
+
+use super::flag::{may, must, switch};
+use super::verb::Action::{Queue, Review, Step};
+use super::verb::{
+    CONFIRM, CORRECT_PERSON, Kind, LINK, LIST, NOTE, OVERRIDE, REJECT, REMARK, SEND_BACK, SHOW, SIGN_OFF, verb,
+};
+
+pub const SECONDARY: Kind = Kind {
+    name: "secondary",
+    kind: RecordKind::Secondary,
+    about: "Inspect referred travellers, from the port's queue to sign-off",
+    help: r#"Examples:
+  portcullis secondary queue
+  portcullis secondary take CASE
+  portcullis secondary exam CASE --kind baggage --text "Two suitcases"
+  portcullis secondary override CASE --reason "Photographs differ"
+  portcullis secondary conclude CASE --disposition admitted --class B2
+  portcullis secondary sign-off CASE --expected-version 5
+A referral by `primary dispose` opens the case. States: waiting, in-progress, submitted, closed."#,
+    verbs: &[
+        verb("queue", Queue, "List your port's open inspections, longest wait first", &[]),
+        SHOW,
+        LIST,
+        verb("take", Step(K::Take), "Take a waiting inspection", REMARK),
+        verb("release", Step(K::Release), "Return your inspection to the queue", REMARK),
+        NOTE,
+        verb(
+            "exam",
+            Step(K::Exam),
+            "Record an examination",
+            &[
+                must("kind", "K", "interview, baggage, vehicle, person, device, document or biometric"),
+                switch("positive", "Something was found"),
+                may("text", "T", "What was examined"),
+            ],
+        ),
+        verb(
+            "finding",
+            Step(K::Finding),
+            "Record a finding",
+            &[
+                must("kind", "K", "customs, immigration, agriculture, currency, narcotics, fraud, arrest or other"),
+                must("text", "T", "What was found"),
+            ],
+        ),
+        verb(
+            "notice",
+            Step(K::Notice),
+            "Record that the traveller was told of this record, or why not",
+            &[
+                switch("written", "Notice was given in writing"),
+                switch("oral", "Notice was given orally; an arrest requires both"),
+                may("language", "L", "Language of the notice"),
+                may("withheld-because", "R", "Why no notice was given"),
+            ],
+        ),
+        CONFIRM,
+        REJECT,
+        OVERRIDE,
+        LINK,
+        CORRECT_PERSON,
+        verb(
+            "conclude",
+            Step(K::Conclude),
+            "Submit the outcome for sign-off, once every match is decided",
+            &[
+                must(
+                    "disposition",
+                    "D",
+                    "Such as admitted, departed, refused or withdrawn; see `table show dispositions`",
+                ),
+                may("class", "C", "Class of admission, such as B2").field("class_of_admission"),
+                may("admit-until", "DAY", "Last day of the stay, or D/S [default: the usual term of the class]"),
+                may("comment", "T", "Short comment, which partner agencies see"),
+            ],
+        ),
+        SIGN_OFF,
+        SEND_BACK,
+        verb("unassign", Review(K::Release), "Return another officer's inspection to the queue (supervisor)", REMARK),
+    ],
+};

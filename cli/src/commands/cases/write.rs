@@ -1,0 +1,122 @@
+//! Creates a case, or applies one step to it.
+
+use client::{Client, ClientError, ErrorKind, v1};
+use model::access::function::Function;
+use model::error::RefusalCode;
+use model::ids::RequestId;
+use model::record::RecordKind;
+use model::records::case::{StepKind, number_of};
+use serde_json::{Value, json};
+
+use super::flag::place;
+use super::read::{case_of, describe, resolve_parent};
+use super::verb::{Action, Typed, renamed};
+use crate::context::Globals;
+use crate::error::CliError;
+use crate::messages::{from_json, to_json};
+use crate::output::{Form, note};
+use crate::view::cases::Changed;
+use crate::view::record::Change;
+
+fn client_of(globals: &Globals, typed: &Typed) -> Result<(Client, String), CliError> {
+    let client = globals.client_for(match (typed.verb.action, typed.kind) {
+        (Action::Review(_), _) => Function::CaseApprove,
+        (_, RecordKind::Secondary) => Function::SecondaryInspect,
+        (_, RecordKind::Redress) => Function::RedressCase,
+        _ => Function::CaseWrite,
+    })?;
+    let request_id = typed.get::<RequestId>("request-id").unwrap_or_else(|| client.new_request_id());
+    Ok((client, request_id.to_string()))
+}
+
+/// A refusal that needs no call.
+pub fn refusal(code: RefusalCode, text: String) -> CliError {
+    let kind = if code == RefusalCode::NoRecordAvailable { ErrorKind::NotFound } else { ErrorKind::Refused };
+    ClientError { kind, code: code.code().into(), field: None, text, outcome_unknown: false, request_id: None }.into()
+}
+
+pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
+    let mut message: v1::CreateCaseRequest = from_json("CreateCaseRequest", typed.fill(json!({}))?)?;
+    let (client, request_id) = client_of(globals, typed)?;
+    resolve_parent(&client, &mut message.parent).await?;
+    message.request_id = request_id.clone();
+    let answer = match typed.kind {
+        RecordKind::Redress => client.open_redress(message).await?,
+        _ => client.create_case(message).await?,
+    };
+    let id = answer.id.clone();
+    let changed = Changed { number: number_of(id.parse()?), change: Change::new(answer, request_id), record: None };
+    globals.output.show(&changed, Changed::to_text)?;
+    // Totals, terms and deadlines come from the cluster. The case exists by now, so this must not fail the command.
+    if globals.output.form() == Form::Text {
+        match client.get_case(v1::GetCaseRequest { id, version: 0 }).await {
+            Ok(case) => globals.output.line(describe(&case).trim_end())?,
+            Err(error) => note(format!("warning: the case was created, but cannot be shown: {error}")),
+        }
+    }
+    Ok(())
+}
+
+pub async fn step(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
+    let (client, request_id) = client_of(globals, typed)?;
+    let case = case_of(&client, typed, 0).await?;
+    let version = typed.get::<u64>("expected-version").unwrap_or(case.version);
+    let request = json!({ "request_id": request_id, "id": case.id, "expected_version": version });
+    let request = typed.fill(with_defaults(request, typed, &case)?)?;
+    let (answer, allowed, step) = match typed.verb.action {
+        Action::Review(step) => {
+            (client.review_case(from_json("ChangeCaseRequest", request)?).await, &case.review_steps, step)
+        }
+        Action::Step(step) => {
+            let message = from_json("ChangeCaseRequest", request)?;
+            let answer = match typed.kind {
+                RecordKind::Secondary => client.change_secondary(message).await,
+                RecordKind::Redress => client.change_redress(message).await,
+                _ => client.change_case(message).await,
+            };
+            (answer, &case.steps, step)
+        }
+        _ => {
+            (client.override_match(from_json("OverrideMatchRequest", request)?).await, &case.steps, StepKind::Override)
+        }
+    };
+    let answer = answer.map_err(|error| {
+        if error.outcome_unknown {
+            note(format!("to retry, add --expected-version {version} --request-id {request_id}"));
+        }
+        // A step that is only a text has one field for both its text and its refusal by the workflow.
+        let is_refused = !allowed.contains(&step.field()) && error.field == Some(format!("steps[0].{}", step.field()));
+        if is_refused { renamed(error, typed.verb.name.to_string()) } else { error }
+    })?;
+    let changed = Changed { change: Change::new(answer, request_id), number: case.number.clone(), record: None };
+    globals.output.show(&changed, Changed::to_text)?;
+    // Whoever takes an inspection must see its safety warnings.
+    if step == StepKind::Take && globals.output.form() == Form::Text {
+        globals.output.line(describe(&case_of(&client, typed, 0).await.unwrap_or(case)).trim_end())?;
+    }
+    Ok(())
+}
+
+/// Adds what a step takes from the case where a flag is absent.
+fn with_defaults(mut request: Value, typed: &Typed, case: &v1::CaseRecord) -> Result<Value, CliError> {
+    let root = typed.verb.root(typed.kind);
+    let (path, value) = match typed.verb.action {
+        Action::Step(StepKind::Revise) => (root, to_json("CaseRecord", case)?["details"][typed.kind.code()].take()),
+        Action::Step(StepKind::Correct) => (root, json!({ "people": to_json("CaseRecord", case)?["people"] })),
+        Action::Step(StepKind::Confirm | StepKind::Reject) => (root, json!({ "lookout": lookout_of(typed, case)? })),
+        Action::Override => ("lookout".to_string(), lookout_of(typed, case)?.into()),
+        _ if typed.verb.fields(typed.kind).iter().any(|(path, _)| *path == root) => (root, json!("")),
+        _ => (root, json!({})),
+    };
+    *place(&mut request, &path) = value;
+    Ok(request)
+}
+
+fn lookout_of(typed: &Typed, case: &v1::CaseRecord) -> Result<String, CliError> {
+    match (typed.get::<String>("lookout"), case.matches.as_slice()) {
+        (Some(lookout), _) => Ok(lookout),
+        (None, [only]) => Ok(only.lookout.clone()),
+        (None, []) => Err(CliError::flag("--lookout", "the case has no match; add one with `link`")),
+        (None, all) => Err(CliError::flag("--lookout", format!("is required: the case has {} matches", all.len()))),
+    }
+}

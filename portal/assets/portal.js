@@ -57,6 +57,20 @@ for (const button of document.querySelectorAll("[data-back]")) {
   button.addEventListener("click", () => history.back());
 }
 
+const menu = document.querySelector(".masthead__more");
+if (menu instanceof HTMLDetailsElement) {
+  for (const name of ["pointerdown", "focusin"]) {
+    addEventListener(name, (event) => (menu.open &&= event.composedPath().includes(menu)));
+  }
+  menu.addEventListener("keydown", (event) => {
+    if (event.key !== "Escape") return;
+    // At the lane, Escape would also clear the party.
+    event.stopPropagation();
+    menu.open = false;
+    menu.querySelector("summary")?.focus();
+  });
+}
+
 const invalid = document.querySelector("[aria-invalid=true]");
 if (invalid instanceof HTMLElement) invalid.focus();
 

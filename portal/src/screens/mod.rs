@@ -5,6 +5,7 @@ mod agreements;
 mod api_docs;
 mod audit;
 mod batch;
+mod cases;
 mod cluster;
 mod home;
 mod lane;
@@ -24,6 +25,7 @@ pub fn routes(routes: Routes) -> Routes {
         supervisor::routes,
         search::routes,
         records::routes,
+        cases::routes,
         print::routes,
         batch::routes,
         lists::routes,

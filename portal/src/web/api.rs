@@ -50,7 +50,8 @@ impl Cx {
         };
         let purpose = match self.area() {
             "lane" => "primary",
-            "search" | "records" | "print" => "investigation",
+            "secondary" => "secondary",
+            "search" | "records" | "print" | "cases" | "redress" | "timeline" | "crossings" => "investigation",
             "batch" => "vetting",
             "audit" => "audit",
             _ => "administration",

@@ -4,7 +4,8 @@ use client::rpc;
 use model::access::function::Function;
 use serde_json::{Value, json};
 
-use super::records::{self, Record, items};
+use super::cases::Case;
+use super::records::{self, Record, items, require, text};
 use super::search;
 use crate::web::{Cx, Reply, Routes};
 
@@ -13,6 +14,8 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/print/search", &[Function::Print], results)
         .post("/print/records/{kind}", &[Function::Print], list)
         .post("/print/records/{kind}/{id}", &[Function::Print], record)
+        .post("/print/cases/{id}", &[Function::Print], case)
+        .post("/print/cases/{id}/letter", &[Function::Print], letter)
 }
 
 async fn print(cx: &Cx, template: &str, mut values: Value, copy: Value) -> Reply {
@@ -25,6 +28,26 @@ async fn record(cx: Cx) -> Reply {
     let values = records::overview(&cx, &record, cx.form().number("version")?).await?;
     let copy = json!({ "what": format!("record, version {}", values["shown"]["version"]), "records": [record.id] });
     print(&cx, "print/record.html", values, copy).await
+}
+
+async fn case(cx: Cx) -> Reply {
+    let (case, version) = (Case::of(&cx)?, cx.form().number("version")?);
+    let mut values = case.frame(&cx, version).await?;
+    if values["has_images"] == true && version == 0 {
+        values["gallery"] = cx.call(rpc::images::LIST, json!({ "record": case.id })).await?;
+    }
+    // The sheet names these lookouts, so its marking must cover them.
+    let lookouts = items(&values["case"]["matches"]).iter().filter(|it| it["restricted"] != true);
+    let ids: Vec<_> = lookouts.map(|it| text(&it["lookout"])).chain([case.id.as_str()]).collect();
+    let copy = json!({ "what": format!("case, version {}", values["case"]["version"]), "records": ids });
+    print(&cx, "print/case.html", values, copy).await
+}
+
+async fn letter(cx: Cx) -> Reply {
+    require(&cx, Function::RedressCase)?;
+    let id = Case::of(&cx)?.id;
+    let values = json!({ "letter": cx.call(rpc::redress::LETTER, json!({ "id": id })).await? });
+    print(&cx, "print/letter.html", values, json!({ "what": "redress letter", "records": [id] })).await
 }
 
 async fn list(cx: Cx) -> Reply {

@@ -10,7 +10,8 @@ use super::input::Posted;
 use super::merge::merge;
 use super::record::Kind;
 use super::{Record, describe, items, life, rename_field, require, schema, text};
-use crate::web::{Cx, Error, Reply};
+use crate::screens::cases::Correction;
+use crate::web::{Cx, Error, Form, Reply};
 
 const PAGE: &str = "records/editor.html";
 
@@ -20,6 +21,7 @@ struct Editor {
     record: Option<Record>,
     /// The version that the user started from.
     base: Value,
+    correction: Option<Correction>,
 }
 
 pub async fn show(cx: Cx) -> Reply {
@@ -44,11 +46,25 @@ pub async fn submit(cx: Cx) -> Reply {
         Ok(answer) => answer,
         Err(error) => return editor.refused(&cx, error).await,
     };
+    if let Some(correction) = &editor.correction {
+        return correction.finish(&cx, &answer).await;
+    }
     let url = Record { kind: editor.kind, id: text(&answer["id"]).into() }.url();
     match items(&answer["warnings"]) {
         [] => cx.done(&url, life::confirmation(&answer)),
         warnings => cx.page("records/warnings.html", json!({ "here": url, "warnings": warnings })),
     }
+}
+
+/// The access labels that the inputs `level` and `shared_with` stand for.
+pub fn labels(form: &Form) -> Result<Vec<String>, Error> {
+    let label = |name: &str| match form.get("level") {
+        "3" => Ok(format!("C:{}", name.trim_start_matches("C:"))),
+        "4" => Ok(format!("U:{}", name.trim_start_matches("U:"))),
+        "" => Err(Error::invalid("shared_with", "choose level 3 or 4, or leave this empty")),
+        _ => Err(Error::invalid("shared_with", "all users see level 1; choose level 3 or 4, or leave this empty")),
+    };
+    form.get("shared_with").split([',', ' ']).filter(|name| !name.is_empty()).map(label).collect()
 }
 
 impl Editor {
@@ -60,7 +76,12 @@ impl Editor {
         }
         require(cx, if record.is_some() { kind.to_update() } else { kind.to_create() })?;
         let class = SubjectKind::from_code(cx.form().get("class")).unwrap_or(SubjectKind::Person);
-        Ok(Self { kind, record, base: json!({ kind.body(): { "subject": class.code() } }) })
+        Ok(Self {
+            kind,
+            record,
+            correction: Correction::of(cx)?,
+            base: json!({ kind.body(): { "subject": class.code() } }),
+        })
     }
 
     async fn load(&mut self, cx: &Cx, version: u64) -> Result<(), Error> {
@@ -83,6 +104,7 @@ impl Editor {
         json!({
             "kind": self.kind.code(), "class": self.stored()["subject"], "record": self.base,
             "here": self.record.as_ref().map(Record::url), "countries": country::all().collect::<Vec<_>>(),
+            "case_id": self.correction.as_ref().map(Correction::case_id),
             "sections": Posted::of(cx.form()).view(&schema::of(self.kind), self.stored()),
         })
     }
@@ -107,18 +129,7 @@ impl Editor {
 
     async fn create(&self, cx: &Cx, body: &Value) -> Result<Value, Error> {
         let (form, level) = (cx.form(), cx.form().get("level"));
-        let label = |name: &str| match level {
-            "3" => Ok(format!("C:{}", name.trim_start_matches("C:"))),
-            "4" => Ok(format!("U:{}", name.trim_start_matches("U:"))),
-            _ => Err(Error::invalid("shared_with", "all users see level 1; choose level 3 or 4, or leave this empty")),
-        };
-        let labels = form
-            .get("shared_with")
-            .split([',', ' '])
-            .filter(|name| !name.is_empty())
-            .map(label)
-            .collect::<Result<Vec<_>, _>>()?;
-        let mut request = json!({ self.kind.body(): body, "level": level, "labels": labels });
+        let mut request = json!({ self.kind.body(): body, "level": level, "labels": labels(form)? });
         if self.kind == Kind::Subject {
             return cx.call(rpc::subjects::CREATE, request).await;
         }

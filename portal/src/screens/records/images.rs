@@ -1,4 +1,4 @@
-//! The images of a record.
+//! The images of a record or case.
 
 use axum::http::header;
 use axum::response::IntoResponse;
@@ -8,27 +8,27 @@ use client::rpc;
 use model::limits::IMAGE_BYTES_MAX;
 use serde_json::{Value, json};
 
-use super::{Record, page, rename_field, require, text};
+use super::{Target, page, rename_field, require, text};
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "records/images.html";
 
-pub async fn list(cx: &Cx, record: &Record) -> Result<Value, Error> {
-    Ok(cx.call(rpc::images::LIST, json!({ "record": record.id })).await?["images"].take())
+pub async fn list(cx: &Cx, id: &str) -> Result<Value, Error> {
+    Ok(cx.call(rpc::images::LIST, json!({ "record": id })).await?["images"].take())
 }
 
-async fn load(cx: &Cx, record: &Record) -> Result<Value, Error> {
-    let mut values = page::frame(cx, record).await?;
-    values["images"] = list(cx, record).await?;
+async fn load(cx: &Cx, record: &Target) -> Result<Value, Error> {
+    let mut values = record.frame(cx).await?;
+    values["images"] = list(cx, record.id()).await?;
     Ok(values)
 }
 
 pub async fn show(cx: Cx) -> Reply {
-    cx.page(PAGE, load(&cx, &Record::of(&cx)?).await?)
+    cx.page(PAGE, load(&cx, &Target::of(&cx)?).await?)
 }
 
 pub async fn content(cx: Cx) -> Reply {
-    let request = json!({ "record": Record::of(&cx)?.id, "image": cx.param("image") });
+    let request = json!({ "record": Target::of(&cx)?.id(), "image": cx.param("image") });
     let answer = cx.call(rpc::images::GET, request).await?;
     let media_type = if answer["image"]["media_type"] == "image/png" { "image/png" } else { "image/jpeg" };
     let bytes = STANDARD.decode(text(&answer["content"])).map_err(Error::internal)?;
@@ -36,11 +36,11 @@ pub async fn content(cx: Cx) -> Reply {
 }
 
 pub async fn attach(cx: Cx) -> Reply {
-    let record = Record::of(&cx)?;
-    require(&cx, record.kind.to_update())?;
+    let record = Target::of(&cx)?;
+    require(&cx, record.to_update())?;
     let attached = match cx.form().files.as_slice() {
         [file] if file.content.len() <= IMAGE_BYTES_MAX => {
-            let request = json!({ "record": record.id, "caption": cx.form().get("caption"), "content": STANDARD.encode(&file.content) });
+            let request = json!({ "record": record.id(), "caption": cx.form().get("caption"), "content": STANDARD.encode(&file.content) });
             cx.call(rpc::images::ATTACH, request).await
         }
         _ => Err(Error::invalid(
@@ -55,9 +55,9 @@ pub async fn attach(cx: Cx) -> Reply {
 }
 
 pub async fn detach(cx: Cx) -> Reply {
-    let record = Record::of(&cx)?;
-    require(&cx, record.kind.to_update())?;
-    match cx.call(rpc::images::DETACH, json!({ "record": record.id, "image": cx.param("image") })).await {
+    let record = Target::of(&cx)?;
+    require(&cx, record.to_update())?;
+    match cx.call(rpc::images::DETACH, json!({ "record": record.id(), "image": cx.param("image") })).await {
         Ok(_) => cx.done(&format!("{}/images", record.url()), "The image was detached."),
         Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
     }

@@ -15,6 +15,7 @@ mod overrides;
 mod page;
 mod record;
 mod schema;
+mod target;
 mod versions;
 
 use axum::http::StatusCode;
@@ -22,9 +23,11 @@ use model::access::function::Function;
 use serde_json::Value;
 
 use crate::web::{Cx, Error, Routes};
+pub use editor::labels;
 pub use list::listing;
 pub use page::overview;
 pub use record::Record;
+use target::Target;
 
 pub fn routes(routes: Routes) -> Routes {
     use Function::*;
@@ -53,6 +56,14 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/records/{kind}/{id}/notes", &[RecordView], notes::report)
         .post("/records/{kind}/{id}/notes/{note}/settle", &[RecordRemove], notes::settle)
         .post("/records/{kind}/{id}/narratives", &[RecordUpdate], notes::narrate)
+        .get("/cases/{id}/images", &[RecordView], images::show)
+        .upload("/cases/{id}/images", &[CaseWrite], images::attach)
+        .get("/cases/{id}/images/{image}", &[RecordView], images::content)
+        .post("/cases/{id}/images/{image}/detach", &[CaseWrite], images::detach)
+        .get("/cases/{id}/links", &[RecordView], links::show)
+        .post("/cases/{id}/links", &[RecordCreate], links::create)
+        .post("/cases/{id}/links/find", &[RecordCreate], links::find)
+        .post("/cases/{id}/links/{link}/end", &[RecordRemove], links::end)
 }
 
 /// Refuses without asking a node, where a denial would count towards a suspension.
@@ -68,12 +79,13 @@ pub fn items(value: &Value) -> &[Value] {
     value.as_array().map_or(&[], Vec::as_slice)
 }
 
-fn text(value: &Value) -> &str {
+/// A string; empty if the value is absent.
+pub fn text(value: &Value) -> &str {
     value.as_str().unwrap_or_default()
 }
 
 /// Points an error about a field of the API at a field of the form.
-fn rename_field(mut error: Error, rename: impl FnOnce(&str) -> String) -> Error {
+pub fn rename_field(mut error: Error, rename: impl FnOnce(&str) -> String) -> Error {
     if let Error::Api(refusal) = &mut error
         && let Some(field) = refusal.field.take()
     {

@@ -3,7 +3,7 @@
 use axum::http::StatusCode;
 use serde_json::{Value, json};
 
-use super::{Record, describe, images, life, schema};
+use super::{Record, Target, describe, images, life, schema};
 use crate::web::{Cx, Error, Reply};
 
 pub const OVERVIEW: &str = "records/overview.html";
@@ -25,7 +25,7 @@ pub async fn overview(cx: &Cx, record: &Record, version: u64) -> Result<Value, E
     }
     if version == 0 || version == newest {
         values["shown"] = values["record"].clone();
-        values["images"] = images::list(cx, record).await?;
+        values["images"] = images::list(cx, &record.id).await?;
         values["steps"] = json!(life::offered(cx, record.kind, &values["record"])?);
     } else {
         values["shown"] = record.get(cx, version).await?;
@@ -48,7 +48,7 @@ pub async fn failed(cx: &Cx, template: &str, load: impl Future<Output = Result<V
         Some(values) => cx.page_with_error(template, values, error),
         None => cx.page_with_error(
             "records/retry.html",
-            json!({ "here": Record::of(cx)?.url(), "fields": cx.form().fields }),
+            json!({ "here": Target::of(cx)?.url(), "fields": cx.form().fields }),
             error,
         ),
     }

@@ -1,0 +1,39 @@
+//! Case records of every kind. Their forms are tables in `templates/cases`, whose inputs are named by API path.
+
+mod case;
+mod correction;
+mod create;
+mod draft;
+mod lists;
+mod page;
+mod step;
+mod timeline;
+
+use model::access::function::Function;
+use serde_json::json;
+
+use crate::web::{Cx, Routes};
+pub use case::Case;
+pub use correction::Correction;
+
+pub fn routes(routes: Routes) -> Routes {
+    use Function::*;
+    routes
+        .get("/secondary", &[SecondaryInspect, CaseApprove], lists::queue)
+        .get("/secondary/{id}", &[SecondaryInspect], page::show)
+        .post("/secondary/{id}", &[SecondaryInspect], step::submit)
+        .get("/secondary/{id}/new/{kind}", &[CaseWrite], create::show)
+        .post("/secondary/{id}/new/{kind}", &[CaseWrite], create::submit)
+        .get("/cases", &[RecordList, CaseWrite], lists::cases)
+        .post("/cases", &[RecordList], lists::by_number)
+        .get("/cases/new/{kind}", &[CaseWrite, RedressCase], create::show)
+        .post("/cases/new/{kind}", &[CaseWrite, RedressCase], create::submit)
+        .get("/cases/{id}", &[RecordView], page::show)
+        .post("/cases/{id}", &[RecordView], step::submit)
+        .get("/cases/{id}/new/{kind}", &[CaseWrite, RedressCase], create::show)
+        .post("/cases/{id}/new/{kind}", &[CaseWrite, RedressCase], create::submit)
+        .get("/redress", &[RedressCase], lists::backlog)
+        .get("/redress/fact-sheet", &[], |cx: Cx| async move { cx.page("cases/fact_sheet.html", json!({})) })
+        .get("/timeline", &[SubjectQuery], timeline::show)
+        .post("/timeline", &[SubjectQuery], timeline::submit)
+}

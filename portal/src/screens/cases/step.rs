@@ -1,0 +1,75 @@
+//! Applies one step to a case. Whatever goes wrong, the user's input is shown again.
+
+use axum::http::StatusCode;
+use client::rpc;
+use model::access::function::Function;
+use serde_json::{Value, json};
+
+use super::page::{self, PAGE};
+use super::{Case, draft};
+use crate::screens::records::{rename_field, require};
+use crate::screens::search;
+use crate::web::{Cx, Error, Reply};
+
+const OVERRIDE: &str = "override";
+
+pub async fn submit(cx: Cx) -> Reply {
+    let (case, form) = (Case::of(&cx)?, cx.form());
+    let step = match form.get("step") {
+        OVERRIDE => json!({ OVERRIDE: draft::read(&cx, "OverrideMatchRequest", "override.")? }),
+        _ => draft::read(&cx, "CaseStep", "")?,
+    };
+    if draft::is_unfinished(form) {
+        return match reload(&cx, &case, &step).await {
+            Ok(values) => cx.page(PAGE, values),
+            Err(error) => offer_retry(&cx, &case, error),
+        };
+    }
+    let error = match apply(&cx, &case, &step).await {
+        Ok(answer) => return case.saved(&cx, &answer, form.get("done")),
+        Err(error) => error,
+    };
+    // Reading a case that has become hidden would count as a second miss.
+    let can_reload = !error.interrupts() && error.status().is_client_error() && error.status() != StatusCode::NOT_FOUND;
+    if can_reload && let Ok(values) = reload(&cx, &case, &step).await {
+        return cx.page_with_error(PAGE, values, error);
+    }
+    offer_retry(&cx, &case, error)
+}
+
+async fn apply(cx: &Cx, case: &Case, step: &Value) -> Result<Value, Error> {
+    let mut request = step.get(OVERRIDE).cloned().unwrap_or_else(|| json!({ "steps": [step] }));
+    request["id"] = json!(case.id);
+    request["expected_version"] = json!(cx.form().number("version")?);
+    if step.get(OVERRIDE).is_some() {
+        require(cx, Function::OverrideRecord)?;
+        let answer = cx.call(rpc::cases::OVERRIDE_MATCH, request).await;
+        let input = |field: &str| format!("override.{}", field.trim_start_matches("override."));
+        return answer.map_err(|error| rename_field(error, input));
+    }
+    let (function, call) = match cx.form().get("through") {
+        "review" => (Function::CaseApprove, rpc::cases::REVIEW),
+        "secondary" => (Function::SecondaryInspect, rpc::secondary::CHANGE),
+        "redress" => (Function::RedressCase, rpc::redress::CHANGE),
+        _ => (Function::CaseWrite, rpc::cases::CHANGE),
+    };
+    require(cx, function)?;
+    let answer = cx.call(call, request).await;
+    answer.map_err(|error| rename_field(error, |field| field.trim_start_matches("steps[0].").into()))
+}
+
+/// The newest version, with the user's input and the version and log length that it was based on.
+async fn reload(cx: &Cx, case: &Case, step: &Value) -> Result<Value, Error> {
+    let (mut values, form) = (page::load(cx, case, 0).await?, cx.form());
+    values["draft"] = step.clone();
+    values["base"] = json!({ "version": form.number("version")?, "entries": form.get("entries") });
+    if !form.get("search").is_empty() {
+        values["form"] = json!({ "search": form.get("search") });
+        values["results"] = page::optional(search::run(cx, &search::posted_terms(cx)?).await)?;
+    }
+    Ok(values)
+}
+
+fn offer_retry(cx: &Cx, case: &Case, error: Error) -> Reply {
+    cx.page_with_error("records/retry.html", json!({ "here": case.url(), "fields": cx.form().fields }), error)
+}

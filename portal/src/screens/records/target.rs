@@ -1,0 +1,47 @@
+//! The record or case that a tab of images or links belongs to.
+
+use model::access::function::Function;
+use serde_json::Value;
+
+use super::{Record, page};
+use crate::screens::cases::Case;
+use crate::web::{Cx, Error};
+
+pub enum Target {
+    Record(Record),
+    Case(Case),
+}
+
+impl Target {
+    pub fn of(cx: &Cx) -> Result<Self, Error> {
+        if cx.area() == "cases" { Case::of(cx).map(Self::Case) } else { Record::of(cx).map(Self::Record) }
+    }
+
+    pub fn id(&self) -> &str {
+        match self {
+            Self::Record(record) => &record.id,
+            Self::Case(case) => &case.id,
+        }
+    }
+
+    pub fn url(&self) -> String {
+        match self {
+            Self::Record(record) => record.url(),
+            Self::Case(case) => case.url(),
+        }
+    }
+
+    pub fn to_update(&self) -> Function {
+        match self {
+            Self::Record(record) => record.kind.to_update(),
+            Self::Case(_) => Function::CaseWrite,
+        }
+    }
+
+    pub async fn frame(&self, cx: &Cx) -> Result<Value, Error> {
+        match self {
+            Self::Record(record) => page::frame(cx, record).await,
+            Self::Case(case) => case.frame(cx, 0).await,
+        }
+    }
+}

@@ -28,19 +28,24 @@ pub async fn show(cx: Cx) -> Reply {
 }
 
 pub async fn content(cx: Cx) -> Reply {
-    let request = json!({ "record": Target::of(&cx)?.id(), "image": cx.param("image") });
+    content_of(&cx, Target::of(&cx)?.id()).await
+}
+
+/// The bytes of the image that the URL names.
+pub async fn content_of(cx: &Cx, id: &str) -> Reply {
+    let request = json!({ "record": id, "image": cx.param("image") });
     let answer = cx.call(rpc::images::GET, request).await?;
     let media_type = if answer["image"]["media_type"] == "image/png" { "image/png" } else { "image/jpeg" };
     let bytes = STANDARD.decode(text(&answer["content"])).map_err(Error::internal)?;
     Ok(([(header::CONTENT_TYPE, media_type)], bytes).into_response())
 }
 
-pub async fn attach(cx: Cx) -> Reply {
-    let record = Target::of(&cx)?;
-    require(&cx, record.to_update())?;
+/// Attaches the uploaded file to a record of any kind.
+pub async fn attach_to(cx: &Cx, id: &str) -> Result<Value, Error> {
     let attached = match cx.form().files.as_slice() {
         [file] if file.content.len() <= IMAGE_BYTES_MAX => {
-            let request = json!({ "record": record.id(), "caption": cx.form().get("caption"), "content": STANDARD.encode(&file.content) });
+            let request =
+                json!({ "record": id, "caption": cx.form().get("caption"), "content": STANDARD.encode(&file.content) });
             cx.call(rpc::images::ATTACH, request).await
         }
         _ => Err(Error::invalid(
@@ -48,7 +53,13 @@ pub async fn attach(cx: Cx) -> Reply {
             format!("choose one JPEG or PNG file of at most {} KiB", IMAGE_BYTES_MAX / 1024),
         )),
     };
-    match attached.map_err(|error| rename_field(error, |field| field.replace("content", "image"))) {
+    attached.map_err(|error| rename_field(error, |field| field.replace("content", "image")))
+}
+
+pub async fn attach(cx: Cx) -> Reply {
+    let record = Target::of(&cx)?;
+    require(&cx, record.to_update())?;
+    match attach_to(&cx, record.id()).await {
         Ok(_) => cx.done(&format!("{}/images", record.url()), "The image was attached."),
         Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
     }

@@ -4,7 +4,7 @@ mod describe;
 mod editor;
 mod fields;
 mod graph;
-mod images;
+pub mod images;
 mod input;
 mod life;
 mod links;

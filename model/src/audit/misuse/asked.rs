@@ -113,6 +113,8 @@ pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
         EventKind::DocumentWrite => "wrote a travel document of",
         EventKind::DocumentView => "asked for a travel document of",
         EventKind::ImageView => "looked at the images of",
+        EventKind::CaseWrite => "worked on a case of",
+        EventKind::CaseView => "looked at the cases of",
         EventKind::LinkCreate => "linked a record of",
         EventKind::LinkShow => "looked at who is linked with",
         _ => return None,

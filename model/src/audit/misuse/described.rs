@@ -90,7 +90,9 @@ pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordI
     let named = Asked::of(payload, UnixMillis(header.at_ms)).record;
     match header.kind()? {
         EventKind::Create | EventKind::DocumentWrite => header.changes.first().map(|made| RecordId(made.id)),
-        EventKind::RecordView
+        EventKind::CaseWrite => named.or_else(|| header.changes.first().map(|made| RecordId(made.id))),
+        EventKind::CaseView
+        | EventKind::RecordView
         | EventKind::History
         | EventKind::Update
         | EventKind::Advance

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::base::error::Invalid;
 use crate::base::time::UnixMillis;
 
-const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
+pub(super) const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 /// How far the earliest time zone is ahead of UTC.
 const AHEAD_MS: u64 = 14 * 60 * 60 * 1_000;
 

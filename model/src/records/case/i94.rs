@@ -73,7 +73,7 @@ crate::coded! {
     pub enum DepartureSource {
         1 "crossing" => Crossing,
         2 "manual" => Manual,
-        /// The person arrived again, so had left by then.
+        /// The person was admitted again, so had left by then.
         3 "later-arrival" => LaterArrival,
     }
 }
@@ -150,8 +150,8 @@ impl Case {
         let evidence = crossings.iter().filter_map(|(at, crossing)| {
             let source = match (crossing.direction, crossing.disposition.as_str()) {
                 (_, "departed") => DepartureSource::Crossing,
-                (Direction::Inbound, _) => DepartureSource::LaterArrival,
-                (Direction::Outbound, _) => return None,
+                (Direction::Inbound, "admitted") => DepartureSource::LaterArrival,
+                _ => return None,
             };
             // A paper form has only a local day, and its own arrival may be among the crossings.
             let is_later = match (i94.crossing, source) {

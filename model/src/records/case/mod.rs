@@ -35,6 +35,7 @@ use crate::base::error::Invalid;
 use crate::base::ids::{PortId, RecordId, RequestId};
 use crate::base::limits::TRAVELLERS_MAX;
 use crate::base::text::bounded;
+use crate::base::time::UnixMillis;
 use crate::records::record::{RecordKind, Stamp};
 
 crate::coded! {
@@ -173,6 +174,11 @@ impl Case {
             Details::I94(i94) if self.state == CaseState::Admitted && i94.days_over(today) > 0 => CaseState::Overstay,
             _ => self.state,
         }
+    }
+
+    /// Whether an inspection is open, or was closed within the last day.
+    pub fn is_current(&self, now: UnixMillis) -> bool {
+        self.first(&[StepKind::SignOff]).is_none_or(|closed| now.since(closed.at) <= day::DAY_MS)
     }
 
     /// The first log entry of any of these steps.

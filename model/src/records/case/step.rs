@@ -10,7 +10,7 @@ use super::{Actor, Case, CaseState, Day, Details, LogEntry, Match, MatchVerdict,
 use crate::base::error::Invalid;
 use crate::base::ids::{OverrideId, RecordId};
 
-/// The size of a log from which only the steps that finish a case are taken. They may double it.
+/// The size of a log from which only the steps that finish a case are taken.
 const LOG_BYTES_MAX: usize = 96 * 1024;
 /// What an entry counts besides its text.
 const ENTRY_BYTES: usize = 64;
@@ -100,8 +100,11 @@ impl Case {
         let size: usize = self.log.iter().map(|entry| entry.text.len() + ENTRY_BYTES).sum();
         let is_optional =
             matches!(kind, K::Note | K::Exam | K::Finding | K::Correct | K::Revise | K::AddItem | K::Link);
-        let limit = if is_optional { LOG_BYTES_MAX } else { 2 * LOG_BYTES_MAX };
-        require(size < limit, &kind.field(), "the log is full: finish this case and continue in a new one")?;
+        require(
+            !is_optional || size < LOG_BYTES_MAX,
+            &kind.field(),
+            "the log is full: finish this case and continue in a new one",
+        )?;
         let text = self.apply(step, actor).map_err(|error| error.within(&kind.field()))?;
         self.log.push(LogEntry { stamp: actor.stamp.clone(), step: kind, text, record });
         Ok(self)
@@ -138,8 +141,14 @@ impl Case {
                 reason
             }
             (Step::Override(lookout, id, reason), _) => {
+                let was_confirmed =
+                    self.log.iter().any(|it| (it.step, it.record) == (StepKind::Confirm, Some(lookout)));
                 let found = self.match_mut(lookout)?;
-                require(found.verdict != MatchVerdict::Confirmed, "lookout", "is a confirmed match")?;
+                require(
+                    !was_confirmed && found.verdict != MatchVerdict::Confirmed,
+                    "lookout",
+                    "was confirmed as a match",
+                )?;
                 require(!found.vehicle, "lookout", "matched the vehicle, and an override is for a person")?;
                 (found.verdict, found.override_id) = (MatchVerdict::Rejected, Some(id));
                 reason
@@ -190,6 +199,10 @@ impl Case {
             }
             (Step::Reopen(reason), Details::Seizure(it)) => {
                 it.dates.closed = None;
+                reason
+            }
+            (Step::Reopen(reason), Details::I94(it)) => {
+                it.departure = None;
                 reason
             }
             (Step::Extend(until, class, reason), Details::I94(it)) => {

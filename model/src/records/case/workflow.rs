@@ -1,5 +1,6 @@
 //! Which step leads from which state to which, and who may take it. What the table lacks is refused.
 
+use super::i94::DepartureSource;
 use super::{Case, CaseState, Details, StepKind};
 use crate::base::ids::UserId;
 use crate::records::record::{RecordKind, Stamp};
@@ -31,26 +32,28 @@ fn work(kind: RecordKind, state: CaseState, step: StepKind) -> Option<CaseState>
         ) => state,
         (R::Secondary, S::InProgress | S::Closed, K::Correct) | (R::Secondary, S::Closed, K::Notice) => state,
         (R::Secondary, ..) | (R::Moir, S::Submitted, _) => return None,
+        (R::Redress, S::Decided | S::Closed, K::Correct) => return None,
         (_, _, K::Correct) => state,
         (R::Moir, S::Draft, K::Submit) => S::Submitted,
         (R::Moir, S::Draft, K::Revise | K::Link) | (R::Cmir | R::Warning, _, K::Revise) => state,
         (R::Seizure, S::Open, K::AddItem | K::Custody | K::Dates) => state,
         (R::Seizure, S::Closed, K::Reopen) => S::Open,
         (R::I94, _, K::Extend) => state,
+        (R::I94, S::Departed, K::Reopen) => S::Admitted,
         (R::I94, _, K::Depart) => S::Departed,
         (R::Redress | R::Check, S::Open | S::Appealed, K::Link | K::Confirm | K::Reject) => state,
         (R::Redress, S::Open | S::Appealed, K::ExtendDeadline) | (R::Redress, _, K::Override | K::Correction) => state,
         (R::Redress, S::Open, K::Decide) => S::Decided,
         (R::Redress, S::Decided, K::Appeal) => S::Appealed,
         (R::Redress, S::Appealed, K::Decide) | (R::Check, S::Open, K::Determine) => S::Closed,
-        (_, S::Draft | S::Recorded | S::Open | S::Admitted, K::Void) => S::Void,
+        (R::Moir | R::Cmir | R::Warning | R::Redress | R::Check, S::Draft | S::Recorded | S::Open, K::Void) => S::Void,
         _ => return None,
     })
 }
 
 fn review(kind: RecordKind, state: CaseState, step: StepKind) -> Option<CaseState> {
     use CaseState as S;
-    use RecordKind::{Moir, Secondary};
+    use RecordKind::{I94, Moir, Secondary, Seizure};
     use StepKind as K;
     Some(match (kind, state, step) {
         (Secondary | Moir, S::Submitted, K::SignOff) => S::Closed,
@@ -59,6 +62,7 @@ fn review(kind: RecordKind, state: CaseState, step: StepKind) -> Option<CaseStat
         (Moir, S::Submitted, K::SendBack) => S::Draft,
         (Moir, S::Submitted | S::Closed, K::Nominate) => S::Nominated,
         (Moir, S::Nominated, K::SarSent) => S::Sent,
+        (Seizure | I94, S::Open | S::Admitted | S::Departed, K::Void) => S::Void,
         _ => return None,
     })
 }
@@ -92,8 +96,19 @@ impl Case {
                 }
                 _ => return Ok(next),
             },
-            (Details::Moir(_), K::SignOff | K::Nominate) if actor.creator == *user || took(&[K::Revise, K::Submit]) => {
+            (Details::Moir(_), K::SignOff | K::Nominate)
+                if actor.creator == *user || took(&[K::Revise, K::Correct, K::Link, K::Submit]) =>
+            {
                 "needs a supervisor who did not write the report".into()
+            }
+            (Details::Seizure(_), K::Void) if actor.creator == *user => {
+                "needs a supervisor who did not record it".into()
+            }
+            (Details::I94(it), K::Depart) if matches!(it.departure, Some((_, DepartureSource::Crossing))) => {
+                "a crossing already shows the departure".into()
+            }
+            (Details::Redress(it), K::Override) if !state.is_open() && !it.is_granted() => {
+                "the request was not granted".into()
             }
             (Details::Redress(_), K::Decide) if took(&[K::Decide]) => "another person must decide the appeal".into(),
             (Details::Redress(it), K::ExtendDeadline) if it.extended => "the deadline was already extended".into(),

@@ -8,9 +8,9 @@ use model::access::function::Function;
 use model::access::principal::Category;
 use model::error::Invalid;
 use model::record::{RecordKind, Stamp};
-use model::records::case::{Actor, Case, CaseState, Step};
+use model::records::case::{Actor, Case, CaseState, MatchVerdict, Step};
 use model::reference::TableName;
-use proto::convert::cases::step_from;
+use proto::convert::cases::{person_to, step_from};
 use proto::v1 as message;
 use proto::v1::case_step::Step as Asked;
 
@@ -87,7 +87,12 @@ impl Api {
         }
         let seen = self.case_by_id(admitted, record_id(&request.id)?).await?;
         self.may_work(admitted, &seen, function)?;
-        let seen = self.with_departure(admitted, seen).await?;
+        let is_about_departure = |it: &message::CaseStep| matches!(it.step, Some(Asked::Depart(_) | Asked::Reopen(_)));
+        let seen = if request.steps.iter().any(is_about_departure) {
+            self.with_departure(admitted, seen).await?
+        } else {
+            seen
+        };
         let (mut case, actor) = (seen.case.clone(), actor(admitted, &seen, function));
         if is_current(&seen, request.expected_version)? {
             for (at, asked) in request.steps.iter().enumerate() {
@@ -98,6 +103,16 @@ impl Api {
         let (mut others, mut warnings) = (Vec::new(), Vec::new());
         let is_inspection = seen.header.kind == RecordKind::Secondary;
         if is_inspection && case.state == CaseState::Closed && seen.case.state != CaseState::Closed {
+            for found in &case.matches {
+                if found.verdict == MatchVerdict::Confirmed && self.override_in_force(admitted, found).await?.is_some()
+                {
+                    return Err(Invalid::new(
+                        "steps",
+                        "a confirmed match has an override: end the override first".into(),
+                    )
+                    .into());
+                }
+            }
             // An inspection does not close until the owners have their notices.
             self.notify_owners(admitted, &case).await?;
             (others, warnings) = self.outcome_records(admitted, own, (&seen.header, &case)).await?;
@@ -106,6 +121,11 @@ impl Api {
         let outcome = self
             .write_case(admitted, (own, self.request_digest(&request)), (draft, Some(request.expected_version)), others)
             .await?;
+        let sends_back = request.steps.iter().any(|it| matches!(it.step, Some(Asked::SendBack(_))));
+        if sends_back && case.matches.iter().any(|it| it.override_id.is_some()) {
+            let text = "an override from this inspection stays in force until it is ended".into();
+            warnings.push(message::Warning { field: "send_back".into(), text });
+        }
         let confirms = is_inspection && request.steps.iter().any(|it| matches!(it.step, Some(Asked::Confirm(_))));
         if confirms && self.notify_owners(admitted, &case).await.is_err() {
             let text = "the lookout's owner could not be notified yet; the notice is sent again at sign-off".into();
@@ -149,7 +169,22 @@ impl Api {
         self.check_named_record(admitted, (&seen.header, &case), &mut step)
             .await
             .map_err(|error| within(error, &name))?;
-        Ok(case.after(step, actor)?)
+        if let Step::Correct(people, _) = &mut step {
+            // A document that comes back as it was shown, perhaps masked or left out, stays as it is stored.
+            for ((new, shown), stored) in people.iter_mut().zip(self.shown_people(&case).await?).zip(&case.people) {
+                if person_to(new).document == person_to(&shown).document
+                    && (new.document.is_some() || new.may_be(&shown))
+                {
+                    new.document.clone_from(&stored.document);
+                }
+            }
+        }
+        let screens = matches!(step, Step::Take(_) | Step::Correct(..));
+        let mut case = case.after(step, actor)?;
+        if screens && case.state == CaseState::InProgress {
+            self.screen_again(admitted, &mut case).await?;
+        }
+        Ok(case)
     }
 
     /// Checks codes against the reference tables, and takes their spelling.

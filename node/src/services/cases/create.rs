@@ -72,6 +72,13 @@ impl Api {
                 return Err(Invalid::new("parent", "only a redress case can follow from a redress case".into()).into());
             }
             if case.people.is_empty() {
+                if AccessLevel::from_code(&request.level).is_some_and(|level| level < parent.header.level) {
+                    return Err(Invalid::new(
+                        "people",
+                        "are not copied from a parent of a higher level: give them".into(),
+                    )
+                    .into());
+                }
                 case.people = self.shown_people(&parent.case).await?;
             }
             case.encounter = case.encounter.or(parent.case.encounter.filter(|_| !parent.result_only));

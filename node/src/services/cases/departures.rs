@@ -17,6 +17,7 @@ use crate::records::Heading;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
 
+const BACKGROUND_TASKS_MAX: usize = 256;
 const CLOSING_DEADLINE: Duration = Duration::from_secs(5);
 /// The newest cases of a traveller, among which open I-94s are closed.
 const CASES_LOOKED_AT_MAX: usize = 32;
@@ -59,7 +60,7 @@ impl Api {
 
     /// Closes the I-94s that a recorded disposition ends, in the background. If that fails, reads still show them closed.
     pub(in crate::services) fn close_stays(&self, admitted: &Admitted, crossing: RecordId, travellers: Vec<Person>) {
-        if travellers.is_empty() {
+        if travellers.is_empty() || self.0.keepers.len() >= BACKGROUND_TASKS_MAX {
             return;
         }
         let (api, mut admitted) = (self.clone(), admitted.clone().prolonged(CLOSING_DEADLINE));

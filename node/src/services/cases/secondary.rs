@@ -10,19 +10,18 @@ use model::record::{Draft, RecordHeader, RecordKind};
 use model::records::case::i94::I94;
 use model::records::case::secondary::Secondary;
 use model::records::case::{Case, CaseKey, Day, Details, Person, StepKind};
+use proto::convert::cases::person_to;
 use proto::v1 as message;
 
 use super::departures::missing_term;
 use super::list::Page;
+use super::view::is_at_hand;
 use super::write::follow_up;
 use crate::gate::Admitted;
 use crate::records::{CROSSINGS, Heading};
 use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::handlers::Reply;
-
-/// How long a closed inspection can be read without spending the daily quota.
-const RECENT_MS: u64 = 24 * 60 * 60 * 1_000;
 
 impl Api {
     pub(super) async fn secondary_queue(
@@ -62,12 +61,33 @@ impl Api {
         request: message::GetCaseRequest,
     ) -> Reply<message::CaseRecord> {
         let seen = self.case_to_read(admitted, &request.id).await?;
-        let is_recent = seen.case.first(&[StepKind::SignOff]).is_none_or(|it| admitted.at.since(it.at) <= RECENT_MS);
-        let is_here = seen.header.kind == RecordKind::Secondary && seen.case.port == admitted.caller.port;
-        if !is_here || !is_recent || seen.result_only || ![0, seen.header.version].contains(&request.version) {
+        let is_here = seen.header.kind == RecordKind::Secondary && is_at_hand(admitted, &seen.case);
+        if !is_here || seen.result_only || ![0, seen.header.version].contains(&request.version) {
             return Err(Invalid::new("id", "is not a current inspection at this port: read it as a case".into()).into());
         }
         self.release_case(admitted, &seen, true).await
+    }
+
+    /// Screens the traveller of an inspection as the case now describes them. Matches and warnings are only ever added.
+    pub(super) async fn screen_again(&self, admitted: &Admitted, case: &mut Case) -> Result<(), ApiError> {
+        let (Details::Secondary(inspection), [person]) = (&mut case.details, &case.people[..]) else { return Ok(()) };
+        let message::CasePerson { name, birth_date, nationality, .. } = person_to(person);
+        let mut traveller = message::Traveller { name, birth_date, nationality, ..Default::default() };
+        if let Some(document) = person.document.clone().or_else(|| inspection.crossing.document.clone()) {
+            (traveller.document, traveller.document_kind) = (document.number, document.kind.unwrap_or_default());
+            traveller.document_country = document.country.unwrap_or_default();
+        }
+        let mut again = Secondary::new(inspection.crossing_id, inspection.crossing.clone());
+        let matches = self.screen_referral(admitted, &traveller, &mut again).await.unwrap_or_default();
+        if inspection.reason.is_empty()
+            || matches.iter().any(|new| case.matches.iter().all(|old| old.lookout != new.lookout))
+        {
+            inspection.reason = again.reason;
+        }
+        again.safety.retain(|warning| !inspection.safety.contains(warning));
+        inspection.safety.extend(again.safety);
+        inspection.screening_incomplete = again.screening_incomplete;
+        Ok(matches.into_iter().try_for_each(|found| case.link(found))?)
     }
 
     /// The final crossing of an inspection and any I-94, in the inspection's slot.

@@ -5,9 +5,10 @@ use std::sync::OnceLock;
 use model::access::admit::Hidden;
 use model::access::denial::Denial;
 use model::access::function::Function;
+use model::error::Invalid;
 use model::ids::RecordId;
 use model::record::{RecordHeader, RecordKind, StoredRecord};
-use model::records::case::{Case, CaseState, Day, Person};
+use model::records::case::{Case, CaseKey, CaseState, Day, Person};
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
@@ -78,6 +79,20 @@ impl Api {
     pub(super) async fn case_by_id(&self, admitted: &Admitted, id: RecordId) -> Result<SeenCase, ApiError> {
         let record = self.fresh(admitted, id).await?.any(id, 0).await?;
         self.see_case(admitted, &Rights::default(), record)
+    }
+
+    /// The one visible case with a number.
+    pub(super) async fn case_by_number(&self, admitted: &Admitted, number: &str) -> Result<SeenCase, ApiError> {
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let mut walk = self.walk_cases(admitted, &[CaseKey::number(number)], (None, None));
+        match (walk.next().await?, walk.next().await?) {
+            (Some(seen), None) => Ok(seen),
+            (Some(_), Some(_)) => {
+                Err(Invalid::new("id", "several cases have this number: list them and give the ID".into()).into())
+            }
+            // Unlike a missed ID, a mistyped number does not count towards suspension.
+            (None, _) => Err(Invalid::new("id", "is not the ID or number of a case that you can see".into()).into()),
+        }
     }
 
     /// The caller as a reader of the records that a case names: a memorandum opens them to `record-view`.

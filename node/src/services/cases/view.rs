@@ -25,7 +25,6 @@ use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::handlers::Reply;
 use crate::services::people::result_of;
-use crate::services::writing::record_id;
 
 impl Api {
     pub(super) async fn read_case(
@@ -50,7 +49,10 @@ impl Api {
 
     /// The newest version of a case, if the access policies let the caller read it.
     pub(super) async fn case_to_read(&self, admitted: &Admitted, id: &str) -> Result<SeenCase, ApiError> {
-        let seen = self.case_by_id(admitted, record_id(id)?).await?;
+        let seen = match id.trim().parse() {
+            Ok(id) => self.case_by_id(admitted, id).await?,
+            Err(_) => self.case_by_number(admitted, id).await?,
+        };
         match self.0.gate.may(admitted, Act::Read, Object::of(&seen.header)) {
             Err(ApiError::Denied { denial, .. }) => Err(ApiError::Hidden(denial)),
             allowed => allowed.map(|()| seen),
@@ -104,7 +106,7 @@ impl Api {
                 *it = message::SecondaryDetails { outcome, ..Default::default() };
             }
             // These can stem from a lookout that only the lane may know of.
-            Of::Secondary(it) if case.port != admitted.caller.port => (it.reason, it.safety) = Default::default(),
+            Of::Secondary(it) if !is_at_hand(admitted, case) => (it.reason, it.safety) = Default::default(),
             Of::Secondary(it) => it.redress_status = self.redress_status(admitted, seen, &it.redress_number).await?,
             _ => {}
         }
@@ -204,5 +206,10 @@ impl Api {
 
 /// Whether primary showed a match at the caller's port, as it does even for a restricted lookout.
 pub(super) fn was_shown_here(admitted: &Admitted, case: &Case, found: &Match) -> bool {
-    found.hit.is_some() && case.port == admitted.caller.port
+    found.hit.is_some() && is_at_hand(admitted, case)
+}
+
+/// Whether an inspection is current work of the caller's port.
+pub(super) fn is_at_hand(admitted: &Admitted, case: &Case) -> bool {
+    case.port == admitted.caller.port && case.is_current(admitted.at)
 }

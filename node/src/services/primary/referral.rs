@@ -25,7 +25,7 @@ const DISCRETION: &str = "Referred at the officer's discretion";
 impl Api {
     /// Fills in what screening finds, and returns the hits that refer. After an error the referral is unchanged, and so
     /// marked as incompletely screened.
-    pub(super) async fn screen_referral(
+    pub(in crate::services) async fn screen_referral(
         &self,
         admitted: &Admitted,
         traveller: &message::Traveller,

@@ -84,6 +84,8 @@ pub enum Command {
     /// Read the history of primary queries.
     #[command(subcommand)]
     Query(query::Command),
+    /// Show or save a management report by port and period.
+    Report(crate::commands::report::Args),
     /// Explain why a lookout does or does not match a query.
     #[command(after_help = explain::HELP)]
     Explain(explain::Args),

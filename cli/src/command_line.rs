@@ -14,7 +14,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Officers", &["screen", "primary", "lane", "document", "crossing", "override"]),
     ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
     ("Analysts", &["find", "explain", "batch", "lookout", "subject", "link", "image", "notice"]),
-    ("Supervisors", &["query", "island"]),
+    ("Supervisors", &["query", "report", "island"]),
     ("Data managers", &["import", "source", "matcher", "table"]),
     (
         "Access administrators",

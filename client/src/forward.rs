@@ -75,6 +75,7 @@ impl Client {
         let plan = match write {
             Some(id) => Plan { signature, ..self.write(id) },
             None if inspects || screens => self.question(),
+            None if path == rpc::reports::GENERATE.path => self.reporting(),
             None => self.read(),
         };
         let mut answers = Vec::new();

@@ -33,6 +33,7 @@ mod preview;
 mod primary;
 mod receipt;
 mod reference;
+mod reports;
 mod round;
 mod screening;
 mod session;

@@ -3,6 +3,7 @@
 
 pub mod files;
 mod gateway;
+pub mod report_file;
 mod screens;
 mod server;
 mod sign_in;

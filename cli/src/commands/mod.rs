@@ -53,6 +53,7 @@ pub mod primary;
 pub mod query;
 pub mod question;
 pub mod replay;
+pub mod report;
 pub mod root_key;
 pub mod screen;
 pub mod sign_on;
@@ -94,6 +95,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Find(args) => find::run(&globals, *args).await,
         Command::Crossing(command) => crossing::run(&globals, command).await,
         Command::Query(command) => query::run(&globals, command).await,
+        Command::Report(args) => report::run(&globals, args).await,
         Command::Explain(args) => explain::run(&globals, args).await,
         Command::Batch(args) => batch::run(&globals, args).await,
         Command::Lookout(command) => lookout::run(&globals, command).await,

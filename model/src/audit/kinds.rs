@@ -142,6 +142,7 @@ crate::coded! {
         175 "download" => Download,
         180 "case-write" => CaseWrite,
         181 "case-view" => CaseView,
+        205 "report" => Report,
     }
 }
 

@@ -104,6 +104,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::PutTable(command) => put_table::decide(view, context, envelope, command),
         Command::LoadRecords(command) => load::decide(view, context, envelope, command),
         Command::RecordCrossings(command) => record_crossings::decide(view, context, envelope, command),
+        Command::TallyCrossings(command) => super::tally::decide(view, context, command),
         Command::AttachImage(command) => attach_image::decide(view, context, envelope, command),
         Command::CreateLink(command) => create_link::decide(view, context, envelope, command),
         Command::EndLink(command) => end_link::decide(view, context, envelope, command),

@@ -39,6 +39,7 @@ pub mod signed;
 pub mod source;
 pub mod spec;
 pub mod sweep;
+pub mod tally;
 pub mod undo_import;
 pub mod update;
 pub mod write_records;
@@ -125,6 +126,7 @@ crate::numbered! {
         110 => PutTable(put_table::PutTable),
         115 => RecordCrossings(record_crossings::RecordCrossings),
         116 => LoadRecords(load::LoadRecords),
+        215 => TallyCrossings(tally::TallyCrossings),
         120 => CreateLink(create_link::CreateLink),
         121 => EndLink(end_link::EndLink),
         125 => AttachImage(attach_image::AttachImage),

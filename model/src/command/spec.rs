@@ -155,6 +155,7 @@ specify! { it;
     PutTable: Level::FIRST, Remembered, Small, [], unsigned;
     RecordCrossings: Level::FIRST, Remembered, Small, [], unsigned;
     LoadRecords: Level::FIRST, Reapplied, Bulk, [], unsigned;
+    TallyCrossings: Level::CASES, Reapplied, Bulk, [], unsigned;
     CreateLink: Level::FIRST, Remembered, Small, [], unsigned;
     EndLink: Level::FIRST, Remembered, Small, [], unsigned;
     AttachImage: Level::FIRST, Remembered, Bulk, [], unsigned;

@@ -27,6 +27,7 @@ use crate::keys::root_key::{ROOT_KEY_FIRST, RootKeys, SEALED_EVENT, Secret, mac}
 use crate::keys::root_register::RootMark;
 use crate::records::crossing;
 use crate::records::record::Dataset;
+use crate::records::report::tally;
 
 /// The one algorithm so far: AES-256-GCM with a 96-bit random nonce.
 pub const AES_256_GCM: u8 = 1;
@@ -291,6 +292,11 @@ impl Keyring {
     /// The token by which case records are found.
     pub fn case(&self, key: &crate::records::case::CaseKey) -> Token {
         self.keyed("portcullis/case", key.0.as_bytes())
+    }
+
+    /// The token by which a crossing is counted in reports.
+    pub fn tally(&self, crossing: &crossing::Crossing, owner: &crate::base::ids::AgencyId) -> Token {
+        tally::marked(self.keyed("portcullis/tally", tally::facts(crossing, owner).as_bytes()))
     }
 
     /// What stands for a record among those that somebody was shown.

@@ -15,6 +15,7 @@ pub mod lookout;
 mod lookout_v1;
 pub mod record;
 mod record_v1;
+pub mod report;
 pub mod source;
 pub mod subject;
 pub mod travel_document;

@@ -20,7 +20,7 @@ mod writes;
 
 pub use encoding::{Key, Opaque, Prefix, Slotted, Unterminated, Value};
 pub use overlay::Overlay;
-pub use reads::{Facts, Fed};
+pub use reads::{Facts, Fed, Tallied};
 pub use rows::{Batch, Before, MemoryRows, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix};
 pub use schema::{BodyRow, Encryption, Retention, Schema, Slot};
 pub use slot_rows::Among;

@@ -67,7 +67,7 @@ impl<K: Key, V: Value> Table<K, V> {
         self.scan_bytes(state, self.prefix(prefix))
     }
 
-    fn scan_bytes<'a>(&self, state: &'a State<'a>, from: Vec<u8>) -> Scan<'a, K, V> {
+    pub(super) fn scan_bytes<'a>(&self, state: &'a State<'a>, from: Vec<u8>) -> Scan<'a, K, V> {
         Scan { table: Self { ..*self }, range: Range { state, to: after_prefix(&from), from, reversed: false } }
     }
 

@@ -6,7 +6,7 @@ use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
 use super::table::Range;
-use super::{Opaque, Slotted, State, Table, Unterminated, Value};
+use super::{Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
 use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::access::people::{
@@ -73,6 +73,8 @@ declare! {
     [0x13] TOKENS: (Token, Dataset, RecordId) => (), Rebuilt(token_keys), Plain, WithRecord;
     /// Records by token, newest first.
     [0x1c] TIMED: (Token, Timed) => (), Rebuilt(timed_keys), Plain, WithRecord;
+    /// From feature level 8. A group checks a slot that moves to it again.
+    [0x9c] TALLIED: () => Tallied, Group, Plain, Always;
     /// The links of a record, and the ends of a link.
     [0x1d] LINKED: (Slotted, RecordId) => (), Leading, Plain, WithRecord;
     // A move's digest covers copied rows in this order, so add new ones after these three.

@@ -1,14 +1,17 @@
 //! The record store over this node's own replicas.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 use std::time::Duration;
 
-use model::ids::{RecordId, RequestId, Token};
+use model::ids::{RecordId, RequestId, SlotId, Token};
 use model::image::StoredImage;
 use model::limits::PAGE_MAX;
 use model::overrides::StoredOverride;
 use model::record::{Dataset, StoredRecord};
+use model::records::case::Day;
 use model::records::job::{JOBS_MAX, Job, JobPart, PartId};
+use model::slots::SlotSet;
 use model::storage::tables::{JOB_PARTS, JOBS};
 use model::storage::{self, Page, Slotted};
 use model::view::Timed;
@@ -28,6 +31,13 @@ pub struct LocalStore(pub Groups);
 impl LocalStore {
     fn read<T>(&self, id: RecordId, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T> {
         Ok(self.0.routing()?.holder(id.slot())?.read(read)?)
+    }
+
+    /// Reads every group, and fails if a slot is in none.
+    fn read_all<T>(&self, read: impl Fn(&Share, State<'_>) -> storage::Result<T>) -> Result<Vec<T>> {
+        let routing = self.0.routing()?;
+        routing.whole()?;
+        routing.shares().map(|share| Ok(share.read(|state| read(share, state))?)).collect()
     }
 }
 
@@ -91,6 +101,30 @@ impl RecordStore for LocalStore {
             found.extend(rows.into_iter().map(|place| (place.order(), place)));
         }
         Ok(found.into_values().take(limit).collect())
+    }
+
+    async fn untallied(&self) -> Result<SlotSet> {
+        Ok(self.read_all(|share, state| state.untallied(share.slots()))?.into_iter().flat_map(SlotSet::iter).collect())
+    }
+
+    async fn next_tally(&self, after: Option<Token>) -> Result<Option<(Token, StoredRecord)>> {
+        Ok(self.read_all(|_, state| state.next_tally(after))?.into_iter().flatten().min_by_key(|(token, _)| *token))
+    }
+
+    async fn tally(&self, token: Token, days: Range<Day>, except: SlotSet) -> Result<Vec<u64>> {
+        let groups = self.read_all(|_, state| state.tally(token, days.clone(), &except))?.into_iter();
+        Ok(groups
+            .reduce(|sums, counts| sums.iter().zip(counts).map(|(sum, count)| sum + count).collect())
+            .unwrap_or_default())
+    }
+
+    async fn in_slot(
+        &self,
+        of: (Dataset, SlotId),
+        after: Option<RecordId>,
+        limit: usize,
+    ) -> Result<Page<StoredRecord>> {
+        Ok(self.0.routing()?.holder(of.1)?.read(|state| state.slot_records(of, after, limit))?)
     }
 
     async fn attached(&self, parent: RecordId, token: Token) -> Result<Vec<StoredRecord>> {

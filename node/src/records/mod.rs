@@ -5,6 +5,7 @@ pub mod local;
 pub mod near;
 pub mod notices;
 pub mod store;
+pub mod tallies;
 mod types;
 pub mod walk;
 
@@ -171,6 +172,7 @@ impl Records {
             Heading { id, kind, subject, dataset, owner, level, labels: Vec::new(), source: None, expires: None };
         let ring = self.keys.ring();
         let mut tokens: Vec<Token> = crossing.ways().iter().map(|way| ring.crossing(way)).collect();
+        tokens.push(ring.tally(crossing, &heading.owner));
         tokens.sort_unstable();
         Ok(Draft { tokens, ..self.draft_of(heading, crossing, &[])? })
     }

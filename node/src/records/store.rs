@@ -1,13 +1,16 @@
 //! The interface through which services read records. It is asynchronous and takes only data, so that the records can be
 //! on another node. It applies no access rule: callers pass what it returns through their visibility filter.
 
+use std::ops::Range;
 use std::time::Duration;
 
-use model::ids::{GroupId, RecordId, RequestId, Token};
+use model::ids::{GroupId, RecordId, RequestId, SlotId, Token};
 use model::image::StoredImage;
 use model::overrides::StoredOverride;
 use model::record::{Dataset, StoredRecord};
+use model::records::case::Day;
 use model::records::job::{Job, JobPart, PartId};
+use model::slots::SlotSet;
 use model::storage::Page;
 use model::view::Timed;
 
@@ -40,6 +43,15 @@ pub trait RecordStore: Send + Sync {
     async fn find(&self, dataset: Dataset, token: Token) -> Result<Found>;
     /// The next records that any of the tokens lists by time, newest first.
     async fn timeline(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>>;
+    /// The slots that may have crossings without a tally token.
+    async fn untallied(&self) -> Result<SlotSet>;
+    /// The next tally token in use, and one crossing that has it.
+    async fn next_tally(&self, after: Option<Token>) -> Result<Option<(Token, StoredRecord)>>;
+    /// How many crossings have a tally token on each of these days, except in some slots.
+    async fn tally(&self, token: Token, days: Range<Day>, except: SlotSet) -> Result<Vec<u64>>;
+    /// The next records of a dataset in one slot, by id.
+    async fn in_slot(&self, of: (Dataset, SlotId), after: Option<RecordId>, limit: usize)
+    -> Result<Page<StoredRecord>>;
     /// The records with a token that are stored in the slot of `parent`, oldest first.
     async fn attached(&self, parent: RecordId, token: Token) -> Result<Vec<StoredRecord>>;
     /// The first link of a record after another, by id.

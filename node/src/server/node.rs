@@ -131,6 +131,7 @@ impl Node {
         let tables = env.tables.clone();
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()).boxed());
         tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
+        tasks.spawn(records.clone().keep_tallied(groups.clone(), stopping.clone()).boxed());
         let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
         let authority = match config.gated {
             false => None,
@@ -269,6 +270,7 @@ impl Node {
             colleagues: Colleagues::default(),
             notices,
             inquiries: Arc::new(tokio::sync::Semaphore::new(services::INQUIRIES_MAX)),
+            reports: Arc::new(tokio::sync::Semaphore::new(1)),
             looks_back,
             work: env.work,
             stopping: stopping.clone(),

@@ -111,6 +111,7 @@ mod documents;
 mod people;
 mod portal;
 mod primary;
+mod reports;
 mod sources;
 mod subjects;
 

@@ -57,6 +57,7 @@ mod portal;
 mod primary;
 mod reading;
 mod reference;
+mod reports;
 mod routing;
 mod screening;
 mod serving;
@@ -185,6 +186,7 @@ pub struct Parts {
     pub colleagues: Colleagues,
     pub notices: Notices,
     pub inquiries: Arc<Semaphore>,
+    pub reports: Arc<Semaphore>,
     pub looks_back: LooksBack,
     pub work: Work,
     pub stopping: CancellationToken,

@@ -13,6 +13,7 @@ mod lists;
 mod manual;
 mod print;
 mod records;
+mod reports;
 mod search;
 mod supervisor;
 
@@ -29,6 +30,7 @@ pub fn routes(routes: Routes) -> Routes {
         print::routes,
         batch::routes,
         lists::routes,
+        reports::routes,
         accounts::routes,
         agreements::routes,
         audit::routes,

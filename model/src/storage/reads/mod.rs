@@ -7,7 +7,9 @@ mod outbox;
 mod people;
 mod records;
 mod sources;
+mod tallies;
 
 pub use people::Facts;
 pub use records::Fed;
 pub(super) use sources::of_source;
+pub use tallies::Tallied;

@@ -1,0 +1,28 @@
+//! Management reports.
+
+use std::time::Duration;
+
+use proto::{rpc, v1};
+
+use crate::call::Plan;
+use crate::endpoints::Kind;
+use crate::{Client, ClientError};
+
+/// A node counts until its attempt is nearly over, and then returns an incomplete report.
+const ATTEMPT: Duration = Duration::from_secs(25);
+
+impl Client {
+    /// Generates a report. It gets 25 seconds, or the configured deadline if that is longer.
+    pub async fn management_report(
+        &self,
+        request: v1::ManagementReportRequest,
+    ) -> Result<v1::ManagementReport, ClientError> {
+        self.unary(self.reporting(), request, rpc::reports::GENERATE).await
+    }
+
+    pub(crate) fn reporting(&self) -> Plan {
+        let plan = self.read();
+        let attempt = plan.deadline.max(ATTEMPT);
+        Plan { attempt, deadline: attempt.saturating_add(plan.deadline), kind: Kind::Batch, ..plan }
+    }
+}

@@ -1,0 +1,44 @@
+//! Gives tally tokens to crossings that were stored without one. Like re-encryption, it makes no version and no event.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::ids::{RecordId, Token};
+use crate::cluster::slots::SlotSet;
+use crate::command::Outcome;
+use crate::command::decide::Context;
+use crate::command::remember::misplaced_among;
+use crate::records::record::{Dataset, RecordState};
+use crate::records::report::tally::token_of;
+use crate::storage::Tallied;
+use crate::storage::tables::TALLIED;
+use crate::storage::view::{Effects, Read, Timed, View, Write};
+
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct TallyCrossings {
+    pub tokens: Vec<(RecordId, Token)>,
+    /// The slots that have no other crossing without one.
+    pub completes: SlotSet,
+}
+
+/// Skips a crossing that is gone or has a token. Refused as a whole if the group cannot write one of the slots.
+pub fn decide(view: &dyn View, context: Context, command: &TallyCrossings) -> Read<Effects> {
+    let TallyCrossings { tokens, completes } = command;
+    let slots: SlotSet = tokens.iter().map(|(id, _)| id.slot()).chain(completes.iter()).collect();
+    if let Some(refusal) = misplaced_among(view, context, slots.iter())? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    let Tallied(done) = TALLIED.read(view, &())?.unwrap_or_default();
+    let mut writes = vec![TALLIED.put(&(), &Tallied(done.iter().chain(completes.iter()).collect()))?];
+    for (id, token) in tokens {
+        if let Some(mut record) = view.record(Dataset::Bci, *id)?
+            && record.header.state == RecordState::Active
+            && token_of(&record.header).is_none()
+            && let Some(place) = Timed::of(&record.header)
+        {
+            record.header.tokens.push(*token);
+            record.header.tokens.sort_unstable();
+            writes.extend([Write::PutTimed(*token, place), Write::PutResealed { record, newest: true }]);
+        }
+    }
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}

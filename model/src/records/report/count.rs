@@ -1,0 +1,173 @@
+//! What each kind of record adds to a report.
+
+use std::collections::BTreeSet;
+
+use super::sheet::Position;
+use super::{Counts, Figure, Grouping, ReportKind, Sheet};
+use crate::base::time::UnixMillis;
+use crate::records::case::i94::{AdmitUntil, I94};
+use crate::records::case::redress::Redress;
+use crate::records::case::secondary::{LANE, REFERRED, Secondary};
+use crate::records::case::seizure::{ItemKind, Seizure};
+use crate::records::case::{Case, CaseState, Day, Details, Match, MatchVerdict, StepKind};
+use crate::records::crossing::{Crossing, Direction};
+use crate::records::record::RecordHeader;
+
+fn referral(crossing: &Crossing) -> &str {
+    crossing.referral.as_deref().unwrap_or("not-stated")
+}
+
+/// Where an inspection counts.
+fn referred<'a>(header: &'a RecordHeader, case: &'a Case, category: &'a str) -> Position<'a> {
+    Position { header, port: &case.port, day: Day::of(header.created.at), category }
+}
+
+fn outcome(case: &Case, inspection: &Secondary) -> Figure {
+    match inspection.outcome.as_ref().filter(|_| case.state == CaseState::Closed).map(|it| it.disposition.as_str()) {
+        None => Figure::Open,
+        Some("admitted") => Figure::Admitted,
+        Some("departed") => Figure::Departed,
+        Some("refused") => Figure::Refused,
+        Some("withdrawn") => Figure::Withdrawn,
+        Some(_) => Figure::OtherOutcome,
+    }
+}
+
+impl Sheet {
+    /// Whether crossings like this one count.
+    pub fn wants(&self, crossing: &Crossing) -> bool {
+        self.query.has_port(&crossing.port)
+            && (self.query.kind == ReportKind::Traffic || crossing.disposition == REFERRED)
+    }
+
+    /// Adds a day's crossings that share their [tally token](super::tally) with this one.
+    pub fn add_crossings(&mut self, header: &RecordHeader, crossing: &Crossing, day: Day, number: u64) {
+        let category = match self.query.by {
+            Grouping::Mode => crossing.mode.code(),
+            Grouping::Referral => referral(crossing),
+            _ => crossing.disposition.as_str(),
+        };
+        let is_referral = crossing.disposition == REFERRED;
+        self.count(&Position { header, port: &crossing.port, day, category }, |counts| {
+            if crossing.lane == LANE && !is_referral {
+                counts.add(Figure::SecondaryOutcomes, number);
+                return;
+            }
+            counts.add(Figure::Crossings, number);
+            counts
+                .add(if crossing.direction == Direction::Inbound { Figure::Inbound } else { Figure::Outbound }, number);
+            counts.add(Figure::Referred, if is_referral { number } else { 0 });
+        });
+    }
+
+    /// Adds an inspection of which the reader may see only the disposition.
+    pub fn add_result(&mut self, header: &RecordHeader, case: &Case) {
+        if let Details::Secondary(inspection) = &case.details {
+            self.count(&referred(header, case, "not-shown"), |counts| {
+                counts.add_one(Figure::Inspections);
+                counts.add_one(outcome(case, inspection));
+            });
+        }
+    }
+
+    /// Adds a case. An I-94 must have been checked for a departure.
+    pub fn add_case(&mut self, header: &RecordHeader, case: &Case, now: UnixMillis) {
+        match &case.details {
+            _ if case.state == CaseState::Void => {}
+            Details::Secondary(it) => self.add_inspection(header, case, it, now),
+            Details::Seizure(it) => self.add_seizure(header, case, it),
+            Details::I94(it) => self.add_overstay(header, case, it),
+            Details::Redress(it) => self.add_redress(header, case, it),
+            Details::Moir(_) | Details::Cmir(_) | Details::Warning(_) | Details::Check(_) => {}
+        }
+    }
+
+    /// Adds one match of an inspection. `script` is that of the traveller's name.
+    pub fn add_match(
+        &mut self,
+        (header, case): (&RecordHeader, &Case),
+        it: &Match,
+        lookout: &RecordHeader,
+        script: &str,
+    ) {
+        let (id, by_lookout) = (it.lookout.to_string(), self.query.by == Grouping::Lookout);
+        // Any confirmation speaks for a lookout: before sign-off, at another port, or without a hit at primary.
+        if it.verdict == MatchVerdict::Confirmed {
+            self.confirmed.insert(id.clone());
+        }
+        let at = referred(header, case, if by_lookout { id.as_str() } else { script });
+        if it.hit.is_none() || (it.vehicle && !by_lookout) || !self.query.covers(at.port, at.day) {
+            return;
+        }
+        let verdict = match (case.state, it.verdict) {
+            (CaseState::Closed, MatchVerdict::Confirmed) => Figure::Confirmed,
+            (CaseState::Closed, MatchVerdict::Rejected) => Figure::Rejected,
+            _ => Figure::Undecided,
+        };
+        self.table.mark(lookout);
+        self.count(&at, |counts| {
+            counts.add_one(Figure::Matches);
+            counts.add_one(verdict);
+            counts.add(Figure::Overrides, it.override_id.is_some());
+        });
+    }
+
+    fn add_inspection(&mut self, header: &RecordHeader, case: &Case, it: &Secondary, now: UnixMillis) {
+        let until = |step| case.first(&[step]).map(|stamp| stamp.at.since(header.created.at));
+        let (wait, stay) = (until(StepKind::Take), until(StepKind::SignOff));
+        self.count(&referred(header, case, referral(&it.crossing)), |counts| {
+            counts.add_one(Figure::Inspections);
+            counts.add_one(outcome(case, it));
+            counts.add(Figure::WithFindings, !it.findings.is_empty());
+            counts.add(Figure::NotTaken, wait.is_none());
+            counts.waits_ms.push(wait.unwrap_or(now.since(header.created.at)));
+            counts.stays_ms.extend(stay);
+        });
+    }
+
+    fn add_seizure(&mut self, header: &RecordHeader, case: &Case, it: &Seizure) {
+        let add = |counts: &mut Counts, only: Option<ItemKind>| {
+            counts.add_one(Figure::Seizures);
+            counts.add(Figure::Open, case.state.is_open());
+            for item in it.items.iter().filter(|item| only.is_none_or(|kind| item.kind == kind)) {
+                counts.add_one(Figure::Items);
+                counts.add(Figure::Unappraised, item.value.is_none());
+                counts.add(Figure::Value, item.value.unwrap_or_default().0);
+            }
+        };
+        let by_item = self.query.by == Grouping::Item;
+        for kind in it.items.iter().map(|item| by_item.then_some(item.kind)).collect::<BTreeSet<_>>() {
+            let at = Position { header, port: &case.port, day: it.seized, category: kind.map_or("", ItemKind::code) };
+            let Some(row) = self.row(&at) else { return };
+            add(row, kind);
+        }
+        add(&mut self.table.total, None);
+    }
+
+    fn add_overstay(&mut self, header: &RecordHeader, case: &Case, it: &I94) {
+        let today = self.query.today;
+        let (CaseState::Overstay, Some(AdmitUntil::Day(day))) = (case.state_on(today), it.until) else { return };
+        let length = match it.days_over(today) {
+            ..=30 => Figure::UpTo30Days,
+            31..=180 => Figure::UpTo180Days,
+            181..=365 => Figure::UpTo365Days,
+            _ => Figure::Over365Days,
+        };
+        self.count(&Position { header, port: &case.port, day, category: &it.class }, |counts| {
+            counts.add_one(Figure::Overstays);
+            counts.add_one(length);
+        });
+    }
+
+    fn add_redress(&mut self, header: &RecordHeader, case: &Case, it: &Redress) {
+        let (today, due) = (self.query.today, it.due());
+        self.count(&Position { header, port: &case.port, day: it.received, category: it.request.code() }, |counts| {
+            counts.add_one(Figure::Received);
+            counts.add_one(if due.is_some() { Figure::Pending } else { Figure::Decided });
+            counts.add(Figure::Granted, due.is_none() && it.is_granted());
+            counts.add(Figure::Appeals, case.state == CaseState::Appealed);
+            counts.add(Figure::Overdue, due.is_some_and(|due| due < today));
+            counts.oldest_days = counts.oldest_days.max(due.map(|_| today.0.saturating_sub(it.received.0)));
+        });
+    }
+}

@@ -1,0 +1,77 @@
+//! A counted report as its message and its audit event.
+
+use model::audit::event::EventPayload;
+use model::ids::{GroupId, RecordId};
+use model::record::RecordHeader;
+use model::records::report::{Counts, Figure, Grouping, Query};
+use model::reference::{TableName, built_in};
+use proto::v1 as message;
+
+use super::Run;
+use crate::runtime::error::ApiError;
+use crate::services::people::result_of;
+
+impl Run {
+    pub(super) fn answer(self) -> Result<(message::ManagementReport, EventPayload), ApiError> {
+        let Self { api, admitted, sheet, lookouts, mut notes, mut incomplete, .. } = self;
+        let (Query { kind, by, port, first, last, .. }, table) = (sheet.query.clone(), sheet.finish());
+        let ports = api.0.groups.get(GroupId::Directory)?.read(|state| state.table(TableName::Ports))?;
+        let ports = ports.unwrap_or_else(|| built_in(TableName::Ports));
+        let values = |counts: &Counts| -> Vec<String> {
+            kind.figures().iter().map(|figure| counts.value(*figure).unwrap_or_default()).collect()
+        };
+        let (mut rows, mut payload) = (Vec::new(), admitted.payload());
+        for (key, counts) in table.rows {
+            let description = match by {
+                Grouping::Port => ports.entry(&key).map(|port| port.text.clone()),
+                Grouping::Lookout => {
+                    let lookout = key.parse::<RecordId>().ok().and_then(|id| lookouts.get(&id)?.as_ref());
+                    payload.results.extend(lookout.map(|it| result_of(it.id, it.version)));
+                    lookout.map(describe)
+                }
+                _ => None,
+            };
+            rows.push(message::ReportRow {
+                key,
+                description: description.unwrap_or_default(),
+                values: values(&counts),
+            });
+        }
+        if table.omitted > 0 {
+            let (shown, all) = (rows.len(), rows.len() + table.omitted);
+            incomplete.push(format!("Only the first {shown} of {all} rows are listed. The total includes all."));
+        }
+        if let Some(port) = port.as_ref().filter(|port| table.level.is_none() && ports.entry(port.as_str()).is_none()) {
+            notes.insert(format!("{port} is not in the table of ports. Check the code."));
+        }
+        let column = |figure: &Figure| message::ReportColumn {
+            name: figure.name().into(),
+            title: figure.title().into(),
+            charted: kind.headlines().contains(figure),
+        };
+        let report = message::ManagementReport {
+            report: kind.to_string(),
+            title: kind.title().into(),
+            port: port.map(|port| port.to_string()).unwrap_or_default(),
+            first_day: if first.0 == 0 { String::new() } else { first.to_string() },
+            last_day: last.to_string(),
+            by: by.to_string(),
+            columns: kind.figures().iter().map(column).collect(),
+            rows,
+            total: values(&table.total),
+            notes: notes.into_iter().chain([kind.note().to_owned()]).collect(),
+            incomplete,
+            level: table.level.map(|level| level.to_string()).unwrap_or_default(),
+            owners: table.owners.iter().map(ToString::to_string).collect(),
+            at: admitted.at.rfc3339_seconds(),
+            audit: None,
+        };
+        Ok((report, payload))
+    }
+}
+
+/// Without the subject's name, since reports are passed around.
+fn describe(lookout: &RecordHeader) -> String {
+    let source = lookout.source.as_ref().map(|source| format!(", list {}", source.list)).unwrap_or_default();
+    format!("{}{source}, {}", lookout.owner, lookout.state)
+}

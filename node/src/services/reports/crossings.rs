@@ -1,0 +1,79 @@
+//! Counts crossings: by their tally tokens, and one by one in slots that may have crossings without a token.
+
+use model::crossing::Crossing;
+use model::ids::{SlotId, Token};
+use model::record::{RecordHeader, StoredRecord};
+use model::records::case::Day;
+use model::slots::SlotSet;
+
+use super::{PAGE, Run};
+use crate::records::CROSSINGS;
+use crate::records::tallies::is_counted;
+use crate::runtime::error::ApiError;
+
+/// Days that are counted between two looks at the deadline.
+const DAYS: u32 = 31;
+const INDEXING: &str = "Crossings are still being indexed after an upgrade or a slot move. Try again later.";
+
+impl Run {
+    pub(super) async fn count_crossings(&mut self) -> Result<(), ApiError> {
+        if !self.opens(CROSSINGS) {
+            return Ok(());
+        }
+        // Read once: a crossing that gets its token meanwhile must still count in only one of the two ways.
+        let untallied = self.api.0.store.untallied().await?;
+        let mut after = None;
+        while let Some((token, sample)) = self.api.0.store.next_tally(after).await? {
+            self.count_token(token, sample, untallied).await?;
+            after = Some(token);
+        }
+        for slot in untallied.iter() {
+            let counted = self.count_slot(slot).await;
+            counted.inspect_err(|_| self.incomplete.push(INDEXING.into()))?;
+        }
+        Ok(())
+    }
+
+    /// All crossings are of level 1 and a token has one owner, so the caller sees all of a token's crossings or none.
+    async fn count_token(&mut self, token: Token, sample: StoredRecord, except: SlotSet) -> Result<(), ApiError> {
+        self.in_time()?;
+        let Some((header, crossing)) = self.wanted(sample)? else { return Ok(()) };
+        let (mut first, end) = (self.sheet.query.first, self.sheet.query.last.plus(1));
+        while first < end {
+            self.in_time()?;
+            let counts = self.api.0.store.tally(token, first..end.min(first.plus(DAYS)), except).await?;
+            for (day, count) in (first.0..).zip(counts).filter(|(_, count)| *count > 0) {
+                self.sheet.add_crossings(&header, &crossing, Day(day), count);
+            }
+            first = first.plus(DAYS);
+        }
+        Ok(())
+    }
+
+    async fn count_slot(&mut self, slot: SlotId) -> Result<(), ApiError> {
+        let (days, mut after) = (self.sheet.query.first..=self.sheet.query.last, None);
+        loop {
+            self.in_time()?;
+            let page = self.api.0.store.in_slot((CROSSINGS, slot), after, PAGE).await?;
+            for record in page.rows {
+                after = Some(record.header.id);
+                let day = Day::of(record.header.created.at);
+                if is_counted(&record.header)
+                    && days.contains(&day)
+                    && let Some((header, crossing)) = self.wanted(record)?
+                {
+                    self.sheet.add_crossings(&header, &crossing, day, 1);
+                }
+            }
+            if !page.cut {
+                return Ok(());
+            }
+        }
+    }
+
+    fn wanted(&self, record: StoredRecord) -> Result<Option<(RecordHeader, Crossing)>, ApiError> {
+        let Some(record) = self.visible(record) else { return Ok(None) };
+        let crossing: Crossing = self.api.0.records.open_as(&record)?;
+        Ok(self.sheet.wants(&crossing).then_some((record.header, crossing)))
+    }
+}

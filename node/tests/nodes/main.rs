@@ -5,6 +5,7 @@
 mod ailments;
 mod batch;
 mod budgets;
+mod cases;
 mod clocks;
 mod cluster;
 mod life;

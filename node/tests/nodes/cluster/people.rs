@@ -169,6 +169,18 @@ impl Cluster {
         outcome.unwrap()
     }
 
+    /// A gated cluster whose users each have a category, functions and datasets.
+    pub fn staffed_by(staff: &[(&str, Category, &[Function], &[Dataset])]) -> Self {
+        let (cluster, now) = (Self::gated(), SystemClock.now());
+        let staff = staff.iter().map(|(id, category, functions, datasets)| Profile {
+            stations: BTreeSet::from([caller(id).port]),
+            datasets: datasets.iter().copied().collect(),
+            ..founder(id, *category, functions, now)
+        });
+        cluster.found(founders(now).into_iter().chain(staff).collect());
+        cluster
+    }
+
     /// Starts a cluster and holds its founding ceremony.
     pub fn founded() -> Self {
         let cluster = Self::start();

@@ -1,0 +1,134 @@
+//! Case records through the API, written as JSON.
+
+mod follow_ups;
+mod redress;
+mod secondary;
+
+use std::sync::LazyLock;
+
+use model::access::function::Function::{self, *};
+use model::access::principal::Category::{General, Supervisor};
+use model::record::Dataset;
+use model::records::case::Day;
+use prost::Message;
+use prost_reflect::{DescriptorPool, DynamicMessage, SerializeOptions};
+use proto::rpc::{Bytes, RawCodec};
+use serde_json::{Value, json};
+
+use crate::cluster::people::Person;
+use crate::cluster::{Cluster, new_id};
+
+static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| DescriptorPool::decode(proto::v1::DESCRIPTORS).unwrap());
+
+/// Two officers, a supervisor, an analyst who writes lookouts and has only the dataset `tecs`, and a redress officer.
+const STAFF: [&str; 5] = ["ann", "bob", "chief", "analyst", "rita"];
+
+fn port() -> Cluster {
+    let reading = [RecordView, RecordList, RecordHistory, SubjectQuery, QueryHistory];
+    let with = |more: &[Function]| [&reading[..], more].concat();
+    let officer = with(&[PrimaryQuery, CrossingRecord, SecondaryInspect, CaseWrite, OverrideRecord]);
+    Cluster::staffed_by(&[
+        ("ann", General, &officer, Dataset::ALL),
+        ("bob", General, &officer, Dataset::ALL),
+        ("chief", Supervisor, &with(&[CaseWrite, CaseApprove]), Dataset::ALL),
+        ("analyst", General, &with(&[LookoutCreate, LookoutUpdate]), &[Dataset::Tecs]),
+        ("rita", General, &with(&[RedressCase, OverrideRecord]), Dataset::ALL),
+    ])
+}
+
+fn days_ago(days: u32) -> String {
+    Day(Day::of(new_id().time()).0 - days).to_string()
+}
+
+/// One field of each element.
+fn each(list: &Value, field: &str) -> Value {
+    list.as_array().unwrap().iter().map(|it| it[field].clone()).collect()
+}
+
+struct User<'a>(&'a Cluster, Person);
+
+impl<'a> User<'a> {
+    fn signed_on(cluster: &'a Cluster, user: &str) -> Self {
+        let session = cluster.signed_on(user);
+        Self(cluster, Self::of(cluster, user, "CBP").1.in_session(&session, "test"))
+    }
+
+    fn of(cluster: &'a Cluster, user: &str, agency: &str) -> Self {
+        Self(cluster, cluster.run(1, async |channel| Person::of(&channel, user, agency)))
+    }
+
+    /// Calls `Service/Method`, with a new request id unless it has one. An error is its code and its text.
+    fn try_call(&self, call: &str, mut request: Value) -> Result<Value, String> {
+        let (service, method) = call.split_once('/').unwrap();
+        let service = POOL.get_service_by_name(&format!("portcullis.v1.{service}")).unwrap();
+        let method = service.methods().find(|it| it.name() == method).unwrap();
+        if method.input().get_field_by_name("request_id").is_some() && request.get("request_id").is_none() {
+            request["request_id"] = new_id().to_string().into();
+        }
+        let request = Bytes::from(DynamicMessage::deserialize(method.input(), request).unwrap().encode_to_vec());
+        let answer = self.0.run(1, async |channel| {
+            let mut client = tonic::client::Grpc::new(channel);
+            client.ready().await.unwrap();
+            client.unary(self.1.asked(request), format!("/portcullis.v1.{call}").parse().unwrap(), RawCodec).await
+        });
+        let answer = answer.map_err(|it| format!("{:?} {}", it.metadata().get(proto::metadata::CODE), it.message()))?;
+        let options = SerializeOptions::new()
+            .use_proto_field_name(true)
+            .skip_default_fields(false)
+            .stringify_64_bit_integers(false);
+        let answer = DynamicMessage::decode(method.output(), answer.into_inner()).unwrap();
+        Ok(answer.serialize_with_options(serde_json::value::Serializer, &options).unwrap())
+    }
+
+    #[track_caller]
+    fn call(&self, call: &str, request: Value) -> Value {
+        self.try_call(call, request).unwrap()
+    }
+
+    #[track_caller]
+    fn fails(&self, call: &str, request: Value, words: &str) {
+        let error = self.try_call(call, request).unwrap_err();
+        assert!(error.contains(words), "{error}");
+    }
+
+    #[track_caller]
+    fn get(&self, id: &Value) -> Value {
+        self.call("Cases/Get", json!({"id": id}))
+    }
+
+    /// A request for steps on the newest version.
+    #[track_caller]
+    fn steps(&self, id: &Value, steps: Value) -> Value {
+        json!({"request_id": new_id().to_string(), "id": id, "expected_version": self.get(id)["version"], "steps": steps})
+    }
+
+    #[track_caller]
+    fn change(&self, call: &str, id: &Value, steps: Value) -> Value {
+        self.call(call, self.steps(id, steps));
+        self.get(id)
+    }
+
+    fn lookout(&self, name: &str, action: &str, level: &str) -> Value {
+        let lookout = json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": action, "reason": "Wanted"});
+        let id = self.call("Lookouts/Create", json!({"lookout": lookout, "level": level}))["id"].take();
+        self.call("Lookouts/Get", json!({"id": id}));
+        id
+    }
+
+    /// Records one decision, and returns the case that it opened, if any.
+    #[track_caller]
+    fn dispose(&self, decision: Value) -> Value {
+        let direction = if decision["disposition"] == "departed" { "outbound" } else { "inbound" };
+        let request =
+            json!({"encounter": new_id().to_string(), "lane": "1", "direction": direction, "travellers": [decision]});
+        self.call("Primary/Dispose", request)["cases"][0]["id"].clone()
+    }
+
+    fn advice(&self, traveller: &Value) -> Value {
+        self.call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller]}))["advice"].take()
+    }
+}
+
+fn traveller(name: &str, document: &str) -> Value {
+    json!({"name": name, "birth_date": "1981-06-14", "nationality": "MEX", "document": format!("{document}:MEX")})
+}

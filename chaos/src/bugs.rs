@@ -128,7 +128,7 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::BudgetPerNode => &["Harvested"],
         Bug::SignatureNotChecked => &["Signed"],
         Bug::RetryCreatesAgain => &["ExactlyOnce", "Durable", "Linearizable"],
-        Bug::RetryCrossesAgain => &["Encounters"],
+        Bug::RetryCrossesAgain | Bug::DecisionDatedAtDelivery => &["Encounters"],
         Bug::LinkEndedAtOneEnd => &["Links"],
         Bug::DeadlineByOwnClock => &["Deadlines", "NoMissedLookout"],
         Bug::NoticePutInAgain => &["Notices"],

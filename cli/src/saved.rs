@@ -41,6 +41,7 @@ fn texts(args: &mut Args) -> [(&'static str, &mut Option<String>); 8] {
         freshness: _,
         limit: _,
         threshold: _,
+        redress_number: _,
     } = &mut args.question;
     [
         ("name", name),

@@ -4,7 +4,23 @@ use proto::{rpc, v1};
 
 use crate::call::Worth;
 use crate::lookouts::settle;
+use crate::people::calls;
 use crate::{Client, ClientError};
+
+calls! { primary:
+    reads {
+        /// One crossing with its photographs and biometric references.
+        get_crossing = GET_CROSSING(GetCrossingRequest) -> GetCrossingResponse;
+        /// The undecided referrals of the caller's port. An island answers it too.
+        referrals = REFERRALS(ReferralsRequest) -> ReferralsResponse;
+    }
+    writes {
+        /// Records a biometric reference on a crossing.
+        add_biometric = ADD_BIOMETRIC(AddBiometricRequest);
+        /// Removes one.
+        remove_biometric = REMOVE_BIOMETRIC(RemoveBiometricRequest);
+    }
+}
 
 impl Client {
     /// Asks about everybody and everything that stands at a lane. An answer lacks records only if two more nodes lacked

@@ -122,6 +122,8 @@ signable! {
     SettleDiscrepancyRequest(_it) => None;
     AttachImageRequest(_it) => None;
     DetachImageRequest(_it) => None;
+    AddBiometricRequest(_it) => None;
+    RemoveBiometricRequest(_it) => None;
     RecordDisclosureRequest(_it) => None;
     RequestDisclosureRequest(_it) => None;
     DecideDisclosureRequest(it) => {

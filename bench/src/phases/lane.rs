@@ -158,9 +158,17 @@ fn crossing(number: usize, call: Crossing, one: &Traveller, week: u32) -> Value 
 
 /// What the lane asks.
 pub fn question(Crossing { lane, direction, mode, travellers, plate, conveyance, .. }: Crossing) -> v1::InspectRequest {
-    let message = |Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }| {
-        v1::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }
-    };
+    let message =
+        |Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country }| v1::Traveller {
+            mrz,
+            name,
+            birth_date,
+            nationality,
+            document,
+            document_kind,
+            document_country,
+            ..Default::default()
+        };
     let travellers = travellers.into_iter().map(message).collect();
     v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, ..Default::default() }
 }

@@ -5,10 +5,12 @@ use model::access::function::Function;
 use model::limits::PAGE_MAX;
 
 use super::load;
+use super::lookout_change::Once;
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::import::open_crossings_with;
-use crate::view::crossing::Page;
+use crate::view::crossing::{Detail, Page};
+use crate::view::record::Change;
 
 /// Rows of one page that are read without scrolling.
 pub(super) const PAGE_SHOWN: u32 = 20;
@@ -20,6 +22,36 @@ pub enum Command {
     List(Box<List>),
     /// Load the crossings of another system from a file.
     Load(load::Args),
+    /// Show a crossing with its biometric references and photographs; `image attach` adds a photograph.
+    Get {
+        /// The crossing's id.
+        id: String,
+    },
+    /// Record where another system holds biometrics that were captured at a crossing.
+    AddBiometric {
+        /// The crossing's id.
+        crossing: String,
+        /// What was captured.
+        #[arg(long, value_parser = ["face", "fingerprint", "iris"])]
+        modality: String,
+        /// The system that holds the capture, such as IDENT.
+        #[arg(long, value_name = "CODE")]
+        system: String,
+        /// Its identifier there, at most 64 characters; never a template.
+        #[arg(long, value_name = "ID")]
+        reference: String,
+        #[command(flatten)]
+        once: Once,
+    },
+    /// Remove a biometric reference that was recorded in error.
+    RemoveBiometric {
+        /// The crossing's id.
+        crossing: String,
+        /// The reference's id, from `crossing get`.
+        biometric: String,
+        #[command(flatten)]
+        once: Once,
+    },
 }
 
 /// Flags of `crossing list`.
@@ -79,6 +111,24 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::List(args) => list(globals, *args).await,
         Command::Load(args) => load::run_with(globals, args, open_crossings_with).await,
+        Command::Get { id } => {
+            let answer =
+                globals.client_for(Function::QueryHistory)?.get_crossing(v1::GetCrossingRequest { id }).await?;
+            globals.output.show(&Detail::from(answer), Detail::to_text)
+        }
+        Command::AddBiometric { crossing, modality, system, reference, once } => {
+            let client = globals.client_for(Function::CrossingRecord)?;
+            let request_id = once.id(&client);
+            let message =
+                v1::AddBiometricRequest { request_id: request_id.clone(), crossing, modality, system, reference };
+            globals.output.show(&Change::new(client.add_biometric(message).await?, request_id), Change::to_text)
+        }
+        Command::RemoveBiometric { crossing, biometric, once } => {
+            let client = globals.client_for(Function::CrossingRecord)?;
+            let request_id = once.id(&client);
+            let message = v1::RemoveBiometricRequest { request_id: request_id.clone(), crossing, biometric };
+            globals.output.show(&Change::new(client.remove_biometric(message).await?, request_id), Change::to_text)
+        }
     }
 }
 

@@ -22,7 +22,7 @@ use crate::view::record::Change;
 pub enum Command {
     /// Attach a JPEG or PNG file of at most 768 KiB to a record.
     Attach {
-        /// The id of a lookout, a subject record or a travel document.
+        /// The id of a lookout, subject record, travel document, crossing, MOIR or seizure.
         record: String,
         /// The image.
         file: PathBuf,

@@ -9,7 +9,7 @@ use serde::Serialize;
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::system::SystemClock;
-use crate::view::island::{Drill, LateHits, Report, Status};
+use crate::view::island::{Backlog, Drill, LateHits, Report};
 
 /// The commands about islands.
 #[derive(Debug, clap::Subcommand)]
@@ -41,7 +41,7 @@ const HELP: &str =
 --spool-dir) answers primary queries for authorised ports from its local replica. Responses are marked ISLAND, give
 the replica's staleness and show only each lookout's name and action. On reconnection, spooled events are uploaded
 to the audit log and checked against missed updates. Lookout owners get a notice, and the port sees the results in
-`island late-hits`.
+`island late-hits`. Decisions are stored at the port and delivered on reconnection; see `primary referrals`.
 
 Example:
   portcullis island authorise --hours 24
@@ -71,7 +71,7 @@ pub enum DrillCommand {
     Report,
 }
 
-const DRILL_HELP: &str = "A drill really disconnects the nodes: they serve only primary queries and receive no writes. It is \
+const DRILL_HELP: &str = "A drill really disconnects the nodes: they serve only the lanes and receive no writes. It is \
      refused if a group would lose quorum or if a selected port or node cannot be an island.";
 
 /// Reads a time with its unit.
@@ -95,7 +95,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let hours = match command {
         Command::Authorise { hours } => Some(hours),
         Command::Withdraw => None,
-        Command::Status => return globals.output.show(&status(globals).await?, Status::to_text),
+        Command::Status => return globals.output.show(&status(globals).await?, Backlog::to_text),
         Command::LateHits { limit, page_token } => {
             let client = globals.client_for(Function::IslandAuthorise)?;
             let page = client.late_hits(v1::LateHitsRequest { page_size: limit, page_token }).await?;
@@ -117,7 +117,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     })
 }
 
-async fn status(globals: &Globals) -> Result<Status, CliError> {
+async fn status(globals: &Globals) -> Result<Backlog, CliError> {
     Ok(globals.client_for(Function::ClusterStatus)?.island_status().await?.into())
 }
 
@@ -131,8 +131,11 @@ pub async fn drill(globals: &Globals, command: DrillCommand) -> Result<(), CliEr
         }
         DrillCommand::Stop => globals.client_for(Function::ClusterAdministration)?.stop_drill().await?,
         DrillCommand::Report => {
-            let report =
-                Report::of(status(globals).await?).ok_or_else(|| CliError::Failed("there has been no drill".into()))?;
+            let backlog = status(globals).await?;
+            let undelivered = backlog.to_line();
+            let mut report =
+                Report::of(backlog.status).ok_or_else(|| CliError::Failed("there has been no drill".into()))?;
+            report.open.extend(undelivered);
             globals.output.show(&report, Report::to_text)?;
             return match report.open.as_slice() {
                 [] => Ok(()),

@@ -12,7 +12,8 @@ use model::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::output::note;
-use crate::view::primary::{Disposed, Inspection};
+use crate::view::decision::Recorded;
+use crate::view::primary::Inspection;
 
 /// Flags of `lane`.
 #[derive(Debug, clap::Args)]
@@ -31,10 +32,11 @@ pub struct Args {
 
 const WHO: &str = "\
 Scan each document, or type NAME; BORN; NATIONALITY; DOCUMENT, and for a
-vehicle `plate TX:ABC1234`. An empty line asks about all. Ctrl-D ends.";
+vehicle `plate TX:ABC1234`. An empty line asks about all. Ctrl-D ends.
+After a traveller, `redress: NUMBER` adds their redress number.";
 const DECIDE: &str = "\
-Decide: a [CLASS] admitted, r [TO] referred, x refused, w withdrawn,
-d departed. `-` records nothing of this encounter.";
+Decide: a [CLASS [UNTIL]] admitted, r [TO] referred, x refused, w withdrawn,
+d departed. UNTIL is YYYY-MM-DD or D/S. `-` records nothing of this encounter.";
 const CORRECT: &str = "To record a decision, enter the party again with that field corrected.";
 
 const KEYS: [(&str, &str); 5] =
@@ -106,6 +108,14 @@ fn take(stands: &mut v1::InspectRequest, line: &str) {
         }
         return;
     }
+    let redress = line.split_once(':').filter(|(word, _)| word.eq_ignore_ascii_case("redress"));
+    if let Some((_, number)) = redress.filter(|_| !line.contains([';', '<'])) {
+        match stands.travellers.last_mut() {
+            Some(last) => last.redress_number = number.trim().to_string(),
+            None => note("The redress number was left out: enter it after its traveller."),
+        }
+        return;
+    }
     let is_typed = line.contains([' ', ';']);
     match stands.travellers.last_mut() {
         Some(last) if !is_typed && lacks_a_line(&last.mrz) => last.mrz = format!("{}\n{line}", last.mrz),
@@ -166,8 +176,8 @@ async fn serve(
     let mut has_failed = false;
     while let Some(travellers) = decisions(&inspection, &travellers).await? {
         match records.dispose(v1::DisposeRequest { travellers, ..message.clone() }).await {
-            Ok(v1::DisposeResponse { crossings }) => {
-                return globals.output.show(&Disposed { crossings, request_id }, Disposed::to_text);
+            Ok(answer) => {
+                return globals.output.show(&Recorded::new(answer, request_id), Recorded::to_text);
             }
             Err(error) if error.field.as_deref().is_some_and(|field| field == "plate" || field.ends_with(".mrz")) => {
                 note(format!("{error}\n{CORRECT}"));
@@ -210,6 +220,12 @@ fn decision(line: &str) -> Option<v1::Disposition> {
     let (key, code) = line.split_once(' ').unwrap_or((line, ""));
     let (key, disposition) = KEYS.iter().find(|(own, _)| own.eq_ignore_ascii_case(key))?;
     let mut decided = v1::Disposition { disposition: disposition.to_string(), ..Default::default() };
-    *(if *key == "r" { &mut decided.referral } else { &mut decided.class_of_admission }) = code.trim().to_string();
+    match (*key, code.trim()) {
+        ("r", to) => decided.referral = to.to_string(),
+        (_, code) => {
+            let (class, until) = code.split_once(' ').unwrap_or((code, ""));
+            (decided.class_of_admission, decided.admit_until) = (class.to_string(), until.trim().to_string());
+        }
+    }
     Some(decided)
 }

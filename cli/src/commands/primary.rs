@@ -9,7 +9,8 @@ use crate::commands::lookout_change::Once;
 use crate::commands::zone;
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::view::primary::{Disposed, Inspection};
+use crate::view::decision::{Recorded, Referrals};
+use crate::view::primary::Inspection;
 
 /// The commands of the lane.
 #[derive(Debug, clap::Subcommand)]
@@ -18,6 +19,9 @@ pub enum Command {
     Inspect(Box<Inspect>),
     /// Record what you decided: a crossing for each traveller.
     Dispose(Box<Dispose>),
+    /// List your port's undecided referrals with their safety warnings; works while the port is offline.
+    #[command(after_help = REFERRALS_HELP)]
+    Referrals,
 }
 
 /// Who and what stands there.
@@ -54,6 +58,9 @@ pub struct Stands {
     /// The country that issued it.
     #[arg(long, value_name = "C")]
     pub document_country: Vec<String>,
+    /// Redress number, once for each traveller in order, empty where there is none. It never changes the advice.
+    #[arg(long, value_name = "NO")]
+    pub redress_number: Vec<String>,
     /// The plate of the vehicle, as MX:ABC1234, ABC1234:MX or the number alone.
     #[arg(long, value_name = "P")]
     pub plate: Option<String>,
@@ -104,6 +111,9 @@ pub struct Dispose {
     /// The class of admission, such as B2; as for --disposition.
     #[arg(long, value_name = "CLASS")]
     pub class: Vec<String>,
+    /// Last day of the stay, YYYY-MM-DD or D/S; as for --disposition [default: the usual term of the class].
+    #[arg(long, value_name = "DAY")]
+    pub admit_until: Vec<String>,
     /// Referral destination: customs, immigration, agriculture or other; as for --disposition.
     #[arg(long, value_name = "WHOM")]
     pub referral: Vec<String>,
@@ -119,8 +129,16 @@ const DISPOSE_HELP: &str = r#"Examples:
   portcullis primary dispose ENCOUNTER --lane 4 --name "Ann Lee" --name "Ben Lee" \
     --disposition referred --referral customs --disposition admitted --referral ""
 The travellers are given as they were to `primary inspect`. All of them are recorded, or none.
-JSON: {"crossings":[ids],"request_id"}. Exit code 5 means that the outcome is unknown: repeat the command with
+A referral opens a secondary inspection, and an admission in a nonimmigrant class an I-94. "pending" means that an
+offline port stored the decision and will deliver it.
+JSON: {"crossings":[ids],"request_id","cases":[{"traveller","kind","id","number","admit_until"}],"warnings":[],"pending"}.
+Exit code 5 means that the outcome is unknown: repeat the command with
 --request-id and the id shown; each traveller has one crossing then."#;
+
+const REFERRALS_HELP: &str = r#"While the port is offline, record the final decision with `primary dispose ENCOUNTER --lane secondary`, giving the
+traveller and direction as listed. Otherwise use `portcullis secondary`.
+JSON: {"referrals":[{"id","number","crossing","reason","safety":[],"screening_incomplete","pending","waiting_seconds"}],
+"more","offline","audit"}."#;
 
 /// The value of a flag for each of so many: as often given, once for all, or not at all. An empty one stands for none.
 fn for_each(flag: &str, given: &[String], count: usize) -> Result<Vec<String>, CliError> {
@@ -172,7 +190,16 @@ impl Stands {
                 document: documents[place].clone(),
                 document_kind: kinds[place].clone(),
                 document_country: canonical(&countries[place], code_of(&countries[place])),
+                redress_number: String::new(),
             });
+        }
+        if self.redress_number.len() == travellers.len() {
+            travellers
+                .iter_mut()
+                .zip(&self.redress_number)
+                .for_each(|(one, number)| one.redress_number.clone_from(number));
+        } else if !self.redress_number.is_empty() {
+            crate::output::note("--redress-number was left out: give it for each traveller, empty where there is none");
         }
         Ok(travellers)
     }
@@ -188,6 +215,10 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Inspect(args) => inspect(globals, *args).await,
         Command::Dispose(args) => dispose(globals, *args).await,
+        Command::Referrals => {
+            let answer = globals.client_for(Function::SecondaryInspect)?.referrals(v1::ReferralsRequest {}).await?;
+            globals.output.show(&Referrals::from(answer), Referrals::to_text)
+        }
     }
 }
 
@@ -211,18 +242,20 @@ async fn inspect(globals: &Globals, args: Inspect) -> Result<(), CliError> {
 }
 
 async fn dispose(globals: &Globals, args: Dispose) -> Result<(), CliError> {
-    let Dispose { encounter, stands, disposition, class, referral, comment, once } = args;
+    let Dispose { encounter, stands, disposition, class, admit_until, referral, comment, once } = args;
     let travellers = stands.travellers()?;
     let count = travellers.len();
     let (dispositions, classes) =
         (for_each("--disposition", &disposition, count)?, for_each("--class", &class, count)?);
     let (referrals, comments) = (for_each("--referral", &referral, count)?, for_each("--comment", &comment, count)?);
+    let terms = for_each("--admit-until", &admit_until, count)?;
     let decided = travellers.into_iter().enumerate().map(|(place, traveller)| v1::Disposition {
         traveller: Some(traveller),
         disposition: dispositions[place].clone(),
         class_of_admission: classes[place].clone(),
         referral: referrals[place].clone(),
         comment: comments[place].clone(),
+        admit_until: terms[place].clone(),
     });
     let client = globals.client_for(Function::CrossingRecord)?;
     let request_id = once.id(&client);
@@ -236,8 +269,7 @@ async fn dispose(globals: &Globals, args: Dispose) -> Result<(), CliError> {
         plate: stands.plate.unwrap_or_default(),
         conveyance: stands.conveyance.unwrap_or_default(),
     };
-    let disposed = Disposed { crossings: client.dispose(message).await?.crossings, request_id };
-    globals.output.show(&disposed, Disposed::to_text)
+    globals.output.show(&Recorded::new(client.dispose(message).await?, request_id), Recorded::to_text)
 }
 
 #[cfg(test)]

@@ -113,6 +113,7 @@ impl Question {
             limit: manner.limit,
             threshold,
             mrz: mrz.unwrap_or_default(),
+            redress_number: String::new(),
         })
     }
 }

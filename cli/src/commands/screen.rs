@@ -45,6 +45,9 @@ pub struct Args {
     /// Minimum score for a hit, 0 to 1 [default: set by the matching policy].
     #[arg(long, value_name = "T")]
     pub threshold: Option<f64>,
+    /// The traveller's redress number. It is audited with the query and never changes the result.
+    #[arg(long, value_name = "NO")]
+    pub redress_number: Option<String>,
 }
 
 const HELP: &str = r#"Examples:
@@ -80,12 +83,13 @@ pub enum Freshness {
 impl Args {
     /// The question of the flags, checked.
     pub fn to_message(self) -> Result<v1::ScreenRequest, CliError> {
+        let redress_number = self.redress_number.clone().unwrap_or_default();
         let (question, manner) = self.parts()?;
-        Ok(question.to_message(manner)?)
+        Ok(v1::ScreenRequest { redress_number, ..question.to_message(manner)? })
     }
 
     fn parts(self) -> Result<(Question, Manner), CliError> {
-        let Self { name, dob, nationality, document, plate, registration, mrz, freshness, limit, threshold } = self;
+        let Self { name, dob, nationality, document, plate, registration, mrz, freshness, limit, threshold, .. } = self;
         let mrz = mrz.as_deref().map(zone::text_of).transpose()?;
         let question = Question { name, dob, nationality, document, plate, registration, mrz };
         let manner = Manner { linearizable: freshness == Freshness::Linearizable, limit, threshold };
@@ -95,8 +99,9 @@ impl Args {
 
 /// Asks and prints the answer.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    let redress_number = args.redress_number.clone().unwrap_or_default();
     let (question, manner) = args.parts()?;
-    let message = question.to_lenient_message(manner)?;
+    let message = v1::ScreenRequest { redress_number, ..question.to_lenient_message(manner)? };
     let answer = match globals.client_for(Function::PrimaryQuery)?.screen(message).await {
         // The node names a field; this error names the flag.
         Err(error) if error.kind == client::ErrorKind::Invalid => {

@@ -103,6 +103,7 @@ impl Listed for v1::PastCrossing {
             document: text("document"),
             document_kind: text("document_kind"),
             document_country: text("document_country"),
+            ..Default::default()
         };
         let decided = Some(v1::Disposition {
             traveller: Some(traveller),
@@ -110,6 +111,7 @@ impl Listed for v1::PastCrossing {
             class_of_admission: text("class_of_admission"),
             referral: text("referral"),
             comment: text("comment"),
+            ..Default::default()
         });
         let [at, port, lane, direction, mode, plate, conveyance] =
             ["at", "port", "lane", "direction", "mode", "plate", "conveyance"].map(text);

@@ -5,6 +5,7 @@ use std::fmt::Write;
 use client::v1;
 use serde::Serialize;
 
+use super::image::Image;
 use super::{AuditRef, optional, page_text, wrapped};
 
 /// A crossing.
@@ -66,7 +67,7 @@ impl Crossing {
     }
 
     /// That line, and below it who it was.
-    fn write(&self, text: &mut String) {
+    pub(super) fn write(&self, text: &mut String) {
         let _ = writeln!(text, "{}", self.to_line());
         let who = [&self.name, &self.birth_date, &self.nationality, &self.document, &self.plate, &self.conveyance];
         let who: Vec<&str> = who.into_iter().flatten().map(String::as_str).collect();
@@ -75,6 +76,55 @@ impl Crossing {
             text.push_str(&wrapped(4, comment));
         }
         text.push_str(&wrapped(4, &format!("{} by {}", self.id, self.officer)));
+    }
+}
+
+/// A crossing with what is attached to it.
+#[derive(Debug, Serialize)]
+pub struct Detail {
+    #[serde(flatten)]
+    crossing: Crossing,
+    images: Vec<Image>,
+    biometrics: Vec<Biometric>,
+    audit: Option<AuditRef>,
+}
+
+#[derive(Debug, Serialize)]
+struct Biometric {
+    id: String,
+    modality: String,
+    system: String,
+    reference: String,
+    recorded_at: String,
+    recorded_by: String,
+}
+
+impl From<v1::GetCrossingResponse> for Detail {
+    fn from(v1::GetCrossingResponse { crossing, images, biometrics, audit }: v1::GetCrossingResponse) -> Self {
+        let biometric = |v1::BiometricReference { id, modality, system, reference, recorded_at, recorded_by }| {
+            Biometric { id, modality, system, reference, recorded_at, recorded_by }
+        };
+        Self {
+            crossing: crossing.unwrap_or_default().into(),
+            images: images.into_iter().map(Image::from).collect(),
+            biometrics: biometrics.into_iter().map(biometric).collect(),
+            audit: audit.map(AuditRef::from),
+        }
+    }
+}
+
+impl Detail {
+    /// The crossing, then a line for each attachment.
+    pub fn to_text(&self) -> String {
+        let mut text = String::new();
+        self.crossing.write(&mut text);
+        for image in &self.images {
+            let _ = writeln!(text, "photograph {}", image.to_line());
+        }
+        for Biometric { id, modality, system, reference, recorded_at, recorded_by } in &self.biometrics {
+            let _ = writeln!(text, "biometric  {id}  {modality}, {system} {reference}, {recorded_at} by {recorded_by}");
+        }
+        text
     }
 }
 

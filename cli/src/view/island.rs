@@ -23,6 +23,36 @@ pub struct Status {
     pub episodes: Vec<Episode>,
 }
 
+/// A status with the offline decisions that are not records yet.
+#[derive(Debug, Serialize)]
+pub struct Backlog {
+    #[serde(flatten)]
+    pub status: Status,
+    pub decisions_spooled: u64,
+    pub decisions_undelivered: u64,
+}
+
+impl From<v1::IslandStatusResponse> for Backlog {
+    fn from(message: v1::IslandStatusResponse) -> Self {
+        let v1::IslandStatusResponse { decisions_spooled, decisions_undelivered, .. } = message;
+        Self { status: message.into(), decisions_spooled, decisions_undelivered }
+    }
+}
+
+impl Backlog {
+    /// The backlog, if there is one.
+    pub fn to_line(&self) -> Option<String> {
+        let (spooled, uploaded) = (self.decisions_spooled, self.decisions_undelivered);
+        (spooled > 0 || uploaded > 0)
+            .then(|| format!("Decisions to deliver: {spooled} on this node, {uploaded} uploaded."))
+    }
+
+    /// The status, then the backlog.
+    pub fn to_text(&self) -> String {
+        self.status.to_text() + self.to_line().as_deref().unwrap_or_default()
+    }
+}
+
 /// A port that may be an island.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
 pub struct Authorisation {

@@ -5,6 +5,7 @@ pub mod backup;
 pub mod cases;
 pub mod cluster;
 pub mod crossing;
+pub mod decision;
 pub mod disclosure;
 pub mod document;
 pub mod event;

@@ -17,11 +17,22 @@ pub struct Traveller {
     pub document: Option<String>,
     pub document_kind: Option<String>,
     pub document_country: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub redress_number: Option<String>,
 }
 
 impl From<v1::Traveller> for Traveller {
     fn from(message: v1::Traveller) -> Self {
-        let v1::Traveller { mrz, name, birth_date, nationality, document, document_kind, document_country } = message;
+        let v1::Traveller {
+            mrz,
+            name,
+            birth_date,
+            nationality,
+            document,
+            document_kind,
+            document_country,
+            redress_number,
+        } = message;
         Self {
             mrz: optional(mrz),
             name: optional(name),
@@ -30,6 +41,7 @@ impl From<v1::Traveller> for Traveller {
             document: optional(document),
             document_kind: optional(document_kind),
             document_country: optional(document_country),
+            redress_number: optional(redress_number),
         }
     }
 }

@@ -143,6 +143,10 @@ crate::coded! {
         180 "case-write" => CaseWrite,
         181 "case-view" => CaseView,
         205 "report" => Report,
+        /// The records of an offline decision were written. The code `revoked` says that its officer has since lost access.
+        200 "dispose-delivery" => DisposeDelivery,
+        201 "biometric-write" => BiometricWrite,
+        202 "referral-list" => ReferralList,
     }
 }
 
@@ -160,6 +164,7 @@ impl EventKind {
                 | Self::OverrideRecord
                 | Self::DiscrepancyNote
                 | Self::Dispose
+                | Self::BiometricWrite
                 | Self::DocumentWrite
                 | Self::ImageWrite
                 | Self::CaseWrite

@@ -169,6 +169,8 @@ bugs! {
     "spool-taken-twice" => SpoolTakenTwice,
     /// An island forgets what it has sent, whether the audit group took it or not.
     "spool-forgotten-untaken" => SpoolForgottenUntaken,
+    /// An offline decision is recorded with the time of its delivery.
+    "decision-dated-at-delivery" => DecisionDatedAtDelivery,
     /// An island shows records whole, though it cannot know whose access was taken away.
     "island-shows-whole" => IslandShowsWhole,
     /// An island calls its copy fresh.

@@ -113,6 +113,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::StopDrill(id) => island::drill::stop(view, context, *id),
         Command::HandOver(command) => island::hand_over::decide(view, context, command),
         Command::JudgeAnswers(command) => island::judge::decide(view, context, command),
+        Command::DeliverRecords(command) => island::delivery::deliver(view, context, command),
+        Command::SettleDeliveries(command) => island::delivery::settle(view, context, command),
         Command::PutPlacement(command) => place::put(view, command),
         Command::PlacementReached(id) => place::reached(view, *id),
         Command::AddGroup(command) => scale::add_group(view, context, command),

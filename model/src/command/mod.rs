@@ -135,6 +135,8 @@ crate::numbered! {
         132 => StopDrill(RequestId),
         133 => HandOver(island::hand_over::HandOver),
         134 => JudgeAnswers(island::judge::JudgeAnswers),
+        210 => DeliverRecords(island::delivery::DeliverRecords),
+        211 => SettleDeliveries(island::delivery::SettleDeliveries),
         140 => PutPlacement(place::PutPlacement),
         141 => PlacementReached(RequestId),
         150 => AddGroup(scale::AddGroup),

@@ -55,7 +55,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
 }
 
 /// What tells the travellers of one call from those of another.
-fn content(drafts: &[Draft]) -> Token {
+pub(super) fn content(drafts: &[Draft]) -> Token {
     let digest = drafts.iter().fold(Sha256::new(), |digest, draft| digest.chain_update(draft.content.0)).finalize();
     let mut content = [0; 16];
     content.copy_from_slice(&digest[..16]);

@@ -14,6 +14,7 @@ use crate::command::people::user::{Grant, UserChange};
 use crate::command::signed::Act;
 use crate::crypto::sealed::Sealed;
 use crate::records::life::NoticeKind;
+use crate::records::record::Dataset;
 
 /// What the cluster must know about a command besides its rule.
 #[derive(Debug)]
@@ -158,13 +159,15 @@ specify! { it;
     TallyCrossings: Level::CASES, Reapplied, Bulk, [], unsigned;
     CreateLink: Level::FIRST, Remembered, Small, [], unsigned;
     EndLink: Level::FIRST, Remembered, Small, [], unsigned;
-    AttachImage: Level::FIRST, Remembered, Bulk, [], unsigned;
+    AttachImage: of_image(it.draft.dataset), Remembered, Bulk, [], unsigned;
     AuthoriseIsland: Level::ISLANDS, Remembered, Small, [],
         signed(it.until.map(|until| Act::authorise_island(&it.port, until)));
     StartDrill: Level::ISLANDS, Reapplied, Small, [], unsigned;
     StopDrill: Level::ISLANDS, Reapplied, Small, [], unsigned;
     HandOver: Level::ISLANDS, Reapplied, Small, [], unsigned;
     JudgeAnswers: Level::ISLANDS, Reapplied, Small, [], unsigned;
+    DeliverRecords: Level::CASES, Reapplied, Small, [], unsigned;
+    SettleDeliveries: Level::CASES, Reapplied, Small, [], unsigned;
     PutPlacement: Level::ISLANDS, Reapplied, Small, [], unsigned;
     PlacementReached: Level::ISLANDS, Reapplied, Small, [], unsigned;
     AddGroup: Level::SCALE, Reapplied, Small, [], unsigned;
@@ -207,6 +210,10 @@ pub fn is_bulk(command: &Command) -> bool {
 /// A move that has begun may finish, because writes wait for it.
 fn of_move(moves: &MoveSlots) -> Disk {
     if moves.steps.iter().any(|(_, step)| matches!(step, Step::Begin(_))) { Bulk } else { Small }
+}
+
+fn of_image(dataset: Dataset) -> Level {
+    if dataset == Dataset::Tecs { Level::FIRST } else { Level::CASES }
 }
 
 fn personal_data(change: &UserChange) -> Option<&Sealed> {

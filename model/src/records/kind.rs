@@ -28,12 +28,15 @@ crate::coded! {
         16 "redress" => Redress,
         /// A record check for a benefit, a visa or a background investigation.
         17 "check" => Check,
+        /// A reference from a crossing to biometrics in another system.
+        18 "biometric" => Biometric,
     }
 }
 
 /// How the shared rules treat a kind of record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KindSpec {
+    /// An image is in the dataset of its record instead.
     pub dataset: Dataset,
     /// The number of the feature level from which it may be written.
     pub since: u16,
@@ -71,7 +74,8 @@ impl RecordKind {
             Self::Lookout => (Tecs, 1, false, true, true, TwoUnlessListed),
             Self::Subject => (Tecs, 1, false, true, true, Two),
             Self::TravelDocument => (Tecs, 1, false, true, true, One),
-            Self::Crossing => (Bci, 1, true, false, true, One),
+            Self::Crossing => (Bci, 1, true, true, true, One),
+            Self::Biometric => (Bci, 8, false, false, false, One),
             Self::Link | Self::Note | Self::EnhancedDocument | Self::Image => (Tecs, 1, false, false, false, One),
             Self::Secondary | Self::Cmir | Self::Warning | Self::Check => (Tecs, 8, true, false, true, Two),
             Self::Moir => (Tecs, 8, true, true, true, Two),

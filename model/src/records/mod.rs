@@ -1,5 +1,6 @@
 //! The stored record, and the body of each kind.
 
+pub mod biometric;
 pub mod case;
 pub mod change;
 pub mod crossing;

@@ -155,6 +155,8 @@ declare! {
     [0x5a] EPISODES: (NodeId, u64) => Episode, Group, Plain, WithAudit;
     /// By leaf index.
     [0x5b] UNJUDGED: u64 => Unjudged, Group, Plain, Pruned;
+    /// The leaves of offline decisions whose records are still to be written. From feature level 8.
+    [0x98] UNDELIVERED: u64 => (), Group, Plain, Pruned;
 
     // Accounts and access.
     [0x60] AGENCIES: AgencyId => Agency, Group, Plain, Always;

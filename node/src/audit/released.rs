@@ -187,6 +187,11 @@ impl Released<v1::DisposeResponse> {
     pub(crate) fn crossings(_: &Changed, body: v1::DisposeResponse) -> Self {
         Self(body)
     }
+
+    /// A decision that an island has stored, with its event, in the spools.
+    pub(crate) fn pending(body: v1::DisposeResponse) -> Self {
+        Self(v1::DisposeResponse { pending: true, ..body })
+    }
 }
 
 impl Released<v1::ScreenResponse> {

@@ -278,6 +278,7 @@ impl Node {
         });
         tasks.spawn(api.clone().keep_looking_back(written).boxed());
         tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
+        tasks.spawn(api.clone().keep_delivering(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_judging(node_caller).boxed());
         tasks.spawn(api.clone().keep_ending_sessions().boxed());
         if let Start::First { members, .. } = &config.start {

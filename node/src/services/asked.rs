@@ -10,6 +10,7 @@ use proto::v1;
 use sha2::{Digest, Sha256};
 
 use super::imports::{Brings, Step};
+use super::input::redress_number;
 
 /// A request whose terms are kept.
 pub trait Asked {
@@ -85,6 +86,7 @@ pub(super) fn question_of(terms: &[Term]) -> Result<v1::ScreenRequest, String> {
             "plate" => question.plate = value.clone(),
             "registration" => question.registration = value.clone(),
             "mrz" => question.mrz = value.clone(),
+            "redress_number" => question.redress_number = value.clone(),
             "freshness" => question.freshness = value.clone(),
             "threshold" => question.threshold = Some(value.parse().map_err(|_| unread())?),
             "limit" => question.limit = value.parse().map_err(|_| unread())?,
@@ -124,6 +126,7 @@ asked! {
         "plate" = it.plate.trim().to_string(),
         "registration" = it.registration.trim().to_string(),
         "mrz" = it.mrz.trim().to_string(),
+        "redress_number" = redress_number(&it.redress_number),
         "freshness" = it.freshness.clone(),
         "threshold" = it.threshold.map(|threshold| threshold.to_string()).unwrap_or_default(),
         "limit" = number(it.limit),
@@ -390,6 +393,7 @@ mod tests {
             limit: 7,
             threshold: Some(0.1 + 0.2),
             mrz: "P<UTO\nL8".into(),
+            redress_number: "7KQ2M9X4TB1".into(),
         };
         for question in [all.clone(), v1::ScreenRequest::default(), v1::ScreenRequest { threshold: Some(0.0), ..all }] {
             assert_eq!(question_of(&question.terms()), Ok(question));

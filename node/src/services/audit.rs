@@ -117,7 +117,11 @@ impl Api {
     pub(super) fn opened(&self, index: u64, stored: &StoredLeaf) -> Result<(Leaf, Option<EventPayload>), ApiError> {
         let leaf = stored.open(index);
         let leaf = leaf.map_err(|error| ApiError::Internal(format!("audit leaf {index}: {error}")))?;
-        let payload = open_event(self.0.records.keys(), &leaf, stored.payload.as_ref(), self.0.gate.now())?;
+        let mut payload = open_event(self.0.records.keys(), &leaf, stored.payload.as_ref(), self.0.gate.now())?;
+        // The records of an offline decision are for their delivery, and not for readers of the log.
+        if let Some(payload) = payload.as_mut().filter(|_| model::island::carries_decision(&leaf.header)) {
+            payload.text = None;
+        }
         Ok((leaf, payload))
     }
 

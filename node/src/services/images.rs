@@ -10,7 +10,7 @@ use model::command::Command;
 use model::command::attach_image::AttachImage;
 use model::command::remove::{RemoveRecord, held};
 use model::error::Invalid;
-use model::ids::RecordId;
+use model::ids::{RecordId, RequestId};
 use model::image::{Image, may_have_images};
 use model::limits::IMAGES_MAX;
 use model::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
@@ -22,7 +22,7 @@ use super::writing::{change_answer, sighted_as};
 use super::{Api, Call, request_id};
 use crate::audit::Released;
 use crate::gate::{Admitted, Need};
-use crate::records::{DATASET, Heading, RecordType, unopened};
+use crate::records::{Heading, RecordType, unopened};
 use crate::runtime::error::ApiError;
 
 const ATTACH: Call =
@@ -32,47 +32,85 @@ const DETACH: Call =
 const LIST: Call = Call { name: "image_list", kind: EventKind::ImageView, need: Need::Function(Function::RecordView) };
 const GET: Call = Call { name: "image_get", kind: EventKind::ImageView, need: Need::Function(Function::RecordView) };
 
-fn id_of(field: &str, text: &str) -> Result<RecordId, Invalid> {
+pub(super) fn id_of(field: &str, text: &str) -> Result<RecordId, Invalid> {
     text.parse().map_err(|_| Invalid::new(field, "expected 32 hexadecimal digits".into()))
 }
 
+/// The function that a call needs for the images of a kind of record.
+fn function_for(call: Call, kind: RecordKind) -> Function {
+    match (call.kind == EventKind::ImageWrite, kind) {
+        (false, RecordKind::Crossing) => Function::QueryHistory,
+        (false, _) => Function::RecordView,
+        (true, RecordKind::Crossing) => Function::CrossingRecord,
+        (true, kind) if kind.is_case() => Function::CaseWrite,
+        (true, _) => Function::RecordUpdate,
+    }
+}
+
+/// A record that can have images, and the request as authorised for that record.
+type Pictured<T> = Result<(Admitted, T), ApiError>;
+
 impl Api {
+    /// What admits a call. For images it is any function that could apply, since the record's kind is not known yet.
+    pub(super) async fn need_of(&self, call: Call, admitted: &Admitted) -> Need {
+        if !matches!(call.kind, EventKind::ImageView | EventKind::ImageWrite) {
+            return call.need;
+        }
+        let mut signed_on = admitted.clone();
+        if self.0.gate.authorise(&mut signed_on, Need::Session).await.is_err() {
+            return call.need;
+        }
+        let mut functions =
+            RecordKind::ALL.iter().filter(|kind| may_have_images(**kind)).map(|kind| function_for(call, *kind));
+        functions.find(|function| self.0.gate.may_use(&signed_on, *function)).map_or(call.need, Need::Function)
+    }
+
     /// A record that may have images, as of everything acknowledged before, if the caller sees it.
-    async fn pictured(&self, admitted: &Admitted, record: &str) -> Result<Visible<StoredRecord>, ApiError> {
+    async fn pictured(&self, call: Call, admitted: &Admitted, record: &str) -> Pictured<Visible<StoredRecord>> {
         let id = id_of("record", record)?;
-        let record = self.fresh(admitted, id).await?.get(DATASET, id).await?;
+        let record = self.fresh(admitted, id).await?.any(id, 0).await?;
         // Any other kind is missing, and a document for the lane alone is hidden (R19).
         let kind = record.as_ref().map(|record| record.header.kind).filter(|kind| may_have_images(*kind));
-        sighted_as(&admitted.cut, kind.unwrap_or(RecordKind::TravelDocument), record)
+        let kind = kind.unwrap_or(RecordKind::TravelDocument);
+        let function = function_for(call, kind);
+        let entitled = self.0.gate.also_as(admitted, function).ok_or(ApiError::Hidden(Denial::Function));
+        let seen = entitled.and_then(|entitled| sighted_as(&entitled.cut, kind, record));
+        // Missing and hidden records of every kind are refused alike.
+        let (mut admitted, need) = (admitted.clone(), if seen.is_ok() { Need::Function(function) } else { call.need });
+        self.0.gate.authorise(&mut admitted, need).await?;
+        Ok((admitted, seen?))
     }
 
-    /// The same, if he may read it.
-    async fn pictured_to_read(&self, admitted: &Admitted, record: &str) -> Result<Visible<StoredRecord>, ApiError> {
-        let record = self.pictured(admitted, record).await?;
-        self.readable(admitted, &record)?;
-        Ok(record)
+    /// The same, if the caller may read it.
+    async fn pictured_to_read(&self, admitted: &Admitted, record: &str) -> Pictured<Visible<StoredRecord>> {
+        let (admitted, record) = self.pictured(GET, admitted, record).await?;
+        self.readable(&admitted, &record)?;
+        Ok((admitted, record))
     }
 
-    /// The same, if he may change it.
-    async fn pictured_to_change(&self, admitted: &Admitted, record: &str) -> Result<StoredRecord, ApiError> {
-        let record = self.pictured(admitted, record).await?.into_inner();
-        self.0.gate.may(admitted, Act::Update, Object::of(&record.header))?;
+    /// The same, if the caller may change it.
+    async fn pictured_to_change(&self, admitted: &Admitted, record: &str) -> Pictured<StoredRecord> {
+        let (admitted, record) = self.pictured(ATTACH, admitted, record).await?;
+        let record = record.into_inner();
+        self.0.gate.may(&admitted, Act::Update, Object::of(&record.header))?;
         let is_gated_lookout = record.header.kind == RecordKind::Lookout && admitted.authorised.is_some();
-        if is_gated_lookout && !self.0.gate.may_use(admitted, Function::LookoutUpdate) {
+        if is_gated_lookout && !self.0.gate.may_use(&admitted, Function::LookoutUpdate) {
             return Err(ApiError::denied(Denial::Function));
         }
-        Ok(record)
+        Ok((admitted, record))
     }
 
-    /// The images of a record that are attached, the oldest first.
-    async fn images_of(&self, record: &RecordHeader) -> Result<Vec<StoredRecord>, ApiError> {
-        self.0.store.attached(record.id, self.0.records.keys().ring().pictured(record.id)).await
+    /// The images or biometric references of a record that the caller sees, oldest first.
+    pub(super) async fn attachments<T: RecordType>(&self, record: RecordId) -> Result<Vec<T::Message>, ApiError> {
+        let all = self.0.store.attached(record, self.0.records.keys().ring().pictured(record)).await?;
+        let of_kind = all.iter().filter(|it| it.header.kind == T::KIND);
+        of_kind.map(|it| Ok(self.0.records.open_as::<T>(it)?.message(&it.header))).collect()
     }
 
     /// An image of this record; that of another one is missing.
     async fn image_of(&self, record: &RecordHeader, image: &str) -> Result<(RecordHeader, Image), ApiError> {
         let id = id_of("image", image)?;
-        let stored = self.0.store.get(DATASET, id).await?;
+        let stored = self.0.store.get(record.dataset, id).await?;
         let stored = stored.filter(|stored| stored.header.kind == RecordKind::Image).ok_or(ApiError::NoRecord)?;
         let image: Image = self.0.records.open_as(&stored)?;
         if image.record != record.id {
@@ -87,18 +125,19 @@ impl Api {
         request: message::AttachImageRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let own = request_id(&request.request_id)?;
-        let record = self.pictured_to_change(admitted, &request.record).await?.header;
+        let (ref admitted, StoredRecord { header: record, .. }) =
+            self.pictured_to_change(admitted, &request.record).await?;
         let image = Image::of(record.id, &ssn::guarded_text(&request.caption), &request.content)?;
         let keys = self.0.records.keys();
         let id = RecordId::of_image(record.id, keys.ring().content(&image.sha256));
-        let there = self.images_of(&record).await?;
-        if there.len() >= IMAGES_MAX && there.iter().all(|other| other.header.id != id) {
+        let there = self.attachments::<Image>(record.id).await?;
+        if there.len() >= IMAGES_MAX && there.iter().all(|other| other.id != id.to_string()) {
             return Err(Invalid::new("record", format!("has {IMAGES_MAX} images: detach one first")).into());
         }
         let heading = Heading::beside(&record, id, RecordKind::Image);
-        keys.ready_for(DATASET, admitted.left()?).await?;
+        keys.ready_for(record.dataset, admitted.left()?).await?;
         let draft = self.0.records.encrypt(heading, &image)?;
-        let content = keys.seal_record(DATASET, Scope::Image(DATASET, id), &request.content);
+        let content = keys.seal_record(record.dataset, Scope::Image(record.dataset, id), &request.content);
         let content = content.map_err(|error| unopened("a new image", &error))?;
         let event = self.change_event(admitted, ATTACH.kind, own)?;
         let command = Command::AttachImage(AttachImage { record: record.id, draft, content, event });
@@ -111,17 +150,28 @@ impl Api {
         request: message::DetachImageRequest,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let own = request_id(&request.request_id)?;
-        let record = self.pictured_to_change(admitted, &request.record).await?;
-        let (RecordHeader { id, state, .. }, _) = self.image_of(&record.header, &request.image).await?;
+        let (ref admitted, record) = self.pictured_to_change(admitted, &request.record).await?;
+        let (image, _) = self.image_of(&record.header, &request.image).await?;
+        self.detach_from(admitted, (DETACH, own), &record, image).await
+    }
+
+    /// Takes an image or biometric reference off a record that the caller may change.
+    pub(super) async fn detach_from(
+        &self,
+        admitted: &Admitted,
+        (call, own): (Call, RequestId),
+        record: &StoredRecord,
+        RecordHeader { id, state, dataset, .. }: RecordHeader,
+    ) -> Result<Released<message::ChangeResponse>, ApiError> {
         // Of one that is off already the log says whether this request did it.
         if state == RecordState::Active {
             if record.header.state != RecordState::Active {
                 return Err(ApiError::NoRecord);
             }
-            held(&record).map_or(Ok(()), Err)?;
+            held(record).map_or(Ok(()), Err)?;
         }
-        let event = self.change_event(admitted, DETACH.kind, own)?;
-        let remove = RemoveRecord { dataset: DATASET, id, expected_version: None, event };
+        let event = self.change_event(admitted, call.kind, own)?;
+        let remove = RemoveRecord { dataset, id, expected_version: None, event };
         let outcome = self.propose_about(id, admitted, own, Command::RemoveRecord(remove)).await?;
         change_answer(outcome, Vec::new())
     }
@@ -131,11 +181,8 @@ impl Api {
         admitted: &Admitted,
         request: message::ListImagesRequest,
     ) -> Result<Released<message::ListImagesResponse>, ApiError> {
-        let record = self.pictured_to_read(admitted, &request.record).await?;
-        let mut images = Vec::new();
-        for image in self.images_of(&record.get().header).await? {
-            images.push(self.0.records.open_as::<Image>(&image)?.message(&image.header));
-        }
+        let (ref admitted, record) = self.pictured_to_read(admitted, &request.record).await?;
+        let images = self.attachments::<Image>(record.get().header.id).await?;
         self.release_showing(admitted, LIST, &[record], message::ListImagesResponse { images, audit: None }).await
     }
 
@@ -144,11 +191,11 @@ impl Api {
         admitted: &Admitted,
         request: message::GetImageRequest,
     ) -> Result<Released<message::GetImageResponse>, ApiError> {
-        let record = self.pictured_to_read(admitted, &request.record).await?;
+        let (ref admitted, record) = self.pictured_to_read(admitted, &request.record).await?;
         let (header, image) = self.image_of(&record.get().header, &request.image).await?;
-        let stored = self.0.store.image(DATASET, header.id).await?;
+        let stored = self.0.store.image(header.dataset, header.id).await?;
         let stored = stored.ok_or_else(|| ApiError::Internal(format!("image {} has no bytes", header.id)))?;
-        let content = self.0.records.keys().open(Scope::Image(DATASET, header.id), &stored.sealed);
+        let content = self.0.records.keys().open(Scope::Image(header.dataset, header.id), &stored.sealed);
         let content = content.map_err(|error| unopened(&format!("image {}", header.id), &error))?;
         let body = message::GetImageResponse { image: Some(image.message(&header)), content, audit: None };
         self.release_showing(admitted, GET, &[record], body).await

@@ -1,7 +1,7 @@
 //! Reads the query of a request.
 
 use model::error::Invalid;
-use model::limits::HITS_MAX;
+use model::limits::{HITS_MAX, NUMBER_CHARS_MAX};
 use model::screen::Score;
 use model::time::UnixMillis;
 use proto::v1 as message;
@@ -10,6 +10,13 @@ use search::presented::{Input, Presented};
 
 use crate::gate::cut::Cut;
 use crate::screening::question::{Question, Rules};
+
+/// A redress number as it is kept. It clears nobody, so none is refused: an overlong one is visibly shortened.
+pub(super) fn redress_number(quoted: &str) -> String {
+    let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
+    let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
+    model::ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
+}
 
 /// How fresh an answer must be.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -46,6 +53,7 @@ impl Asks {
             freshness,
             limit,
             threshold,
+            redress_number: _,
         } = request;
         let freshness = match freshness.as_str() {
             "" | "local" => Freshness::Local,

@@ -209,11 +209,14 @@ impl Call {
         asks && self.need.function(&caller.purpose) == Some(Function::PrimaryQuery)
     }
 
-    /// Whether an island serves it: primary queries, and the sessions that they are asked in. While the directory is in reach
+    /// Whether an island serves it: the work of the lanes, and the sessions that it is done in. While the directory is in reach
     /// these are its own, and good for everything: also for mending the group that is not.
     fn is_for(self, island: &Island, caller: &Caller) -> bool {
         let of_sessions = [sessions::LOG_ON.name, sessions::LOG_OFF.name].contains(&self.name);
-        self.is_primary(caller) || (of_sessions && island.lacks_the_directory())
+        let decides = matches!(self.kind, EventKind::Dispose | EventKind::ReferralList)
+            && island.alone_for() >= ALONE
+            && island.records_decisions();
+        self.is_primary(caller) || decides || (of_sessions && island.lacks_the_directory())
     }
 }
 
@@ -286,7 +289,8 @@ impl Api {
         if let Some(claimed) = &admitted.claimed {
             return Err(ApiError::OtherIdentity { claimed: claimed.to_string() });
         }
-        match (self.0.gate.authorise(admitted, call.need).instrument(debug_span!("gate")).await, mode) {
+        let need = self.need_of(call, admitted).await;
+        match (self.0.gate.authorise(admitted, need).instrument(debug_span!("gate")).await, mode) {
             (Err(ApiError::Group(GroupError::Unavailable { .. })), Mode::Closed(why)) => {
                 Err(AuditError::Closed(why).into())
             }

@@ -7,6 +7,7 @@ mod audit;
 mod batch;
 mod cases;
 mod cluster;
+mod crossings;
 mod home;
 mod lane;
 mod lists;
@@ -23,6 +24,7 @@ pub fn routes(routes: Routes) -> Routes {
     let areas = [
         home::routes,
         lane::routes,
+        crossings::routes,
         supervisor::routes,
         search::routes,
         records::routes,

@@ -100,6 +100,8 @@ pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordI
         | EventKind::OverrideList
         | EventKind::DocumentView
         | EventKind::LinkShow
+        | EventKind::CrossingList
+        | EventKind::BiometricWrite
         | EventKind::ImageView
         | EventKind::ImageWrite => named,
         _ => None,

@@ -9,6 +9,7 @@
 //! needs to know nothing of how often, in which pieces or in which order they come.
 
 mod books;
+mod decision;
 mod orders;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -18,6 +19,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 pub use books::{Chain, Episode, Late, Spooled, SpooledEvent, Unjudged, is_judged};
+pub use decision::{LaneDecision, carries_decision, decides_referral};
 pub use orders::{Authorisation, Drill};
 
 use crate::base::ids::{NodeId, RecordId, to_hex};

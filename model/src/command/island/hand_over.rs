@@ -11,11 +11,15 @@ use crate::base::ids::NodeId;
 use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::limits::ISLAND_GAPS_MAX;
 use crate::base::time::UnixMillis;
-use crate::cluster::island::{Chain, Episode, Place, ReadChain, SpooledEvent, Taken, Unjudged, is_judged, take};
+use crate::cluster::island::{
+    Chain, Episode, Place, ReadChain, SpooledEvent, Taken, Unjudged, carries_decision, is_judged, take,
+};
+use crate::cluster::level::Level;
 use crate::command::Outcome;
 use crate::command::append::{append_from, refused_elsewhere};
 use crate::command::decide::Context;
 pub use crate::storage::outcome::HandedOver;
+use crate::storage::tables::UNDELIVERED;
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// The oldest events that a node's spools hold, in the order of its chain. A node sends no later ones before these are taken,
@@ -107,6 +111,9 @@ pub fn decide(view: &dyn View, context: Context, command: &HandOver) -> Read<Eff
         writes.push(Write::PutReceipt(place.head, index));
         if is_judged(header) {
             writes.push(Write::PutUnjudged(index, Unjudged { node, episode: own.number }));
+        }
+        if carries_decision(header) && view.level()? >= Level::CASES {
+            writes.push(UNDELIVERED.put(&index, &())?);
         }
         let Place { sequence: after, head } = entry.before;
         events.push((&spooled.event, Some(Spooled { after, head, incident })));

@@ -5,6 +5,7 @@
 //! them over, `drill.rs` cuts the node off on purpose. Sessions of an island are in `gate/alone.rs`; its answers are judged again by
 //! `services/islands/judge.rs`.
 
+mod decisions;
 mod drill;
 mod keeper;
 mod spools;
@@ -13,8 +14,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::audit::event::{EventDraft, Verdict};
+use model::audit::groups::FIRST;
 use model::envelope::Caller;
-use model::ids::{GroupId, PortId};
+use model::ids::{GroupId, PortId, Token};
 use model::island::{ALONE_MS, Closed, Mode, Outlook, mode};
 use model::known_bugs::{KnownBug, planted};
 use model::level::Level;
@@ -30,6 +32,7 @@ use tokio::time::Instant;
 
 use crate::audit::{Pipeline, Receipt};
 use crate::runtime::error::AuditError;
+pub(crate) use decisions::DECISION_TOKENS;
 use spools::Spools;
 
 /// A quorum out of reach for this long makes an island.
@@ -255,6 +258,29 @@ impl Island {
     /// Events that are still to be handed over, and how many there may be.
     pub fn spooled(&self) -> (u64, u64) {
         (self.0.spools.standing().waiting(), self.0.ground.limits.spooled_max)
+    }
+
+    /// Whether every group that delivers a decision has the feature level for it.
+    pub(crate) fn records_decisions(&self) -> bool {
+        let is_ready = |group: &Group| {
+            group.read(|state| state.level()).is_ok_and(|level| level >= Level::CASES) || self.was_added(group)
+        };
+        self.0.ground.groups.get(FIRST).is_ok_and(is_ready) && self.copied().all(is_ready)
+    }
+
+    /// How many of the spooled events are decisions.
+    pub(crate) fn decisions_spooled(&self) -> u64 {
+        self.0.spools.decisions().count()
+    }
+
+    /// The spooled decisions with a token, newest first.
+    pub(crate) async fn decisions(&self, token: Token, limit: usize) -> Result<Vec<EventDraft>, StorageError> {
+        let sequences = self.0.spools.decisions().newest(token, limit);
+        let mut events = Vec::new();
+        for sequence in sequences {
+            events.extend(self.0.spools.event(sequence).await?);
+        }
+        Ok(events)
     }
 
     /// Makes an event durable in both spools. The receipt is its place in the chain.

@@ -17,6 +17,8 @@ use model::time::UnixMillis;
 use raft::storage::{Batch, Op, Result, StorageError, Store, keys};
 use serde::{Deserialize, Serialize};
 
+use super::decisions::Decisions;
+
 /// Marks that are kept: after a power cut the copy may be back behind the newest ones.
 const MARKS_KEPT: usize = 8;
 
@@ -68,6 +70,7 @@ pub struct Spools {
     owner: (ClusterId, NodeId),
     devices: Vec<Arc<dyn Store>>,
     standing: Mutex<Standing>,
+    decisions: Mutex<Decisions>,
     /// The devices that were read without a fault. Whoever writes holds it.
     usable: tokio::sync::Mutex<Vec<Arc<dyn Store>>>,
 }
@@ -97,12 +100,26 @@ impl Spools {
         let begin = Place::begin(owner.1);
         let (closed, newest, marks) = (Some(Closed::NoSpool), UnixMillis(0), Vec::new());
         let standing = Mutex::new(Standing { closed, base: begin, tail: begin, newest, marks });
-        Self { owner, devices, standing, usable: Default::default() }
+        Self { owner, devices, standing, decisions: Mutex::default(), usable: Default::default() }
     }
 
     /// How they stand.
     pub fn standing(&self) -> MutexGuard<'_, Standing> {
         self.standing.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// The decisions among the events.
+    pub fn decisions(&self) -> MutexGuard<'_, Decisions> {
+        self.decisions.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// One event, from either device; None once it has been uploaded.
+    pub async fn event(&self, sequence: u64) -> Result<Option<EventDraft>> {
+        let (usable, mut found) = (self.usable.lock().await, None);
+        for device in usable.iter() {
+            scan(&**device, (sequence, sequence + 1), |_, spooled, _| found = Some(spooled.event))?;
+        }
+        Ok(found)
     }
 
     /// What a device holds, with the newest time in it and its marks; None: it is new.
@@ -116,6 +133,7 @@ impl Spools {
         let (mut entries, mut newest) = (Vec::new(), UnixMillis(0));
         scan(device, (0, u64::MAX), |entry, spooled, _| {
             entries.push(entry);
+            self.decisions().add(entry.before.sequence + 1, &spooled.event);
             newest = newest.max(UnixMillis(spooled.event.header.at_ms));
         })?;
         // Events without a head are evidence all the same.
@@ -147,6 +165,7 @@ impl Spools {
         };
         // A device that takes no write still holds what was handed over.
         let base = base.max(self.standing().base);
+        self.decisions().forget(base.sequence);
         let newest = held.iter().flatten().map(|(_, newest, _)| *newest).max().unwrap_or_default();
         let marks = held.iter().flatten().map(|(.., marks)| marks).max_by_key(|marks| marks.last().map(|mark| mark.at));
         let marks = marks.cloned().unwrap_or_default();
@@ -187,7 +206,7 @@ impl Spools {
         let usable = self.usable.lock().await;
         let Standing { closed, mut tail, mut newest, .. } = self.standing().clone();
         closed.map_or(Ok(()), Err)?;
-        let (mut batch, mut places) = (Vec::new(), Vec::new());
+        let (mut batch, mut places, mut written) = (Vec::new(), Vec::new(), Vec::new());
         for event in events {
             newest = newest.max(UnixMillis(event.header.at_ms));
             let spooled = SpooledEvent { before: tail, event };
@@ -195,9 +214,11 @@ impl Spools {
             let (place, value) = row.map_err(|error| self.failed(&unencodable(error)))?;
             batch.push(Op::Put(keys::spooled(place.sequence), value));
             places.push(place);
+            written.push(spooled.event);
             tail = place;
         }
         write(&usable, batch, !planted(KnownBug::SpoolsNotSynced)).await.map_err(|error| self.failed(&error))?;
+        places.iter().zip(&written).for_each(|(place, event)| self.decisions().add(place.sequence, event));
         let mut standing = self.standing();
         (standing.tail, standing.newest) = (tail, newest);
         Ok(places)
@@ -232,6 +253,7 @@ impl Spools {
     /// Forgets what the audit group has. Not synced: what comes back is handed over again, and known there.
     pub async fn forget(&self, upto: Place) {
         self.change(false, |standing| standing.base = upto).await;
+        self.decisions().forget(upto.sequence);
     }
 
     /// Notes how fresh the copy is, on a node that is connected: its clock is believed again, be it behind what was spooled.

@@ -1,5 +1,6 @@
 //! [`RecordType`]: what a kind of record supplies to the shared handlers.
 
+mod biometric;
 mod case;
 mod document;
 mod image;
@@ -74,7 +75,7 @@ impl Records {
             | RecordKind::I94
             | RecordKind::Redress
             | RecordKind::Check => self.name_in::<Case>(record),
-            RecordKind::Link => Ok(String::new()),
+            RecordKind::Link | RecordKind::Biometric => Ok(String::new()),
         }
     }
 

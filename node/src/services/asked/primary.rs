@@ -6,7 +6,7 @@ use model::limits::{COMMAND_BYTES_MAX, TRAVELLERS_MAX};
 use model::ssn;
 use proto::v1;
 
-use super::{Asked, number, stated};
+use super::{Asked, number, redress_number, stated};
 
 /// Bytes that an event keeps of what was asked about all of them. Whatever is right fits, and of what is refused for
 /// its length the beginning does, so that the refusal is recorded.
@@ -32,6 +32,7 @@ fn traveller(place: usize, it: &v1::Traveller) -> Vec<(&'static str, String)> {
         ("document", ssn::guarded(it.document.trim())),
         ("document_kind", it.document_kind.clone()),
         ("document_country", it.document_country.clone()),
+        ("redress_number", redress_number(&it.redress_number)),
     ]
 }
 
@@ -67,6 +68,7 @@ impl Asked for v1::DisposeRequest {
             fields.extend([
                 ("disposition", it.disposition.clone()),
                 ("class_of_admission", it.class_of_admission.clone()),
+                ("admit_until", it.admit_until.trim().to_string()),
                 ("referral", it.referral.clone()),
                 ("comment", it.comment.trim().to_string()),
             ]);
@@ -90,6 +92,11 @@ impl Asked for v1::FindRequest {
 }
 
 asked! {
+    GetCrossingRequest(it) => ["id" = it.id.clone()],
+    // Without the reference, which must not outlive the crossing.
+    AddBiometricRequest(it) => ["id" = it.crossing.clone(), "modality" = it.modality.clone(), "system" = it.system.clone()],
+    RemoveBiometricRequest(it) => ["id" = it.crossing.clone(), "biometric" = it.biometric.clone()],
+    ReferralsRequest(_it) => [],
     LookBackRequest(it) => ["lookout" = it.id.clone(), "days" = number(it.days), "page_token" = it.page_token.clone()],
     CrossingsRequest(it) => [
         "document" = ssn::guarded(it.document.trim()),
@@ -136,6 +143,7 @@ mod tests {
             document: text(number),
             document_kind: text(number),
             document_country: text(number),
+            redress_number: text(number),
         };
         let decided = v1::Disposition {
             traveller: Some(traveller),
@@ -143,6 +151,7 @@ mod tests {
             class_of_admission: text(number),
             referral: text(number),
             comment: text(comment),
+            admit_until: text(number),
         };
         v1::DisposeRequest { travellers: vec![decided; TRAVELLERS_MAX], ..Default::default() }
     }

@@ -297,14 +297,19 @@ impl Api {
         Ok(())
     }
 
-    /// What is recorded of an answer once all groups were asked.
-    async fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
-        let Case { index, header, payload, partial, questions, late } = case;
+    /// Whether an event's officer has lost access since the epoch that an island decided on.
+    pub(super) fn lost_access_since(&self, header: &EventHeader, epoch: Option<u64>) -> Result<bool, ApiError> {
         let (user, agency) = (UserId::new(&header.user)?, AgencyId::new(&header.agency)?);
         let floor = self.0.groups.get(GroupId::Directory)?.read(|state| {
             Ok(state.profile(&user)?.map_or(0, |it| it.epoch) + state.agency(&agency)?.map_or(0, |it| it.epoch))
         })?;
-        let revoked = payload.epoch.is_some_and(|epoch| !holds_against(epoch, floor));
+        Ok(epoch.is_some_and(|epoch| !holds_against(epoch, floor)))
+    }
+
+    /// What is recorded of an answer once all groups were asked.
+    async fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
+        let Case { index, header, payload, partial, questions, late } = case;
+        let revoked = self.lost_access_since(header, payload.epoch)?;
         let documents = self.reported_since(&Given { header, payload }, &at_any_lane(header)?).await?;
         let late_hits = (late.len() + documents.len()) as u32;
         let mut event = None;

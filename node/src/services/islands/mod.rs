@@ -1,8 +1,10 @@
 //! Islands, as supervisors and operators look after them: who may be one, drills, and what came of them. `judge.rs` holds their
 //! answers against what they had missed, `late_hits.rs` tells the port.
 
+mod delivery;
 mod judge;
 mod late_hits;
+mod pending;
 
 use std::collections::BTreeSet;
 
@@ -17,6 +19,7 @@ use model::ids::{GroupId, NodeId, PortId};
 use model::island::{Closed, Drill, Episode};
 use model::limits::{DRILL_LEAD_IN_MS, DRILL_MAX_MS, PAGE_MAX};
 use model::placement::Site;
+use model::storage::tables::UNDELIVERED;
 use model::time::UnixMillis;
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
@@ -28,6 +31,7 @@ use crate::cluster::placement::Survey;
 use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
 use late_hits::LATE_HITS;
+pub(super) use pending::PendingKey;
 
 const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 const AUTHORISE: Call = Call {
@@ -41,6 +45,8 @@ const STOP_DRILL: Call = Call { name: "drill_stop", kind: EventKind::Administrat
 
 /// Episodes of each node that the status tells.
 const EPISODES_TOLD: usize = 8;
+/// Undelivered decisions that the status counts.
+const UNDELIVERED_COUNTED_MAX: usize = 100_000;
 
 fn unfit(text: String) -> ApiError {
     Refusal::new(RefusalCode::WrongState, text).into()
@@ -72,6 +78,8 @@ impl Api {
         let directory = self.0.groups.get(GroupId::Directory)?;
         let (given, drill) = directory.read(|state| Ok((state.authorisations(PAGE_MAX)?, state.drill()?)))?;
         let episodes = self.0.groups.get(FIRST)?.read(|state| state.episodes(PAGE_MAX, EPISODES_TOLD))?;
+        let undelivered =
+            self.0.groups.get(FIRST)?.read(|state| UNDELIVERED.scan(state.0).count(UNDELIVERED_COUNTED_MAX))?;
         let in_force = given.into_iter().filter(|given| given.until > admitted.at);
         let island = self.0.island.as_ref();
         let (spooled, spooled_max) = island.map(|island| island.spooled()).unwrap_or_default();
@@ -81,6 +89,8 @@ impl Api {
             spools: island.map_or(Some(Closed::NoSpool), |island| island.closed()).map_or("ready", Closed::code).into(),
             spooled,
             spooled_max,
+            decisions_spooled: island.map_or(0, |island| island.decisions_spooled()),
+            decisions_undelivered: undelivered as u64,
             copy_age_ms: island.and_then(|island| island.copy_age()).map(|age| age.as_millis() as u64),
             authorisations: in_force
                 .map(|given| message::IslandAuthorisation {

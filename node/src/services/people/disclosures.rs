@@ -66,7 +66,9 @@ impl Api {
         let record = id("record", &request.record)?;
         let record = self.fresh(admitted, record).await?.any(record, 0).await?;
         // An image is accounted for under its record, where the person concerned finds it.
-        let record = record.filter(|record| record.header.kind != RecordKind::Image).ok_or(ApiError::NoRecord)?;
+        let record = record
+            .filter(|record| ![RecordKind::Image, RecordKind::Biometric].contains(&record.header.kind))
+            .ok_or(ApiError::NoRecord)?;
         let record = admitted.cut.admit(Hidden::new(record)).map_err(ApiError::Hidden)?;
         disclosure.records.push(self.as_disclosed(record.get())?);
         // Of what was said, so that a retry is the same whatever the record and the clock say by now.

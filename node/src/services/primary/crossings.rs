@@ -10,7 +10,7 @@ use model::date::BirthDate;
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, RequestId, Token};
 use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::record::{RecordHeader, RecordKind};
+use model::record::{RecordHeader, RecordKind, Stamp};
 use model::ssn;
 use model::time::UnixMillis;
 use model::view::Timed;
@@ -215,6 +215,11 @@ impl Api {
 
 /// A crossing as the API gives it.
 pub(in crate::services) fn crossing_message(Seen { header, crossing, .. }: Seen) -> message::CrossingRecord {
+    crossing_record(header.id, &header.created, crossing)
+}
+
+/// The same of one that may not be stored yet.
+pub(super) fn crossing_record(id: RecordId, created: &Stamp, crossing: Crossing) -> message::CrossingRecord {
     // Without `..`: a new field must be decided on here.
     let Crossing {
         encounter,
@@ -235,14 +240,14 @@ pub(in crate::services) fn crossing_message(Seen { header, crossing, .. }: Seen)
         comment,
     } = crossing;
     message::CrossingRecord {
-        id: header.id.to_string(),
+        id: id.to_string(),
         encounter: encounter.to_string(),
-        at: header.created.at.rfc3339_seconds(),
+        at: created.at.rfc3339_seconds(),
         port: port.to_string(),
         lane,
         direction: direction.to_string(),
         mode: mode.to_string(),
-        officer: header.created.by.to_string(),
+        officer: created.by.to_string(),
         name: name.unwrap_or_default(),
         birth_date: birth_date.map(|date| date.to_string()).unwrap_or_default(),
         nationality: nationality.unwrap_or_default(),

@@ -1,25 +1,26 @@
 //! Records the officer's decision: a crossing for each traveller, a secondary inspection for each referral, and an I-94 for
 //! each nonimmigrant admission. All are one log entry, so a retry finds all of them or none.
 
+use std::time::Duration;
+
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::cluster::level::Level;
-use model::command::record_crossings::RecordCrossings;
+use model::command::Outcome;
+use model::command::island::delivery::connected;
 use model::command::write_records::WriteRecords;
-use model::command::{Command, Outcome};
 use model::crossing::{Crossing, DocumentUsed};
 use model::error::Invalid;
-use model::ids::{PortId, RecordId, RequestId};
+use model::ids::{AgencyId, PortId, RecordId, RequestId};
+use model::island::LaneDecision;
 use model::known_bugs::{KnownBug, planted};
-use model::limits::{NUMBER_CHARS_MAX, TRAVELLERS_MAX};
+use model::limits::TRAVELLERS_MAX;
 use model::lookout::number;
-use model::record::AccessLevel;
-use model::record::Draft;
+use model::record::{AccessLevel, Draft};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::secondary::{REFERRED, Secondary};
 use model::records::case::{Case, Day, Details, Person};
 use model::reference::TableName;
-use model::ssn;
 use model::time::UnixMillis;
 use proto::v1 as message;
 
@@ -30,6 +31,7 @@ use crate::gate::{Admitted, Need};
 use crate::records::{CROSSINGS, Heading};
 use crate::runtime::error::ApiError;
 use crate::services::cases::missing_term;
+use crate::services::input::redress_number;
 use crate::services::reference::Codes;
 use crate::services::{Api, Call, request_id};
 
@@ -46,15 +48,6 @@ struct Together<'a> {
     conveyance: Option<&'a str>,
 }
 
-/// The records of a disposition, and the answer once they are stored.
-pub(super) struct Prepared {
-    /// The crossings, then the cases.
-    pub drafts: Vec<Draft>,
-    pub response: message::DisposeResponse,
-    /// Travellers whose earlier stay has ended.
-    pub stays_ended: Vec<Person>,
-}
-
 impl Api {
     pub(super) async fn dispose(
         &self,
@@ -65,31 +58,30 @@ impl Api {
         if planted(KnownBug::RetryCrossesAgain) {
             id = self.0.gate.request_id();
         }
-        let Prepared { drafts, response, stays_ended } = self.prepare_disposition(admitted, id, &request).await?;
+        let decision = self.prepare_disposition(admitted, id, &request).await?;
+        if let Some(island) = self.0.island.as_ref().filter(|_| admitted.on_island) {
+            return Ok(Released::pending(response(&self.spool_decision(island, admitted, id, decision).await?)));
+        }
+        let records = self.decision_records(&decision, &admitted.caller.agency, admitted.left()?).await?;
         let (first, event) = (RecordId::of_request(id), self.change_event(admitted, DISPOSE.kind, id)?);
-        let command = if response.cases.is_empty() {
-            Command::RecordCrossings(RecordCrossings { drafts, event })
-        } else {
-            let records = drafts.into_iter().map(|draft| (draft, None)).collect();
-            Command::WriteRecords(WriteRecords { records, content: self.request_digest(&request), event })
-        };
+        let (command, _) = connected(WriteRecords { records, content: decision.content, event });
         match self.propose_about(first, admitted, id, command).await? {
             Outcome::Changed(changed) => {
-                self.close_stays(admitted, first, stays_ended);
-                Ok(Released::crossings(&changed, response))
+                self.close_stays(admitted, first, stays_ended(&decision));
+                Ok(Released::crossings(&changed, response(&decision)))
             }
             Outcome::Refused(refusal) => Err(refusal.into()),
             other => Err(ApiError::Internal(format!("a disposition was answered with {}", other.name()))),
         }
     }
 
-    /// Checks a disposition and encrypts its records, from this node's replicas alone.
-    pub(super) async fn prepare_disposition(
+    /// Checks a disposition and builds its records, from this node's replicas alone.
+    async fn prepare_disposition(
         &self,
         admitted: &Admitted,
         id: RequestId,
         request: &message::DisposeRequest,
-    ) -> Result<Prepared, ApiError> {
+    ) -> Result<LaneDecision, ApiError> {
         let together = Together {
             request: id,
             encounter: encounter_of(&request.encounter)?,
@@ -109,73 +101,70 @@ impl Api {
         if crossings.is_empty() {
             return Err(Invalid::new("travellers", "is empty: give at least one traveller".into()).into());
         }
-        let caller = &admitted.caller;
         self.may_make(admitted, CROSSINGS, AccessLevel::One, &[])?;
-        self.0.records.keys().ready_for(CROSSINGS, admitted.left()?).await?;
-        let ids: Vec<RecordId> = (0..).take(crossings.len()).map(|place| RecordId::of_request_at(id, place)).collect();
-        let drafts = ids.iter().zip(&crossings);
-        let drafts = drafts.map(|(id, crossing)| self.0.records.crossing_draft(*id, crossing, caller.agency.clone()));
-        let drafts = drafts.collect::<Result<Vec<_>, _>>()?;
-        let response =
-            message::DisposeResponse { crossings: ids.iter().map(RecordId::to_string).collect(), ..Default::default() };
-        let mut prepared = Prepared { drafts, response, stays_ended: Vec::new() };
         let mut has_cases = true;
-        for share in self.routing()?.shares() {
+        // An island has checked the level, allowing for a group whose replica has not arrived.
+        for share in self.routing()?.shares().filter(|_| !admitted.on_island) {
             has_cases &= share.group().read(|state| state.level())? >= Level::CASES;
         }
+        let mut decision =
+            LaneDecision { crossings: Vec::new(), cases: Vec::new(), content: self.request_digest(request) };
         for ((place, crossing), decided) in (0_u16..).zip(crossings).zip(&request.travellers) {
-            let added = match has_cases {
-                true => self.add_case(admitted, (id, place), (crossing, decided), &mut prepared).await,
-                false if given(&decided.admit_until).is_none() => Ok(()),
+            let case = match has_cases {
+                true => self.case_of_crossing(admitted, (id, place), (&crossing, decided)).await,
+                false if given(&decided.admit_until).is_none() => Ok(None),
                 false => Err(Invalid::new("admit_until", format!("needs feature level {}", Level::CASES)).into()),
             };
-            added.map_err(|error| within(error, &field_of(place.into())))?;
+            decision.cases.extend(case.map_err(|error| within(error, &field_of(place.into())))?);
+            decision.crossings.push((RecordId::of_request_at(id, place), crossing));
         }
-        Ok(prepared)
+        Ok(decision)
     }
 
-    /// Adds the case that a crossing calls for. It follows from the crossing, so the officer needs no further permission.
-    async fn add_case(
+    /// The case that a crossing calls for. It follows from the crossing, so the officer needs no further permission.
+    async fn case_of_crossing(
         &self,
         admitted: &Admitted,
         (request, place): (RequestId, u16),
-        (crossing, decided): (Crossing, &message::Disposition),
-        prepared: &mut Prepared,
-    ) -> Result<(), ApiError> {
+        (crossing, decided): (&Crossing, &message::Disposition),
+    ) -> Result<Option<(RecordId, Case)>, ApiError> {
         let [crossing_id, id] = [place, place + TRAVELLERS_MAX as u16].map(|at| RecordId::of_request_at(request, at));
-        let (person, encounter, port) = (Person::of(&crossing), Some(crossing.encounter), crossing.port.clone());
-        let i94 = I94::of(crossing_id, &crossing, AdmitUntil::read(&decided.admit_until)?, Day::of(admitted.at))?;
-        if i94.is_some() || crossing.disposition == "departed" {
-            prepared.stays_ended.push(person.clone());
-        }
-        let admit_until = i94.as_ref().and_then(|it| it.until).map(|until| until.to_string()).unwrap_or_default();
+        let i94 = I94::of(crossing_id, crossing, AdmitUntil::read(&decided.admit_until)?, Day::of(admitted.at))?;
         let (details, matches) = if let Some(i94) = i94 {
-            prepared.response.warnings.extend(missing_term(&format!("{}.admit_until", field_of(place.into())), &i94));
             (Details::I94(i94), Vec::new())
         } else if crossing.disposition == REFERRED {
             let (traveller, mut referral) =
-                (decided.traveller.clone().unwrap_or_default(), Secondary::new(crossing_id, crossing));
-            let quoted = traveller.redress_number.trim().chars().filter(|it| !it.is_control()).take(NUMBER_CHARS_MAX);
-            referral.redress_number = ssn::guarded(&String::from_iter(quoted));
+                (decided.traveller.clone().unwrap_or_default(), Secondary::new(crossing_id, crossing.clone()));
+            referral.redress_number = redress_number(&traveller.redress_number);
             let matches = self.screen_referral(admitted, &traveller, &mut referral).await.unwrap_or_default();
             (Details::Secondary(referral), matches)
         } else {
-            return Ok(());
+            return Ok(None);
         };
-        let mut case = Case { encounter, ..Case::new(id, port, vec![person], details) };
+        let mut case = Case::new(id, crossing.port.clone(), vec![Person::of(crossing)], details);
+        case.encounter = Some(crossing.encounter);
         matches.into_iter().try_for_each(|found| case.link(found))?;
-        prepared
-            .drafts
-            .push(self.case_draft(admitted, Heading::new(id, &case, admitted.caller.agency.clone()), &case).await?);
-        let (traveller, kind) = (u32::from(place) + 1, case.details.kind().to_string());
-        prepared.response.cases.push(message::OpenedCase {
-            traveller,
-            kind,
-            id: id.to_string(),
-            number: case.number,
-            admit_until,
-        });
-        Ok(())
+        Ok(Some((id, case)))
+    }
+
+    /// Encrypts a decision's crossings, and then its cases, as new records.
+    pub(in crate::services) async fn decision_records(
+        &self,
+        decision: &LaneDecision,
+        owner: &AgencyId,
+        within: Duration,
+    ) -> Result<Vec<(Draft, Option<u64>)>, ApiError> {
+        let (records, mut drafts) = (&self.0.records, Vec::new());
+        records.keys().ready_for(CROSSINGS, within).await?;
+        for (id, crossing) in &decision.crossings {
+            drafts.push((records.crossing_draft(*id, crossing, owner.clone())?, None));
+        }
+        for (id, case) in &decision.cases {
+            let heading = Heading::new(*id, case, owner.clone());
+            records.keys().ready_for(heading.dataset, within).await?;
+            drafts.push((records.encrypt(heading, case)?, None));
+        }
+        Ok(drafts)
     }
 
     /// A crossing that another system recorded, and when it took place. It is an encounter of its own.
@@ -240,4 +229,39 @@ impl Api {
         crossing.validate()?;
         Ok(crossing)
     }
+}
+
+/// The travellers whose earlier stay has ended: they departed, or got a new I-94.
+fn stays_ended(decision: &LaneDecision) -> Vec<Person> {
+    let departed = decision.crossings.iter().filter(|(_, crossing)| crossing.disposition == "departed");
+    let admitted = decision.cases.iter().filter(|(_, case)| matches!(case.details, Details::I94(_)));
+    departed
+        .map(|(_, crossing)| Person::of(crossing))
+        .chain(admitted.flat_map(|(_, case)| case.people.clone()))
+        .collect()
+}
+
+fn response(decision: &LaneDecision) -> message::DisposeResponse {
+    let mut response = message::DisposeResponse::default();
+    for (place, (crossing, _)) in decision.crossings.iter().enumerate() {
+        response.crossings.push(crossing.to_string());
+        for (id, case) in &decision.cases {
+            let until = match &case.details {
+                Details::Secondary(referral) if referral.crossing_id == *crossing => None,
+                Details::I94(i94) if i94.crossing == Some(*crossing) => {
+                    response.warnings.extend(missing_term(&format!("{}.admit_until", field_of(place)), i94));
+                    i94.until
+                }
+                _ => continue,
+            };
+            response.cases.push(message::OpenedCase {
+                traveller: place as u32 + 1,
+                kind: case.details.kind().to_string(),
+                id: id.to_string(),
+                number: case.number.clone(),
+                admit_until: until.map(|until| until.to_string()).unwrap_or_default(),
+            });
+        }
+    }
+    response
 }

@@ -3,10 +3,12 @@
 
 mod again;
 mod answer;
+mod attachments;
 mod crossings;
 mod dispose;
 mod inspect;
 mod lane;
+mod open_referrals;
 mod passages;
 mod queries;
 mod referral;
@@ -18,11 +20,13 @@ use model::record::AccessLevel;
 use super::Api;
 use crate::gate::Admitted;
 use crate::records::CROSSINGS;
+use attachments::{BIOMETRIC_ADD, BIOMETRIC_REMOVE, CROSSING_GET};
 use crossings::CROSSING_LIST;
 pub(super) use crossings::{crossing_message, given, time};
 use dispose::DISPOSE;
 use inspect::INSPECT;
 pub(super) use lane::within;
+use open_referrals::REFERRALS;
 pub(super) use passages::Passage;
 use queries::QUERY_HISTORY;
 
@@ -44,5 +48,9 @@ serve! {
         dispose: DISPOSE => dispose,
         crossings: CROSSING_LIST => list_crossings,
         queries: QUERY_HISTORY => list_queries,
+        get_crossing: CROSSING_GET => read_crossing,
+        add_biometric: BIOMETRIC_ADD => record_biometric,
+        remove_biometric: BIOMETRIC_REMOVE => withdraw_biometric,
+        referrals: REFERRALS => list_referrals,
     }
 }

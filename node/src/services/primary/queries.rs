@@ -280,6 +280,7 @@ fn fill(traveller: &mut message::Traveller, field: &str, value: &str) {
         "document" => &mut traveller.document,
         "document_kind" => &mut traveller.document_kind,
         "document_country" => &mut traveller.document_country,
+        "redress_number" => &mut traveller.redress_number,
         _ => return,
     };
     *held = value.to_string();

@@ -12,7 +12,7 @@ use super::template;
 use crate::web::{Cx, Error, Form, Reply};
 
 pub const SEALED_AS: &str = "encounter";
-/// Long enough for a change of leader. A port that has just gone offline would take the call's whole deadline.
+/// Long enough for a change of leader. A port that is offline and no island would take the call's whole deadline.
 const WAIT: Duration = Duration::from_secs(6);
 
 /// What was checked. The form carries it sealed, so a decision is about exactly these travellers and this advice.
@@ -40,7 +40,9 @@ pub async fn decide(cx: Cx) -> Reply {
     let (template, sealed) = (template(&cx, "lane/outcome.html"), cx.form().get("encounter"));
     let encounter: Encounter = cx.unseal(SEALED_AS, sealed)?;
     match record(&cx, &encounter).await {
-        Ok(decided) => cx.page(template, json!({ "encounter": encounter, "decided": decided })),
+        Ok((decided, recorded)) => {
+            cx.page(template, json!({ "encounter": encounter, "decided": decided, "recorded": recorded }))
+        }
         Err(error) => {
             // With the same request id, another attempt cannot record the party twice.
             let values = json!({ "encounter": encounter, "sealed": sealed, "request_id": cx.form().get("request_id") });
@@ -49,31 +51,33 @@ pub async fn decide(cx: Cx) -> Reply {
     }
 }
 
-async fn record(cx: &Cx, encounter: &Encounter) -> Result<Vec<Value>, Error> {
-    let Encounter { id, lane, direction, mode, party, advised, offline, .. } = encounter;
+async fn record(cx: &Cx, encounter: &Encounter) -> Result<(Vec<Value>, Value), Error> {
+    let Encounter { id, lane, direction, mode, party, advised, .. } = encounter;
     let decided = (0..advised.len()).map(|place| disposition(cx.form(), encounter, place));
     let decided = decided.collect::<Result<Vec<_>, _>>()?;
-    // An island cannot record it. The page says so, and what to write down.
-    if *offline {
-        return Ok(decided);
-    }
     let request = json!({
         "encounter": id, "lane": lane, "direction": direction, "mode": mode,
         "travellers": decided, "plate": party.plate, "conveyance": party.conveyance,
     });
     let late = |_| Error::Http(StatusCode::SERVICE_UNAVAILABLE, "The cluster did not answer in time.".into());
-    tokio::time::timeout(WAIT, cx.call(primary::DISPOSE, request)).await.map_err(late)??;
-    Ok(decided)
+    let recorded = tokio::time::timeout(WAIT, cx.call(primary::DISPOSE, request)).await.map_err(late)??;
+    Ok((decided, recorded))
 }
 
 fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<Value, Error> {
     let own = form.get(&format!("decision-{place}"));
+    // A traveller with a class of their own does not take the party's term.
+    let (class, until) = match (form.get(&format!("class-{place}")), form.get(&format!("until-{place}"))) {
+        ("", "") => (form.get("class_of_admission"), form.get("admit_until")),
+        ("", until) => (form.get("class_of_admission"), until),
+        both => both,
+    };
     let (disposition, class, referral) = match if own.is_empty() { form.get("decision") } else { own } {
         "admit" if !encounter.advised[place].clear && form.get("comment").is_empty() => {
             return Err(Error::invalid("comment", "give a reason for letting a traveller pass against the advice"));
         }
         "admit" if encounter.direction == "outbound" => ("departed", "", ""),
-        "admit" => ("admitted", form.get("class_of_admission"), ""),
+        "admit" => ("admitted", class, ""),
         "refer" => ("referred", "", form.get("referral")),
         "refuse" => ("refused", "", ""),
         "withdraw" => ("withdrawn", "", ""),
@@ -82,5 +86,6 @@ fn disposition(form: &Form, encounter: &Encounter, place: usize) -> Result<Value
     Ok(json!({
         "traveller": encounter.party.travellers.get(place), "disposition": disposition,
         "class_of_admission": class, "referral": referral, "comment": form.get("comment"),
+        "admit_until": if disposition == "admitted" { until } else { "" },
     }))
 }

@@ -5,6 +5,7 @@ mod compare;
 mod decide;
 mod party;
 mod photograph;
+mod referrals;
 
 use model::access::function::Function;
 use serde_json::json;
@@ -19,6 +20,8 @@ pub fn routes(routes: Routes) -> Routes {
         .get("/lane", &[Function::PrimaryQuery], |cx: Cx| async move { cx.page(PAGE, json!({})) })
         .post("/lane", &[Function::PrimaryQuery], check::check)
         .post("/lane/decision", &[Function::CrossingRecord], decide::decide)
+        .get("/lane/referrals", &[Function::SecondaryInspect], referrals::show)
+        .post("/lane/referrals", &[Function::CrossingRecord], referrals::decide)
         .get("/lane/photographs/{id}", &[Function::RecordView], photograph::photograph)
 }
 

@@ -13,13 +13,15 @@ const CARD_WIDTH: usize = 30;
 const ZONE_CHARS_MIN: usize = 72;
 
 /// Serialises as the API's `Traveller`.
-#[derive(Default, PartialEq, Serialize, Deserialize)]
+#[derive(Default, Serialize, Deserialize)]
 pub struct Traveller {
     pub mrz: String,
     pub name: String,
     pub birth_date: String,
     pub nationality: String,
     pub document: String,
+    #[serde(default)]
+    pub redress_number: String,
 }
 
 impl Traveller {
@@ -44,9 +46,18 @@ pub struct Party {
 pub fn lines(form: &Form) -> String {
     let person = ["name", "birth_date", "nationality", "document"].map(|field| form.get(field));
     let person = person.iter().any(|value| !value.is_empty()).then(|| person.join("; "));
+    let redress = Some(form.get("redress_number")).filter(|number| !number.is_empty());
+    let redress = redress.map(|number| format!("redress: {}", number.replace([';', '<', '«'], "?")));
     let vehicle = ["plate", "conveyance"].into_iter().filter(|field| !form.get(field).is_empty());
     let vehicle = vehicle.map(|field| format!("{field} {}", form.get(field)));
-    form.get(FIELD).lines().map(str::to_owned).chain(person).chain(vehicle).map(|line| line + "\n").collect()
+    form.get(FIELD)
+        .lines()
+        .map(str::to_owned)
+        .chain(person)
+        .chain(redress)
+        .chain(vehicle)
+        .map(|line| line + "\n")
+        .collect()
 }
 
 impl Party {
@@ -76,6 +87,10 @@ impl Party {
         match line.split_once(' ').map(|(word, rest)| (word, rest.trim())) {
             _ if line.contains(';') => self.add_typed(line)?,
             _ if line.contains(['<', '«']) || is_long_code => self.add_scanned(line),
+            Some(("redress:", number)) => {
+                self.travellers.last_mut().ok_or("enter a redress number after its traveller")?.redress_number =
+                    number.into();
+            }
             Some(("plate", plate)) if self.plate.is_empty() => self.plate = plate.into(),
             // A trailer has a plate of its own.
             Some(("plate", plate)) => self.plate = format!("{}; {plate}", self.plate),
@@ -93,7 +108,7 @@ impl Party {
         };
         let traveller = Traveller { mrz, ..Traveller::default() };
         // A document that is scanned twice is one traveller.
-        if !self.travellers.contains(&traveller) {
+        if self.travellers.iter().all(|known| known.mrz != traveller.mrz) {
             self.travellers.push(traveller);
         }
     }
@@ -105,7 +120,7 @@ impl Party {
         if name.contains(char::is_numeric) {
             return Err("a name has no digits; type a date, document number or plate in its own field");
         }
-        self.travellers.push(Traveller { mrz: String::new(), name, birth_date, nationality, document });
+        self.travellers.push(Traveller { name, birth_date, nationality, document, ..Traveller::default() });
         Ok(())
     }
 }
@@ -124,6 +139,13 @@ mod tests {
         let party = Party::read(&text).expect("valid");
         assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [CARD, PASSPORT, &joined, ""]);
         assert_eq!((&*party.travellers[3].birth_date, &*party.plate), ("1970", "A1; B2"));
+    }
+
+    #[test]
+    fn a_redress_number_belongs_to_the_traveller_before_it_and_hides_nobody() {
+        let party = Party::read(&format!("{PASSPORT}\nredress: ?!\nredress smith\n{PASSPORT}")).expect("valid");
+        let read: Vec<_> = party.travellers.iter().map(|it| (&*it.name, &*it.redress_number)).collect();
+        assert_eq!(read, [("", "?!"), ("redress smith", "")]);
     }
 
     #[test]

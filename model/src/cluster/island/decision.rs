@@ -1,0 +1,80 @@
+//! A lane's decision that was recorded offline. It travels in its audit event until it is delivered (decision 77).
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::event::{EventHeader, EventKind, Verdict};
+use crate::base::codec::Stored;
+use crate::base::ids::{RecordId, Token};
+use crate::identity::fields::sorted_words;
+use crate::identity::number::normalise_number;
+use crate::records::case::secondary::{LANE, Outcome, REFERRED};
+use crate::records::case::{Case, CaseState, Details, LogEntry, StepKind};
+use crate::records::crossing::Crossing;
+use crate::records::record::Stamp;
+
+/// The records of one Dispose. Its event says who decided, when, and under which request id.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct LaneDecision {
+    pub crossings: Vec<(RecordId, Crossing)>,
+    pub cases: Vec<(RecordId, Case)>,
+    /// The keyed digest of the request, by which a retry is recognised.
+    pub content: Token,
+}
+
+impl Stored for LaneDecision {
+    const TAG: u16 = 220;
+    const VERSION: u8 = 1;
+}
+
+/// Whether an event carries a [`LaneDecision`].
+pub fn carries_decision(header: &EventHeader) -> bool {
+    (header.kind(), header.verdict()) == (Some(EventKind::Dispose), Some(Verdict::Begun))
+}
+
+/// Whether a later crossing is the final decision on a referral. They must share a name or a document and differ in
+/// nothing that both state, so that admitting a companion never ends it.
+pub fn decides_referral(later: &Crossing, referral: &Crossing) -> bool {
+    let name = |it: &Crossing| it.name.as_deref().and_then(sorted_words);
+    let number = |it: &Crossing| it.document.as_ref().map(|document| normalise_number(&document.number));
+    let same = [name(later).zip(name(referral)), number(later).zip(number(referral))]
+        .map(|both| both.map(|(one, other)| one == other));
+    later.lane == LANE
+        && later.disposition != REFERRED
+        && (later.encounter, &later.port, later.direction) == (referral.encounter, &referral.port, referral.direction)
+        && same.contains(&Some(true))
+        && !same.contains(&Some(false))
+        && later.birth_date.zip(referral.birth_date).is_none_or(|(one, other)| one == other)
+}
+
+impl LaneDecision {
+    /// An inspection after one of these crossings decided it: submitted, so that a supervisor still reviews it. If it
+    /// was concluded before or worked on since, the decision is only noted.
+    pub fn conclude(&self, mut case: Case, (id, crossing): &(RecordId, Crossing), stamp: &Stamp) -> Case {
+        let comment = crossing.comment.clone().unwrap_or_default();
+        let class = crossing.class_of_admission.as_ref().map(|class| format!(" as {class}")).unwrap_or_default();
+        let text = format!("Decided offline: {}{class}. {comment}", crossing.disposition).trim_end().to_string();
+        let mut step = StepKind::Note;
+        if let (Details::Secondary(secondary), CaseState::Waiting | CaseState::InProgress) =
+            (&mut case.details, case.state)
+            && case.log.iter().all(|entry| entry.stamp.at <= stamp.at)
+        {
+            if secondary.officer.replace(stamp.by.clone()).as_ref() != Some(&stamp.by) {
+                case.log.push(LogEntry {
+                    stamp: stamp.clone(),
+                    step: StepKind::Take,
+                    text: String::new(),
+                    record: None,
+                });
+            }
+            let admit_until = self.cases.iter().find_map(|(_, opened)| match &opened.details {
+                Details::I94(i94) if i94.crossing == Some(*id) => i94.until,
+                _ => None,
+            });
+            let Crossing { disposition, class_of_admission, .. } = crossing.clone();
+            secondary.outcome = Some(Outcome { disposition, class_of_admission, admit_until, comment });
+            (case.state, step) = (CaseState::Submitted, StepKind::Conclude);
+        }
+        case.log.push(LogEntry { stamp: stamp.clone(), step, text, record: Some(*id) });
+        case
+    }
+}

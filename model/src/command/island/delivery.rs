@@ -1,0 +1,130 @@
+//! Delivers what a lane recorded offline. The records' own ids make that happen once, however late: request memory
+//! would not. Access is not checked again, because the traveller has crossed.
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::event::{ChangedRecord, EventDraft, Verdict};
+use crate::base::error::RefusalCode;
+use crate::base::ids::{RequestId, Token};
+use crate::base::limits::REQUEST_ID_MEMORY_MS;
+use crate::command::append::{append, refused_elsewhere};
+use crate::command::decide::Context;
+use crate::command::record_crossings::{self, RecordCrossings};
+use crate::command::remember::{changed, misplaced, post, put, told};
+use crate::command::update::current;
+use crate::command::write_records::WriteRecords;
+use crate::command::{Command, Outcome, Remembered};
+use crate::records::change::ChangeKind;
+use crate::records::record::{Draft, RecordKind, Stamp, StoredRecord};
+use crate::storage::tables::UNDELIVERED;
+use crate::storage::view::{Effects, Read, View, Write};
+
+/// Creates the records of a decision, or updates the inspection that it concludes.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DeliverRecords {
+    pub request: RequestId,
+    /// The officer, and the port's time.
+    pub decided: Stamp,
+    pub write: WriteRecords,
+}
+
+/// Takes decisions out of the audit group's backlog.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SettleDeliveries {
+    /// The leaf of each, with an event if it was refused.
+    pub leaves: Vec<(u64, Option<EventDraft>)>,
+}
+
+/// Writes all of the records, unless an earlier delivery or the client's retry has.
+pub fn deliver(view: &dyn View, context: Context, command: &DeliverRecords) -> Read<Effects> {
+    let DeliverRecords { request, decided, write } = command;
+    let unwritten = |outcome| Ok(Effects { writes: Vec::new(), outcome });
+    let first = write.records.first().map(|(draft, _)| draft);
+    let Some(first) = first.filter(|first| write.records.iter().all(|record| belongs(record, first))) else {
+        return Ok(Effects::refused(RefusalCode::Invalid, "expected the records of one decision"));
+    };
+    let slot = first.id.slot();
+    if let Some(refusal) = misplaced(view, context, slot)? {
+        return unwritten(Outcome::Refused(refusal));
+    }
+    if first.kind == RecordKind::Crossing && view.record(first.dataset, first.id)?.is_some() {
+        for (draft, _) in write.records.iter().filter(|(draft, _)| draft.kind == RecordKind::Crossing) {
+            if view.record(draft.dataset, draft.id)?.is_none_or(|stored| stored.header.content != draft.content) {
+                return Ok(Effects::refused(RefusalCode::RequestIdReused, "this request id recorded another decision"));
+            }
+        }
+        return unwritten(Outcome::Done(()));
+    }
+    let stamp = Stamp { by: decided.by.clone(), at: context.time };
+    let (mut writes, mut changes, mut outcome) = (Vec::new(), Vec::new(), Outcome::Done(()));
+    for (draft, replaces) in &write.records {
+        let (before, after, kind) = match replaces {
+            // A case outlives its crossing, so that crossing was delivered and purged.
+            None if view.record(draft.dataset, draft.id)?.is_some() => return unwritten(Outcome::Done(())),
+            None => {
+                let mut record = StoredRecord::created(draft, stamp.clone());
+                record.header.created.at = decided.at.min(context.time);
+                (None, record, ChangeKind::Created)
+            }
+            Some(_) => match current(view, draft.dataset, draft.id, *replaces)? {
+                Ok(before) if before.header.kind == draft.kind => {
+                    let after = before.updated(draft, stamp.clone());
+                    (Some(before), after, ChangeKind::Updated)
+                }
+                Ok(_) => return Ok(Effects::refused(RefusalCode::Invalid, "expected a secondary inspection")),
+                Err(refusal) => return unwritten(Outcome::Refused(refusal)),
+            },
+        };
+        if draft.id == first.id {
+            outcome = Outcome::Changed(changed(&after, kind));
+        }
+        changes.push(ChangedRecord::new(draft.id, after.header.version, kind));
+        writes.extend(put(before.as_ref(), after));
+    }
+    let mut event = told(&write.event, Verdict::Changed, None, Vec::new());
+    event.header.code.clone_from(&write.event.header.code);
+    writes.extend(post(view, slot, event.split(&changes))?);
+    // A client that retries on a connected node must find its request applied.
+    let can_be_retried =
+        first.kind == RecordKind::Crossing && context.time.since(request.time()) <= REQUEST_ID_MEMORY_MS;
+    if can_be_retried && view.request(slot, *request)?.is_none() {
+        let (retry, content) = connected(write.clone());
+        let (at, command) = (context.time.max(request.time()), retry.number());
+        let remembered = Remembered { at, command, record: first.id, content: Some(content), outcome: outcome.clone() };
+        writes.push(Write::PutRequest(slot, *request, remembered));
+    }
+    Ok(Effects { writes, outcome })
+}
+
+/// The command by which a connected node records a decision, and the digest under which that is remembered.
+pub fn connected(write: WriteRecords) -> (Command, Token) {
+    if write.records.iter().any(|(draft, _)| draft.kind.is_case()) {
+        let content = write.content;
+        return (Command::WriteRecords(write), content);
+    }
+    let drafts: Vec<Draft> = write.records.into_iter().map(|(draft, _)| draft).collect();
+    let content = record_crossings::content(&drafts);
+    (Command::RecordCrossings(RecordCrossings { drafts, event: write.event }), content)
+}
+
+fn belongs((draft, replaces): &(Draft, Option<u64>), first: &Draft) -> bool {
+    let is_allowed =
+        matches!((draft.kind, replaces), (RecordKind::Secondary, _) | (RecordKind::Crossing | RecordKind::I94, None));
+    is_allowed && draft.id.slot() == first.id.slot()
+}
+
+/// Settles each decision once.
+pub fn settle(view: &dyn View, context: Context, command: &SettleDeliveries) -> Read<Effects> {
+    if let Some(refused) = refused_elsewhere(view, context)? {
+        return Ok(refused);
+    }
+    let (mut writes, mut events) = (Vec::new(), Vec::new());
+    for (leaf, event) in &command.leaves {
+        if UNDELIVERED.read(view, leaf)?.is_some() {
+            writes.push(UNDELIVERED.delete(leaf));
+            events.extend(event.clone());
+        }
+    }
+    writes.extend(append(view, context, &events)?.0);
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}

@@ -1,0 +1,173 @@
+//! The leader of the audit group turns uploaded decisions into records. Every step can be repeated, and a decision
+//! leaves the backlog last, so another leader can take over at any point.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::audit::groups::FIRST;
+use model::command::island::delivery::{DeliverRecords, SettleDeliveries};
+use model::command::write_records::WriteRecords;
+use model::command::{Command, Outcome};
+use model::envelope::Caller;
+use model::error::RefusalCode;
+use model::ids::{AgencyId, GroupId, PortId, RecordId, RequestId};
+use model::island::decides_referral;
+use model::known_bugs::{KnownBug, planted};
+use model::limits::PAGE_MAX;
+use model::record::Draft;
+use model::records::case::secondary::LANE;
+use model::records::case::{Case, CaseKey, Details};
+use model::storage::tables::UNDELIVERED;
+use raft::outbox::of_the_cluster;
+
+use super::judge::REVOKED;
+use super::pending::Pending;
+use crate::records::Heading;
+use crate::runtime::error::ApiError;
+use crate::services::Api;
+
+/// Between two passes over the backlog.
+const PAUSE: Duration = Duration::from_millis(500);
+/// Decisions that are delivered at a time.
+const BATCH: usize = 32;
+/// Of a call to a group.
+const DEADLINE: Duration = Duration::from_secs(3);
+
+impl Api {
+    /// Delivers decisions while this node leads the audit group, until it stops.
+    pub async fn keep_delivering(self, node: Caller) {
+        let work = async {
+            let mut after = None;
+            loop {
+                after = self.deliver_batch(&node, after).await.unwrap_or_else(|error| {
+                    tracing::warn!(code = error.code(), %error, "offline decisions are not delivered yet");
+                    None
+                });
+                if after.is_none() {
+                    tokio::time::sleep(PAUSE).await;
+                }
+            }
+        };
+        self.0.stopping.run_until_cancelled(work).await;
+    }
+
+    /// Returns the last leaf that it looked at; None at the end of the backlog.
+    async fn deliver_batch(&self, node: &Caller, after: Option<u64>) -> Result<Option<u64>, ApiError> {
+        let audit = self.0.groups.get(FIRST)?;
+        if !audit.leads() {
+            return Ok(None);
+        }
+        let batch = audit.read(|state| UNDELIVERED.scan(state.0).after(after).keys(BATCH, |leaf| leaf))?;
+        let Some(&last) = batch.last() else { return Ok(None) };
+        self.0.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
+        let created = join_all(batch.iter().map(|leaf| self.create_decided(node, *leaf))).await;
+        let mut leaves = Vec::new();
+        // In order, so that a referral exists before the decision that concludes it.
+        for (leaf, created) in batch.into_iter().zip(created) {
+            let delivered = match created {
+                Ok((pending, None)) => self.conclude_decided(node, &pending).await.map(|()| None),
+                other => other.map(|(_, refusal)| refusal),
+            };
+            match delivered {
+                Ok(refusal) => leaves.push((leaf, refusal)),
+                // It stays in the backlog, and holds up no other.
+                Err(ApiError::Internal(reason)) => tracing::error!(leaf, reason, "an offline decision cannot be read"),
+                Err(error) => return Err(error),
+            }
+        }
+        if !leaves.is_empty() {
+            let settle = of_the_cluster(Command::SettleDeliveries(SettleDeliveries { leaves }));
+            if let Outcome::Refused(refusal) = audit.propose(&settle, DEADLINE).await? {
+                return Err(refusal.into());
+            }
+        }
+        Ok(Some(last))
+    }
+
+    /// Creates a decision's records. Returns an event as well if its request id belongs to another decision.
+    async fn create_decided(&self, node: &Caller, leaf: u64) -> Result<(Pending, Option<EventDraft>), ApiError> {
+        let pending = self.pending_at(leaf)?;
+        let records =
+            self.decision_records(&pending.decision, &AgencyId::new(&pending.header.agency)?, DEADLINE).await?;
+        match self.deliver_records(node, &pending, RecordId::of_request(RequestId(pending.header.id)), records).await {
+            Err(ApiError::Refused(refusal)) if refusal.code == RefusalCode::RequestIdReused => {
+                tracing::warn!(
+                    event = "alarm",
+                    leaf,
+                    "an offline decision reused a request id: enter it again from its audit event"
+                );
+                let mut event = self.delivery_event(node, &pending)?;
+                (event.header.verdict, event.header.code) =
+                    (Verdict::Refused.number(), Some(refusal.code.code().into()));
+                Ok((pending, Some(event)))
+            }
+            other => other.map(|()| (pending, None)),
+        }
+    }
+
+    /// Enters each final decision in the inspection that it ends.
+    async fn conclude_decided(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
+        for decided @ (id, crossing) in &pending.decision.crossings {
+            if crossing.lane != LANE {
+                continue;
+            }
+            self.0.store.catch_up(None, DEADLINE).await?;
+            let (token, mut inspections) =
+                (self.0.records.case_token(&CaseKey::encounter(crossing.encounter)), Vec::new());
+            for row in self.0.store.timeline(&[token], None, PAGE_MAX).await? {
+                let Some(record) = self.0.store.get(row.dataset, row.id).await? else { continue };
+                let case: Case = self.0.records.open_as(&record)?;
+                if let Details::Secondary(referral) = &case.details
+                    && record.header.owner.as_str() == pending.header.agency
+                    && row.at <= pending.decided.at
+                    && decides_referral(crossing, &referral.crossing)
+                {
+                    inspections.push(((referral.outcome.is_some(), row.at, row.id), record.header, case));
+                }
+            }
+            let is_entered = inspections.iter().flat_map(|(.., case)| &case.log).any(|entry| entry.record == Some(*id));
+            let oldest = inspections.into_iter().min_by_key(|(order, ..)| *order);
+            let Some((_, header, case)) = oldest.filter(|_| !is_entered) else { continue };
+            let (inspection, version) = (header.id, header.version);
+            self.0.records.keys().ready_for(header.dataset, DEADLINE).await?;
+            let case = pending.decision.conclude(case, decided, &pending.decided);
+            let draft = self.0.records.encrypt(Heading::after(header), &case)?;
+            self.deliver_records(node, pending, inspection, vec![(draft, Some(version))]).await?;
+        }
+        Ok(())
+    }
+
+    /// Proposes to the group that holds a record's slot. If the slot is moving, the next pass tries again.
+    async fn deliver_records(
+        &self,
+        node: &Caller,
+        pending: &Pending,
+        first: RecordId,
+        records: Vec<(Draft, Option<u64>)>,
+    ) -> Result<(), ApiError> {
+        let write =
+            WriteRecords { records, content: pending.decision.content, event: self.delivery_event(node, pending)? };
+        let mut delivery =
+            DeliverRecords { request: RequestId(pending.header.id), decided: pending.decided.clone(), write };
+        if planted(KnownBug::DecisionDatedAtDelivery) {
+            delivery.decided.at = self.0.gate.now();
+        }
+        let group = self.routing()?.holder(first.slot())?.id();
+        match self.0.groups.get(group)?.propose(&of_the_cluster(Command::DeliverRecords(delivery)), DEADLINE).await? {
+            Outcome::Refused(refusal) => Err(refusal.into()),
+            _ => Ok(()),
+        }
+    }
+
+    /// It has the id of the officer's own event, and says what came of that.
+    fn delivery_event(&self, node: &Caller, pending: &Pending) -> Result<EventDraft, ApiError> {
+        let Pending { header: own, decided, epoch, .. } = pending;
+        let at_port = Caller { port: PortId::new(&own.port)?, ..node.clone() };
+        let mut header = EventHeader::new(EventKind::DisposeDelivery, RequestId(own.id), &at_port, self.0.gate.now());
+        header.code = self.lost_access_since(own, *epoch)?.then(|| REVOKED.into());
+        let terms = [("of_user", own.user.clone()), ("decided_at", decided.at.rfc3339())];
+        let terms = terms.map(|(field, value)| Term { field: field.into(), value }).to_vec();
+        Ok(self.0.pipeline.draft(header, &EventPayload { terms, ..Default::default() })?)
+    }
+}

@@ -1,0 +1,174 @@
+//! Stores an offline decision in its audit event, and finds it again until it is delivered (decision 77).
+
+use model::audit::event::{EventHeader, EventKind, EventPayload, ReleasedBy, Term, Verdict};
+use model::audit::found_by::FoundBy;
+use model::audit::groups::FIRST;
+use model::codec;
+use model::crossing::Crossing;
+use model::error::{Invalid, Refusal, RefusalCode};
+use model::ids::{PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
+use model::island::{Closed, LaneDecision};
+use model::limits::{COMMAND_BYTES_MAX, REQUEST_ID_MEMORY_MS};
+use model::record::{RecordKind, Stamp};
+use model::seal::{Scope, Sealed};
+use model::storage::tables::{LEAVES, UNDELIVERED};
+use model::time::UnixMillis;
+use raft::error::GroupError;
+use tokio::task::coop::consume_budget;
+
+use crate::audit::island::{DECISION_TOKENS, Island};
+use crate::gate::Admitted;
+use crate::records::{CROSSINGS, unopened};
+use crate::runtime::error::{ApiError, AuditError};
+use crate::services::Api;
+
+/// An event must fit one upload, and its records one command.
+const EVENT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
+
+/// A decision that has not been delivered.
+pub(in crate::services) struct Pending {
+    pub header: EventHeader,
+    pub decided: Stamp,
+    /// Of the officer's access, as the island knew it.
+    pub epoch: Option<u64>,
+    pub decision: LaneDecision,
+}
+
+/// What pending decisions are found by.
+#[derive(Clone, Copy)]
+pub(in crate::services) enum PendingKey<'a> {
+    Request(RequestId),
+    Encounter(RequestId),
+    Port { port: &'a PortId, refers: bool },
+}
+
+fn damaged(reason: impl std::fmt::Display) -> ApiError {
+    ApiError::Internal(format!("an offline decision: {reason}"))
+}
+
+impl Api {
+    fn pending_token(&self, key: PendingKey<'_>) -> Token {
+        let text = match key {
+            PendingKey::Request(id) => format!("decision of request {id}"),
+            PendingKey::Encounter(id) => format!("decisions of encounter {id}"),
+            PendingKey::Port { port, refers } => format!("decisions at {port} {refers}"),
+        };
+        self.0.records.keys().ring().position(text.as_bytes())
+    }
+
+    /// Makes a decision durable in both spools, and returns it. A retry returns what was stored the first time.
+    pub(in crate::services) async fn spool_decision(
+        &self,
+        island: &Island,
+        admitted: &Admitted,
+        request: RequestId,
+        decision: LaneDecision,
+    ) -> Result<LaneDecision, ApiError> {
+        let mut header = admitted.event(EventKind::Dispose);
+        (header.id, header.released_by) = (request.0, ReleasedBy::Spool.number());
+        let earlier = self.pending_decisions(PendingKey::Request(request), 1).await?.pop().map(|it| it.decision);
+        if let Some(refusal) = self.unusable_request(admitted, request, (&decision, earlier.as_ref())).await? {
+            (header.verdict, header.code) = (Verdict::Refused.number(), Some(refusal.code.code().into()));
+            island.record(self.0.pipeline.draft(header, &admitted.payload())?).await?;
+            return Err(refusal.into());
+        }
+        if let Some(earlier) = earlier {
+            return Ok(earlier);
+        }
+        header.verdict = Verdict::Begun.number();
+        let text = Some(to_hex(&codec::encode(&decision).map_err(damaged)?));
+        let mut payload = EventPayload { text, ..admitted.payload() };
+        // Readers of the log see the terms if they may see this crossing.
+        payload.terms.insert(0, Term { field: "id".into(), value: RecordId::of_request(request).to_string() });
+        let mut event = self.0.pipeline.draft(header, &payload)?;
+        if event.payload.ciphertext.len() > EVENT_BYTES_MAX {
+            return Err(Invalid::new("travellers", "is too large to record offline: split the party".into()).into());
+        }
+        let keys: [PendingKey<'_>; DECISION_TOKENS] = [
+            PendingKey::Request(request),
+            PendingKey::Encounter(decision.crossings.first().map_or(request, |(_, crossing)| crossing.encounter)),
+            PendingKey::Port {
+                port: &admitted.caller.port,
+                refers: decision.cases.iter().any(|(_, case)| case.details.kind() == RecordKind::Secondary),
+            },
+        ];
+        event.tokens.extend(keys.map(|key| self.pending_token(key)));
+        admitted.tell();
+        // One device may have it, and then it is delivered.
+        let unknown = |error: AuditError| match error {
+            AuditError::Full | AuditError::Closed(Closed::SpoolsFull) => ApiError::from(error),
+            _ => GroupError::Unknown { group: FIRST, reason: error.to_string() }.into(),
+        };
+        island.record(event).await.map_err(unknown)?;
+        Ok(decision)
+    }
+
+    /// Why a connected node would refuse a request id, as far as this one can know.
+    async fn unusable_request(
+        &self,
+        admitted: &Admitted,
+        request: RequestId,
+        (decision, earlier): (&LaneDecision, Option<&LaneDecision>),
+    ) -> Result<Option<Refusal>, ApiError> {
+        if earlier.is_none() && admitted.at.0.abs_diff(request.time().0) > REQUEST_ID_MEMORY_MS {
+            let text = "the request id is more than 24 hours from this node's time, so it cannot be known whether it was applied";
+            return Ok(Some(Refusal::new(RefusalCode::RequestTooOld, text)));
+        }
+        let mut is_reused = earlier.is_some_and(|earlier| earlier.content != decision.content);
+        // A replica that is missing must not stop the lane. The delivery checks again.
+        if let Ok(Some(_)) = self.0.store.get(CROSSINGS, RecordId::of_request(request)).await {
+            for (id, crossing) in &decision.crossings {
+                let stored = self.0.store.get(CROSSINGS, *id).await?;
+                is_reused |=
+                    stored.map(|it| self.0.records.open_as::<Crossing>(&it)).transpose()?.as_ref() != Some(crossing);
+            }
+        }
+        Ok(is_reused.then(|| {
+            Refusal::new(RefusalCode::RequestIdReused, "this request id was used for another change; make a new one")
+        }))
+    }
+
+    /// The newest pending decisions in this node's spools, and in its replica of the audit log. One may be in both.
+    pub(in crate::services) async fn pending_decisions(
+        &self,
+        key: PendingKey<'_>,
+        limit: usize,
+    ) -> Result<Vec<Pending>, ApiError> {
+        let (token, mut found) = (self.pending_token(key), Vec::new());
+        if let Some(island) = &self.0.island {
+            for event in island.decisions(token, limit).await? {
+                found.push(self.open_pending(event.header, &event.payload)?);
+                consume_budget().await;
+            }
+        }
+        let leaves = self.0.groups.get(FIRST)?.read(|state| {
+            let mut leaves = Vec::new();
+            for leaf in state.newest_found(&[FoundBy::Token(token)], u64::MAX, limit)? {
+                leaves.extend(UNDELIVERED.get(state.0, &leaf)?.map(|()| leaf));
+            }
+            Ok(leaves)
+        })?;
+        for leaf in leaves {
+            found.push(self.pending_at(leaf)?);
+            consume_budget().await;
+        }
+        Ok(found)
+    }
+
+    /// The decision in a leaf of the audit log.
+    pub(super) fn pending_at(&self, leaf: u64) -> Result<Pending, ApiError> {
+        let stored = self.0.groups.get(FIRST)?.read(|state| LEAVES.get(state.0, &leaf))?;
+        let stored = stored.ok_or_else(|| damaged("its leaf is missing"))?;
+        let payload = stored.payload.as_ref().ok_or_else(|| damaged("its payload is missing"))?;
+        self.open_pending(stored.open(leaf).map_err(damaged)?.header, payload)
+    }
+
+    fn open_pending(&self, header: EventHeader, payload: &Sealed) -> Result<Pending, ApiError> {
+        let plain = self.0.records.keys().open(Scope::Event(header.id), payload);
+        let plain = plain.map_err(|error| unopened("an offline decision", &error))?;
+        let EventPayload { text, epoch, .. } = EventPayload::from_cbor(&plain).map_err(damaged)?;
+        let bytes = text.as_deref().and_then(from_hex).ok_or_else(|| damaged("its records are missing"))?;
+        let decided = Stamp { by: UserId::new(&header.user)?, at: UnixMillis(header.at_ms) };
+        Ok(Pending { header, decided, epoch, decision: codec::decode(&bytes).map_err(damaged)? })
+    }
+}

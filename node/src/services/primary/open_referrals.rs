@@ -1,0 +1,162 @@
+//! Who is waiting in secondary, from this node alone. An island cannot know of revoked access, so the list holds only what
+//! the port's own lanes saw and entered, and only for the agency that referred.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use access::{Act, Object};
+use model::access::function::Function;
+use model::access::labels::Labels;
+use model::audit::event::{EventKind, EventPayload};
+use model::crossing::{Crossing, DocumentUsed};
+use model::ids::RecordId;
+use model::island::decides_referral;
+use model::limits::{PAGE_BYTES_MAX, PAGE_MAX};
+use model::record::{AccessLevel, RecordKind, Stamp};
+use model::records::case::secondary::Secondary;
+use model::records::case::{Case, CaseKey, Details};
+use model::ssn;
+use prost::Message;
+use proto::v1 as message;
+
+use super::crossings::crossing_record;
+use crate::audit::Unreleased;
+use crate::gate::{Admitted, Need};
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::services::handlers::Reply;
+use crate::services::islands::PendingKey;
+use crate::services::people::result_of;
+use crate::services::{Api, Call};
+
+pub(super) const REFERRALS: Call =
+    Call { name: "referral_list", kind: EventKind::ReferralList, need: Need::Function(Function::SecondaryInspect) };
+
+/// The newest pending referrals that are looked at, and as many stored ones.
+const LOOKED_AT_MAX: usize = 5_000;
+
+struct Referred {
+    id: RecordId,
+    created: Stamp,
+    case: Case,
+    pending: bool,
+}
+
+impl Api {
+    pub(super) async fn list_referrals(
+        &self,
+        admitted: &Admitted,
+        _: message::ReferralsRequest,
+    ) -> Reply<message::ReferralsResponse> {
+        let (caller, level) = (&admitted.caller, AccessLevel::One);
+        let (labels, creator) = (Labels::new(DATASET, &caller.agency, level, &[], &caller.user), caller.user.clone());
+        self.0.gate.may(
+            admitted,
+            Act::Read,
+            Object { labels, level, creator, enhanced_document: false, owner_approves: false },
+        )?;
+        let (known, more) = self.known_referrals(admitted).await?;
+        let mut body = message::ReferralsResponse { more, offline: admitted.on_island, ..Default::default() };
+        let (mut results, mut decisions, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
+        for referred in &known {
+            let Details::Secondary(referral @ Secondary { outcome: None, .. }) = &referred.case.details else {
+                continue;
+            };
+            admitted.left()?;
+            // Each decision ends one referral, even among namesakes.
+            if self
+                .final_decisions(admitted, referred, &referral.crossing)
+                .await?
+                .into_iter()
+                .any(|id| decisions.insert(id))
+            {
+                continue;
+            }
+            if results.len() == PAGE_MAX || bytes > PAGE_BYTES_MAX {
+                body.more = true;
+                break;
+            }
+            let row = self.open_referral(admitted, referred, referral).await;
+            bytes += row.encoded_len();
+            results.push(result_of(referred.id, 0));
+            body.referrals.push(row);
+        }
+        let payload = EventPayload { results, ..admitted.payload() };
+        self.release(admitted, Unreleased::new(body, None, admitted.event(REFERRALS.kind), payload)).await
+    }
+
+    /// The port's pending and open cases, oldest first, and whether some may be missing.
+    async fn known_referrals(&self, admitted: &Admitted) -> Result<(Vec<Referred>, bool), ApiError> {
+        let (port, agency, mut known) = (&admitted.caller.port, &admitted.caller.agency, BTreeMap::new());
+        let pending = self.pending_decisions(PendingKey::Port { port, refers: true }, LOOKED_AT_MAX).await?;
+        let open = self.0.records.case_token(&CaseKey::list(RecordKind::Secondary, Some(port), true));
+        let stored = self.0.store.timeline(&[open], None, LOOKED_AT_MAX).await?;
+        let more = pending.len().max(stored.len()) >= LOOKED_AT_MAX || self.routing()?.whole().is_err();
+        for pending in pending.into_iter().filter(|it| it.header.agency == agency.as_str()) {
+            for (id, case) in pending.decision.cases {
+                known.insert(id, Referred { id, created: pending.decided.clone(), case, pending: true });
+            }
+        }
+        for row in stored {
+            let record = self.0.store.get(row.dataset, row.id).await?;
+            if let Some(record) = record.filter(|it| (&it.header.owner, it.header.level) == (agency, AccessLevel::One))
+            {
+                let case = self.0.records.open_as(&record)?;
+                known.insert(row.id, Referred { id: row.id, created: record.header.created, case, pending: false });
+            }
+        }
+        let mut known = Vec::from_iter(known.into_values());
+        known.sort_by_key(|it| it.created.at);
+        Ok((known, more))
+    }
+
+    /// The pending crossings that would end a referral.
+    async fn final_decisions(
+        &self,
+        admitted: &Admitted,
+        referred: &Referred,
+        referral: &Crossing,
+    ) -> Result<Vec<RecordId>, ApiError> {
+        let all = self.pending_decisions(PendingKey::Encounter(referral.encounter), PAGE_MAX).await?.into_iter();
+        let later = all
+            .filter(|it| it.decided.at >= referred.created.at && it.header.agency == admitted.caller.agency.as_str());
+        let crossings = later.flat_map(|it| it.decision.crossings);
+        Ok(crossings.filter(|(_, crossing)| decides_referral(crossing, referral)).map(|(id, _)| id).collect())
+    }
+
+    async fn open_referral(
+        &self,
+        admitted: &Admitted,
+        referred: &Referred,
+        referral: &Secondary,
+    ) -> message::OpenReferral {
+        let mut crossing = referral.crossing.clone().without_enhanced_document();
+        if let Some(DocumentUsed { number, .. }) = &crossing.document
+            && (ssn::guarded(number) != *number || self.is_for_the_lane_alone(number).await.unwrap_or(true))
+        {
+            crossing.document = None;
+        }
+        let (kind, country) = crossing.document.clone().map(|it| (it.kind, it.country)).unwrap_or_default();
+        let crossing = crossing_record(referral.crossing_id, &referred.created, crossing);
+        let traveller = message::Traveller {
+            mrz: String::new(),
+            name: crossing.name.clone(),
+            birth_date: crossing.birth_date.clone(),
+            nationality: crossing.nationality.clone(),
+            document: crossing.document.clone(),
+            document_kind: kind.unwrap_or_default(),
+            document_country: country.unwrap_or_default(),
+            redress_number: referral.redress_number.clone(),
+        };
+        message::OpenReferral {
+            id: referred.id.to_string(),
+            number: referred.case.number.clone(),
+            crossing: Some(crossing),
+            traveller: Some(traveller),
+            reason: referral.reason.clone(),
+            safety: referral.safety.clone(),
+            screening_incomplete: referral.screening_incomplete,
+            pending: referred.pending,
+            waiting_seconds: admitted.at.since(referred.created.at) / 1_000,
+        }
+    }
+}

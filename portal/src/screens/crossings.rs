@@ -1,0 +1,65 @@
+//! One crossing, with its photographs and biometric references.
+
+use client::rpc::{images, primary};
+use model::access::function::Function::{CrossingRecord, QueryHistory};
+use model::ids::RecordId;
+use serde_json::{Value, json};
+
+use super::records::images::{attach_to, content_of};
+use crate::web::{Cx, Error, Reply, Routes};
+
+const PAGE: &str = "crossings/page.html";
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .get("/crossings/{id}", &[QueryHistory], show)
+        .get("/crossings/{id}/images/{image}", &[QueryHistory], photograph)
+        .upload("/crossings/{id}/images", &[CrossingRecord], attach)
+        .post("/crossings/{id}/images/{image}/detach", &[CrossingRecord], detach)
+        .post("/crossings/{id}/biometrics", &[CrossingRecord], add_biometric)
+        .post("/crossings/{id}/biometrics/{biometric}/remove", &[CrossingRecord], remove_biometric)
+}
+
+fn id(cx: &Cx) -> Result<RecordId, Error> {
+    cx.param("id").parse().map_err(|_| Error::not_found())
+}
+
+async fn load(cx: &Cx) -> Result<Value, Error> {
+    cx.call(primary::GET_CROSSING, json!({ "id": id(cx)? })).await
+}
+
+async fn show(cx: Cx) -> Reply {
+    cx.page(PAGE, load(&cx).await?)
+}
+
+async fn photograph(cx: Cx) -> Reply {
+    content_of(&cx, &id(&cx)?.to_string()).await
+}
+
+async fn changed(cx: &Cx, result: Result<Value, Error>, message: &str) -> Reply {
+    match result {
+        Ok(_) => cx.done(&format!("/crossings/{}", id(cx)?), message),
+        Err(error) if error.interrupts() || !cx.may(QueryHistory) => Err(error),
+        Err(error) => cx.page_with_error(PAGE, load(cx).await?, error),
+    }
+}
+
+async fn attach(cx: Cx) -> Reply {
+    changed(&cx, attach_to(&cx, &id(&cx)?.to_string()).await, "The photograph was attached.").await
+}
+
+async fn detach(cx: Cx) -> Reply {
+    let request = json!({ "record": id(&cx)?, "image": cx.param("image") });
+    changed(&cx, cx.call(images::DETACH, request).await, "The photograph was detached.").await
+}
+
+async fn add_biometric(cx: Cx) -> Reply {
+    let [modality, system, reference] = ["modality", "system", "reference"].map(|field| cx.form().get(field));
+    let request = json!({ "crossing": id(&cx)?, "modality": modality, "system": system, "reference": reference });
+    changed(&cx, cx.call(primary::ADD_BIOMETRIC, request).await, "The reference was recorded.").await
+}
+
+async fn remove_biometric(cx: Cx) -> Reply {
+    let request = json!({ "crossing": id(&cx)?, "biometric": cx.param("biometric") });
+    changed(&cx, cx.call(primary::REMOVE_BIOMETRIC, request).await, "The reference was removed.").await
+}

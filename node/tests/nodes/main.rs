@@ -12,6 +12,7 @@ mod life;
 mod misuse;
 mod people;
 mod power_loss;
+mod reports;
 mod resets;
 mod roots;
 mod services;

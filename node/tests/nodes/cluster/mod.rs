@@ -203,7 +203,7 @@ pub struct Cluster {
 }
 
 /// An address that is given out once, and below the ports that the system gives to others while a node does not listen on it.
-fn free_address() -> String {
+pub fn free_address() -> String {
     static NEXT: AtomicUsize = AtomicUsize::new(10_000);
     let ports = std::iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed)).take_while(|&port| port < 12_500);
     let mut addresses = ports.map(|port| format!("127.0.0.1:{port}"));

@@ -19,6 +19,8 @@ pub const MUST_REACH: &[&str] = &[
     "the level was raised",
     "a command above the level was refused",
     "answered by an island",
+    "an offline decision was delivered",
+    "a referral was decided offline",
     "released by the spools",
     "fault: placement applied",
     "fault: nodes replaced by a placement",

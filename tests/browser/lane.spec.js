@@ -6,7 +6,7 @@ import { singleSignOn } from "./accounts.js";
 import { expect, startPlayground, test } from "./harness.js";
 import { enter, inspect, lookout, passport, verdict } from "./lane.js";
 
-async function attachSilhouette(page, cluster, id) {
+async function silhouette(page, cluster) {
   const url = await page.evaluate(() => {
     const pen = Object.assign(document.createElement("canvas"), { width: 300, height: 380 }).getContext("2d");
     pen.fillStyle = "#d5dde6";
@@ -17,7 +17,7 @@ async function attachSilhouette(page, cluster, id) {
   });
   const file = join(cluster.dir, "silhouette.png");
   writeFileSync(file, url.split(",")[1], "base64");
-  await cluster.cli("image", "attach", id, file, "--caption", "Visa application, 2024");
+  return file;
 }
 
 test("an officer works a shift by keyboard", async ({ page, cluster, signIn, check }) => {
@@ -48,7 +48,7 @@ test("an officer works a shift by keyboard", async ({ page, cluster, signIn, che
       action: "armed-and-dangerous",
       reason: "Arrest warrant 17/2026 for armed robbery. Call for support.",
     });
-    await attachSilhouette(page, cluster, id);
+    await cluster.cli("image", "attach", id, await silhouette(page, cluster), "--caption", "Visa application, 2024");
     await page.reload();
     await inspect(page, wanted.join(""), "REFER");
     await expect(page.locator("#announcement")).toHaveText(/^Officer safety: Armed and dangerous\.\s+REFER/);
@@ -159,6 +159,38 @@ test("a stolen document, a wanted vehicle and a possible match are explained", a
   await check("lane-findings");
 });
 
+test("an admission gets its I-94, a photograph and a biometric reference", async ({ page, cluster, signIn, check }) => {
+  await signIn("officer");
+  await page.goto("/lane");
+  await inspect(page, "Marisol Quenneville; 1991-03-02; FRA; LN4410982", "GO");
+  await page.getByLabel("Redress number").focus();
+  await enter(page, "no; such");
+  await expect(page.locator(".details")).toContainText("Redress number no? such");
+  await expect(verdict(page)).toHaveText("GO");
+  await page.getByLabel("Class of admission").fill("H1B");
+  await page.getByLabel("Admit until").fill("D/S");
+  await page.keyboard.press("F2");
+  await expect(page.locator("#outcome")).toContainText(/I-94\s+\w{11}, admit until D\/S/);
+  await expect(page.locator("#outcome a").first()).toHaveAttribute("href", /^\/cases\/\w{32}$/);
+  await check("lane-admitted");
+
+  await page.goto(await page.getByRole("link", { name: "Open crossing" }).getAttribute("href"));
+  await page.getByLabel("File").setInputFiles(await silhouette(page, cluster));
+  await page.getByLabel("Caption").fill("Booth camera");
+  await page.getByRole("button", { name: "Attach" }).click();
+  await expect(page.getByAltText("Booth camera")).toHaveJSProperty("naturalWidth", 300);
+  await page.getByLabel("System").fill("IDENT");
+  await page.getByRole("textbox", { name: "Reference" }).fill("<b>E-17");
+  await page.getByRole("button", { name: "Add" }).click();
+  await expect(page.getByRole("table", { name: "Biometric references" })).toContainText("<b>E-17");
+  await check("crossing");
+  const id = page.url().split("/").pop();
+  expect(await cluster.cli("crossing", "get", id)).toMatchObject({ images: [{ width: 300 }], biometrics: [{ modality: "face" }] });
+  await page.getByText("Remove…").click();
+  await page.getByRole("button", { name: "Remove" }).click();
+  await expect(page.getByText("No biometric references")).toBeVisible();
+});
+
 test.describe("without script", () => {
   test.use({ javaScriptEnabled: false });
 
@@ -186,7 +218,7 @@ test("a signed-in lane keeps working while its port is an island @full", async (
   try {
     const { grpc } = await cluster.cli("playground", "add-node", 4, "--port", 2404);
     await eventually(() => cluster.cli("placement", "apply", "--add", grpc));
-    await lookout(cluster, { name: "Ottilie Vandermolen" });
+    await lookout(cluster, { name: "Ottilie Vandermolen", action: "armed-and-dangerous" });
     await cluster.cli("island", "authorise", "--hours", 2);
     const atThePort = ["--context", join(cluster.dir, "context-port-2404.json")];
     const status = (wanted) => eventually(async () => expect(await cluster.cli(...atThePort, "island", "status")).toMatchObject(wanted));
@@ -199,19 +231,37 @@ test("a signed-in lane keeps working while its port is an island @full", async (
     await eventually(() => cluster.cli("drill", "start", "--port", 2404, "--for", "10m"));
     await status({ connected: false });
     await page.keyboard.press("F4");
-    await expect(page.locator("#unsaved")).toContainText("Not confirmed");
+    await expect(page.locator("#outcome")).toContainText(/Pending: stored at this port[^]*Secondary inspection \w{11}/);
     await lookout(cluster, { name: "Casimir Oyelaran" });
     await page.reload();
     await inspect(page, "Casimir Oyelaran", "GO");
     await page.keyboard.press("F2");
-    await expect(page.locator("#outcome")).toContainText("Not recorded: this port is offline");
+    await expect(page.locator("#outcome")).toContainText(/Casimir Oyelaran admitted\.\s+Pending/);
     await expect(page.locator(".offline")).toContainText(/data was \d+ (s|min) old/);
     await inspect(page, "Ottilie Vandermolen", "REFER");
     await check("lane-offline");
 
+    await page.goto(`${url}/lane/referrals`);
+    await expect(page.locator(".referral")).toContainText(/Armed and dangerous\s+Ottilie Vandermolen/);
+    await page.getByText("Record the final decision").click();
+    await page.getByLabel("Reason").fill("Another woman");
+    await page.getByLabel("Decision").selectOption("admitted");
+    await page.getByLabel("Class of admission").fill("NO-SUCH");
+    await page.getByRole("button", { name: "Record" }).click();
+    await expect(page.getByRole("alert")).toContainText("Class of admission: is not an active code");
+    await check("lane-referrals");
+    await page.getByLabel("Class of admission").fill("B2");
+    await page.getByRole("button", { name: "Record" }).click();
+    await expect(page.locator("main")).toContainText(/I-94 \w{11}[^]*Nobody is waiting/);
+    await status({ decisions_spooled: 3 });
+    await page.goto(`${url}/lane`);
+    await inspect(page, "Ottilie Vandermolen", "REFER");
+
     await cluster.cli("drill", "stop");
     await eventually(() => cluster.cli("drill", "report"));
     await status({ connected: true });
+    const { crossings } = await cluster.cli("crossing", "list", "--port", 2404);
+    expect(crossings.map((it) => it.disposition)).toEqual(["admitted", "admitted", "referred"]);
     await inspect(page, "Casimir Oyelaran", "REFER");
     await expect(page.locator(".offline")).toHaveCount(0);
     await signIn("supervisor", url);

@@ -1,48 +1,58 @@
 //! Encounters: what an officer decided of those who stood at his lane is recorded once, a crossing for each, however often
 //! he had to send it and whoever led; nobody else crosses, and nobody by halves. Whoever asks for the crossings of an
-//! encounter that was acknowledged finds these.
+//! encounter that was acknowledged finds these. What an island recorded arrives with its own time and officer.
 
 use std::collections::BTreeMap;
 
 use client::v1;
+use model::audit::event::EventKind;
 use model::crossing::Crossing;
 use model::ids::{RecordId, RequestId};
-use model::record::RecordKind;
+use model::island::carries_decision;
+use model::record::{RecordHeader, RecordKind};
+use model::records::case::Case as Body;
+use model::records::case::secondary::LANE;
 
 use super::{Case, Findings};
 use crate::history::{Answer, Call};
+use crate::people::PORT_CHIEF;
 
 /// The crossings of an encounter, by their places.
 type Crossings = Vec<(RecordId, Crossing)>;
 
+/// An encounter, and whether it is the final decision on its referrals.
+type Decision = (RequestId, bool);
+
 pub(super) fn judge(case: &Case<'_>) -> Findings {
-    let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
-    let mut recorded: BTreeMap<RequestId, Crossings> = BTreeMap::new();
+    let (mut found, now) = (deliveries(case), case.run.trace.now_ms());
+    let mut recorded: BTreeMap<Decision, Crossings> = BTreeMap::new();
     for ((id, _), seen) in case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Crossing) {
         match case.opened::<Crossing>(&seen.record) {
-            Some(crossing) => recorded.entry(crossing.encounter).or_default().push((*id, crossing)),
+            Some(crossing) => {
+                recorded.entry((crossing.encounter, crossing.lane == LANE)).or_default().push((*id, crossing))
+            }
             None => found.push((now, format!("crossing {id} does not open"))),
         }
     }
     recorded.values_mut().for_each(|crossings| crossings.sort_by_key(|(id, crossing)| (crossing.place, *id)));
-    // The workload decides on an encounter under one request id.
-    let mut decided: BTreeMap<RequestId, &v1::DisposeRequest> = BTreeMap::new();
+    // The workload makes each decision under one request id.
+    let mut decided: BTreeMap<Decision, &v1::DisposeRequest> = BTreeMap::new();
     for (number, operation) in case.operations.iter().enumerate() {
-        let encounter = match &operation.call {
-            Call::Dispose { message, .. } => &message.encounter,
-            Call::Crossings { message } => &message.encounter,
+        let (encounter, is_final) = match &operation.call {
+            Call::Dispose { message, .. } => (&message.encounter, message.lane == LANE),
+            Call::Crossings { message } => (&message.encounter, false),
             _ => continue,
         };
         let encounter = encounter.parse::<RequestId>().unwrap_or_default();
         if let Call::Dispose { message, .. } = &operation.call {
-            decided.insert(encounter, message);
+            decided.insert((encounter, is_final), message);
         }
         let mut told: Vec<&str> = match operation.answer() {
             Some(Answer::Disposed(answer)) => answer.crossings.iter().map(String::as_str).collect(),
             Some(Answer::Crossed(answer)) => answer.crossings.iter().map(|crossing| crossing.id.as_str()).collect(),
             _ => continue,
         };
-        let of_encounter = recorded.get(&encounter).into_iter().flatten();
+        let of_encounter = recorded.get(&(encounter, is_final)).into_iter().flatten();
         let mut there: Vec<String> = of_encounter.map(|(id, _)| id.to_string()).collect();
         if matches!(operation.call, Call::Crossings { .. }) {
             // A list has an order of its own.
@@ -56,8 +66,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             found.push((operation.begun_ms, what));
         }
     }
-    for (encounter, crossings) in &recorded {
-        let Some(message) = decided.get(encounter) else {
+    for (decision @ (encounter, _), crossings) in &recorded {
+        let Some(message) = decided.get(decision) else {
             found.push((now, format!("somebody crossed by {encounter}, and nobody decided on it")));
             continue;
         };
@@ -67,6 +77,51 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             let what = format!("{encounter} was decided on for {asked} travellers, {recorded} crossings say otherwise");
             found.push((now, what));
         }
+    }
+    found
+}
+
+/// Delivered records have the stamp of the island's event, no acknowledged case is lost, and a final decision is entered in
+/// its inspection once.
+fn deliveries(case: &Case<'_>) -> Findings {
+    let (mut found, mut logs) = (Vec::new(), BTreeMap::new());
+    let spooled: Vec<_> =
+        case.evidence.events().map(|event| &event.leaf.header).filter(|it| carries_decision(it)).collect();
+    for ((id, _), seen) in case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Secondary)
+    {
+        logs.extend(case.opened::<Body>(&seen.record).map(|body| (*id, (seen.record.header.created.at, body))));
+    }
+    for event in case.evidence.events().filter(|event| event.leaf.header.kind() == Some(EventKind::DisposeDelivery)) {
+        case.run.trace.mark("an offline decision was delivered");
+        let delivery = &event.leaf.header;
+        let created = delivery.changes.iter().filter(|changed| changed.version == 1);
+        for seen in created.filter_map(|changed| case.seen.version_of(RecordId(changed.id), 1)) {
+            let RecordHeader { id, created, updated, .. } = &seen.record.header;
+            let mut own = spooled.iter().filter(|it| it.id == delivery.id);
+            if !own.any(|it| it.user == created.by.as_str() && it.at_ms.min(updated.at.0) == created.at.0) {
+                found.push((event.applied_ms, format!("{id} was delivered as {created:?}, which no island recorded")));
+            }
+            let Some(crossing) = case.opened::<Crossing>(&seen.record).filter(|it| it.lane == LANE) else { continue };
+            case.run.trace.mark("a referral was decided offline");
+            let party: Vec<_> = logs.values().filter(|(_, body)| body.encounter == Some(crossing.encounter)).collect();
+            let times = party.iter().flat_map(|(_, body)| &body.log).filter(|entry| entry.record == Some(*id)).count();
+            // Other officers change nodes, so their referral may be delivered after their final decision.
+            let is_in_order = created.by.as_str() == PORT_CHIEF && party.iter().all(|(at, _)| *at <= created.at);
+            if times > 1 || (times == 0 && is_in_order && case.run.closed) {
+                found.push((event.applied_ms, format!("the final decision {id} is in its inspection {times} times")));
+            }
+        }
+    }
+    for operation in case.operations.iter() {
+        let Some(Answer::Disposed(answer)) = operation.answer() else { continue };
+        let is_lost = |it: &&v1::OpenedCase| !it.id.parse().is_ok_and(|id| case.seen.version_of(id, 1).is_some());
+        found.extend(
+            answer
+                .cases
+                .iter()
+                .filter(is_lost)
+                .map(|it| (operation.begun_ms, format!("{} {} was acknowledged and never stored", it.kind, it.id))),
+        );
     }
     found
 }

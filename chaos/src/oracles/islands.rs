@@ -156,5 +156,7 @@ pub(super) fn available(case: &Case<'_>) -> Findings {
         }
         .map(|what| (operation.begun_ms, what))
     };
-    own.skip_while(|(_, operation)| !is_ready(operation)).filter_map(late).collect()
+    // A decision is a write: one that is under way when the link fails waits out its attempt.
+    let is_query = |(_, operation): &(usize, &Operation)| !matches!(operation.call, Call::Dispose { .. });
+    own.skip_while(|(_, operation)| !is_ready(operation)).filter(is_query).filter_map(late).collect()
 }

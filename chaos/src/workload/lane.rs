@@ -2,6 +2,7 @@
 //! request id however often he sends it.
 
 use client::v1;
+use model::records::case::secondary::{LANE, REFERRED};
 
 use super::officer::{deadline, question};
 use super::{Desk, PURPOSE};
@@ -23,15 +24,24 @@ pub(super) async fn encounter(desk: &mut Desk) {
     let told = desk.client.inspect(message.clone()).await.map(Box::new);
     let decided = told.as_ref().ok().map(|answer| disposition(&message, answer));
     desk.office.history.end(number, told.map(Answer::Inspected));
-    if let Some(decided) = decided
+    if let Some(mut decided) = decided
         && !desk.rng.percent(TURNS_BACK_PERCENT)
+        && dispose(desk, decided.clone()).await
     {
-        dispose(desk, decided).await;
+        // At an island, secondary inspection ends with a second decision.
+        decided.lane = LANE.into();
+        decided.travellers.retain(|it| it.disposition == REFERRED);
+        for traveller in &mut decided.travellers {
+            (traveller.disposition, traveller.class_of_admission) = ("admitted".into(), "B2".into());
+        }
+        if !decided.travellers.is_empty() && desk.next().await {
+            dispose(desk, decided).await;
+        }
     }
 }
 
 /// A traveller, now and then a family; whoever is looked for by his plate comes with it.
-pub(super) fn inspection(desk: &mut Desk) -> v1::InspectRequest {
+fn inspection(desk: &mut Desk) -> v1::InspectRequest {
     let count = if desk.rng.percent(20) { desk.rng.between(2, 4) } else { 1 };
     let mut message = v1::InspectRequest { lane: "4".into(), ..Default::default() };
     for _ in 0..count {
@@ -71,8 +81,9 @@ fn disposition(asked: &v1::InspectRequest, answer: &v1::InspectResponse) -> v1::
 }
 
 /// Records it. When nobody can say whether it is recorded, the officer sends it again under the same request id, and
-/// sometimes just once more though he was told.
-async fn dispose(desk: &mut Desk, mut message: v1::DisposeRequest) {
+/// sometimes just once more though he was told. Returns whether an island has it.
+async fn dispose(desk: &mut Desk, mut message: v1::DisposeRequest) -> bool {
+    let mut is_pending = false;
     let request = desk.client.new_request_id();
     message.request_id = request.to_string();
     for _ in 0..3 {
@@ -80,15 +91,18 @@ async fn dispose(desk: &mut Desk, mut message: v1::DisposeRequest) {
         let number = desk.office.history.begin(&desk.user, deadline(), call);
         let told = desk.client.dispose(message.clone()).await;
         let (is_recorded, unknown) = (told.is_ok(), told.as_ref().is_err_and(|error| error.outcome_unknown));
+        is_pending = told.as_ref().map_or(is_pending, |answer| answer.pending);
+        let is_listed = is_recorded && !is_pending && message.lane != LANE && desk.user != people::PORT_CHIEF;
         desk.office.history.end(number, told.map(Answer::Disposed));
-        if is_recorded && desk.rng.percent(10) {
+        if is_listed && desk.rng.percent(10) {
             look_back(desk, &message.encounter).await;
         }
         let again = if unknown { 80 } else { 5 };
         if !desk.rng.percent(again) || !desk.next().await {
-            return;
+            break;
         }
     }
+    is_pending
 }
 
 /// Asks who crossed by an encounter.

@@ -8,7 +8,7 @@ use model::time::UnixMillis;
 
 use super::{Desk, lane, officer};
 use crate::clock::EPOCH_MS;
-use crate::history::{Answer, Call};
+use crate::history::Answer;
 use crate::people;
 
 /// What he has done once his node says that it can be an island.
@@ -31,11 +31,7 @@ pub(super) async fn work(mut desk: Desk, node: u64) {
     desk.office.history.end(number, Ok(Answer::Done));
     while desk.next().await {
         if desk.rng.percent(30) {
-            let message = lane::inspection(&mut desk);
-            let call = Call::Inspect { message: message.clone() };
-            let number = desk.office.history.begin(&desk.user, officer::deadline(), call);
-            let told = desk.client.inspect(message).await;
-            desk.office.history.end(number, told.map(Box::new).map(Answer::Inspected));
+            lane::encounter(&mut desk).await;
         } else {
             let message = v1::ScreenRequest { freshness: "local".into(), ..officer::question(&mut desk) };
             officer::ask(&desk, message).await;

@@ -51,7 +51,8 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::envelope => Envelope;
         model::feed => Change;
         model::image => Image, StoredImage;
-        model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged;
+        model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged, LaneDecision;
+        model::records::biometric => Biometric;
         model::level => Level;
         model::life => Mailbox;
         model::link => Link;

@@ -50,6 +50,7 @@ mod metrics;
 mod misuse;
 mod new_year;
 mod no_false_clear;
+mod offline_decisions;
 mod overrides;
 mod placement;
 mod playground;

@@ -1,6 +1,8 @@
 //! Case records through the API, written as JSON.
 
+mod crossings;
 mod follow_ups;
+mod offline;
 mod redress;
 mod secondary;
 

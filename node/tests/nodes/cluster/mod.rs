@@ -191,6 +191,8 @@ pub fn keyring() -> Keyring {
 /// The nodes, by number from 1.
 pub struct Cluster {
     disks: Vec<Disk>,
+    /// The spools of node 1, from its next start on.
+    pub spools: Vec<MemoryEngine>,
     clocks: Vec<Arc<WrongClock>>,
     members: BTreeMap<NodeId, String>,
     nodes: Vec<Option<(Node, Runtime)>>,
@@ -297,7 +299,7 @@ impl Cluster {
         let disks = (0..NODES).map(|_| Disk::new()).collect();
         let clocks = (0..NODES).map(|_| Arc::default()).collect();
         let (nodes, runtime) = (Vec::new(), Runtime::new().unwrap());
-        let mut cluster = Self { disks, clocks, members, nodes, cuts, gated, runtime };
+        let mut cluster = Self { disks, spools: Vec::new(), clocks, members, nodes, cuts, gated, runtime };
         cluster.power_on();
         cluster
     }
@@ -354,7 +356,9 @@ impl Cluster {
                 witnesses: Default::default(),
             };
             let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+            let spools = self.spools.iter().filter(|_| *id == NodeId(1));
             let env = Env {
+                spools: spools.map(|spool| Arc::new(spool.clone()) as Arc<dyn Engine>).collect(),
                 clock: clock.clone(),
                 gauges: Some(Arc::new(disk.clone())),
                 ..Env::in_memory(Arc::new(disk.clone()))
@@ -378,7 +382,8 @@ impl Cluster {
 
     /// Everything stops at once, and what was not synced is gone.
     pub fn power_cut(&mut self) {
-        self.nodes.iter_mut().for_each(end);
+        self.nodes.iter_mut().filter(|node| node.is_some()).for_each(end);
+        self.spools.iter().for_each(MemoryEngine::crash);
         self.disks.iter().for_each(|disk| disk.memory.crash());
         // Sockets of the dead may linger, and members keep their addresses in the log: wait until the system gives them back.
         let begun = Instant::now();

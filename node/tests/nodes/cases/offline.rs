@@ -1,0 +1,140 @@
+//! Decisions at an island, and their delivery.
+
+use std::time::Duration;
+
+use model::ids::{GroupId, RecordId};
+use model::time::Clock;
+use raft::storage::memory::MemoryEngine;
+
+use super::*;
+use crate::cluster::until;
+
+fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
+    cluster.run(1, async |channel| {
+        let chief = Person::new(&channel, "chief");
+        let mut client = proto::v1::islands_client::IslandsClient::new(channel);
+        until("the island's status", async || {
+            client.status(chief.asked(proto::v1::IslandStatusRequest {})).await.is_ok_and(|it| is_so(it.get_ref()))
+        })
+        .await;
+    });
+}
+
+/// Node 1 alone, with a lookout on Ivo Brandt, and the session of an officer.
+fn island() -> (Cluster, Person) {
+    let officer = [PrimaryQuery, CrossingRecord, SecondaryInspect, QueryHistory, RecordView, RecordList];
+    let chief = [IslandAuthorise, ClusterStatus, LookoutCreate, RecordView, CaseApprove, AuditRead];
+    let mut cluster =
+        Cluster::staffed_by(&[("ann", General, &officer, Dataset::ALL), ("chief", Supervisor, &chief, Dataset::ALL)]);
+    cluster.spools = vec![MemoryEngine::default(), MemoryEngine::default()];
+    cluster.power_cut();
+    cluster.power_on();
+    let [ann, chief] = ["ann", "chief"].map(|user| User::signed_on(&cluster, user));
+    chief.lookout("Ivo Brandt", "armed-and-dangerous", "1");
+    chief.call(
+        "Islands/Authorise",
+        json!({"port": "2404", "until": new_id().time().after(3_600_000).rfc3339_seconds()}),
+    );
+    status_when(&cluster, |it| it.spools == "ready" && !it.authorisations.is_empty());
+    ann.dispose(json!({"traveller": traveller("Early Bird", "E1"), "disposition": "referred"}));
+    ann.call("Secondary/Queue", json!({}));
+    let ann = ann.1;
+    cluster.cut_off(2);
+    cluster.cut_off(3);
+    status_when(&cluster, |it| !it.connected);
+    (cluster, ann)
+}
+
+fn reconnect(cluster: &mut Cluster) {
+    cluster.power_cut();
+    cluster.power_on();
+    status_when(cluster, |it| it.connected && it.spooled == 0);
+    let audit = cluster.node(1).groups().get(GroupId::Audit(0)).unwrap();
+    cluster.run(1, async |_| audit.linearize(crate::cluster::DEADLINE).await.unwrap());
+    status_when(cluster, |it| it.decisions_spooled + it.decisions_undelivered == 0);
+}
+
+fn party() -> Value {
+    json!({"request_id": new_id().to_string(), "encounter": new_id().to_string(), "lane": "4", "travellers": [
+        {"traveller": {"name": "Ivo Brandt", "redress_number": "7KQ2"}, "disposition": "referred"},
+        {"traveller": traveller("Mia Solano", "G77"), "disposition": "admitted", "class_of_admission": "F1"},
+    ]})
+}
+
+#[test]
+fn an_island_records_referrals_and_final_decisions_and_delivers_them_once() {
+    let (mut cluster, session) = island();
+    let (ann, request) = (User(&cluster, session.clone()), party());
+    let mut answer = ann.call("Primary/Dispose", request.clone());
+    assert_eq!((&answer["pending"], each(&answer["cases"], "kind")), (&json!(true), json!(["secondary", "i94"])));
+    assert_eq!(ann.call("Primary/Dispose", request.clone()), answer);
+    let mut other = request.clone();
+    other["lane"] = json!("5");
+    ann.fails("Primary/Dispose", other.clone(), "request-id-reused");
+    other["travellers"][1]["admit_until"] = json!("soon");
+    ann.fails("Primary/Dispose", other, "travellers[1].admit_until");
+    status_when(&cluster, |it| it.decisions_spooled == 1);
+
+    let waiting = || ann.call("Primary/Referrals", json!({}))["referrals"].take();
+    let listed = waiting();
+    assert_eq!(each(&listed, "pending"), json!([false, true]));
+    assert_eq!(each(&listed, "safety"), json!([[], ["armed-and-dangerous"]]));
+    assert_eq!(listed[1]["traveller"]["redress_number"], "7KQ2");
+    let decide = |traveller: &Value| {
+        let decided = json!({"traveller": traveller, "disposition": "admitted", "class_of_admission": "B2"});
+        ann.call(
+            "Primary/Dispose",
+            json!({"encounter": request["encounter"], "lane": "secondary", "travellers": [decided]}),
+        )
+    };
+    decide(&traveller("Otto Brandt", "G78"));
+    assert_eq!(each(&waiting(), "id"), each(&listed, "id"), "a companion's admission ends no referral");
+    let last = decide(&listed[1]["traveller"]);
+    assert_eq!(each(&waiting(), "id"), json!([listed[0]["id"]]));
+
+    reconnect(&mut cluster);
+    let (ann, chief) = (User(&cluster, session), User::signed_on(&cluster, "chief"));
+    answer["pending"] = json!(false);
+    assert_eq!(ann.call("Primary/Dispose", request.clone()), answer, "a retry on a connected node");
+    assert_eq!(
+        ann.call("Primary/GetCrossing", json!({"id": answer["crossings"][0]}))["crossing"],
+        listed[1]["crossing"]
+    );
+    assert_eq!(ann.get(&last["cases"][0]["id"])["number"], last["cases"][0]["number"]);
+    let inspection = ann.get(&listed[1]["id"]);
+    assert_eq!(
+        (&inspection["state"], each(&inspection["log"], "step")),
+        (&json!("submitted"), json!(["take", "conclude"]))
+    );
+    assert_eq!(chief.change("Cases/Review", &inspection["id"], json!([{"sign_off": ""}]))["state"], "closed");
+    let crossings = ann.call("Primary/Crossings", json!({"encounter": request["encounter"]}));
+    assert_eq!(each(&crossings["crossings"], "lane"), json!(["secondary", "secondary", "4", "4"]));
+
+    let log = chief.call("Audit/Read", json!({"limit": 1000}));
+    let own = log["events"].as_array().unwrap().iter().find(|it| it["id"] == request["request_id"]).unwrap();
+    assert_eq!(json!([own["user"], own["verdict"], own["text"]]), json!(["ann", "begun", ""]));
+    assert!(own["terms"].to_string().contains("Mia Solano"), "{own}");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_decision_keeps_its_time_and_officer_through_a_power_cut_of_three_days() {
+    let (mut cluster, session) = island();
+    let before = cluster.clock(1).now();
+    let answer = User(&cluster, session).call("Primary/Dispose", party());
+    let decided = before..=cluster.clock(1).now();
+    cluster.power_cut();
+    cluster.pass(Duration::from_secs(3 * 24 * 60 * 60));
+    reconnect(&mut cluster);
+    let routing = cluster.run(1, async |_| cluster.node(1).groups().linearize(crate::cluster::DEADLINE).await.unwrap());
+    let cases = &answer["cases"];
+    for (dataset, id) in
+        [(Dataset::Bci, &answer["crossings"][0]), (Dataset::Tecs, &cases[0]["id"]), (Dataset::Niis, &cases[1]["id"])]
+    {
+        let id: RecordId = id.as_str().unwrap().parse().unwrap();
+        let header =
+            routing.holder(id.slot()).unwrap().read(|state| state.record(dataset, id)).unwrap().unwrap().header;
+        assert!(decided.contains(&header.created.at) && header.created.by.as_str() == "ann", "{header:?}");
+        assert!(header.updated.at.since(before) > model::limits::REQUEST_ID_MEMORY_MS, "{header:?}");
+    }
+}

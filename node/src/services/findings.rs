@@ -21,6 +21,7 @@ use model::misuse::rules::Rule;
 use model::misuse::{Described, Event, Finding, Rules, Watch};
 use model::people::{Profile, Viewer};
 use model::record::RecordKind;
+use model::records::case::Case;
 use model::subject::SubjectRecord;
 use model::time::UnixMillis;
 use model::travel_document::TravelDocument;
@@ -32,7 +33,6 @@ use super::logs::{Logs, Met, Order};
 use super::{Api, Call};
 use crate::audit::{Receipt, Released, Unreleased};
 use crate::gate::{Admitted, Need};
-use crate::records::DATASET;
 use crate::records::near::{Circle, Circles};
 use crate::runtime::error::ApiError;
 
@@ -330,12 +330,13 @@ impl Look<'_> {
             return Ok(None);
         }
         let records = &self.api.0.records;
-        let record = self.api.0.store.get(DATASET, id).await?;
+        let record = self.api.0.store.any(id, 0).await?;
         let Some(record) = record else { return Ok(None) };
         let (likeness, addresses) = match record.header.kind {
             RecordKind::Lookout => (records.open(&record)?, Vec::new()),
             RecordKind::TravelDocument => (records.open_as::<TravelDocument>(&record)?.likeness(), Vec::new()),
             RecordKind::Subject => records.open_as::<SubjectRecord>(&record).map(|it| (it.likeness(), it.addresses))?,
+            kind if kind.is_case() => return Ok(Some(Described::of_people(&records.open_as::<Case>(&record)?.people))),
             _ => return Ok(None),
         };
         Ok(Some(Described::new(&likeness, addresses)))

@@ -7,6 +7,7 @@ use crate::audit::misuse::asked::Asked;
 use crate::base::ids::RecordId;
 use crate::base::time::UnixMillis;
 use crate::identity::number::normalise_number;
+use crate::records::case::Person;
 use crate::records::lookout::Lookout;
 use crate::records::subject::Address;
 
@@ -63,6 +64,17 @@ impl Described {
             as_asked.push(nameless);
         }
         Self { as_asked, addresses }
+    }
+
+    /// Of the people in a case.
+    pub fn of_people(people: &[Person]) -> Self {
+        let asked = |person: &Person| Asked {
+            name: Some(person.name.clone()),
+            birth_date: person.birth_date,
+            numbers: person.document.iter().map(|it| normalise_number(&it.number)).collect(),
+            ..Asked::default()
+        };
+        Self { as_asked: people.iter().map(asked).collect(), addresses: Vec::new() }
     }
 
     /// Whether he lives at an address that is written as one text: it has the number and name of his street, and his postal code or town.

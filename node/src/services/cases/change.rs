@@ -182,7 +182,7 @@ impl Api {
         let screens = matches!(step, Step::Take(_) | Step::Correct(..));
         let mut case = case.after(step, actor)?;
         if screens && case.state == CaseState::InProgress {
-            self.screen_again(admitted, &mut case).await?;
+            self.screen_inspection(admitted, &mut case).await?;
         }
         Ok(case)
     }

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use model::crossing::{Crossing, Way};
 use model::error::Invalid;
 use model::ids::{RecordId, RequestId};
+use model::island::decides_referral;
 use model::limits::LIST_LOOKED_AT_MAX;
 use model::record::{Draft, RecordHeader, RecordKind};
 use model::records::case::i94::I94;
@@ -69,7 +70,7 @@ impl Api {
     }
 
     /// Screens the traveller of an inspection as the case now describes them. Matches and warnings are only ever added.
-    pub(super) async fn screen_again(&self, admitted: &Admitted, case: &mut Case) -> Result<(), ApiError> {
+    pub(super) async fn screen_inspection(&self, admitted: &Admitted, case: &mut Case) -> Result<(), ApiError> {
         let (Details::Secondary(inspection), [person]) = (&mut case.details, &case.people[..]) else { return Ok(()) };
         let message::CasePerson { name, birth_date, nationality, .. } = person_to(person);
         let mut traveller = message::Traveller { name, birth_date, nationality, ..Default::default() };
@@ -125,13 +126,14 @@ impl Api {
 
     /// An offline port records the outcome of secondary inspection as a second disposition of the encounter.
     async fn was_recorded_at_a_lane(&self, admitted: &Admitted, outcome: &Crossing) -> Result<bool, ApiError> {
+        self.0.store.catch_up(None, admitted.left()?).await?;
         let mut walk = self.walk_cases(admitted, &[], (None, None));
         walk.tokens.push(self.0.records.keys().ring().crossing(&Way::Encounter(outcome.encounter)));
         while let Some(row) = walk.next_row().await? {
             let Some(record) = self.0.store.get(row.dataset, row.id).await? else { continue };
             let other: Crossing = self.0.records.open_as(&record)?;
             if (&other.disposition, &other.class_of_admission) == (&outcome.disposition, &outcome.class_of_admission)
-                && Person::of(&other).is(&Person::of(outcome))
+                && (Person::of(&other).is(&Person::of(outcome)) || decides_referral(&other, outcome))
             {
                 return Ok(true);
             }

@@ -34,6 +34,7 @@ mod primary;
 mod receipt;
 mod reference;
 mod reports;
+mod retention;
 mod round;
 mod screening;
 mod session;

@@ -13,6 +13,7 @@ use proto::convert::people::{
     account_from, agency, agency_from, agreement, agreement_step, agreement_terms_from, change_from, functions,
     memorandum, memorandum_step, memorandum_terms_from, role, text_digest, user,
 };
+use proto::convert::retention::{key_order, purge_order, term_order};
 use proto::v1;
 use sha2::{Digest, Sha256};
 
@@ -113,6 +114,11 @@ signable! {
     };
     IssueApiKeyRequest(it) => Some(Act::issue_api_key(&proto::convert::api_keys::terms_from(it)?));
     RevokeApiKeyRequest(_it) => None;
+    SetTermRequest(it) => Act::retention(&term_order(it)?);
+    StartPurgeRequest(it) => Act::retention(&purge_order(it)?);
+    DestroyKeyRequest(it) => Act::retention(&key_order(it));
+    StopPurgeRequest(_it) => None;
+    ChangeLegalHoldRequest(_it) => None;
     PutJobPartRequest(_it) => None;
     DeleteJobRequest(_it) => None;
     CreateSubjectRequest(_it) => None;

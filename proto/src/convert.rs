@@ -42,6 +42,7 @@ mod people_test;
 mod people_to;
 mod personal;
 pub mod reference;
+pub mod retention;
 mod sources;
 pub mod subjects;
 

@@ -197,6 +197,9 @@ impl Groups {
         let Inner { tasks, stopping, metrics, timings, .. } = &*self.0;
         tasks.spawn(outbox::deliver(self.clone(), group.clone(), stopping.clone(), metrics.clone()));
         tasks.spawn(keep_snapshots(group.clone(), *timings, stopping.clone()));
+        let scrub =
+            crate::scrub::keep(group.clone(), self.router().me(), self.0.engine.clone(), self.0.logs.store().clone());
+        tasks.spawn(stopping.clone().run_until_cancelled_owned(scrub));
         tasks.spawn(watch(group.clone(), stopping.clone(), metrics.clone()));
     }
 

@@ -17,6 +17,7 @@ pub mod outbox;
 mod released;
 pub mod restore;
 pub mod routing;
+mod scrub;
 pub mod storage;
 mod succession;
 mod types;

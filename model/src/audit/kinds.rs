@@ -147,6 +147,14 @@ crate::coded! {
         200 "dispose-delivery" => DisposeDelivery,
         201 "biometric-write" => BiometricWrite,
         202 "referral-list" => ReferralList,
+        185 "retention-view" => RetentionView,
+        186 "retention-term" => RetentionTerm,
+        187 "legal-hold" => LegalHold,
+        188 "purge-order" => PurgeOrder,
+        /// One batch of purged records.
+        189 "purge" => Purge,
+        190 "purge-certificate" => PurgeCertificate,
+        191 "key-destruction" => KeyDestruction,
     }
 }
 
@@ -161,6 +169,7 @@ impl EventKind {
                 | Self::Remove
                 | Self::Advance
                 | Self::Hold
+                | Self::LegalHold
                 | Self::OverrideRecord
                 | Self::DiscrepancyNote
                 | Self::Dispose

@@ -193,6 +193,12 @@ bugs! {
     "backup-without-barrier" => BackupWithoutBarrier,
     /// A restore leaves the lanes between groups as each of them has them.
     "lanes-not-mended" => LanesNotMended,
+    /// A record is purged on the last day of its term.
+    "purge-too-early" => PurgeTooEarly,
+    /// A held record is purged.
+    "purge-ignores-hold" => PurgeIgnoresHold,
+    /// A restore does not replay the purges in the retention ledger.
+    "restore-resurrects" => RestoreResurrects,
     /// Events wait for the audit group of their region, though it is lost and another is there.
     "no-other-log-stands-in" => NoOtherLogStandsIn,
     /// An answer names the audit group of its node, and not the one that took its event.

@@ -7,6 +7,7 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::limits::DECISION_VALID_MS;
 use crate::base::time::UnixMillis;
 use crate::command::envelope::Envelope;
+use crate::command::retention::{self, fence};
 use crate::command::spec::Retry;
 use crate::command::{
     Command, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure, end_link,
@@ -37,6 +38,10 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
     {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
+    fence::guard(view, dispatch(view, context, envelope)?)
+}
+
+fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effects> {
     match &envelope.command {
         Command::CreateRecord(command) => create::decide(view, context, envelope, command),
         Command::UpdateRecord(command) => update::decide(view, context, envelope, command),
@@ -51,6 +56,11 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::RecordOverride(command) => record_override::decide(view, context, envelope, command),
         Command::EndOverride(command) => end_override::decide(view, context, envelope, command),
         Command::Reseal(command) => reseal::decide(view, command),
+        Command::OrderRetention(command) => retention::order::decide(view, context, envelope, command),
+        Command::FinishRetention(command) => retention::order::finish(view, context, command),
+        Command::ChangeLegalHold(command) => retention::hold::decide(view, context, envelope, command),
+        Command::PurgeRecords(command) => retention::purge::decide(view, context, envelope, command),
+        Command::RaiseFence(more) => fence::raise(view, more),
         Command::Deliver(command) => deliver::decide(view, context, command),
         Command::Acknowledge(command) => acknowledge::decide(view, command),
         Command::Tick(()) => Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) }),

@@ -20,6 +20,8 @@ use crate::command::{Imported, Outcome};
 use crate::records::change::ChangeKind;
 use crate::records::record::{Dataset, Draft, RecordState, StoredRecord};
 pub use crate::records::source::ImportState;
+use crate::storage::Slotted;
+use crate::storage::tables::TOMBSTONES;
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,6 +98,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
     let (mut writes, mut changes, mut outcome) = (Vec::new(), Vec::new(), Imported::default());
+    let mut purged = BTreeSet::new();
     for draft in &command.drafts {
         let before = view.record(draft.dataset, draft.id)?;
         if foreign(envelope, before.as_ref()) {
@@ -103,9 +106,17 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
         }
         let after = match &before {
             None => {
+                let tombstone = TOMBSTONES.read(view, &Slotted(draft.id))?;
+                if tombstone.is_some_and(|tombstone| tombstone.listed == Some(draft.content)) {
+                    purged.insert(draft.id);
+                    outcome.unchanged += 1;
+                    continue;
+                }
+                let mut record = StoredRecord::created(draft, stamp.clone());
+                record.header.version += tombstone.map_or(0, |tombstone| tombstone.version);
                 outcome.created += 1;
-                changes.push(ChangedRecord::new(draft.id, 1, ChangeKind::Created));
-                Some(StoredRecord::created(draft, stamp.clone()))
+                changes.push(ChangedRecord::new(draft.id, record.header.version, ChangeKind::Created));
+                Some(record)
             }
             Some(before) if before.header.is_as_listed(draft.content) => {
                 outcome.unchanged += 1;
@@ -146,6 +157,7 @@ pub fn batch(view: &dyn View, context: Context, envelope: &Envelope, command: &I
     }
     let named = state.named + (command.drafts.len() + command.seen.len() + command.kept.len()) as u64;
     writes.push(Write::PutImport(command.source.clone(), ImportState { named, ..state }));
+    let ids = ids.filter(|id| !purged.contains(id));
     writes.extend(ids.map(|id| Write::PutSourceMark(command.source.clone(), id, command.import)));
     writes.extend(journal(view, &command.source, &changes)?);
     writes.extend(tell(view, &command.event, &changes)?);

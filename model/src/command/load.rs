@@ -15,6 +15,8 @@ use crate::command::remember::{misplaced_among, put, stamp};
 use crate::command::{Imported, Outcome};
 use crate::records::change::ChangeKind;
 use crate::records::record::{AccessLevel, Draft, RecordKind, StoredRecord};
+use crate::storage::Slotted;
+use crate::storage::tables::TOMBSTONES;
 use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -31,7 +33,7 @@ pub struct Loaded {
     pub at: Option<UnixMillis>,
 }
 
-/// Creates those that are not there; the others count as unchanged.
+/// Creates those that are neither there nor purged; the others count as unchanged.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &LoadRecords) -> Read<Effects> {
     let slots = command.records.iter().map(|loaded| loaded.draft.id.slot());
     let stamp = match misplaced_among(view, context, slots)?.map_or_else(|| stamp(context, envelope), Err) {
@@ -47,7 +49,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             let text = "a load holds subject records or crossings, of level 1 and of the caller's agency";
             return Ok(Effects::refused(RefusalCode::Invalid, text));
         }
-        if !ids.insert(draft.id) || view.record(draft.dataset, draft.id)?.is_some() {
+        let was_purged = TOMBSTONES.read(view, &Slotted(draft.id))?.is_some();
+        if !ids.insert(draft.id) || was_purged || view.record(draft.dataset, draft.id)?.is_some() {
             outcome.unchanged += 1;
             continue;
         }

@@ -10,6 +10,7 @@ use crate::command::decide::Context;
 use crate::crypto::sealed::Sealed;
 use crate::keys::data_key::{Bucket, DATA_KEY_FIRST, DataKey, newest};
 use crate::keys::seal::WRAPPED_KEY_BYTES;
+use crate::storage::tables::RETIRED_KEYS;
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -26,7 +27,7 @@ pub fn decide(view: &dyn View, context: Context, command: &MakeKey) -> Read<Effe
     let MakeKey { id, bucket, replaces, wrapped } = command.clone();
     let keys = view.data_keys()?;
     let there = newest(&keys, bucket).map(|key| key.id);
-    let taken = keys.iter().any(|key| key.id >= id);
+    let taken = keys.iter().any(|key| key.id >= id) || RETIRED_KEYS.read(view, &id)?.is_some();
     let first = (there == replaces && !taken) || planted(KnownBug::SecondKeyStands);
     let well_formed = id >= DATA_KEY_FIRST && wrapped.ciphertext.len() == WRAPPED_KEY_BYTES;
     let mut writes = Vec::new();

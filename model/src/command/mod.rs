@@ -33,6 +33,7 @@ pub mod remember;
 pub mod removal;
 pub mod remove;
 pub mod reseal;
+pub mod retention;
 pub mod root_key;
 pub mod scale;
 pub mod signed;
@@ -157,5 +158,10 @@ crate::numbered! {
         174 => PutJobPart(job::PutJobPart),
         175 => DeleteJob(job::DeleteJob),
         176 => WriteRecords(write_records::WriteRecords),
+        180 => OrderRetention(retention::order::OrderRetention),
+        181 => FinishRetention(retention::order::FinishRetention),
+        182 => ChangeLegalHold(retention::hold::ChangeLegalHold),
+        183 => PurgeRecords(retention::purge::PurgeRecords),
+        184 => RaiseFence(crate::records::retention::Fence),
     }
 }

@@ -14,7 +14,7 @@ use crate::command::remember::{once, stamp};
 use crate::command::update::current;
 use crate::records::change::ChangeKind;
 use crate::screening::overrides::{OverrideDraft, OverrideHeader, StoredOverride, check_expiry};
-use crate::storage::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecordOverride {
@@ -43,6 +43,10 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             Ok(writes) => writes,
             Err(refusal) => return Ok(Err(refusal)),
         };
+        if !writes.is_empty() && view.state().has_legal_hold(draft.lookout).map_err(unreadable)? {
+            let text = format!("the lookout has {OVERRIDES_MAX} overrides, and a legal hold keeps the ended ones");
+            return Ok(Err(Refusal::new(RefusalCode::OverrideLimit, text)));
+        }
         Ok(recorded(context, envelope, command).map(|override_| {
             let version = override_.header.version();
             writes.push(Write::PutOverride(override_));

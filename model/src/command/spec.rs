@@ -187,6 +187,11 @@ specify! { it;
     RevokeApiKey: Level::PORTAL, Remembered, Small, [], unsigned;
     PutJobPart: Level::PORTAL, Remembered, Bulk, [], unsigned;
     DeleteJob: Level::PORTAL, Remembered, Small, [], unsigned;
+    OrderRetention: Level::CASES, Remembered, Small, [], signed(Act::retention(&it.order));
+    FinishRetention: Level::CASES, Reapplied, Small, [], unsigned;
+    ChangeLegalHold: Level::CASES, Remembered, Small, [], unsigned;
+    PurgeRecords: Level::CASES, Reapplied, Small, [], unsigned;
+    RaiseFence: Level::CASES, Reapplied, Small, [], unsigned;
     WriteRecords: Level::CASES, Remembered, Small, [], unsigned;
 }
 

@@ -2,6 +2,7 @@
 
 pub mod body;
 pub mod data_key;
+pub mod retired;
 pub mod root_key;
 pub mod root_register;
 pub mod seal;

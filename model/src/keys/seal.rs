@@ -23,6 +23,7 @@ use crate::crypto::password::Password;
 pub use crate::crypto::sealed::Sealed;
 use crate::identity::number::{NumberForm, NumberKey};
 use crate::keys::data_key::{Bucket, DATA_KEY_FIRST, DataKey, KeySet};
+use crate::keys::retired::RetiredKey;
 use crate::keys::root_key::{ROOT_KEY_FIRST, RootKeys, SEALED_EVENT, Secret, mac};
 use crate::keys::root_register::RootMark;
 use crate::records::crossing;
@@ -125,6 +126,8 @@ pub struct Keyring {
     in_force: u32,
     data: BTreeMap<u32, (Bucket, Secret)>,
     newest: BTreeMap<Bucket, u32>,
+    /// Keys whose destruction is approved.
+    retired: BTreeSet<u32>,
 }
 
 impl fmt::Debug for Keyring {
@@ -142,7 +145,13 @@ impl Keyring {
 
     /// A keyring of the root keys of a file. The first one seals until the directory says which does.
     pub fn of(roots: RootKeys) -> Self {
-        Self { roots, in_force: ROOT_KEY_FIRST, data: BTreeMap::new(), newest: BTreeMap::new() }
+        Self {
+            roots,
+            in_force: ROOT_KEY_FIRST,
+            data: BTreeMap::new(),
+            newest: BTreeMap::new(),
+            retired: BTreeSet::new(),
+        }
     }
 
     /// The root key that seals.
@@ -168,6 +177,32 @@ impl Keyring {
     /// The key that a bucket is sealed under.
     pub fn newest(&self, bucket: Bucket) -> Option<u32> {
         self.newest.get(&bucket).copied()
+    }
+
+    /// The usable bucket of a set that expires soonest, but not before this one; failing that, the one that expires last.
+    pub fn nearest(&self, wanted: Bucket) -> Option<Bucket> {
+        let is_usable = |(bucket, id): &(&Bucket, &u32)| bucket.set == wanted.set && !self.retired.contains(*id);
+        let later = self.newest.range(wanted..).find(is_usable);
+        later.or_else(|| self.newest.range(..wanted).rfind(is_usable)).map(|(bucket, _)| *bucket)
+    }
+
+    /// Whether [`Self::retire`] would change anything.
+    pub fn must_retire(&self, key: &RetiredKey) -> bool {
+        key.approved.is_some() && (!self.retired.contains(&key.id) || (key.destroyed.is_some() && self.knows(key.id)))
+    }
+
+    /// Stops choosing a key whose destruction is approved, and wipes it once it is destroyed.
+    pub fn retire(&mut self, key: &RetiredKey) {
+        self.retired.extend(key.approved.as_ref().map(|_| key.id));
+        if key.destroyed.is_some() && self.data.remove(&key.id).is_some() {
+            self.newest.clear();
+            self.newest.extend(self.data.iter().map(|(id, (bucket, _))| (*bucket, *id)));
+        }
+    }
+
+    /// The keyring for the retention ledger's files, which outlive every root key.
+    pub fn for_ledger(&self) -> Self {
+        Self::single(ROOT_KEY_FIRST, *self.roots.lasting("portcullis/ledger"))
     }
 
     /// The bucket of a key of data.

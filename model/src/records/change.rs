@@ -18,5 +18,7 @@ crate::coded! {
         11 "removal-refused" => RemovalRefused,
         12 "held" => Held,
         13 "released" => Released,
+        /// Deleted with all its versions. From feature level 8.
+        14 "purged" => Purged,
     }
 }

@@ -17,6 +17,7 @@ mod lookout_v1;
 pub mod record;
 mod record_v1;
 pub mod report;
+pub mod retention;
 pub mod source;
 pub mod subject;
 pub mod travel_document;

@@ -3,6 +3,7 @@
 
 mod encoding;
 pub mod keys;
+pub mod ledger;
 pub mod outcome;
 mod overlay;
 pub mod people_view;

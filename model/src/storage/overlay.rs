@@ -8,13 +8,15 @@ use crate::cluster::scale::Moved;
 use crate::storage::view::Read;
 
 /// Tables that nodes cache; a change must invalidate the caches.
-const CACHED: [&[u8]; 9] = [
+const CACHED: &[&[u8]] = &[
     tables::AGENCIES.tag,
     tables::AGREEMENTS.tag,
     tables::MEMORANDA.tag,
     tables::ROLES.tag,
     tables::POLICY_BUNDLE.tag,
     tables::DATA_KEYS.tag,
+    tables::RETIRED_KEYS.tag,
+    tables::PURGES.tag,
     tables::ROOT_REGISTER.tag,
     tables::SCALE.tag,
     tables::AUDIT_GROUPS.tag,

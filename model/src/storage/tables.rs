@@ -41,17 +41,20 @@ use crate::crypto::merkle::{Frontier, Hash, Node};
 use crate::crypto::sealed::Sealed;
 use crate::keys::body::Body;
 use crate::keys::data_key::DataKey;
+use crate::keys::retired::RetiredKey;
 use crate::keys::root_register::RootRegister;
 use crate::records::feed::Change;
 use crate::records::image::StoredImage;
 use crate::records::job::{Job, JobPart, PartId};
 use crate::records::life::Mailbox;
 use crate::records::record::{Dataset, RecordHeader, StoredRecord};
+use crate::records::retention::{Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone};
 use crate::records::source::ImportState;
 use crate::records::source::{JournalEntry, RunNumber, SourceState};
 use crate::screening::calibration::ListSize;
 use crate::screening::overrides::StoredOverride;
 use crate::screening::policy::Policies;
+use crate::storage::ledger::{LedgerEntry, TallyKey};
 use crate::storage::outcome::Remembered;
 use crate::storage::view::Timed;
 
@@ -188,6 +191,17 @@ declare! {
     [0x7b] SIGNATURES: () => Signatures, Group, Plain, Always;
     /// By the SHA-256 of the key.
     [0x81] API_KEYS: Hash => ApiKey, Group, Plain, Always;
+
+    // Retention.
+    [0x84] LEGAL_HOLDS: Slotted => Holds, Leading, Plain, Always;
+    [0x85] TOMBSTONES: Slotted => Tombstone, Leading, Plain, Always;
+    [0x86] SCHEDULES: u64 => Schedule, Group, Plain, Always;
+    [0x87] PROPOSED_TERM: () => ProposedTerm, Group, Plain, UntilRestore;
+    [0x88] PURGES: u64 => Purge, Group, Plain, Always;
+    [0x89] PURGE_TALLIES: TallyKey => Tally, Group, Plain, Always;
+    [0x8a] RETIRED_KEYS: u32 => RetiredKey, Group, Plain, Always;
+    [0x8b] FENCE: () => Fence, Group, Plain, UntilRestore;
+    [0x8c] LEDGER: u64 => LedgerEntry, Group, Plain, Always;
 
     // Batch jobs, by owner and job.
     [0x82] JOBS: (Slotted, RecordId) => Job, Leading, Plain, Pruned;

@@ -3,6 +3,7 @@
 //! ```text
 //! OWNER                             which node writes here; no part of any backup
 //! objects/<sha256>                  a mebibyte of a state's file; those that are the same in two backups are there once
+//! ledger/                           the retention ledger (`ledger.rs`)
 //! backup-00000001/00000000.manifest JSON and a signature (a C2SP note): the states, and the entries up to one moment
 //! backup-00000001/00000001.manifest the entries since, with the digest of the manifest before; and so on
 //! backup-00000001/<sha256>          entries
@@ -57,20 +58,20 @@ impl Archive {
         result.map_err(|source| BackupError::Io { place: format!("{}/{name}", self.vault.place()), source })
     }
 
-    fn damaged(&self, name: &str, reason: impl ToString) -> BackupError {
+    pub(super) fn damaged(&self, name: &str, reason: impl ToString) -> BackupError {
         BackupError::Damaged { place: format!("{}/{name}", self.vault.place()), reason: reason.to_string() }
     }
 
-    fn read(&self, name: &str) -> Result<Option<Vec<u8>>> {
+    pub(super) fn read(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.io(name, self.vault.read(name))
     }
 
-    fn list(&self, folder: &str) -> Result<Vec<String>> {
+    pub(super) fn list(&self, folder: &str) -> Result<Vec<String>> {
         self.io(folder, self.vault.list(folder))
     }
 
     /// Sees to it that a file is there with these bytes, and reads them back. Returns how many had to be written.
-    fn ensure(&self, name: &str, bytes: &[u8]) -> Result<u64> {
+    pub(super) fn ensure(&self, name: &str, bytes: &[u8]) -> Result<u64> {
         if self.read(name)?.as_deref() == Some(bytes) {
             return Ok(0);
         }

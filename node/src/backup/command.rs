@@ -19,9 +19,9 @@ use raft::storage::Engine;
 use raft::storage::rocks::{Limits, RocksEngine};
 use serde_json::json;
 
-use super::restore::{NO_SIGNERS, can_be_approved};
+use super::restore::{NO_SIGNERS, can_be_approved, carry_out_with, rehearse_with};
 use super::take::Writer;
-use super::{Archive, BackupError, Directory, Found, Result, carry_out, pick, refused, rehearse};
+use super::{Archive, BackupError, Directory, Found, Result, pick, refused};
 use crate::runtime::env::{SystemClock, Work};
 use crate::runtime::identity::Identity;
 use crate::runtime::topology::members_of;
@@ -191,7 +191,9 @@ async fn run(command: Command) -> Result<()> {
             salvage(&data_dir, to, &without, key.ring().await?).await
         }
         Command::Restore(Restore::Plan { from, scratch, members, reason, until, group, ignore_after }) => {
-            let found = gather(&from.archives().await?, ignore_after)?;
+            let archives = from.archives().await?;
+            let found = gather(&archives, ignore_after)?;
+            say("note: purged records stay purged only if a --from has the cluster's newest `ledger` folder");
             let mut wish = Wish { reason, planned: SystemClock.now(), members, turned_back: BTreeMap::new() };
             if let Some(until) = until {
                 let all = found.iter().flat_map(|found| &found.chain.0).flat_map(|(_, it)| it.groups.keys().copied());
@@ -199,7 +201,7 @@ async fn run(command: Command) -> Result<()> {
                 wish = wish.turning_back(&if group.is_empty() { all } else { group.into_iter().collect() }, until);
             }
             let (picks, place) = (pick(&found, &wish)?, Empty::at(scratch)?);
-            let rehearsed = rehearse(place.engine()?, &picks, wish, &begins).await;
+            let rehearsed = rehearse_with(place.engine()?, (&picks, &Vec::from_iter(&archives)), wish, &begins).await;
             let plan =
                 rehearsed.and_then(|(restoring, plan)| match restoring.read(GroupId::Directory, can_be_approved)? {
                     true => Ok(plan),
@@ -210,8 +212,11 @@ async fn run(command: Command) -> Result<()> {
         }
         Command::Restore(Restore::Apply { plan, from, node_id, data_dir }) => {
             let (note, ring) = (read_plan(&plan)?, from.key.ring().await?);
-            let (found, place) = (gather(&from.archives().await?, None)?, Empty::at(data_dir)?);
-            let done = carry_out((place.engine()?, NodeId(node_id)), (&found, &ring), &note, &begins).await;
+            let archives = from.archives().await?;
+            let ledgers = Vec::from_iter(&archives);
+            let (found, place) = (gather(&archives, None)?, Empty::at(data_dir)?);
+            let done =
+                carry_out_with((place.engine()?, NodeId(node_id)), (&found, &ledgers, &ring), &note, &begins).await;
             let (plan, epoch) = done.or_else(|error| place.clear().and(Err(error)))?;
             let key = |group| ring.log_key(&epoch.origin(plan.cluster, group)).map(|key| key.verifier().to_string());
             let added = Identity::of_directory(&place.0).map_err(refused)?.groups.into_iter().filter(|it| *it > FIRST);
@@ -344,6 +349,7 @@ fn verify(archives: &[Archive]) -> Result<()> {
             }))?;
             first_fault = first_fault.or(bytes.err());
         }
+        first_fault = first_fault.or(archive.read_ledger(&mut |_| Ok(())).err());
     }
     first_fault.map_or(Ok(()), Err)
 }
@@ -369,6 +375,7 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
         }
         let Some(part) = writer.all_of(&replica).await? else { continue };
         say(format!("{group}: up to entry {} of term {}", part.end.index, part.end.term));
+        writer.archive.extend_ledger(identity.cluster, &replica)?;
         groups.insert(group, part);
     }
     let Identity { cluster, epoch, node, .. } = identity;

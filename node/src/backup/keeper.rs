@@ -259,6 +259,13 @@ impl Keeper {
             let replica = self.groups.for_backup(group);
             cuts.push((replica.applied()?, replica));
         }
+        for (_, replica) in &cuts {
+            if replica.read(|state| state.ledger_length())? > 0 {
+                let (archive, replica, cluster) =
+                    (writer.archive.clone(), replica.clone(), self.groups.router().cluster());
+                beside(self.work, move || archive.extend_ledger(cluster, &replica)).await?;
+            }
+        }
         for ((applied, tree), replica) in cuts {
             let Some((after, end)) = after.get(&replica.group()).zip(applied) else { return Ok(None) };
             let (log, reached) = writer.log(&replica, *after, end.index).await?;

@@ -7,6 +7,7 @@ pub mod command;
 #[cfg(feature = "rocksdb")]
 pub mod inspect;
 mod keeper;
+mod ledger;
 mod restore;
 mod take;
 

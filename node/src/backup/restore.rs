@@ -19,7 +19,7 @@ use raft::machine::State;
 use raft::restore::{Losses, Restoring};
 use raft::storage::Engine;
 
-use super::{Found, Result, refused};
+use super::{Archive, Found, Result, ledger, refused};
 use crate::runtime::identity::Identity;
 
 /// What an operator is told where [`can_be_approved`] says no.
@@ -83,6 +83,17 @@ pub async fn rehearse(
     wish: Wish,
     begins: &dyn Fn(GroupId, &Found),
 ) -> Result<(Restoring, Plan)> {
+    let ledgers: Vec<&Archive> = picks.values().map(|found| &found.archive).collect();
+    rehearse_with(engine, (picks, &ledgers), wish, begins).await
+}
+
+/// The same, with the retention ledgers in these places.
+pub(super) async fn rehearse_with(
+    engine: Arc<dyn Engine>,
+    (picks, ledgers): (&Picks, &[&Archive]),
+    wish: Wish,
+    begins: &dyn Fn(GroupId, &Found),
+) -> Result<(Restoring, Plan)> {
     refuse_mixed(picks.values())?;
     let lacking = |group: GroupId| match wish.until(group) {
         Some(until) => refused(format!("no backup of {group} is as old as {until}")),
@@ -127,9 +138,17 @@ pub async fn rehearse(
         let above = nodes.iter().map(|old| old.node.0).max().unwrap_or(0);
         return Err(refused(format!("node {} belonged to the old cluster: use node IDs above {above}", old.node)));
     }
-    refuse_lost_keys(&restoring, &sources)?;
     let losses = restoring.mend()?;
-    let (audit, may_be_lost) = (restoring.read(FIRST, raft::backup::tree)?, in_words(&wish, &sources, losses));
+    let replayed =
+        restoring.replay_ledger(&Vec::from_iter(ledger::merge(ledgers, last.cluster)?.into_values())).await?;
+    refuse_lost_keys(&restoring, &sources)?;
+    let (audit, mut may_be_lost) = (restoring.read(FIRST, raft::backup::tree)?, in_words(&wish, &sources, losses));
+    // The digest binds the signatures, and so every node, to the same ledger.
+    may_be_lost.extend(
+        replayed.map(|digest| {
+            format!("Later purges and legal holds are applied again from the retention ledger ({digest}).")
+        }),
+    );
     Ok((
         restoring,
         Plan { restore: FORMAT, cluster: last.cluster, epoch: last.epoch, wish, sources, audit, may_be_lost },
@@ -141,12 +160,23 @@ fn refuse_lost_keys(restoring: &Restoring, sources: &BTreeMap<GroupId, Source>) 
     let Some(directory) = sources.get(&GroupId::Directory) else { return Ok(()) };
     let known: BTreeSet<u32> =
         restoring.read(GroupId::Directory, |state| state.data_keys())?.iter().map(|key| key.id).collect();
-    let is_apart = |source: &Source| source.salvaged || source.manifest != directory.manifest;
+    let retired = restoring.read(GroupId::Directory, |state| state.retired_keys())?;
+    let destroyed: BTreeMap<_, _> = retired.iter().filter_map(|key| Some((key.id, key.destroyed?))).collect();
+    let is_apart = |source: &Source| {
+        source.salvaged
+            || source.manifest != directory.manifest
+            || (!destroyed.is_empty() && source.complete_until != directory.complete_until)
+    };
     for (group, _) in sources.iter().filter(|(group, source)| group.is_records() && is_apart(source)) {
         let mut next = Some(Vec::new());
         while let Some(from) = next {
             let bodies;
             (bodies, next) = restoring.read(*group, |state| state.bodies(&from, PAGE_MAX))?;
+            if let Some((key, at)) = bodies.iter().find_map(|body| destroyed.get_key_value(&body.sealed.key)) {
+                return Err(refused(format!(
+                    "{group} would need key {key}, which was destroyed at {at}: restore it to a later time"
+                )));
+            }
             if bodies.iter().any(|body| body.sealed.key >= DATA_KEY_FIRST && !known.contains(&body.sealed.key)) {
                 let until = directory.complete_until.0;
                 return Err(refused(format!(
@@ -202,6 +232,17 @@ pub async fn carry_out(
     note: &Note,
     begins: &dyn Fn(GroupId, &Found),
 ) -> Result<(Plan, Epoch)> {
+    let ledgers: Vec<&Archive> = found.iter().map(|found| &found.archive).collect();
+    carry_out_with((engine, node), (found, &ledgers, ring), note, begins).await
+}
+
+/// The same, with the retention ledgers in these places.
+pub(super) async fn carry_out_with(
+    (engine, node): (Arc<dyn Engine>, NodeId),
+    (found, ledgers, ring): (&[Found], &[&Archive], &Keyring),
+    note: &Note,
+    begins: &dyn Fn(GroupId, &Found),
+) -> Result<(Plan, Epoch)> {
     let plan: Plan =
         serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
     // The epoch is the digest of the note: one approval is to give one.
@@ -211,9 +252,12 @@ pub async fn carry_out(
     if !plan.wish.members.contains_key(&node) {
         return Err(refused(format!("node {node} is not among the members of the plan")));
     }
-    let (restoring, again) = rehearse(engine.clone(), &picks_of(found, &plan)?, plan.wish.clone(), begins).await?;
+    let (restoring, again) =
+        rehearse_with(engine.clone(), (&picks_of(found, &plan)?, ledgers), plan.wish.clone(), begins).await?;
     if again != plan {
-        return Err(refused("the backups do not match the plan: create a new plan with this version"));
+        return Err(refused(
+            "the backups do not match the plan: use the same --from, or create a new plan with this version",
+        ));
     }
     let (register, mut ring) = (restoring.read(GroupId::Directory, |state| state.root_register())?, ring.clone());
     register.fault(&ring.root_marks()).map_or(Ok(()), |fault| Err(refused(fault)))?;

@@ -1,6 +1,7 @@
-//! Background work that shapes the cluster: bootstrap, placement, slot moves and upgrades.
+//! Background work that shapes the cluster: bootstrap, placement, retention, slot moves and upgrades.
 
 pub mod bootstrap;
 pub mod level;
 pub mod placement;
+pub mod retention;
 pub mod scale;

@@ -2,6 +2,7 @@
 //! one is missing, and replaced when an administrator says so, as the root key is. `reseal.rs` seals anew what stands
 //! under those that were replaced.
 
+pub mod expiry;
 pub mod passwords;
 mod reseal;
 
@@ -18,6 +19,8 @@ use model::ids::NodeId;
 use model::known_bugs::{KnownBug, planted};
 use model::limits::DATA_KEYS_MAX;
 use model::record::Dataset;
+use model::records::case::Day;
+use model::records::retention::{Basis, Class};
 use model::root_register::RootFault;
 use model::seal::{Keyring, Scope, SealError, Sealed};
 use model::time::{Clock, Entropy};
@@ -131,7 +134,7 @@ impl Keys {
     /// Seals a record, or what is of one, as of now.
     pub fn seal_record(&self, dataset: Dataset, scope: Scope, plain: &[u8]) -> Result<Sealed, SealError> {
         let bucket = Bucket::of_record(dataset, self.0.clock.now());
-        self.ring().seal_in(bucket, scope, self.nonce(), plain)
+        self.seal_near(bucket, scope, plain)
     }
 
     /// Seals the payload of an event as of now. Evidence waits for no key: where its month has none yet, since the directory could
@@ -168,7 +171,12 @@ impl Keys {
     /// Waits until records of a dataset can be sealed: but for a cluster in its first second, or a directory that could make no key
     /// for a month, that is at once.
     pub async fn ready_for(&self, dataset: Dataset, within: Duration) -> Result<(), ApiError> {
-        self.make(Bucket::of_record(dataset, self.0.clock.now()), None, within).await
+        let bucket = Bucket::of_record(dataset, self.0.clock.now());
+        // A lane never waits for the directory while there is any key.
+        if dataset == Dataset::Bci && self.ring().nearest(bucket).is_some() {
+            return Ok(());
+        }
+        self.make(bucket, None, within).await
     }
 
     /// The ids of all keys of data that this node unwraps, in their order.
@@ -187,10 +195,12 @@ impl Keys {
     /// force.
     fn take_over(&self) -> Result<(), GroupError> {
         let Some(directory) = &self.0.directory else { return Ok(()) };
-        let (stored, register) = directory.read(|state| Ok((state.data_keys()?, state.root_register()?)))?;
+        let (stored, retired, register) =
+            directory.read(|state| Ok((state.data_keys()?, state.retired_keys()?, state.root_register()?)))?;
         let mut ring = self.0.ring.write().unwrap_or_else(PoisonError::into_inner);
         let fresh: Vec<&DataKey> = stored.iter().filter(|key| !ring.knows(key.id)).collect();
-        if fresh.is_empty() && ring.in_force() >= register.in_force {
+        if fresh.is_empty() && ring.in_force() >= register.in_force && !retired.iter().any(|key| ring.must_retire(key))
+        {
             return Ok(());
         }
         let mut next = Keyring::clone(&ring);
@@ -200,6 +210,7 @@ impl Keys {
                 tracing::error!(key = key.id, bucket = %key.bucket, %error, "cannot decrypt a data encryption key");
             }
         }
+        retired.iter().for_each(|key| next.retire(key));
         self.0.metrics.known.set(next.data_keys() as i64);
         *ring = Arc::new(next);
         Ok(())
@@ -220,8 +231,9 @@ impl Keys {
                 return Ok(());
             }
             // By what is stored: a key that does not open here has an id all the same.
-            let stored = directory.read(|state| state.data_keys())?;
-            let id = stored.last().map_or(DATA_KEY_FIRST, |last| last.id.saturating_add(1));
+            let (stored, retired) = directory.read(|state| Ok((state.data_keys()?, state.retired_keys()?)))?;
+            let last = stored.last().map(|key| key.id).max(retired.last().map(|key| key.id));
+            let id = last.map_or(DATA_KEY_FIRST, |last| last.saturating_add(1));
             if stored.len() >= DATA_KEYS_MAX {
                 let reason = format!("cannot create another data encryption key: there are already {}", stored.len());
                 return Err(GroupError::Unavailable { group: directory.id(), reason }.into());
@@ -288,7 +300,8 @@ impl Keys {
     fn ahead(&self) -> Vec<Bucket> {
         let now = self.0.clock.now();
         let of_records = Dataset::in_use().map(|dataset| Bucket::of_record(dataset, now));
-        let of_now = of_records.into_iter().chain([Bucket::of_event(now)]);
+        let of_residents = expiry::bucket_of_crossing(Basis { class: Class::CrossingResident, from: Day::of(now) });
+        let of_now = of_records.into_iter().chain([Bucket::of_event(now), of_residents]);
         of_now.flat_map(|bucket| [bucket, bucket.next()]).collect()
     }
 
@@ -333,6 +346,11 @@ impl Keys {
                 changed = progress.wait_for(|progress| progress.powers != powers) => if changed.is_err() { return },
             }
         }
+    }
+
+    /// The time by this node's clock.
+    pub fn now(&self) -> model::time::UnixMillis {
+        self.0.clock.now()
     }
 
     fn nonce(&self) -> [u8; 12] {

@@ -141,7 +141,7 @@ impl Keys {
         Ok(found)
     }
 
-    async fn propose(&self, group: &Group, bodies: Vec<Resealed>) -> Result<(), GroupError> {
+    pub(super) async fn propose(&self, group: &Group, bodies: Vec<Resealed>) -> Result<(), GroupError> {
         let mut rest = bodies.as_slice();
         while !rest.is_empty() {
             let mut bytes = 0;

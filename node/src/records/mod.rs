@@ -6,6 +6,7 @@ pub mod near;
 pub mod notices;
 pub mod store;
 pub mod tallies;
+pub mod survey;
 mod types;
 pub mod walk;
 
@@ -14,7 +15,7 @@ use model::audit::event::EventPayload;
 use model::audit::leaf::Leaf;
 use model::codec::{self, Stored};
 use model::crossing::Crossing;
-use model::data_key::may_be_destroyed;
+use model::data_key::{Bucket, may_be_destroyed};
 use model::ids::{AgencyId, GroupId, OverrideId, RecordId, Token, UserId, from_hex, to_hex};
 use model::life::{Came, Life};
 use model::lookout::{Lookout, SubjectKind};
@@ -22,6 +23,7 @@ use model::number::NumberKey;
 use model::overrides::{Override, OverrideDraft, StoredOverride};
 use model::people::{Party, Personal, Profile};
 use model::record::{AccessLevel, Dataset, Draft, RecordHeader, RecordKind, Source, Stamp, StoredRecord};
+use model::records::retention::Basis;
 use model::seal::{AES_256_GCM, Scope, SealError, Sealed};
 use model::time::UnixMillis;
 use proto::convert::lookout_shown;
@@ -30,6 +32,7 @@ use raft::error::GroupError;
 
 pub use self::types::RecordType;
 use crate::keys::Keys;
+use crate::keys::expiry::bucket_of_crossing;
 use crate::runtime::error::ApiError;
 
 /// The dataset that lookouts belong to, and subject records, links and travel documents.
@@ -141,11 +144,21 @@ impl Records {
     /// A record of any kind as a command carries it, found by the keys of its numbers. [`Keys::ready_for`] its dataset must have
     /// been waited for.
     pub fn draft_of<T: Stored>(&self, heading: Heading, body: &T, numbers: &[NumberKey]) -> Result<Draft, ApiError> {
+        self.draft_in(Bucket::of_record(heading.dataset, self.keys.now()), heading, body, numbers)
+    }
+
+    fn draft_in<T: Stored>(
+        &self,
+        bucket: Bucket,
+        heading: Heading,
+        body: &T,
+        numbers: &[NumberKey],
+    ) -> Result<Draft, ApiError> {
         let plain = codec::encode(body).map_err(|error| ApiError::Internal(error.to_string()))?;
         let ring = self.keys.ring();
         // Without `..`: a new field must be decided on here.
         let Heading { id, kind, subject, dataset, owner, level, labels, source, expires } = heading;
-        let sealed = self.keys.seal_record(dataset, Scope::Record(dataset, id), &plain);
+        let sealed = self.keys.seal_near(bucket, Scope::Record(dataset, id), &plain);
         let sealed = sealed.map_err(|error| unopened("a new body", &error))?;
         let mut tokens = self.numbers(numbers);
         tokens.sort_unstable();
@@ -167,6 +180,18 @@ impl Records {
     /// A crossing as a command carries it, level 1 and its agency's, found newest first by all of its ways.
     /// [`Keys::ready_for`] its dataset must have been waited for.
     pub fn crossing_draft(&self, id: RecordId, crossing: &Crossing, owner: AgencyId) -> Result<Draft, ApiError> {
+        self.crossing_draft_at(self.keys.now(), id, crossing, owner)
+    }
+
+    /// The same for a crossing at a given time, from which its term is counted.
+    pub fn crossing_draft_at(
+        &self,
+        at: UnixMillis,
+        id: RecordId,
+        crossing: &Crossing,
+        owner: AgencyId,
+    ) -> Result<Draft, ApiError> {
+        let bucket = bucket_of_crossing(Basis::of_crossing(crossing, at));
         let (kind, subject, dataset, level) = (RecordKind::Crossing, SubjectKind::Person, CROSSINGS, AccessLevel::One);
         let heading =
             Heading { id, kind, subject, dataset, owner, level, labels: Vec::new(), source: None, expires: None };
@@ -174,7 +199,7 @@ impl Records {
         let mut tokens: Vec<Token> = crossing.ways().iter().map(|way| ring.crossing(way)).collect();
         tokens.push(ring.tally(crossing, &heading.owner));
         tokens.sort_unstable();
-        Ok(Draft { tokens, ..self.draft_of(heading, crossing, &[])? })
+        Ok(Draft { tokens, ..self.draft_in(bucket, heading, crossing, &[])? })
     }
 
     /// Opens a lookout.

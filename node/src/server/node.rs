@@ -22,6 +22,7 @@ use crate::audit::island::Island;
 use crate::audit::started::Started;
 use crate::backup::{Backups, Keeper};
 use crate::cluster::placement::Reconciler;
+use crate::cluster::retention::RetentionWorker;
 use crate::cluster::scale::{LogKeeper, Mover, Replicas, Starter};
 use crate::cluster::{bootstrap, level};
 use crate::gate::{Admission, Authority, Denials, Gate, Spending, Summaries, Teller};
@@ -217,6 +218,15 @@ impl Node {
             entropy: env.entropy.clone(),
             caller: teller.caller.clone(),
         };
+        let retention = RetentionWorker {
+            groups: groups.clone(),
+            directory: directory.clone(),
+            records: records.clone(),
+            work: env.work,
+            events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+            metrics: metrics.retention.clone(),
+        };
+        tasks.spawn(retention.keep(stopping.clone()).boxed());
         let replicas = Replicas::default();
         let logs = LogKeeper {
             groups: groups.clone(),

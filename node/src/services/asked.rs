@@ -114,6 +114,7 @@ mod people;
 mod portal;
 mod primary;
 mod reports;
+mod retention;
 mod sources;
 mod subjects;
 

@@ -12,6 +12,7 @@ use model::ids::{GroupId, RecordId, SourceList, check_code};
 use model::limits::IMPORT_BATCH_MAX;
 use model::lookout::bounded;
 use model::record::{AccessLevel, Draft, RecordKind, Source};
+use model::records::retention::Basis;
 use model::subject::check_narratives;
 use proto::convert::subjects::subject_from;
 use proto::v1 as message;
@@ -24,6 +25,7 @@ use super::subjects::writer;
 use super::v1::loads_server::Loads;
 use super::{Api, Call};
 use crate::gate::{Admitted, Need};
+use crate::keys::expiry::bucket_of_crossing;
 use crate::records::{CROSSINGS, DATASET, Heading};
 use crate::runtime::error::ApiError;
 
@@ -54,7 +56,7 @@ impl Api {
         let (mut progress, mut codes, mut all) = (message::ImportProgress::default(), Codes::new(self), Vec::new());
         for entry in entries {
             let row = entry.row;
-            match self.loaded(admitted, source, entry, &mut codes) {
+            match self.loaded(admitted, source, entry, &mut codes).await {
                 Ok(loaded) => all.push((row, loaded)),
                 Err(ApiError::Invalid(Invalid { field, reason })) => {
                     progress.rejected.push(message::ImportRejection { row, field, reason });
@@ -93,7 +95,7 @@ impl Api {
         Ok(())
     }
 
-    fn loaded(
+    async fn loaded(
         &self,
         admitted: &Admitted,
         list: &SourceList,
@@ -116,7 +118,8 @@ impl Api {
             (None, Some(past)) => {
                 let id = id(RecordKind::Crossing);
                 let (at, crossing) = self.past_crossing(admitted, id, &past, codes)?;
-                let draft = Draft { source, ..self.0.records.crossing_draft(id, &crossing, owner)? };
+                self.0.records.keys().provide(bucket_of_crossing(Basis::of_crossing(&crossing, at))).await?;
+                let draft = Draft { source, ..self.0.records.crossing_draft_at(at, id, &crossing, owner)? };
                 Ok(Loaded { draft, at: Some(at) })
             }
             _ => Err(Invalid::new("subject", "an entry is either a subject record or a crossing".into()).into()),

@@ -8,6 +8,7 @@ use raft::metrics::{GroupMetrics, LogMetrics, PeerMetrics, Registry, SECONDS};
 use crate::audit::island::IslandMetrics;
 use crate::audit::{AuditMetrics, PublishMetrics};
 use crate::backup::BackupMetrics;
+use crate::cluster::retention::RetentionMetrics;
 use crate::gate::{AccessMetrics, AdmissionMetrics, DenialMetrics, Seen, SpendingMetrics};
 use crate::keys::KeyMetrics;
 use crate::keys::passwords::Hashing;
@@ -43,6 +44,7 @@ pub struct Metrics {
     pub spending: SpendingMetrics,
     pub hashing: Hashing,
     pub keys: KeyMetrics,
+    pub retention: RetentionMetrics,
     pub vitals: Vitals,
     pub notices_lost: IntCounter,
     pub looks_back: IntGauge,
@@ -81,6 +83,7 @@ impl Metrics {
             spending: SpendingMetrics::new(&registry)?,
             hashing: Hashing::new(searches.div_ceil(2), &registry)?,
             keys: KeyMetrics::new(&registry)?,
+            retention: RetentionMetrics::new(&registry)?,
             vitals: Vitals::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
             sources: IntGaugeVec::new(

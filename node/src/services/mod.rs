@@ -58,6 +58,7 @@ mod primary;
 mod reading;
 mod reference;
 mod reports;
+mod retention;
 mod routing;
 mod screening;
 mod serving;

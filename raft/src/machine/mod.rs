@@ -337,6 +337,24 @@ impl Machine {
         Ok(())
     }
 
+    /// Drops the snapshots before the current one. Returns false if one of them is still being sent.
+    pub(crate) async fn drop_superseded_snapshots(&self) -> Result<bool> {
+        let Some(Snapshot { snapshot: SnapshotFiles::Checkpoint(current), .. }) = self.current_snapshot()? else {
+            return Ok(true);
+        };
+        let mut are_gone = true;
+        for name in self.0.store.checkpoints()? {
+            if (1..checkpoint_position(&current).0).contains(&checkpoint_position(&name).0) {
+                let is_sent = self.0.sending.lock().unwrap_or_else(PoisonError::into_inner).contains_key(&name);
+                are_gone &= !is_sent;
+                if !is_sent {
+                    self.0.store.remove_checkpoint(&name).await?;
+                }
+            }
+        }
+        Ok(are_gone)
+    }
+
     fn remember_snapshot(&self, name: &str, position: &Position) -> Result<()> {
         let stored = codec::encode(position).map_err(|error| self.damaged(error.to_string()))?;
         let line = [name.as_bytes(), b"\n", &stored].concat();

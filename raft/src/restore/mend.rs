@@ -73,7 +73,7 @@ impl Restoring {
     }
 
     /// Returns the group that each slot has then.
-    fn mend_slots(&self) -> Result<BTreeMap<SlotId, GroupId>> {
+    pub(super) fn mend_slots(&self) -> Result<BTreeMap<SlotId, GroupId>> {
         let first = self.read(GroupId::Directory, |state| state.slot_map())?;
         let first = first.ok_or_else(|| unfit(GroupId::Directory, "it is of a cluster that was not set up yet"))?;
         let mut holdings = Holdings { first, groups: BTreeMap::new() };

@@ -1,6 +1,7 @@
 //! Makes the stores of a new node of backups (decision 57): each group's state is put in place and its entries are applied again, the groups are
 //! made to agree (`mend`), and all are given new members. Whoever does so with the same backups ends with the same states.
 
+mod ledger;
 mod mend;
 
 use std::collections::{BTreeMap, VecDeque};

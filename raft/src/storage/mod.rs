@@ -36,6 +36,10 @@ pub trait Store: Reader + 'static {
     fn write(&self, batch: Batch) -> Result<()>;
     /// Returns when everything written before is durable (fdatasync).
     fn sync(&self) -> BoxFuture<'_, Result<()>>;
+    /// Rewrites the store's files without the rows that were deleted. A store without files has nothing to do.
+    fn compact(&self) -> BoxFuture<'_, Result<()>> {
+        Box::pin(std::future::ready(Ok(())))
+    }
     /// Reads the store as it is now, whatever is written meanwhile.
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()>;
 }

@@ -354,7 +354,22 @@ fn view(db: &DB, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> 
     read(&View { db, snapshot: db.snapshot() })
 }
 
+fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {
+    blocking(move || {
+        db.flush().map_err(|error| broken("flushing", db.path(), error))?;
+        let mut options = rocksdb::CompactOptions::default();
+        options.set_exclusive_manual_compaction(false);
+        options.set_bottommost_level_compaction(rocksdb::BottommostLevelCompaction::Force);
+        db.compact_range_opt(None::<&[u8]>, None::<&[u8]>, &options);
+        Ok(())
+    })
+}
+
 impl Store for RocksLog {
+    fn compact(&self) -> BoxFuture<'_, Result<()>> {
+        compact(self.db.clone())
+    }
+
     fn write(&self, batch: Batch) -> Result<()> {
         write(&self.db, batch, true)
     }
@@ -370,6 +385,10 @@ impl Store for RocksLog {
 }
 
 impl Store for RocksState {
+    fn compact(&self) -> BoxFuture<'_, Result<()>> {
+        compact(self.db())
+    }
+
     fn write(&self, batch: Batch) -> Result<()> {
         write(&self.db(), batch, false)
     }

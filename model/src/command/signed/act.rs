@@ -20,6 +20,7 @@ use crate::command::people::memorandum::MemorandumStep;
 use crate::command::people::policy_bundle::PolicyStep;
 use crate::command::people::request::AccountDraft;
 use crate::command::people::user::{Assignment, Grant, Nationality, StandingFact, Superiors, UserChange};
+use crate::command::retention::order::Order;
 
 /// What somebody does, as his statement has it: a line for each field. Two acts that differ in anything have different lines.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -93,6 +94,23 @@ impl Act {
     /// Lets a port be an island until a time.
     pub fn authorise_island(port: &PortId, until: UnixMillis) -> Self {
         Self::new("authorise an island").with("port", port).with("until", until)
+    }
+
+    /// Gives a retention order; None for one that only keeps data.
+    pub fn retention(order: &Order) -> Option<Self> {
+        Some(match order {
+            Order::SetTerm((version, rule)) => Self::new("set a retention term")
+                .with("from version", version)
+                .with("class", rule.class)
+                .all("owner", &rule.owner)
+                .with("term", rule.term),
+            Order::StartPurge((version, scope)) => Self::new("purge records")
+                .with("schedule", version)
+                .with("due on", scope.on)
+                .all("only classes", &scope.classes),
+            Order::DestroyKey(key) => Self::new("destroy a data key").with("key", key),
+            Order::StopPurge(_) | Order::KeepKey(_) => return None,
+        })
     }
 
     /// Issues an API key.

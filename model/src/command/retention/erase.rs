@@ -1,0 +1,64 @@
+//! Deletes every row of a record, for a purge and for the replay of the ledger after a restore.
+
+use std::collections::BTreeMap;
+
+use crate::base::ids::SlotId;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::cluster::outbox::Message;
+use crate::command::remember::post_to_slots;
+use crate::records::link::Told;
+use crate::records::record::{RecordHeader, RecordKind};
+use crate::storage::Slotted;
+use crate::storage::ledger::{self, Fact};
+use crate::storage::tables::{IMAGES, RECORDS, VERSIONS};
+use crate::storage::view::{Read, View, Write};
+
+/// The writes that erase these records.
+pub(super) fn erase(view: &dyn View, records: &[RecordHeader]) -> Read<Vec<Write>> {
+    let (mut writes, mut messages) = (Vec::new(), BTreeMap::<SlotId, Vec<_>>::new());
+    for &RecordHeader { dataset, id, kind, version, .. } in records {
+        // This also takes its tokens, deadlines, source marks and search entry, as when its slot leaves.
+        writes.push(Write::DeleteRow(RECORDS.key(&(dataset, Slotted(id)))));
+        writes.extend((1..=version).map(|version| VERSIONS.delete(&(dataset, Slotted(id), version))));
+        if kind == RecordKind::Image {
+            writes.push(IMAGES.delete(&(dataset, Slotted(id))));
+        }
+        if kind == RecordKind::Lookout {
+            let overrides = view.overrides(dataset, id)?;
+            writes.extend(overrides.iter().map(|it| Write::DeleteOverride(dataset, id, it.header.id)));
+        }
+        for other in view.linked(id, usize::MAX)? {
+            writes.push(Write::DeleteLinked(id, other));
+            if kind == RecordKind::Link {
+                let ended = Message::Link(Told { end: other, link: id, holds: false });
+                messages.entry(id.slot()).or_default().push((other.slot(), ended));
+            }
+        }
+    }
+    for (slot, messages) in messages {
+        writes.extend(post_to_slots(view, slot, messages)?);
+    }
+    Ok(writes)
+}
+
+/// Brings a restored group up to date with facts, at most one per row. Returns the writes and the facts that it lacked.
+pub fn replay(view: &dyn View, facts: &[&Fact]) -> Read<(Vec<Write>, Vec<Fact>)> {
+    let (mut news, mut purged) = (Vec::new(), Vec::new());
+    for &fact in facts {
+        match fact {
+            _ if !fact.is_news(view)? => continue,
+            Fact::Purged(_) if planted(KnownBug::RestoreResurrects) => continue,
+            Fact::Purged((id, tombstone)) => {
+                let header = view.record(tombstone.dataset, *id)?.map(|record| record.header);
+                purged.extend(header.filter(|header| header.updated.at <= tombstone.at));
+            }
+            // The backup is older than the key.
+            Fact::Key(key) if view.data_key(key.id)?.is_none_or(|stored| stored.made != key.made) => continue,
+            Fact::Schedule(_) | Fact::Holds(_) | Fact::Tally(_) | Fact::Purge(_) | Fact::Key(_) => {}
+        }
+        news.push(fact.clone());
+    }
+    let mut writes = erase(view, &purged)?;
+    writes.extend(ledger::record(view, news.clone())?);
+    Ok((writes, news))
+}

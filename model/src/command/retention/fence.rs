@@ -1,0 +1,32 @@
+//! Fences: a group refuses the batches of a finished purge, and ciphertext under a key that is being destroyed.
+
+use crate::base::error::RefusalCode;
+use crate::command::Outcome;
+use crate::records::retention::Fence;
+use crate::storage::tables::FENCE;
+use crate::storage::view::{Effects, Read, View, Write};
+
+/// Adds to a group's fence.
+pub fn raise(view: &dyn View, more: &Fence) -> Read<Effects> {
+    let mut fence = FENCE.read(view, &())?.unwrap_or_default();
+    fence.purge = fence.purge.max(more.purge);
+    fence.keys.extend(&more.keys);
+    Ok(Effects { writes: vec![FENCE.put(&(), &fence)?], outcome: Outcome::Done(()) })
+}
+
+/// Refuses the effects of any command that would store a record under a fenced key.
+pub fn guard(view: &dyn View, effects: Effects) -> Read<Effects> {
+    let key = |write: &Write| match write {
+        Write::PutRecord(record) | Write::PutResealed { record, .. } => Some(record.sealed.key),
+        Write::PutOverride(it) => Some(it.sealed.key),
+        Write::PutImage(it) => Some(it.sealed.key),
+        _ => None,
+    };
+    if effects.writes.iter().any(|write| key(write).is_some())
+        && let Some(fence) = FENCE.read(view, &())?
+        && effects.writes.iter().filter_map(key).any(|key| fence.keys.contains(&key))
+    {
+        return Ok(Effects::refused(RefusalCode::KeyReplaced, "the encryption key is being destroyed; try again"));
+    }
+    Ok(effects)
+}

@@ -1,0 +1,84 @@
+//! Places and releases legal holds, on records of any kind and in any state.
+
+use serde::{Deserialize, Serialize};
+
+use crate::audit::event::{EventDraft, Verdict};
+use crate::base::caller::Caller;
+use crate::base::error::{Refusal, RefusalCode};
+use crate::base::ids::{MatterId, RecordId};
+use crate::base::limits::HOLDS_MAX;
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::Message;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::people::ground::content;
+use crate::command::remember::{AUDIT, Decided, misplaced, once_here, told};
+use crate::command::{Changed, Outcome};
+use crate::records::change::ChangeKind;
+use crate::records::record::{Dataset, Stamp};
+use crate::records::retention::{Holds, LegalHold};
+use crate::storage::Slotted;
+use crate::storage::ledger::{self, Fact};
+use crate::storage::tables::LEGAL_HOLDS;
+use crate::storage::view::{Effects, Read, View};
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeLegalHold {
+    pub dataset: Dataset,
+    pub id: RecordId,
+    pub matter: MatterId,
+    pub release: bool,
+    pub event: EventDraft,
+}
+
+/// The record gets no new version, so the event lists no change; its code says what happened.
+pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &ChangeLegalHold) -> Read<Effects> {
+    let ChangeLegalHold { dataset, id, matter, release, event } = command;
+    if let Some(refusal) = misplaced(view, context, id.slot())? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    once_here(view, context, envelope, (*id, Some(content(&(matter, release))?)), event, || {
+        let refused = |it: Refusal| Decided::refused(told(event, Verdict::Refused, Some(it.code), Vec::new()), it);
+        let Some((record, caller)) = view.record(*dataset, *id)?.zip(envelope.caller.as_ref()) else {
+            return Ok(refused(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));
+        };
+        let mut holds = LEGAL_HOLDS.read(view, &Slotted(*id))?.unwrap_or_default();
+        let change = match change(&mut holds, command, caller, context.time) {
+            Ok(change) => change,
+            Err(refusal) => return Ok(refused(refusal)),
+        };
+        (holds.changed, holds.revision) = (holds.changed.max(context.time), holds.revision + 1);
+        let writes = ledger::record(view, change.map(|_| Fact::Holds((*id, holds))).into_iter().collect())?;
+        let mut event = told(event, change.map_or(Verdict::Unchanged, |_| Verdict::Changed), None, Vec::new());
+        event.header.code = change.map(|change| change.to_string());
+        let outcome = Outcome::Changed(Changed { id: *id, version: record.header.version, change });
+        Ok(Decided { writes, outcome, posts: vec![(AUDIT, Message::Audit(event))] })
+    })
+}
+
+fn change(
+    Holds { holds, .. }: &mut Holds,
+    command: &ChangeLegalHold,
+    caller: &Caller,
+    at: UnixMillis,
+) -> Result<Option<ChangeKind>, Refusal> {
+    let invalid = |reason: &str| Err(Refusal::new(RefusalCode::Invalid, format!("matter: {reason}")));
+    let key = (caller.agency.clone(), command.matter.clone());
+    let is_full = holds.keys().filter(|(agency, _)| *agency == caller.agency).count() >= HOLDS_MAX;
+    match (holds.get_mut(&key), command.release) {
+        (None, true) => invalid("your agency has no such hold on this record"),
+        (None, false) if is_full => invalid(&format!("an agency can have at most {HOLDS_MAX} holds on a record")),
+        (None, false) => {
+            holds.insert(key, LegalHold { placed: Stamp { by: caller.user.clone(), at }, release_requested_by: None });
+            Ok(Some(ChangeKind::Held))
+        }
+        (Some(hold), false) => Ok(hold.release_requested_by.take().map(|_| ChangeKind::Held)),
+        (Some(hold), true) => match hold.release_requested_by.replace(caller.user.clone()) {
+            None => Ok(Some(ChangeKind::Submitted)),
+            Some(first) if first == caller.user => {
+                Err(Refusal::new(RefusalCode::SecondPerson, "another person must confirm the release"))
+            }
+            Some(_) => Ok(holds.remove(&key).map(|_| ChangeKind::Released)),
+        },
+    }
+}

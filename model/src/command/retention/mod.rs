@@ -1,0 +1,21 @@
+//! The commands of retention. Orders go to the directory; holds and purges go to the record's own group, whose log
+//! settles every race between them.
+
+pub mod erase;
+pub mod fence;
+pub mod hold;
+pub mod order;
+pub mod purge;
+
+#[cfg(test)]
+mod retention_test;
+
+use crate::base::limits::CLOCK_AHEAD_MAX_MS;
+use crate::base::time::UnixMillis;
+use crate::command::envelope::Envelope;
+
+/// A time that a majority of the group's voters has reached. A leader stamps an entry only while its clock is within
+/// this margin of their median. Log time would not do: it stays in the future after wrong clocks are corrected.
+fn majority_time(envelope: &Envelope) -> UnixMillis {
+    envelope.time.before(CLOCK_AHEAD_MAX_MS)
+}

@@ -1,0 +1,226 @@
+//! Retention orders in the directory: terms, purges and the destruction of keys.
+
+use serde::{Deserialize, Serialize};
+
+use super::{fence, majority_time};
+use crate::access::denial::Denial;
+use crate::access::function::Function;
+use crate::access::standing;
+use crate::audit::event::{EventDraft, Verdict};
+use crate::base::error::{Invalid, RefusalCode};
+use crate::base::ids::RecordId;
+use crate::base::text::bounded;
+use crate::base::time::UnixMillis;
+use crate::cluster::outbox::Message;
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::people::ground::{self, Done, Step, Stop, content, denied, directory, unfit, version};
+use crate::command::remember::{AUDIT, post_here, stamp, told};
+use crate::command::{Changed, Outcome};
+use crate::keys::retired::RetiredKey;
+use crate::records::case::Day;
+use crate::records::change::ChangeKind;
+use crate::records::record::Stamp;
+use crate::records::retention::{Fence, ProposedTerm, Purge, PurgeScope, Rule};
+use crate::storage::ledger::{self, Fact};
+use crate::storage::tables::{DATA_KEYS, PROPOSED_TERM, PURGES, RETIRED_KEYS};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
+
+const TERMS_MAX: usize = 512;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct OrderRetention {
+    pub order: Order,
+    pub event: EventDraft,
+}
+
+crate::numbered! {
+    /// What a records officer orders.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Order {
+        /// With the version of the schedule that it changes.
+        1 => SetTerm((u64, Rule)),
+        /// With the version of the schedule that was previewed.
+        2 => StartPurge((u64, PurgeScope)),
+        3 => StopPurge(u64),
+        4 => DestroyKey(u32),
+        /// Withdraws a request to destroy it.
+        5 => KeepKey(u32),
+    }
+}
+
+/// The cluster's report that it has carried out an order.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FinishRetention {
+    pub finished: Finished,
+    pub event: EventDraft,
+}
+
+crate::numbered! {
+    /// What was carried out. Every records group was fenced first.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Finished {
+        /// With whether a record could not be decrypted.
+        1 => Purge((u64, bool)),
+        /// No record uses this key any more.
+        2 => Key(u32),
+    }
+}
+
+/// The writes of an order, and the number and change that its response names.
+type Ordered = Step<(Vec<Write>, u64, ChangeKind)>;
+
+fn object() -> RecordId {
+    RecordId::of_object("retention", "orders")
+}
+
+/// Decides an order.
+pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &OrderRetention) -> Read<Effects> {
+    let OrderRetention { order, event } = command;
+    directory(view, context, envelope, (object(), content(order)?), event, || {
+        let by = officer(view, context, envelope)?;
+        let (subject, (writes, version, change)) = match order {
+            Order::SetTerm((expected, rule)) => ("schedule", set_term(view, *expected, rule, by)?),
+            Order::StartPurge((schedule, scope)) => ("purge", start_purge(view, envelope, *schedule, scope, by)?),
+            Order::StopPurge(number) => ("purge", stop_purge(view, *number)?),
+            Order::DestroyKey(id) => ("key", destroy_key(view, *id, majority_time(envelope), by)?),
+            Order::KeepKey(id) => ("key", keep_key(view, *id)?),
+        };
+        let changed = Changed { id: RecordId::of_object("retention", subject), version, change: Some(change) };
+        Ok(Done { writes, changed, also: Vec::new(), floors: Vec::new() })
+    })
+}
+
+/// The caller, who must manage retention for the operating agency if the cluster has accounts.
+fn officer(view: &dyn View, context: Context, envelope: &Envelope) -> Step<Stamp> {
+    let stamp = stamp(context, envelope).map_err(|refusal| Stop::Refused(refusal, None))?;
+    if view.any_profile()? {
+        let (agency, principal) = ground::facts(view, &ground::known(view, &stamp.by)?, stamp.at)?;
+        standing::standing(&principal, stamp.at)
+            .and_then(|()| standing::function(&principal, Function::RetentionManage, stamp.at))
+            .and(if agency.operator { Ok(()) } else { Err(Denial::Approval) })
+            .map_err(|it| {
+                denied(RefusalCode::NotEntitled, it, "this needs retention-manage at the operating agency")
+            })?;
+    }
+    Ok(stamp)
+}
+
+fn second(first: &Stamp, by: &Stamp) -> Step<()> {
+    if first.by == by.by { Err(unfit(RefusalCode::SecondPerson, "another person must confirm this")) } else { Ok(()) }
+}
+
+/// The number of purges so far, unless one is running.
+fn finished_purges(view: &dyn View) -> Step<u64> {
+    match view.state().last_purge().map_err(unreadable)? {
+        Some(Purge { number, finished: None, .. }) => {
+            Err(unfit(RefusalCode::WrongState, format!("purge {number} is running: wait for it, or stop it")))
+        }
+        last => Ok(last.map_or(0, |last| last.number)),
+    }
+}
+
+fn set_term(view: &dyn View, expected: u64, rule: &Rule, by: Stamp) -> Ordered {
+    let mut schedule = view.state().schedule().map_err(unreadable)?;
+    version(schedule.version, expected)?;
+    finished_purges(view)?;
+    if let Some(owner) = &rule.owner
+        && view.any_profile()?
+        && view.agency(owner)?.is_none()
+    {
+        return Err(Invalid::new("owner", format!("there is no agency {owner}")).into());
+    }
+    schedule.set.clear();
+    if rule.term < schedule.term(rule.class, rule.owner.as_ref()) {
+        let Some(first) = PROPOSED_TERM.read(view, &())?.filter(|first| first.rule == *rule) else {
+            let proposal = PROPOSED_TERM.put(&(), &ProposedTerm { rule: rule.clone(), proposed: by })?;
+            return Ok((vec![proposal], expected, ChangeKind::Submitted));
+        };
+        second(&first.proposed, &by)?;
+        schedule.set.push(first.proposed);
+    }
+    schedule.set.push(by);
+    schedule.version += 1;
+    schedule.terms.insert((rule.class, rule.owner.clone()), rule.term);
+    bounded("terms", schedule.terms.len(), TERMS_MAX)?;
+    let mut writes = ledger::record(view, vec![Fact::Schedule(schedule)])?;
+    writes.push(PROPOSED_TERM.delete(&()));
+    Ok((writes, expected + 1, ChangeKind::Updated))
+}
+
+fn start_purge(view: &dyn View, envelope: &Envelope, schedule: u64, scope: &PurgeScope, ordered: Stamp) -> Ordered {
+    let (current, today) = (view.state().schedule().map_err(unreadable)?.version, Day::of(majority_time(envelope)));
+    if schedule != current {
+        return Err(Invalid::new("schedule_version", format!("the current version is {current}; preview again")).into());
+    }
+    if scope.on > today {
+        return Err(Invalid::new("on", format!("is in the future: for a majority of nodes it is {today}")).into());
+    }
+    let (number, scope, request) = (finished_purges(view)? + 1, scope.clone(), envelope.request);
+    let purge = Purge { number, scope, schedule, request, ordered, stopped: false, finished: None, incomplete: false };
+    Ok((ledger::record(view, vec![Fact::Purge(purge)])?, number, ChangeKind::Created))
+}
+
+fn stop_purge(view: &dyn View, number: u64) -> Ordered {
+    let purge = PURGES.read(view, &number)?.filter(|purge| purge.finished.is_none());
+    let purge = purge.ok_or_else(|| unfit(RefusalCode::WrongState, format!("purge {number} is not running")))?;
+    Ok((ledger::record(view, vec![Fact::Purge(Purge { stopped: true, ..purge })])?, number, ChangeKind::Updated))
+}
+
+/// The request to destroy a key, unless it is past changing.
+fn request_for(view: &dyn View, id: u32) -> Step<Option<RetiredKey>> {
+    match RETIRED_KEYS.read(view, &id)? {
+        Some(RetiredKey { approved: Some(_), .. }) => {
+            Err(unfit(RefusalCode::WrongState, format!("the destruction of key {id} is already approved")))
+        }
+        request => Ok(request),
+    }
+}
+
+fn destroy_key(view: &dyn View, id: u32, now: UnixMillis, by: Stamp) -> Ordered {
+    let request = request_for(view, id)?;
+    let key = view.data_key(id)?.ok_or_else(|| Invalid::new("key", format!("there is no data key {id}")))?;
+    let (bucket, made) = (key.bucket, key.made);
+    if !bucket.has_expired(now) {
+        return Err(Invalid::new("key", format!("has not expired: it protects {bucket}")).into());
+    }
+    let Some(request) = request else {
+        let request = RetiredKey { id, bucket, made, requested: by, approved: None, destroyed: None };
+        return Ok((vec![RETIRED_KEYS.put(&id, &request)?], id.into(), ChangeKind::Submitted));
+    };
+    second(&request.requested, &by)?;
+    let approved = Fact::Key(RetiredKey { approved: Some(by), ..request });
+    Ok((ledger::record(view, vec![approved])?, id.into(), ChangeKind::Approved))
+}
+
+fn keep_key(view: &dyn View, id: u32) -> Ordered {
+    request_for(view, id)?.ok_or_else(|| Invalid::new("key", "its destruction was not requested".into()))?;
+    Ok((vec![RETIRED_KEYS.delete(&id)], id.into(), ChangeKind::Updated))
+}
+
+/// Issues a purge's certificate, or deletes a key. Repeating it changes nothing.
+pub fn finish(view: &dyn View, context: Context, command: &FinishRetention) -> Read<Effects> {
+    let (mut writes, now) = (Vec::new(), Some(context.time));
+    let mut event = told(&command.event, Verdict::Changed, None, Vec::new());
+    match command.finished {
+        Finished::Purge((number, incomplete)) => {
+            if let Some(purge) = PURGES.read(view, &number)?.filter(|purge| purge.finished.is_none()) {
+                let purge = Purge { finished: now, incomplete, ..purge };
+                event.header.code = Some(purge.state().into());
+                writes = ledger::record(view, vec![Fact::Purge(purge)])?;
+            }
+        }
+        Finished::Key(id) => {
+            if let Some(key) = RETIRED_KEYS.read(view, &id)?.filter(RetiredKey::is_pending) {
+                // A raised fence also makes each replica compact its files.
+                writes = fence::raise(view, &Fence { purge: 0, keys: [id].into() })?.writes;
+                writes.extend([DATA_KEYS.delete(&id), RETIRED_KEYS.put(&id, &RetiredKey { destroyed: now, ..key })?]);
+                event.header.code = Some("destroyed".into());
+            }
+        }
+    }
+    if !writes.is_empty() {
+        writes.extend(post_here(view, context, object().slot(), vec![(AUDIT, Message::Audit(event))])?);
+    }
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
+}

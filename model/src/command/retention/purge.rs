@@ -1,0 +1,112 @@
+//! One batch of a purge. A node decrypts the records to find those that are due; every replica checks them again.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::erase::erase;
+use super::majority_time;
+use crate::audit::event::{ChangedRecord, EventDraft};
+use crate::base::error::RefusalCode;
+use crate::base::ids::RecordId;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::import::tell;
+use crate::command::people::ground::content;
+use crate::command::remember::misplaced_among;
+use crate::command::{Imported, Outcome};
+use crate::records::case::Day;
+use crate::records::change::ChangeKind;
+use crate::records::record::{Dataset, RecordHeader, RecordKind, RecordState};
+use crate::records::retention::{Audience, Basis, Class, Schedule, Tally, Tombstone, is_lookout_in_force};
+use crate::storage::ledger::{self, Fact};
+use crate::storage::tables::{FENCE, PURGE_TALLIES};
+use crate::storage::view::{Effects, Read, View, unreadable};
+
+/// Records in one batch.
+pub const BATCH_MAX: usize = 256;
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PurgeRecords {
+    pub purge: u64,
+    /// It cannot change while the purge runs.
+    pub schedule: Schedule,
+    pub records: BTreeMap<RecordId, Candidate>,
+    pub event: EventDraft,
+}
+
+/// A record as the scan saw it.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Candidate {
+    pub dataset: Dataset,
+    pub version: u64,
+    pub cause: Cause,
+}
+
+crate::numbered! {
+    /// Why a record is purged.
+    #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    pub enum Cause {
+        1 => Expired(Basis),
+        /// It is an attachment or a link of this purged record.
+        2 => Orphan(RecordId),
+    }
+}
+
+/// Purges the candidates that still qualify, and counts the others as unchanged.
+pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PurgeRecords) -> Read<Effects> {
+    let PurgeRecords { purge, schedule, records, event } = command;
+    if records.len() > BATCH_MAX {
+        return Ok(Effects::refused(RefusalCode::Invalid, format!("records: at most {BATCH_MAX} are allowed")));
+    }
+    if FENCE.read(view, &())?.is_some_and(|fence| fence.purge >= *purge) {
+        // Not a refusal: a new leader must get through its passes to issue the certificate.
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+    }
+    if let Some(refusal) = misplaced_among(view, context, records.keys().map(|id| id.slot()))? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+    }
+    let today = Day::of(majority_time(envelope));
+    let (mut purged, mut facts, mut changes) = (Vec::new(), Vec::new(), Vec::new());
+    let mut counts = BTreeMap::<(Class, Audience), u64>::new();
+    for (&id, &Candidate { dataset, version, cause }) in records {
+        let Some(header) = view.record(dataset, id)?.map(|record| record.header) else { continue };
+        if header.version != version || !qualifies(view, &header, cause, schedule, today)? {
+            continue;
+        }
+        if let Cause::Expired(basis) = cause {
+            *counts.entry((basis.class, Audience::of(&header))).or_default() += 1;
+        }
+        let is_document = matches!(header.kind, RecordKind::TravelDocument | RecordKind::EnhancedDocument);
+        let is_listed = is_document && header.source.is_some() && header.state == RecordState::Active;
+        let listed = is_listed.then_some(header.content);
+        facts.push(Fact::Purged((id, Tombstone { dataset, version: version + 1, at: context.time, listed })));
+        changes.push(ChangedRecord::new(id, version + 1, ChangeKind::Purged));
+        purged.push(header);
+    }
+    for ((class, audience), count) in counts {
+        let key = (*purge, context.group, content(&(class, &audience))?);
+        let records = count + PURGE_TALLIES.read(view, &key)?.map_or(0, |tally| tally.records);
+        facts.push(Fact::Tally((key, Tally { class, audience, records })));
+    }
+    let mut writes = erase(view, &purged)?;
+    writes.extend(ledger::record(view, facts)?);
+    writes.extend(tell(view, event, &changes)?);
+    let (removed, unchanged) = (purged.len() as u32, (records.len() - purged.len()) as u32);
+    Ok(Effects { writes, outcome: Outcome::Imported(Imported { removed, unchanged, ..Imported::default() }) })
+}
+
+fn qualifies(view: &dyn View, header: &RecordHeader, cause: Cause, schedule: &Schedule, today: Day) -> Read<bool> {
+    if view.state().is_held(header).map_err(unreadable)? && !planted(KnownBug::PurgeIgnoresHold) {
+        return Ok(false);
+    }
+    Ok(match cause {
+        Cause::Expired(basis) => {
+            basis.fits(header) && schedule.due(basis, &header.owner) <= today && !is_lookout_in_force(header, today)
+        }
+        // Its ends are in other slots.
+        Cause::Orphan(_) if header.kind == RecordKind::Link => true,
+        Cause::Orphan(of) => Basis::of(header).is_none() && view.state().is_orphan(header, of).map_err(unreadable)?,
+    })
+}

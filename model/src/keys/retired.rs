@@ -1,0 +1,43 @@
+//! The end of a data key: requested by one person, approved by another, and destroyed once no record uses it.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::codec::Stored;
+use crate::base::time::UnixMillis;
+use crate::keys::data_key::{Bucket, KeySet, Month};
+use crate::records::record::Stamp;
+
+/// A key whose destruction was requested. The row stays for ever, so that the id is never reused.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RetiredKey {
+    pub id: u32,
+    pub bucket: Bucket,
+    pub made: UnixMillis,
+    pub requested: Stamp,
+    pub approved: Option<Stamp>,
+    pub destroyed: Option<UnixMillis>,
+}
+
+impl Stored for RetiredKey {
+    const TAG: u16 = 197;
+    const VERSION: u8 = 1;
+}
+
+impl RetiredKey {
+    /// Whether it is approved and not yet destroyed.
+    pub fn is_pending(&self) -> bool {
+        self.approved.is_some() && self.destroyed.is_none()
+    }
+}
+
+impl Bucket {
+    /// Whether its keys may be destroyed. Audit keys last a month longer, because an island records its events late.
+    pub fn has_expired(self, now: UnixMillis) -> bool {
+        Month::of(now) > if self.set == KeySet::Audit { self.expires.next() } else { self.expires }
+    }
+
+    /// The bucket for December of the same year.
+    pub fn at_year_end(self) -> Self {
+        Self { expires: Month((self.expires.0 / 12 * 12).saturating_add(11)), ..self }
+    }
+}

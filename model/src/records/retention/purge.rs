@@ -1,0 +1,131 @@
+//! A purge's order, and what it leaves: tombstones, counts and a fence against late commands.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+use super::Class;
+use crate::base::codec::Stored;
+use crate::base::error::Invalid;
+use crate::base::ids::{AgencyId, RequestId, Token, UserId};
+use crate::base::time::UnixMillis;
+use crate::records::case::Day;
+use crate::records::record::{AccessLevel, Dataset, RecordHeader, RecordKind, Stamp};
+
+/// What a purge covers.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PurgeScope {
+    /// Records that are due on this day.
+    pub on: Day,
+    /// Empty: all.
+    pub classes: BTreeSet<Class>,
+}
+
+impl PurgeScope {
+    /// Parses the fields of a request.
+    pub fn read(on: &str, classes: &[String]) -> Result<Self, Invalid> {
+        let classes = classes.iter().map(|code| Class::read("classes", code)).collect::<Result<_, _>>()?;
+        Ok(Self { on: Day::read("on", on)?, classes })
+    }
+
+    /// Whether it includes a class.
+    pub fn includes(&self, class: Class) -> bool {
+        self.classes.is_empty() || self.classes.contains(&class)
+    }
+}
+
+/// The order of a purge and, once it has finished, its certificate.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Purge {
+    pub number: u64,
+    pub scope: PurgeScope,
+    pub schedule: u64,
+    pub request: RequestId,
+    pub ordered: Stamp,
+    pub stopped: bool,
+    pub finished: Option<UnixMillis>,
+    /// Whether a record was left because it could not be decrypted.
+    pub incomplete: bool,
+}
+
+impl Stored for Purge {
+    const TAG: u16 = 193;
+    const VERSION: u8 = 1;
+}
+
+impl Purge {
+    /// Its state as the API names it.
+    pub fn state(&self) -> &'static str {
+        match (self.finished, self.stopped) {
+            (None, false) => "running",
+            (None, true) => "stopping",
+            (Some(_), true) => "stopped",
+            (Some(_), false) if self.incomplete => "incomplete",
+            (Some(_), false) => "complete",
+        }
+    }
+}
+
+/// All that remains of a purged record.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tombstone {
+    pub dataset: Dataset,
+    /// One more than its last version. If a list names the record again, its versions continue from here.
+    pub version: u64,
+    pub at: UnixMillis,
+    /// The keyed digest of an expired document that its issuer still lists, so that the feed does not bring it back.
+    pub listed: Option<Token>,
+}
+
+impl Stored for Tombstone {
+    const TAG: u16 = 194;
+    const VERSION: u8 = 1;
+}
+
+/// The parts of a header that decide who may see the record.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Audience {
+    pub kind: RecordKind,
+    pub dataset: Dataset,
+    pub owner: AgencyId,
+    pub level: AccessLevel,
+    pub labels: Vec<String>,
+    /// Only at level 4.
+    pub creator: Option<UserId>,
+}
+
+impl Audience {
+    /// Of a record.
+    pub fn of(header: &RecordHeader) -> Self {
+        let RecordHeader { kind, dataset, level, .. } = *header;
+        let creator = (level == AccessLevel::Four).then(|| header.created.by.clone());
+        Self { kind, dataset, owner: header.owner.clone(), level, labels: header.labels.clone(), creator }
+    }
+}
+
+/// How many records of one class and audience a purge took from one group.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Tally {
+    pub class: Class,
+    pub audience: Audience,
+    pub records: u64,
+}
+
+impl Stored for Tally {
+    const TAG: u16 = 195;
+    const VERSION: u8 = 1;
+}
+
+/// What a group no longer accepts, from however stale a node.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Fence {
+    /// Batches of purges up to this number.
+    pub purge: u64,
+    /// Ciphertext under these keys.
+    pub keys: BTreeSet<u32>,
+}
+
+impl Stored for Fence {
+    const TAG: u16 = 196;
+    const VERSION: u8 = 1;
+}

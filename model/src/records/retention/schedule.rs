@@ -1,0 +1,164 @@
+//! The retention schedule: a term for each class of record, which an owning agency can override.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::Basis;
+use crate::base::codec::Stored;
+use crate::base::error::Invalid;
+use crate::base::ids::AgencyId;
+use crate::base::known_bugs::{KnownBug, planted};
+use crate::records::case::Day;
+use crate::records::record::Stamp;
+
+const YEARS_MAX: u8 = 200;
+/// Less than any year, so that terms compare by years first.
+const DAYS_MAX: u16 = 364;
+
+crate::coded! {
+    /// Records that share a term and the date that it is counted from.
+    pub enum Class {
+        1 "lookout" => Lookout,
+        2 "subject" => Subject,
+        /// Of a US citizen or lawful permanent resident.
+        3 "crossing-resident" => CrossingResident,
+        4 "crossing-other" => CrossingOther,
+        5 "i94" => I94,
+        6 "seizure" => Seizure,
+        /// A seizure whose statute of limitations expired before it was closed.
+        7 "seizure-lapsed" => SeizureLapsed,
+        8 "case" => Case,
+        9 "travel-document" => TravelDocument,
+        10 "enhanced-document" => EnhancedDocument,
+    }
+}
+
+impl Class {
+    /// Parses the code in a field.
+    pub fn read(field: &str, code: &str) -> Result<Self, Invalid> {
+        Self::from_code(code).ok_or_else(|| {
+            let codes: Vec<&str> = Self::ALL.iter().map(|class| class.code()).collect();
+            Invalid::new(field, format!("must be one of {}", codes.join(", ")))
+        })
+    }
+
+    /// The term in section 5.1 of the TECS Platform's privacy impact assessment.
+    pub fn built_in(self) -> Term {
+        let years = match self {
+            Self::Lookout | Self::Subject | Self::CrossingOther | Self::I94 | Self::Case => 75,
+            Self::CrossingResident => 15,
+            Self::Seizure => 5,
+            Self::SeizureLapsed => 2,
+            Self::TravelDocument => 100,
+            Self::EnhancedDocument => 0,
+        };
+        Term { years, days: 0 }
+    }
+
+    /// The date that its term is counted from, in words.
+    pub fn counted_from(self) -> &'static str {
+        match self {
+            Self::Lookout => "last edit, or delisting",
+            Self::Subject | Self::Case => "last edit",
+            Self::CrossingResident | Self::CrossingOther => "the crossing",
+            Self::I94 => "date recorded",
+            Self::Seizure => "closing of the matter",
+            Self::SeizureLapsed => "expiry of the limitation",
+            Self::TravelDocument => "date of issue",
+            Self::EnhancedDocument => "expiry of the document",
+        }
+    }
+}
+
+/// How long a record is kept.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Term {
+    pub years: u8,
+    pub days: u16,
+}
+
+impl Term {
+    /// The last day of a term that is counted from a day.
+    pub fn last_day(self, from: Day) -> Day {
+        Day::of(from.start().years_later(self.years)).plus(self.days.into())
+    }
+}
+
+impl fmt::Display for Term {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "{}y {}d", self.years, self.days)
+    }
+}
+
+/// One line of a schedule.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rule {
+    pub class: Class,
+    /// None: every agency without a rule of its own.
+    pub owner: Option<AgencyId>,
+    pub term: Term,
+}
+
+impl Rule {
+    /// Parses the fields of a request.
+    pub fn read(class: &str, owner: &str, years: u32, days: u32) -> Result<Self, Invalid> {
+        let years = u8::try_from(years).ok().filter(|years| *years <= YEARS_MAX);
+        let days = u16::try_from(days).ok().filter(|days| *days <= DAYS_MAX);
+        let term = Term {
+            years: years.ok_or_else(|| Invalid::new("years", format!("must be 0 to {YEARS_MAX}")))?,
+            days: days.ok_or_else(|| Invalid::new("days", format!("must be 0 to {DAYS_MAX}")))?,
+        };
+        let owner = (!owner.is_empty()).then(|| AgencyId::new(owner)).transpose();
+        let owner = owner.map_err(|error| Invalid::new("owner", error.reason))?;
+        Ok(Self { class: Class::read("class", class)?, owner, term })
+    }
+}
+
+/// A shorter term that awaits a second person.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ProposedTerm {
+    pub rule: Rule,
+    pub proposed: Stamp,
+}
+
+impl Stored for ProposedTerm {
+    const TAG: u16 = 191;
+    const VERSION: u8 = 1;
+}
+
+/// One version of the schedule.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Schedule {
+    pub version: u64,
+    pub terms: BTreeMap<(Class, Option<AgencyId>), Term>,
+    /// The one or two people who set it.
+    pub set: Vec<Stamp>,
+}
+
+impl Stored for Schedule {
+    const TAG: u16 = 190;
+    const VERSION: u8 = 1;
+}
+
+impl Default for Schedule {
+    fn default() -> Self {
+        let terms = Class::ALL.iter().map(|class| ((*class, None), class.built_in())).collect();
+        Self { version: 1, terms, set: Vec::new() }
+    }
+}
+
+impl Schedule {
+    /// The term for an agency's records of a class.
+    pub fn term(&self, class: Class, owner: Option<&AgencyId>) -> Term {
+        let own = self.terms.get(&(class, owner.cloned()));
+        own.or_else(|| self.terms.get(&(class, None))).copied().unwrap_or(class.built_in())
+    }
+
+    /// The first day on which a record may be purged.
+    pub fn due(&self, basis: Basis, owner: &AgencyId) -> Day {
+        let last = self.term(basis.class, Some(owner)).last_day(basis.from);
+        if planted(KnownBug::PurgeTooEarly) { last } else { last.plus(1) }
+    }
+}

@@ -1,0 +1,56 @@
+//! Destroys approved keys: fences them in every group, re-encrypts what still uses them, and deletes each once a whole
+//! pass finds nothing under it.
+
+use std::collections::BTreeSet;
+
+use model::audit::event::EventKind;
+use model::command::retention::order::Finished;
+use model::data_key::Bucket;
+use model::keys::retired::RetiredKey;
+use model::records::retention::Fence;
+use raft::routing::Share;
+
+use super::{DEADLINE, RETRY, Result, RetentionWorker, paced};
+
+const PAGE: usize = 256;
+
+impl RetentionWorker {
+    /// Makes one pass over all records for these keys.
+    pub(super) async fn destroy(&self, keys: &[RetiredKey]) -> Result<()> {
+        // A moving slot has a second copy that cannot be re-encrypted.
+        if self.groups.routing()?.holdings().restless().is_empty() {
+            let fence = Fence { purge: 0, keys: keys.iter().map(|key| key.id).collect() };
+            self.fence(&fence).await?;
+            let (routing, mut used) = (self.groups.linearize(DEADLINE).await?, BTreeSet::new());
+            for share in Vec::from_iter(routing.shares()) {
+                used.extend(self.rescue(share, keys).await?);
+            }
+            for key in keys {
+                if !used.contains(&key.id) {
+                    let terms = [("key", key.id.to_string()), ("protected", key.bucket.to_string())];
+                    self.finish(Finished::Key(key.id), self.event(EventKind::KeyDestruction, &terms)?).await?;
+                }
+            }
+        }
+        tokio::time::sleep(RETRY).await;
+        Ok(())
+    }
+
+    /// Re-encrypts a group's ciphertexts under these keys, and returns the keys that had any. It fails if a slot leaves.
+    async fn rescue(&self, share: &Share, keys: &[RetiredKey]) -> Result<BTreeSet<u32>> {
+        let (mut next, mut used) = (Some(Vec::new()), BTreeSet::new());
+        while let Some(from) = next {
+            let (reader, mut found) = (share.clone(), Vec::new());
+            let rows;
+            (rows, next) = self.scan(move || Ok(reader.read(|state| state.bodies(&from, PAGE))?)).await?;
+            for row in rows {
+                if let Some(key) = keys.iter().find(|key| key.id == row.sealed.key) {
+                    used.insert(key.id);
+                    found.push((row, Bucket { expires: self.next_month(), ..key.bucket }));
+                }
+            }
+            paced(self.records.keys().move_to(share.group(), &found)).await?;
+        }
+        Ok(used)
+    }
+}

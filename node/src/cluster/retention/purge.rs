@@ -1,0 +1,178 @@
+//! A purge: one pass for records that are due, a second for their attachments and links, then the certificate. Crossings
+//! that stay are moved to the key that expires with them.
+
+use std::collections::BTreeMap;
+
+use model::audit::event::EventKind;
+use model::command::Command;
+use model::command::retention::order::Finished;
+use model::command::retention::purge::{Candidate, Cause, PurgeRecords};
+use model::data_key::{Bucket, KeySet, Month};
+use model::ids::{GroupId, RecordId};
+use model::limits::PAGE_BYTES_MAX;
+use model::record::StoredRecord;
+use model::records::retention::{Fence, Purge, PurgeScope};
+use raft::machine::BodyRow;
+
+use super::{DEADLINE, Result, RetentionWorker, paced, propose};
+use crate::records::CROSSINGS;
+use crate::records::survey::{Cursor, START, Status, Survey};
+use crate::runtime::error::ApiError;
+
+/// Records that are scanned at a time.
+const PAGE: usize = 256;
+/// Records in one log entry: few, because a lane's write waits behind it.
+const BATCH: usize = 32;
+
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
+enum Pass {
+    Records(Cursor),
+    Dependents(Cursor),
+    #[default]
+    Done,
+}
+
+/// How far this node has taken a purge.
+#[derive(Default)]
+pub(super) struct Progress {
+    number: u64,
+    pass: Pass,
+    incomplete: bool,
+}
+
+/// One page of a pass, and the work that it found for each group.
+struct Page {
+    survey: Survey,
+    scope: PurgeScope,
+    next_month: Month,
+    purge: BTreeMap<GroupId, Vec<(RecordId, Candidate)>>,
+    rekey: BTreeMap<GroupId, Vec<(BodyRow, Bucket)>>,
+    bytes: usize,
+    incomplete: bool,
+}
+
+impl Page {
+    /// Returns where the purge continues.
+    fn scan(&mut self, pass: Pass) -> Result<Pass> {
+        let (Pass::Records(from) | Pass::Dependents(from)) = pass else { return Ok(pass) };
+        let is_first = matches!(pass, Pass::Records(_));
+        let next = self.survey.clone().walk(from, PAGE, &mut |record| {
+            if self.bytes > PAGE_BYTES_MAX {
+                return Ok(false);
+            }
+            match if is_first { self.take_record(record) } else { self.take_dependent(record) } {
+                Err(ApiError::Internal(error)) => {
+                    tracing::error!(%error, "a purge left a record that it cannot decrypt");
+                    self.incomplete = true;
+                }
+                taken => taken?,
+            }
+            Ok(true)
+        })?;
+        Ok(match is_first {
+            true => next.map_or(Pass::Dependents(START), Pass::Records),
+            false => next.map_or(Pass::Done, Pass::Dependents),
+        })
+    }
+
+    fn take_record(&mut self, record: &StoredRecord) -> Result<()> {
+        match self.survey.assess(record, &|_| true)? {
+            Some(it) if it.status == Status::Due && self.scope.includes(it.basis.class) => {
+                self.add(record, Cause::Expired(it.basis))
+            }
+            Some(it) => self.expire_by(record, Month::of(it.due.start().before(1))),
+            None => Ok(()),
+        }
+    }
+
+    fn take_dependent(&mut self, record: &StoredRecord) -> Result<()> {
+        if let Some(parent) = self.survey.orphan_of(record)? {
+            return self.add(record, Cause::Orphan(parent));
+        }
+        if record.header.dataset == CROSSINGS
+            && let Some(parent) = self.survey.records.parents(record)?.pop()
+            && let Some(bucket) = self.survey.record(parent)?.and_then(|parent| self.bucket_of(&parent))
+        {
+            self.expire_by(record, bucket.expires)?;
+        }
+        Ok(())
+    }
+
+    fn bucket_of(&self, record: &StoredRecord) -> Option<Bucket> {
+        self.survey.records.keys().ring().bucket(record.sealed.key)
+    }
+
+    fn add(&mut self, StoredRecord { header, .. }: &StoredRecord, cause: Cause) -> Result<()> {
+        let group = self.survey.routing.holder(header.id.slot())?.id();
+        let candidate = Candidate { dataset: header.dataset, version: header.version, cause };
+        self.purge.entry(group).or_default().push((header.id, candidate));
+        Ok(())
+    }
+
+    /// Re-encrypts a crossing or its attachment if its key outlives the year in which its term ends.
+    fn expire_by(&mut self, record: &StoredRecord, month: Month) -> Result<()> {
+        let wanted = Bucket { set: KeySet::Bci, expires: month.max(self.next_month) };
+        if record.header.dataset == CROSSINGS && self.bucket_of(record).is_none_or(|it| it > wanted.at_year_end()) {
+            let rows = self.rekey.entry(self.survey.routing.holder(record.header.id.slot())?.id()).or_default();
+            for row in self.survey.bodies(&record.header)? {
+                self.bytes += row.sealed.ciphertext.len();
+                rows.push((row, wanted));
+            }
+        }
+        Ok(())
+    }
+}
+
+impl RetentionWorker {
+    /// Takes a purge one page further.
+    pub(super) async fn purge(&self, purge: Purge, progress: &mut Progress) -> Result<()> {
+        let number = purge.number;
+        if progress.number != number {
+            *progress = Progress { number, pass: Pass::Records(START), incomplete: false };
+        }
+        let pass = match progress.pass {
+            Pass::Done => return self.certify(&purge, progress.incomplete).await,
+            // Even a stopped purge leaves no orphans.
+            Pass::Records(_) if purge.stopped => Pass::Dependents(START),
+            pass => pass,
+        };
+        let schedule = self.directory.read(|state| state.schedule())?;
+        let routing = self.groups.linearize(DEADLINE).await?;
+        let mut page = Page {
+            survey: Survey { routing, records: self.records.clone(), schedule, on: purge.scope.on },
+            scope: purge.scope,
+            next_month: self.next_month(),
+            purge: BTreeMap::new(),
+            rekey: BTreeMap::new(),
+            bytes: 0,
+            incomplete: false,
+        };
+        let (next, page) = self.scan(move || Ok((page.scan(pass)?, page))).await?;
+        for (group, candidates) in &page.purge {
+            for batch in candidates.chunks(BATCH) {
+                let event = self.event(EventKind::Purge, &[("purge", number.to_string())])?;
+                let (schedule, records) = (page.survey.schedule.clone(), batch.iter().copied().collect());
+                let command = Command::PurgeRecords(PurgeRecords { purge: number, schedule, records, event });
+                paced(propose(self.groups.get(*group)?, command)).await?;
+            }
+        }
+        for (group, rows) in &page.rekey {
+            for batch in rows.chunks(BATCH) {
+                paced(self.records.keys().move_to(self.groups.get(*group)?, batch)).await?;
+            }
+        }
+        (progress.pass, progress.incomplete) = (next, progress.incomplete || page.incomplete);
+        Ok(())
+    }
+
+    async fn certify(&self, purge: &Purge, incomplete: bool) -> Result<()> {
+        self.fence(&Fence { purge: purge.number, ..Fence::default() }).await?;
+        let terms = [
+            ("purge", purge.number.to_string()),
+            ("order", purge.request.to_string()),
+            ("on", purge.scope.on.to_string()),
+            ("schedule_version", purge.schedule.to_string()),
+        ];
+        self.finish(Finished::Purge((purge.number, incomplete)), self.event(EventKind::PurgeCertificate, &terms)?).await
+    }
+}

@@ -1,0 +1,97 @@
+//! Places, releases and lists legal holds.
+
+use model::command::Command;
+use model::command::retention::hold::ChangeLegalHold;
+use model::error::Invalid;
+use model::ids::{MatterId, RecordId};
+use model::limits::LIST_LOOKED_AT_MAX;
+use model::record::{RecordHeader, RecordKind};
+use model::records::case::Day;
+use proto::v1 as message;
+
+use super::sight::Sight;
+use super::{CHANGE_HOLD, Change, Result, check_reason};
+use crate::audit::Released;
+use crate::gate::Admitted;
+use crate::records::survey::Survey;
+use crate::runtime::error::ApiError;
+use crate::services::people::result_of;
+use crate::services::writing::change_answer;
+use crate::services::{Api, page_size, request_id};
+
+fn record_of(text: &str) -> Result<RecordId> {
+    Ok(text.trim().parse().map_err(|error: Invalid| Invalid::new("record", error.reason))?)
+}
+
+/// The record that bears the holds on an id, if the caller sees it: for an attachment, its parent.
+fn bearer(survey: &Survey, sight: &Sight, id: RecordId) -> Result<Option<RecordHeader>> {
+    let Some(record) = survey.record(id)?.filter(|record| sight.sees(&record.header)) else { return Ok(None) };
+    let mut parents = Vec::new();
+    for parent in survey.records.parents(&record)? {
+        parents.extend(survey.record(parent)?.map(|parent| parent.header));
+    }
+    Ok(match record.header.kind {
+        _ if !parents.iter().all(|parent| sight.sees(parent)) => None,
+        RecordKind::Link => Some(record.header),
+        _ => parents.pop().or(Some(record.header)),
+    })
+}
+
+impl Api {
+    pub(super) async fn change_legal_hold(
+        &self,
+        admitted: &Admitted,
+        asked: message::ChangeLegalHoldRequest,
+    ) -> Change {
+        let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
+        let (matter, sight) = (MatterId::new(asked.matter.trim())?, Sight::of(self, admitted));
+        check_reason(&asked.reason)?;
+        let found = self.survey_retention(admitted, Day::of(admitted.at), move |survey| bearer(survey, &sight, id));
+        let RecordHeader { dataset, id, .. } = found.await?.ok_or(ApiError::NoRecord)?;
+        let event = self.change_event(admitted, CHANGE_HOLD.kind, request)?;
+        let command = Command::ChangeLegalHold(ChangeLegalHold { dataset, id, matter, release: asked.release, event });
+        change_answer(self.propose_about(id, admitted, request, command).await?, Vec::new())
+    }
+
+    pub(super) async fn list_legal_holds(
+        &self,
+        admitted: &Admitted,
+        request: message::ListLegalHoldsRequest,
+    ) -> Result<Released<message::ListLegalHoldsResponse>> {
+        let of = (!request.record.is_empty()).then(|| record_of(&request.record)).transpose()?;
+        let wanted = (!request.matter.is_empty()).then(|| MatterId::new(request.matter.trim())).transpose()?;
+        let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
+        let sight = Sight::of(self, admitted);
+        let page = self.survey_retention(admitted, Day::of(admitted.at), move |survey| {
+            let of = of.map(|id| bearer(survey, &sight, id)?.ok_or(ApiError::NoRecord)).transpose()?;
+            let rows = survey.holds(of.map(|header| header.id), cursor.1, LIST_LOOKED_AT_MAX)?;
+            let (mut more, mut holds, mut results) = (rows.len() == LIST_LOOKED_AT_MAX, Vec::new(), Vec::new());
+            for (id, mut row) in rows {
+                row.holds.retain(|(_, matter), _| wanted.as_ref().is_none_or(|wanted| wanted == matter));
+                if !row.holds.is_empty()
+                    && let Some(header) = bearer(survey, &sight, id)?
+                {
+                    if results.len() == size || holds.len() >= LIST_LOOKED_AT_MAX {
+                        more = true;
+                        break;
+                    }
+                    results.push(result_of(id, header.version));
+                    holds.extend(row.holds.into_iter().map(|((agency, matter), hold)| message::LegalHold {
+                        record: id.to_string(),
+                        kind: header.kind.to_string(),
+                        matter: matter.to_string(),
+                        agency: agency.to_string(),
+                        placed_by: hold.placed.by.to_string(),
+                        placed_at: hold.placed.at.rfc3339(),
+                        release_requested_by: hold.release_requested_by.map(|by| by.to_string()).unwrap_or_default(),
+                    }));
+                }
+                cursor.1 = id;
+            }
+            Ok((holds, results, more.then_some(cursor)))
+        });
+        let (holds, results, next) = page.await?;
+        let body = message::ListLegalHoldsResponse { holds, next_page_token: self.survey_token(next)?, audit: None };
+        self.release_retention(admitted, body, results).await
+    }
+}

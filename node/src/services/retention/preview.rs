@@ -1,0 +1,66 @@
+//! The preview of a purge, by the same scan that the purge uses.
+
+use std::collections::BTreeMap;
+
+use model::limits::LIST_LOOKED_AT_MAX;
+use model::records::case::Day;
+use model::records::retention::PurgeScope;
+use proto::v1 as message;
+
+use super::Result;
+use super::sight::Sight;
+use crate::audit::Released;
+use crate::gate::Admitted;
+use crate::records::survey::{Assessment, Status};
+use crate::services::people::result_of;
+use crate::services::{Api, page_size};
+
+impl Api {
+    pub(super) async fn preview_purge(
+        &self,
+        admitted: &Admitted,
+        request: message::PreviewPurgeRequest,
+    ) -> Result<Released<message::PreviewPurgeResponse>> {
+        let on = if request.on.is_empty() { Day::of(admitted.at).to_string() } else { request.on };
+        let (scope, sight) = (PurgeScope::read(&on, &request.classes)?, Sight::of(self, admitted));
+        let (size, from) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
+        let counts_only = request.counts_only;
+        let page = self.survey_retention(admitted, scope.on, move |survey| {
+            let (mut records, mut results, mut counts) = (Vec::new(), Vec::new(), BTreeMap::<_, u64>::new());
+            let next = survey.walk(from, LIST_LOOKED_AT_MAX, &mut |record| {
+                let header = &record.header;
+                let found = if sight.sees(header) { survey.assess(record, &|it| sight.sees(it))? } else { None };
+                let found = found.filter(|it| it.status != Status::WithinTerm && scope.includes(it.basis.class));
+                let Some(Assessment { basis, due, status }) = found else { return Ok(true) };
+                if records.len() == size {
+                    return Ok(false);
+                }
+                *counts.entry((basis.class, status)).or_default() += 1;
+                if !counts_only {
+                    results.push(result_of(header.id, header.version));
+                    records.push(message::ExpiredRecord {
+                        id: header.id.to_string(),
+                        kind: header.kind.to_string(),
+                        class: basis.class.to_string(),
+                        owner: header.owner.to_string(),
+                        counted_from: basis.from.to_string(),
+                        due: due.to_string(),
+                        status: status.code().into(),
+                    });
+                }
+                Ok(true)
+            })?;
+            let counts = counts.into_iter().map(|((class, status), records)| message::RetentionCount {
+                class: class.to_string(),
+                status: status.code().into(),
+                records,
+            });
+            let (on, schedule_version, counts) = (scope.on.to_string(), survey.schedule.version, counts.collect());
+            let body = message::PreviewPurgeResponse { on, schedule_version, counts, records, ..Default::default() };
+            Ok((body, results, next))
+        });
+        let (mut body, results, next) = page.await?;
+        body.next_page_token = self.survey_token(next)?;
+        self.release_retention(admitted, body, results).await
+    }
+}

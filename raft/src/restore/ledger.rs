@@ -1,0 +1,61 @@
+//! Replays the retention ledger onto restored groups, before they serve anything.
+
+use std::collections::BTreeMap;
+
+use model::backup::Digest;
+use model::command::retention::erase::replay;
+use model::ids::GroupId;
+use model::level::Level;
+use model::storage::ledger::{Fact, LedgerEntry};
+use model::view::Write;
+use sha2::{Digest as _, Sha256};
+
+use super::{Restoring, Result, encoded, unfit};
+use crate::machine::Overlay;
+
+const FACTS_AT_A_TIME: usize = 256;
+
+impl Restoring {
+    /// Applies facts, at most one per row, to groups that were mended. Returns the digest of those that the backups
+    /// lacked, if there were any.
+    pub async fn replay_ledger(&self, facts: &[Fact]) -> Result<Option<Digest>> {
+        if facts.is_empty() {
+            return Ok(None);
+        }
+        let (owners, entry) = (self.mend_slots()?, (self.first_entry()?.index, Level::CASES));
+        let mut shares = BTreeMap::<GroupId, Vec<&Fact>>::new();
+        for fact in facts {
+            let group = match fact {
+                Fact::Purged((id, _)) | Fact::Holds((id, _)) => owners.get(&id.slot()),
+                Fact::Tally(((_, group, _), _)) => Some(group).filter(|group| self.groups.contains_key(*group)),
+                Fact::Schedule(_) | Fact::Purge(_) | Fact::Key(_) => None,
+            };
+            shares.entry(group.copied().unwrap_or(GroupId::Directory)).or_default().push(fact);
+        }
+        let mut digest: Option<Sha256> = None;
+        for (&group, machine) in &self.groups {
+            let (store, mut has_changed) = (machine.store(), false);
+            let write = |writes| -> Result<()> {
+                let mut overlay = Overlay::new(&**store);
+                overlay.write(entry, writes).map_err(|error| unfit(group, error))?;
+                Ok(store.write(overlay.into_batch())?)
+            };
+            // The ledger proves that the cluster had been upgraded.
+            if machine.read(|state| state.level())? < Level::CASES {
+                write(vec![Write::PutLevel(Level::CASES)])?;
+            }
+            for facts in shares.remove(&group).unwrap_or_default().chunks(FACTS_AT_A_TIME) {
+                let (writes, news) = replay(&Overlay::new(&**store), facts).map_err(|error| unfit(group, error))?;
+                if !news.is_empty() {
+                    write(writes)?;
+                    digest.get_or_insert_default().update(encoded(&LedgerEntry(news))?);
+                    has_changed = true;
+                }
+            }
+            if has_changed {
+                store.compact().await?;
+            }
+        }
+        Ok(digest.map(|digest| Digest(digest.finalize().into())))
+    }
+}

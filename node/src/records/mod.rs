@@ -5,8 +5,8 @@ pub mod local;
 pub mod near;
 pub mod notices;
 pub mod store;
-pub mod tallies;
 pub mod survey;
+pub mod tallies;
 mod types;
 pub mod walk;
 

@@ -141,6 +141,7 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::NewRowsBeforeTheirLevel => &["SameState"],
         Bug::SequencesStayBehind => &["OutboxOnce", "NoUnauditedAnswer", "ExactlyOnce"],
         Bug::BackupWithoutBarrier | Bug::LanesNotMended => &["Restored"],
+        Bug::PurgeTooEarly | Bug::PurgeIgnoresHold | Bug::RestoreResurrects => &["Retained"],
         Bug::NoOtherLogStandsIn => &["Available", "Live", "Islands"],
         Bug::ReceiptNamesTheHomeLog => &["NoUnauditedAnswer"],
         Bug::TokensStayBehind | Bug::EveryCopyAnswers => &["NoMissedLookout", "TwoWorlds"],
@@ -184,6 +185,9 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
         KnownBug::NoOtherLogStandsIn => Some(include_str!("../worlds/the-only-regions-audit-group-is-lost.json")),
         KnownBug::DirectoryPlacedFirst => {
             Some(include_str!("../scenarios/a-new-node-led-the-directory-and-reached-no-other-group.json"))
+        }
+        KnownBug::PurgeTooEarly | KnownBug::PurgeIgnoresHold | KnownBug::RestoreResurrects => {
+            Some(include_str!("../worlds/purges-race-holds-and-moves.json"))
         }
         _ => None,
     }

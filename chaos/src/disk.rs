@@ -40,6 +40,8 @@ pub struct Holds {
     pub linked: BTreeSet<(RecordId, RecordId)>,
     /// Notices by whom they are for.
     pub mailboxes: Vec<Mailbox>,
+    /// Purged records that still have a row, each with the tag of its table.
+    pub remains: BTreeSet<(RecordId, u8)>,
     /// By position; none where one does not read.
     pub leaves: Vec<Option<Hash>>,
 }
@@ -135,6 +137,7 @@ impl Disk {
     pub fn holds(&self, group: GroupId) -> Holds {
         let mut holds = Holds::default();
         if let Ok(store) = self.memory.state(group) {
+            holds.remains = self.sight.seen().remains(&*store).unwrap_or_default();
             drop(store.scan(&[0x12], &[0x13], &mut |key, _| {
                 holds.versions.extend(crate::sight::version_key(key));
                 true

@@ -466,6 +466,18 @@ pub fn at_steps(world: &World, rng: &mut Rng) -> Vec<Fault> {
     (0..count).map(|_| kill()).collect()
 }
 
+/// In half of the worlds, the clock of the directory's leader jumps into the new year, when more records are due.
+pub fn early_midnight(world: &World, rng: &mut Rng) -> Vec<Fault> {
+    let (node, at_ms) = (rng.between(1, world.nodes), world.settle_ms + rng.below(2_000));
+    if rng.percent(50) || world.port.is_some_and(|port| port.spared && port.node == node) {
+        return Vec::new();
+    }
+    vec![
+        Fault { at_ms, kind: Kind::Transfer { group: world.group_number(0), to: node } },
+        Fault { at_ms: at_ms + 1_000, kind: Kind::ClockJump { node, by_ms: 20_000, for_ms: 6_000 } },
+    ]
+}
+
 /// Bought members try to give rights.
 pub fn forgeries(world: &World, rng: &mut Rng) -> Vec<Fault> {
     let count = rng.between(0, 2);

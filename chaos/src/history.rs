@@ -38,6 +38,12 @@ pub enum Call {
     History { message: v1::HistoryRequest },
     LogOn { node: u64, step: u64, right: bool },
     Operate { what: String },
+    Archive,
+    Hold { message: v1::ChangeLegalHoldRequest },
+    Purge { message: v1::StartPurgeRequest },
+    Certificates,
+    Queue,
+    Note { request: RequestId, message: v1::ChangeCaseRequest },
 }
 
 /// What a client was told.
@@ -60,6 +66,10 @@ pub enum Answer {
     Listed(v1::ListLookoutsResponse),
     Versions(v1::HistoryResponse),
     Done,
+    /// A hold or a purge order was accepted. Neither makes a version of a record.
+    Accepted(v1::ChangeResponse),
+    Certificates(v1::ListPurgeCertificatesResponse),
+    Cases(v1::ListCasesResponse),
 }
 
 /// A question about somebody, with its answer.
@@ -154,7 +164,7 @@ impl History {
 
 fn digest(answer: &Answer) -> u64 {
     let bytes = match answer {
-        Answer::Changed(it) | Answer::Overridden(it) => it.encode_to_vec(),
+        Answer::Changed(it) | Answer::Overridden(it) | Answer::Accepted(it) => it.encode_to_vec(),
         Answer::Record(it) => it.encode_to_vec(),
         Answer::Screened(it) => it.encode_to_vec(),
         Answer::Inspected(it) => it.encode_to_vec(),
@@ -166,6 +176,8 @@ fn digest(answer: &Answer) -> u64 {
         Answer::Audit(it) => it.encode_to_vec(),
         Answer::Listed(it) => it.encode_to_vec(),
         Answer::Versions(it) => it.encode_to_vec(),
+        Answer::Certificates(it) => it.encode_to_vec(),
+        Answer::Cases(it) => it.encode_to_vec(),
         Answer::Done => Vec::new(),
     };
     let mut hasher = DefaultHasher::new();
@@ -201,6 +213,13 @@ impl Call {
             Self::History { .. } => "history",
             Self::LogOn { .. } => "log-on by password",
             Self::Operate { .. } => "operate",
+            Self::Archive => "list of old crossings",
+            Self::Hold { message } if message.release => "release of a hold",
+            Self::Hold { .. } => "hold",
+            Self::Purge { .. } => "purge",
+            Self::Certificates => "list of certificates",
+            Self::Queue => "secondary queue",
+            Self::Note { .. } => "note on a case",
         }
     }
 }
@@ -255,7 +274,12 @@ impl Operation {
     pub fn acknowledged(&self) -> Vec<(&str, u64)> {
         match self.answer() {
             Some(Answer::Changed(change)) => vec![(change.id.as_str(), change.version)],
-            Some(Answer::Disposed(answer)) => answer.crossings.iter().map(|id| (id.as_str(), 1)).collect(),
+            Some(Answer::Disposed(answer)) => answer
+                .crossings
+                .iter()
+                .chain(answer.cases.iter().map(|case| &case.id))
+                .map(|id| (id.as_str(), 1))
+                .collect(),
             _ => Vec::new(),
         }
     }

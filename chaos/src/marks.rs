@@ -131,7 +131,24 @@ pub const MUST_REACH: &[&str] = &[
     "walk along links",
 ];
 
+/// The races of the record-keeping workload, which a long run must reach too.
+pub const RECORD_KEEPING: &[&str] = &[
+    "a backup from before a hold was restored",
+    "a backup from before a move and a purge was restored",
+    "a backup from before a purge was restored",
+    "a held record moved",
+    "a hold lost the race with a purge",
+    "a hold won the race with a purge",
+    "a purge was ordered for a day that only a wrong clock showed",
+    "a purged record's slot moved",
+    "a record was listed before its purge",
+    "a record was purged after its hold was released",
+    "a record was purged during a move",
+    "a record was purged on its first due day",
+    "two officers' notes conflicted",
+];
+
 /// Those that were not reached.
 pub fn missing(totals: &Totals) -> Vec<&'static str> {
-    MUST_REACH.iter().copied().filter(|mark| !totals.marks.contains_key(*mark)).collect()
+    MUST_REACH.iter().chain(RECORD_KEEPING).copied().filter(|mark| !totals.marks.contains_key(*mark)).collect()
 }

@@ -78,6 +78,7 @@ fn candidates(world: &World) -> Vec<World> {
     fewer(|world| world.regions > 1 && less(&mut world.regions));
     fewer(|world| std::mem::take(&mut world.outside));
     fewer(|world| std::mem::take(&mut world.passwords));
+    fewer(|world| std::mem::take(&mut world.record_keeping));
     fewer(|world| less(&mut world.clients.importers));
     fewer(|world| less(&mut world.clients.auditors));
     fewer(|world| less(&mut world.clients.analysts));

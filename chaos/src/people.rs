@@ -55,6 +55,8 @@ pub const SHARED_CLASS: &str = "CBP/shared";
 pub const CLERK: &str = "clerk-0";
 /// The supervisor of the port that is cut off at times.
 pub const PORT_CHIEF: &str = "port-0";
+/// Who holds and purges records, and works in secondary. A ceremony has no room for more accounts.
+pub const RECORD_KEEPERS: [&str; 2] = ["agency-0", "agency-1"];
 
 /// What strangers are given by forgeries alone.
 pub const FORGED: Function = Function::LookoutRemove;
@@ -79,6 +81,9 @@ const KEEPING: &[Function] = &[UserSuspend, UserReinstate, UserView, FunctionGra
 const MAKING: &[Function] =
     &[AgencyAdministration, AgreementDraft, AgreementReview, StandingRecord, UserApprove, AccessPolicies, UserView];
 
+/// What the role `agency` also carries in a world with record keeping.
+const RECORD_KEEPING: &[&[Function]] = &[IMPORTING, DECIDING, &[LegalHold, RetentionManage, SecondaryInspect]];
+
 /// Roles with what they carry.
 const ROLES: [(&str, &[&[Function]]); 13] = [
     ("officer", &[ASKING, DECIDING]),
@@ -94,7 +99,7 @@ const ROLES: [(&str, &[&[Function]]); 13] = [
     ("liaison", &[KEEPING, &OUTSIDERS, &[MemorandumAccept]]),
     ("outsider", &[&OUTSIDERS]),
     ("clerk", &[&[SubjectQuery]]),
-    ("port", &[&[PrimaryQuery, RecordView, IslandAuthorise, ClusterStatus]]),
+    ("port", &[&[PrimaryQuery, CrossingRecord, RecordView, IslandAuthorise, ClusterStatus]]),
 ];
 
 /// What control officers may assign.
@@ -200,6 +205,7 @@ pub fn banner() -> String {
 pub fn founding(world: &World) -> v1::FoundRequest {
     let texts = |functions: &[&[Function]]| functions.concat().iter().map(ToString::to_string).collect::<Vec<_>>();
     let day = day_before();
+    let keeps_records = |role: &str| world.record_keeping && role == "agency";
     let founder = |(user, role): (String, &str)| {
         let control = role == "control";
         let category = match role {
@@ -211,7 +217,8 @@ pub fn founding(world: &World) -> v1::FoundRequest {
         };
         let above = if user == CONTROL[0] { CONTROL[1] } else { CONTROL[0] };
         // Crossings are a dataset of their own.
-        let datasets: &[&str] = if role == "officer" { &["tecs", "bci"] } else { &["tecs"] };
+        let datasets: &[&str] =
+            if keeps_records(role) || matches!(role, "officer" | "port") { &["tecs", "bci"] } else { &["tecs"] };
         v1::Founder {
             category: category.to_string(),
             roles: vec![role.to_string()],
@@ -240,7 +247,10 @@ pub fn founding(world: &World) -> v1::FoundRequest {
             .iter()
             // The oldest program does not know its function.
             .filter(|(role, _)| !(world.upgraded && *role == "port"))
-            .map(|(role, functions)| v1::FoundingRole { id: role.to_string(), functions: texts(functions) })
+            .map(|(role, functions)| {
+                let more = if keeps_records(role) { RECORD_KEEPING } else { &[] };
+                v1::FoundingRole { id: role.to_string(), functions: texts(&[*functions, more].concat()) }
+            })
             .collect(),
         founders: accounts(world).into_iter().map(founder).collect(),
         ..Default::default()

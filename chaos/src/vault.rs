@@ -18,6 +18,10 @@ pub struct Vault {
 #[derive(Default)]
 struct Inner {
     files: BTreeMap<String, Vec<u8>>,
+    /// The files that were removed.
+    pruned: BTreeMap<String, Vec<u8>>,
+    /// When each manifest was written.
+    written_ms: BTreeMap<Digest, u64>,
     /// When a manifest was last read, as a node does before it adds to a backup.
     looked_ms: u64,
     /// That time, of each manifest that was written.
@@ -37,6 +41,23 @@ impl Vault {
     /// A true time before which its node had not begun to gather what a manifest has.
     pub fn begun_ms(&self, manifest: Digest) -> u64 {
         self.inner().begun_ms.get(&manifest).copied().unwrap_or(0)
+    }
+
+    /// The same of the newest manifest.
+    pub fn newest_begun_ms(&self) -> u64 {
+        self.inner().begun_ms.values().copied().max().unwrap_or(0)
+    }
+
+    /// A true time after everything that a manifest has.
+    pub fn written_ms(&self, manifest: Digest) -> u64 {
+        self.inner().written_ms.get(&manifest).copied().unwrap_or(0)
+    }
+
+    /// Its files with all that were removed, as in an off-site copy that nobody prunes.
+    pub fn unpruned(&self) -> Self {
+        let (copy, inner) = (Self::new(self.trace.clone()), self.inner());
+        copy.inner().files.extend(inner.pruned.clone().into_iter().chain(inner.files.clone()));
+        copy
     }
 }
 
@@ -59,6 +80,7 @@ impl node::backup::Vault for Vault {
         if is_manifest(name) {
             let looked_ms = inner.looked_ms;
             inner.begun_ms.insert(Digest::of(bytes), looked_ms);
+            inner.written_ms.insert(Digest::of(bytes), self.trace.now_ms());
         }
         inner.files.insert(name.to_string(), bytes.to_vec());
         Ok(())
@@ -73,7 +95,14 @@ impl node::backup::Vault for Vault {
     }
 
     fn remove(&self, name: &str) -> io::Result<()> {
-        self.inner().files.retain(|own, _| own != name && own.split_once('/').is_none_or(|(folder, _)| folder != name));
+        let Inner { files, pruned, .. } = &mut *self.inner();
+        files.retain(|own, bytes| {
+            let stays = own != name && own.split_once('/').is_none_or(|(folder, _)| folder != name);
+            if !stays {
+                pruned.insert(own.clone(), std::mem::take(bytes));
+            }
+            stays
+        });
         Ok(())
     }
 

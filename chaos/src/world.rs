@@ -58,6 +58,9 @@ pub struct World {
     /// Whether lookouts on one subject differ in their action, so that it matters which of them a short answer shows.
     #[serde(default)]
     pub mixed_actions: bool,
+    /// Whether two officers load old crossings, hold and purge them, and write to the same secondary inspections.
+    #[serde(default)]
+    pub record_keeping: bool,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -114,6 +117,10 @@ const NIGHT_PERCENT: u64 = 60;
 const UPGRADED_PERCENT: u64 = 25;
 /// Of a hundred worlds, in so many there are backups.
 const BACKED_UP_PERCENT: u64 = 30;
+/// Of a hundred worlds that are not upgraded, so many have the record-keeping workload.
+const RECORD_KEEPING_PERCENT: u64 = 30;
+/// The random stream for that choice. It selects a seed of the quick tier, and leaves the worlds of `bug-seeds.txt` alone.
+const RECORD_KEEPING_STREAM: u64 = 165_668;
 /// The evening before it.
 const EVENING_MS: u64 = 5_000;
 /// Founders of a gated world beside its officers, agencies, strangers and auditors.
@@ -147,6 +154,7 @@ impl World {
             upgraded: false,
             backed_up: Rng::new(seed, 19).percent(BACKED_UP_PERCENT),
             mixed_actions: true,
+            record_keeping: false,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
@@ -213,6 +221,10 @@ impl World {
         world.faults.extend(fault::upgrade(&world, &mut Rng::new(seed, 17)));
         world.faults.extend(fault::scale_out(&world, &mut Rng::new(seed, 18)));
         world.faults.extend(fault::audit_groups(&world, &mut Rng::new(seed, 21)));
+        if !world.upgraded && Rng::new(seed, RECORD_KEEPING_STREAM).percent(RECORD_KEEPING_PERCENT) {
+            (world.record_keeping, world.backed_up) = (true, true);
+            world.faults.extend(fault::early_midnight(&world, &mut Rng::new(seed, 22)));
+        }
         world.faults.sort_by_key(|fault| fault.at_ms);
         world
     }
@@ -307,6 +319,9 @@ impl fmt::Display for World {
         }
         if self.backed_up {
             writeln!(f, "  nodes 1 and 2 keep backups")?;
+        }
+        if self.record_keeping {
+            writeln!(f, "  two officers hold and purge records, and share secondary inspections")?;
         }
         if self.upgraded {
             writeln!(f, "  its nodes begin with the oldest program")?;

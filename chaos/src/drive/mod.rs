@@ -395,11 +395,15 @@ impl Driver {
         self.look_after_nodes(sim, now);
         let mut order: Vec<u64> = self.nodes.keys().copied().collect();
         self.rng.shuffle(&mut order);
+        let purged = self.sight.seen().purges.len();
         for id in order {
             let Some(NodeHost { process, disk, .. }) = self.nodes.get_mut(&id) else { continue };
             if let Some(kill) = disk.brink().watch(|| process.tick(now)) {
                 self.killed(sim, id, kill, now);
             }
+        }
+        if self.sight.seen().purges.len() > purged && self.is_moving() {
+            self.trace.mark("a record was purged during a move");
         }
         for client in &mut self.clients {
             client.tick(now);

@@ -85,7 +85,7 @@ impl Driver {
     }
 
     /// Whether some node knows of a move that is not over.
-    fn is_moving(&self) -> bool {
+    pub(super) fn is_moving(&self) -> bool {
         self.nodes.values().filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
             let scale = groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.scale()));
             scale.is_ok_and(|scale| scale.open().is_some())

@@ -28,6 +28,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut recorded: BTreeMap<Decision, Crossings> = BTreeMap::new();
     for ((id, _), seen) in case.seen.beside.iter().filter(|(_, seen)| seen.record.header.kind == RecordKind::Crossing) {
         match case.opened::<Crossing>(&seen.record) {
+            // It was loaded, not decided at a lane.
+            Some(_) if seen.record.header.source.is_some() => {}
             Some(crossing) => {
                 recorded.entry((crossing.encounter, crossing.lane == LANE)).or_default().push((*id, crossing))
             }

@@ -117,6 +117,7 @@ impl Evidence {
     /// Whether an island decided on a call.
     pub fn is_decided_alone(&self, operation: &Operation) -> bool {
         self.of_primary(operation).is_some_and(Event::is_decided_alone)
+            || matches!(operation.answer(), Some(Answer::Disposed(answer)) if answer.pending)
     }
 
     /// All events.
@@ -165,6 +166,13 @@ fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
         Answer::Audit(it) => {
             vec![(receipt(&it.audit), v1::ReadAuditResponse { audit: None, ..it.clone() }.encode_to_vec())]
         }
+        Answer::Certificates(it) => {
+            vec![(receipt(&it.audit), v1::ListPurgeCertificatesResponse { audit: None, ..it.clone() }.encode_to_vec())]
+        }
+        Answer::Cases(it) => {
+            vec![(receipt(&it.audit), v1::ListCasesResponse { audit: None, ..it.clone() }.encode_to_vec())]
+        }
+        Answer::Accepted(_) => Vec::new(),
         Answer::Imported(steps) => steps
             .iter()
             .filter(|step| step.audit.is_some())

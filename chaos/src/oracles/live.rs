@@ -19,6 +19,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             Call::Inspect { .. } => false,
             // These ask one node alone, whether it is there or not: who logs on by password, and who harvests.
             Call::LogOn { .. } => false,
+            // So do early purge orders, which have a shorter deadline.
+            Call::Purge { .. } => operation.deadline_ms == crate::workload::CALL_DEADLINE.as_millis() as u64,
             Call::Get { .. } if case.run.world.budget > 0 => people::purpose_of(&operation.user) != people::ROAMING,
             _ => true,
         };

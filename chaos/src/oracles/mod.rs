@@ -1,11 +1,10 @@
 //! The oracles, each in a file named after the promise that it judges. What must hold at every moment is judged as it happens
 //! (`crate::sight`); what follows from the whole of a run is judged here, once it is over.
-//!
-//! `Retained` is judged from the day on which there is expiry to judge: its file goes here, and its line into [`judge`].
 
 mod append_only_audit;
 mod available;
 pub mod bounds;
+mod case_log;
 pub mod dated;
 mod deadlines;
 mod durable;
@@ -26,6 +25,7 @@ mod outbox_once;
 mod overridden;
 mod powers;
 mod restored;
+mod retained;
 mod same_answer;
 mod same_state;
 mod sealed;
@@ -118,7 +118,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         evidence: &evidence,
         powers: &powers,
     };
-    let oracles: [(&'static str, Judge); 28] = [
+    let oracles: [(&'static str, Judge); 30] = [
         ("SameState", same_state::judge),
         ("Durable", durable::judge),
         ("Sealed", sealed::judge),
@@ -142,6 +142,8 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Links", links::judge),
         ("Moved", moved::judge),
         ("Restored", restored::judge),
+        ("Retained", retained::judge),
+        ("CaseLog", case_log::judge),
         ("Notices", notices::judge),
         ("Dated", dated::judge),
         ("Available", available::judge),

@@ -6,7 +6,7 @@ use super::{Case, Findings};
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let (mut found, now) = (Vec::new(), case.run.trace.now_ms());
-    for ((id, number), seen) in case.seen.versions.iter().chain(&case.seen.beside) {
+    for ((id, number), seen) in case.seen.unpurged() {
         let (home, _) = case.seen.home(seen);
         if seen.epoch > 1 {
             case.run.trace.mark("a write to a slot that had moved");

@@ -221,7 +221,10 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
     Some(match &operation.call {
         Call::Inspect { .. } => Function::PrimaryQuery,
         Call::Dispose { .. } => Function::CrossingRecord,
-        Call::Crossings { .. } => Function::QueryHistory,
+        Call::Crossings { .. } | Call::Archive => Function::QueryHistory,
+        Call::Hold { .. } => Function::LegalHold,
+        Call::Purge { .. } | Call::Certificates => Function::RetentionManage,
+        Call::Queue | Call::Note { .. } => Function::SecondaryInspect,
         Call::Link { .. } => Function::RecordCreate,
         Call::EndLink { .. } => Function::RecordRemove,
         Call::Walk { .. } => Function::RecordView,

@@ -20,7 +20,7 @@ use crate::rng::Rng;
 /// Restores of one moment in a run; each costs as much as a node's share of it.
 const MOMENTS: usize = 2;
 
-type Judged<T = ()> = Result<T, Box<dyn std::error::Error>>;
+pub(super) type Judged<T = ()> = Result<T, Box<dyn std::error::Error>>;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     judged(case).err().map(|what| (case.run.trace.now_ms(), what.to_string())).into_iter().collect()
@@ -91,14 +91,14 @@ fn judged(case: &Case<'_>) -> Judged {
     Ok(())
 }
 
-fn restore(picks: &Picks) -> Judged<Result<(Restoring, Plan), BackupError>> {
+pub(super) fn restore(picks: &Picks) -> Judged<Result<(Restoring, Plan), BackupError>> {
     let members = [(NodeId(1_000), "restored:1".to_string())].into();
     let wish = Wish { reason: String::new(), planned: Default::default(), members, turned_back: BTreeMap::new() };
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
     Ok(runtime.block_on(rehearse(Arc::new(MemoryEngine::default()), picks, wish, &|_, _| {})))
 }
 
-fn holdings(restored: &Restoring) -> Judged<Holdings> {
+pub(super) fn holdings(restored: &Restoring) -> Judged<Holdings> {
     let first = restored.read(GroupId::Directory, |state| state.slot_map())?.ok_or("there is no map of slots")?;
     let moved = |group| Ok((group, Arc::new(restored.read(group, |state| state.moved())?)));
     Ok(Holdings {
@@ -107,9 +107,9 @@ fn holdings(restored: &Restoring) -> Judged<Holdings> {
     })
 }
 
-fn has_all_records(case: &Case<'_>, restored: &Restoring, plan: &Plan) -> Judged {
+pub(super) fn has_all_records(case: &Case<'_>, restored: &Restoring, plan: &Plan) -> Judged {
     let holdings = holdings(restored)?;
-    for ((id, version), seen) in case.seen.versions.iter().chain(&case.seen.beside) {
+    for ((id, version), seen) in case.seen.unpurged() {
         let owner = holdings.taker(id.slot()).ok_or_else(|| format!("nobody takes writes to slot {}", id.slot().0))?;
         let is_due = plan.sources.get(&seen.group).is_some_and(|source| seen.index <= source.index);
         if is_due && restored.read(owner, |state| state.version(seen.record.header.dataset, *id, *version))?.is_none() {

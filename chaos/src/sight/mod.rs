@@ -1,6 +1,7 @@
 //! What passes through the disks of all nodes, and what must always hold of it: Raft's own invariants, equal states at equal
 //! positions, logs that only grow. Kept as it happens, so that a violation is found at the millisecond in which it happens.
 
+mod purges;
 mod rules;
 mod seen;
 
@@ -21,6 +22,7 @@ use raft::{Position, StoredEntry, StoredPayload, StoredVote};
 use crate::event;
 use crate::host::HeldCopy;
 use crate::trace::Trace;
+pub use purges::SeenPurge;
 pub use seen::{Decided, Leader, Positions, Seen, SeenOverride, SeenPowers, SeenVersion};
 use seen::{Replica, Voters};
 
@@ -278,7 +280,7 @@ impl Sight {
                         seen.root_register = register;
                     }
                 }
-                _ => {}
+                _ => seen.tombstone(group, key, now),
             }
         }
         // The position comes last in a batch.

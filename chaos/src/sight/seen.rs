@@ -15,7 +15,7 @@ use model::time::UnixMillis;
 use raft::StoredVote;
 use raft::storage::memory::Which;
 
-use super::Violation;
+use super::{SeenPurge, Violation};
 
 /// A version of a record, and the log entry that made it.
 #[derive(Debug, Clone)]
@@ -80,6 +80,8 @@ pub struct Seen {
     pub beside: BTreeMap<(RecordId, u64), SeenVersion>,
     /// All these versions as they stand now, or stood last: under another key, and else as they were.
     pub stored: BTreeMap<(RecordId, u64), StoredRecord>,
+    /// The records that were purged.
+    pub purges: BTreeMap<RecordId, SeenPurge>,
     /// The keys of data, by id, as the newest root key wraps them.
     pub data_keys: BTreeMap<u32, DataKey>,
     /// What the directory last said of root keys.
@@ -206,6 +208,11 @@ impl Seen {
     /// The ownership in which a group changes a record now.
     pub(super) fn epoch(&self, group: GroupId, id: RecordId) -> u64 {
         self.adoptions_of(id.slot()).find(|(_, owner, _)| *owner == group).map_or(1, |(epoch, ..)| epoch)
+    }
+
+    /// Every version of the records that were not purged.
+    pub fn unpurged(&self) -> impl Iterator<Item = (&(RecordId, u64), &SeenVersion)> {
+        self.versions.iter().chain(&self.beside).filter(|((id, _), _)| !self.purges.contains_key(id))
     }
 
     /// A version of a record of any kind.

@@ -3,6 +3,7 @@
 
 mod agency;
 mod analyst;
+pub mod archive;
 mod auditor;
 mod clerk;
 mod importer;
@@ -13,6 +14,8 @@ mod officer;
 pub mod operator;
 mod personnel;
 pub mod port;
+mod retention;
+mod secondary;
 mod stranger;
 mod supervisor;
 
@@ -38,7 +41,7 @@ use crate::world::World;
 /// A primary query must be answered within this time.
 pub const QUESTION_DEADLINE: Duration = Duration::from_secs(5);
 /// Any other call.
-const CALL_DEADLINE: Duration = Duration::from_secs(8);
+pub const CALL_DEADLINE: Duration = Duration::from_secs(8);
 /// Why everybody asks.
 pub const PURPOSE: &str = "primary";
 /// The source list that importers bring in.
@@ -152,6 +155,21 @@ impl Desk {
         !self.office.over() && self.calls <= self.office.world.clients.calls
     }
 
+    /// Awaits a client's call, and records it with its answer in the history.
+    async fn call<T: Clone>(
+        &self,
+        client: &Client,
+        call: Call,
+        answer: impl Future<Output = Result<T, ClientError>>,
+        recorded_as: fn(T) -> Answer,
+    ) -> Option<T> {
+        let Config { user, deadline, .. } = client.config();
+        let number = self.office.history.begin(user, deadline.as_millis() as u64, call);
+        let told = answer.await;
+        self.office.history.end(number, told.clone().map(recorded_as));
+        told.ok()
+    }
+
     /// Something is done that is no call on records.
     fn operate(&self, what: String) -> usize {
         self.office.history.begin(&self.user, CALL_DEADLINE.as_millis() as u64, Call::Operate { what })
@@ -181,6 +199,7 @@ pub enum Role {
     Clerk,
     /// At the port that is cut off at times.
     Port,
+    RecordKeeper,
 }
 
 impl Role {
@@ -190,6 +209,7 @@ impl Role {
             Self::Importer => people::IMPORTER.to_string(),
             Self::Analyst => people::MAINTENANCE.to_string(),
             Self::Personnel => people::CONTROL[0].to_string(),
+            Self::RecordKeeper => people::RECORD_KEEPERS[0].to_string(),
             other => format!("{other:?}-{number}").to_lowercase(),
         }
     }
@@ -218,6 +238,7 @@ pub fn staff(world: &World) -> Vec<(String, Vec<(Role, u64)>)> {
         desk.extend(world.passwords.then_some((Role::Clerk, 0)));
         desk.extend(world.port.map(|_| (Role::Port, 0)));
     }
+    desk.extend(world.record_keeping.then_some((Role::RecordKeeper, 0)));
     processes.push(("headquarters".to_string(), desk));
     processes
 }
@@ -268,6 +289,19 @@ fn config_of(world: &World, user: &str, nodes: Vec<u64>, deadline: Duration) -> 
     }
 }
 
+/// Runs both workloads of the record keepers. They share clients, since an account has few sessions.
+async fn keep_records(desk: Desk, means: Means) {
+    let Some(colleague) = client_of(&desk.office.world, people::RECORD_KEEPERS[1], &means, CALL_DEADLINE) else {
+        desk.office.trace.mark("a client without a configuration");
+        return;
+    };
+    let rng = Rng::new(desk.office.world.seed, mix(Role::RecordKeeper as u64 + 10, 1));
+    let other =
+        Desk { office: desk.office.clone(), client: desk.client.clone(), user: desk.user.clone(), rng, calls: 0 };
+    drop(tokio::spawn(secondary::work(other, colleague.clone())));
+    retention::work(desk, colleague, means).await;
+}
+
 /// Runs the people of one process.
 pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
     // The cluster is set up first.
@@ -295,6 +329,7 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
             Role::Stranger => tokio::spawn(stranger::work(desk)),
             Role::Personnel => tokio::spawn(personnel::work(desk, means.clone())),
             Role::Outsider => tokio::spawn(stranger::of_another_agency(desk)),
+            Role::RecordKeeper => tokio::spawn(keep_records(desk, means.clone())),
             Role::Clerk => tokio::spawn(clerk::work(desk, means.clone())),
             Role::Port => tokio::spawn(port::work(desk, office.world.port.map_or(1, |port| port.node))),
         });

@@ -1,0 +1,94 @@
+//! Restoring a backup from before a purge does not bring the record back, and keeps the holds placed since.
+
+use std::sync::Arc;
+
+use model::backup::Manifest;
+use model::ids::RecordId;
+use model::storage::Slotted;
+use model::storage::tables::LEGAL_HOLDS;
+use node::backup::{Archive, Found};
+
+use super::holds::Hold;
+use super::moved_after;
+use crate::host::keyring;
+use crate::oracles::Case;
+use crate::oracles::restored::{Judged, has_all_records, holdings, restore};
+use crate::rng::Rng;
+
+/// Restores the first backup that has a record which was purged later, and a random other one.
+pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
+    let mut backups = Vec::new();
+    let vaults = case.run.vaults.iter().filter(|(node, _)| !case.seen.rotted(**node) && !case.seen.purges.is_empty());
+    for (_, vault) in vaults {
+        let archive = Archive { vault: Arc::new(vault.unpruned()), ring: Arc::new(keyring()) };
+        for name in archive.backups()? {
+            let (Some(found), None) = archive.find(&name)? else { continue };
+            for (at, (digest, manifest)) in found.chain.0.iter().enumerate() {
+                let (written_ms, ledger_ms) = (vault.written_ms(*digest), vault.newest_begun_ms());
+                let later =
+                    case.seen.purges.iter().filter(|(_, purge)| (written_ms + 1..ledger_ms).contains(&purge.at_ms));
+                let purged_later: Vec<_> = later.map(|(id, _)| *id).filter(|id| has(case, manifest, *id)).collect();
+                if !purged_later.is_empty() {
+                    let mut found = found.clone();
+                    found.chain.0.truncate(at + 1);
+                    backups.push(Backup { found, written_ms, ledger_ms, purged_later });
+                }
+            }
+        }
+    }
+    backups.sort_by_key(|backup| backup.written_ms);
+    let Some((first, others)) = backups.split_first() else { return Ok(()) };
+    [first].into_iter().chain(Rng::new(case.run.world.seed, 23).pick(others)).try_for_each(|it| it.check(case, holds))
+}
+
+/// Whether a backup includes the log entry that created a record.
+fn has(case: &Case<'_>, manifest: &Manifest, id: RecordId) -> bool {
+    let created = case.seen.version_of(id, 1);
+    created.is_some_and(|seen| manifest.groups.get(&seen.group).is_some_and(|part| seen.index <= part.end.index))
+}
+
+struct Backup {
+    found: Found,
+    written_ms: u64,
+    /// The ledger in its vault has every purge and hold from before this time.
+    ledger_ms: u64,
+    purged_later: Vec<RecordId>,
+}
+
+impl Backup {
+    fn check(&self, case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
+        let Self { found, written_ms, ledger_ms, purged_later } = self;
+        let (_, manifest) = found.chain.last().ok_or("a backup has no manifest")?;
+        let (restored, plan) = restore(&manifest.groups.keys().map(|group| (*group, found.clone())).collect())??;
+        has_all_records(case, &restored, &plan)?;
+        for group in restored.groups().filter(|group| group.is_records()) {
+            for (id, tag) in restored.read(group, |state| case.seen.remains(state.0))? {
+                if case.seen.purges.get(&id).is_some_and(|purge| purge.at_ms < *ledger_ms) {
+                    return Err(format!(
+                        "the backup of {written_ms} ms restores purged {id} to table {tag:#04x} of {group}"
+                    )
+                    .into());
+                }
+            }
+        }
+        case.run.trace.mark("a backup from before a purge was restored");
+        if purged_later.iter().any(|id| moved_after(case, *id, *written_ms)) {
+            case.run.trace.mark("a backup from before a move and a purge was restored");
+        }
+        let holdings = holdings(&restored)?;
+        let standing = holds.iter().filter(|hold| hold.released_ms.is_none() && hold.acknowledged_ms < *ledger_ms);
+        for Hold { record, matter, begun_ms, .. } in standing.filter(|hold| has(case, manifest, hold.record)) {
+            let owner = holdings.taker(record.slot()).ok_or_else(|| format!("no restored group owns {record}"))?;
+            let row = restored.read(owner, |state| LEGAL_HOLDS.get(&state, &Slotted(*record)))?;
+            if !row.is_some_and(|row| row.holds.keys().any(|(_, held_for)| held_for.as_str() == *matter)) {
+                return Err(
+                    format!("the backup of {written_ms} ms restores {record} without its hold for {matter}").into()
+                );
+            }
+            if begun_ms > written_ms {
+                case.run.trace.mark("a backup from before a hold was restored");
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,42 @@
+//! Purges as the disks show them, and what a state still holds of purged records.
+
+use std::collections::BTreeSet;
+
+use model::ids::{GroupId, RecordId};
+use model::storage::tables::{LEGAL_HOLDS, TOMBSTONES};
+use raft::storage::{Reader, Result};
+
+use super::Seen;
+
+/// Where and when a record's tombstone was first written.
+#[derive(Debug, Clone, Copy)]
+pub struct SeenPurge {
+    pub group: GroupId,
+    pub at_ms: u64,
+}
+
+impl Seen {
+    /// Notes a purge if this key is a tombstone's.
+    pub(super) fn tombstone(&mut self, group: GroupId, key: &[u8], at_ms: u64) {
+        if key.starts_with(TOMBSTONES.tag)
+            && let Some(record) = TOMBSTONES.parse(key)
+        {
+            self.purges.entry(record.0).or_insert(SeenPurge { group, at_ms });
+        }
+    }
+
+    /// The purged records that a key other than their tombstone names, each with the tag of that table. It searches all
+    /// keys, so it also finds a table that the purge does not know of.
+    pub fn remains(&self, state: &dyn Reader) -> Result<BTreeSet<(RecordId, u8)>> {
+        let mut remains = BTreeSet::new();
+        state.scan(&[0], &[0xff], &mut |key, _| {
+            // The row of released holds stays, empty.
+            if !key.starts_with(TOMBSTONES.tag) && !key.starts_with(LEGAL_HOLDS.tag) {
+                let ids = key.windows(16).filter_map(|bytes| bytes.try_into().ok().map(RecordId));
+                remains.extend(ids.filter(|id| self.purges.contains_key(id)).map(|id| (id, key[0])));
+            }
+            !self.purges.is_empty()
+        })?;
+        Ok(remains)
+    }
+}

@@ -15,6 +15,7 @@ mod manual;
 mod print;
 mod records;
 mod reports;
+mod retention;
 mod search;
 mod supervisor;
 
@@ -36,6 +37,7 @@ pub fn routes(routes: Routes) -> Routes {
         accounts::routes,
         agreements::routes,
         audit::routes,
+        retention::routes,
         cluster::routes,
         manual::routes,
         api_docs::routes,

@@ -127,6 +127,15 @@ pub enum Command {
     /// Read, check, propose and approve access policies.
     #[command(subcommand)]
     Policy(people::policy::Command),
+    /// Manage controls, positions, courses, agency kinds and authorisations.
+    #[command(subcommand)]
+    Register(Box<people::register::Command>),
+    /// Read and add to personnel files: need to know, position, tests and datasets.
+    #[command(subcommand)]
+    Personnel(Box<people::personnel::Command>),
+    /// Take courses and tests, and read the notices to users.
+    #[command(subcommand)]
+    Training(people::training::Command),
     /// Certify an account for another year; short for `user certify`.
     Certify(people::user_change::OfUser),
     /// Suspend an account immediately; short for `user suspend`.

@@ -18,7 +18,21 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Data managers", &["import", "source", "matcher", "table"]),
     (
         "Access administrators",
-        &["user", "grant", "certify", "suspend", "role", "agency", "agreement", "api-key", "memorandum", "policy"],
+        &[
+            "user",
+            "grant",
+            "certify",
+            "suspend",
+            "role",
+            "agency",
+            "agreement",
+            "api-key",
+            "memorandum",
+            "policy",
+            "register",
+            "personnel",
+            "training",
+        ],
     ),
     ("Auditors and privacy officers", &["audit", "disclosure", "witness"]),
     (

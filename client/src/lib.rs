@@ -18,6 +18,7 @@ mod failover_test;
 #[cfg(test)]
 mod fake;
 mod forward;
+mod governance;
 mod growth;
 mod images;
 mod import;
@@ -53,6 +54,7 @@ use model::time::{Clock, Entropy};
 pub use config::{Config, ConfigError};
 pub use error::{ClientError, ErrorKind, SLOW_DOWN};
 pub use forward::Credentials;
+pub use governance::STANDARD_AGENCIES;
 pub use import::{Acknowledged, Batch, Entry, IMPORT_BATCH_BYTES_MAX, ImportSession, entry_bytes};
 pub use preview::{Preview, Previewable};
 pub use primary::as_advised;

@@ -9,6 +9,7 @@ use model::ids::{AgencyId, ClusterId, PortId, RequestId, Token, UserId};
 use model::signed::{Act, Signature, Statement};
 use model::time::UnixMillis;
 use proto::convert::disclosure::{basis_from, id};
+use proto::convert::governance::Governing;
 use proto::convert::people::{
     account_from, agency, agency_from, agreement, agreement_step, agreement_terms_from, change_from, functions,
     memorandum, memorandum_step, memorandum_terms_from, role, text_digest, user,
@@ -78,6 +79,12 @@ signable! {
         Act::change_user(&user("user", &it.user)?, &change_from(it.change.clone())?, it.expected_version)
     };
     SetPersonalRequest(_it) => None;
+    PutRegisterRequest(it) => Act::govern(&it.change()?);
+    WithdrawRegisterRequest(it) => Act::govern(&it.change()?);
+    LoadAgenciesRequest(it) => Act::govern(&it.change()?);
+    RecordPersonnelRequest(it) => Act::govern(&it.change()?);
+    AcknowledgeNoticeRequest(it) => Act::govern(&it.change()?);
+    TakeTestRequest(it) => Act::govern(&it.change()?);
     AuthoriseIslandRequest(it) => match it.until.as_str() {
         "" => None,
         until => Some(Act::authorise_island(&PortId::new(&it.port)?, UnixMillis::read("until", until)?)),

@@ -35,6 +35,8 @@ pub mod cases;
 pub mod disclosure;
 pub mod documents;
 pub mod founding;
+pub mod governance;
+pub mod governance_to;
 pub mod links;
 pub mod people;
 #[cfg(test)]

@@ -10,6 +10,7 @@ use crate::commands::people::Paging;
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::view::disclosure::{Case, Disclosed, Entry, Report, Scope, csv};
+use crate::view::disclosure_form::Form;
 use crate::view::people::Page;
 use crate::view::record::Change;
 
@@ -31,6 +32,14 @@ pub enum Command {
         /// CSV, for spreadsheets.
         #[arg(long)]
         csv: bool,
+    },
+    /// Print a disclosure's DHS Form 191 in three copies; needs print, and is audited.
+    Form {
+        /// ID of the disclosed record.
+        record: String,
+        /// The entry's receipt, from `disclosure list` [default: the record's only entry].
+        #[arg(long, value_name = "HEX")]
+        receipt: Option<String>,
     },
     /// Record an oral or written disclosure.
     #[command(after_help = RECORD_HELP)]
@@ -261,6 +270,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::List(args) => list(globals, args).await,
         Command::Report(args) => report(globals, args).await,
         Command::Account { records, csv } => account(globals, records, csv).await,
+        Command::Form { record, receipt } => form(globals, record, receipt).await,
         Command::Record(args) => record(globals, args).await,
         Command::Request(args) => request(globals, args).await,
         Command::Approve(Approve { case, by, once }) => decide(globals, case, by.message()?, once).await,
@@ -368,6 +378,24 @@ async fn account(globals: &Globals, records: Vec<String>, as_csv: bool) -> Resul
     show(globals, &all, as_csv)
 }
 
+async fn form(globals: &Globals, record: String, receipt: Option<String>) -> Result<(), CliError> {
+    convert::disclosure::id("record", &record)?;
+    let client = globals.client_for(Function::DisclosureRead)?;
+    let args = List { record, agency: String::new(), component: String::new(), since: None, until: None, csv: false };
+    let (mut found, mut count) = (None, 0);
+    each(&client, &args, false, |entries| {
+        for entry in entries.into_iter().filter(|it| receipt.as_ref().is_none_or(|wanted| *wanted == it.receipt)) {
+            (found, count) = (Some(entry), count + 1);
+        }
+        Ok(())
+    })
+    .await?;
+    let ambiguous = || CliError::flag("--receipt", format!("{count} entries match; choose one from `disclosure list`"));
+    let entry = found.filter(|_| count == 1).ok_or_else(ambiguous)?;
+    let request = v1::CopyRequest { what: format!("DHS-191 {}", entry.receipt), records: vec![args.record] };
+    globals.output.show(&Form::new(entry, client.authorise_printout(request).await?), Form::to_text)
+}
+
 async fn record(globals: &Globals, args: Record) -> Result<(), CliError> {
     let client = globals.client_for(Function::DisclosureCase)?;
     let request_id = args.once.id(&client);
@@ -382,6 +410,7 @@ async fn record(globals: &Globals, args: Record) -> Result<(), CliError> {
         disclosed_at: args.at,
     };
     let change = Change::new(client.record_disclosure(message).await?, request_id);
+    change.warnings.iter().for_each(|warning| crate::output::note(warning.to_line()));
     globals.output.show(&change, |change| format!("entered {}", change.id))
 }
 

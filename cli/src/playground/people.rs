@@ -52,7 +52,7 @@ const CASE_WORK: &[Function] = &[SecondaryInspect, CaseWrite];
 const CASE_REVIEW: &[Function] = &[CaseApprove, ManagementReport, LegalHold];
 const REDRESS: &[&[Function]] = &[
     &[RedressCase, RecordView, RecordList, RecordHistory, SubjectQuery, QueryHistory],
-    &[OverrideRecord, OverrideList, LookoutUpdate, RecordUpdate, Print],
+    &[OverrideRecord, OverrideList, LookoutUpdate, RecordUpdate, ManagementReport, Print],
 ];
 const RETENTION: &[&[Function]] = &[&[RetentionManage, LegalHold, RecordView, RecordList]];
 const OTHERS: &[Function] = &[LookoutApprove, Print, RedressCase, RetentionManage];

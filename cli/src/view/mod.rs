@@ -7,6 +7,7 @@ pub mod cluster;
 pub mod crossing;
 pub mod decision;
 pub mod disclosure;
+pub(crate) mod disclosure_form;
 pub mod document;
 pub mod event;
 pub mod explanation;

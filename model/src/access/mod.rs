@@ -8,6 +8,7 @@ pub mod api_key;
 pub mod budget;
 pub mod denial;
 pub mod function;
+pub mod governance;
 pub mod grants;
 pub mod id_token;
 pub mod people;

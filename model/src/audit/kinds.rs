@@ -74,6 +74,10 @@ crate::coded! {
         80 "findings-read" => FindingsRead,
         /// Who stands behind an account, and who is near him, was recorded anew.
         81 "personal" => Personal,
+        195 "register-write" => RegisterWrite,
+        196 "personnel-write" => PersonnelWrite,
+        /// A user took a test or acknowledged a notice.
+        197 "training" => Training,
         /// A disclosure by word or letter, entered by hand.
         90 "disclosure-record" => DisclosureRecord,
         91 "disclosure-request" => DisclosureRequest,

@@ -91,6 +91,7 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::RecordDenials(command) => people::denials::decide(view, context, envelope, command),
         Command::RecordShown(command) => people::shown::decide(view, context, envelope, command),
         Command::PutBudgets(command) => people::budgets::decide(view, context, envelope, command),
+        Command::Govern(command) => super::governance::decide(view, context, envelope, command),
         Command::BeginSession(command) => people::session::begin(view, context, envelope, command),
         Command::EndSession(command) => people::session::end(view, context, envelope, command),
         Command::SeenSessions(command) => people::session::seen(view, context, envelope, command),

@@ -14,6 +14,7 @@ pub mod end_link;
 pub mod end_override;
 pub mod envelope;
 mod envelope_v1;
+pub mod governance;
 pub mod hold;
 pub mod import;
 pub mod island;
@@ -103,6 +104,7 @@ crate::numbered! {
         52 => RecordDenials(people::denials::RecordDenials),
         53 => RecordShown(people::shown::RecordShown),
         54 => PutBudgets(people::budgets::PutBudgets),
+        200 => Govern(governance::Govern),
         60 => BeginSession(people::session::BeginSession),
         61 => EndSession(people::session::EndSession),
         62 => SeenSessions(people::session::SeenSessions),

@@ -133,6 +133,7 @@ specify! { it;
     RecordDenials: Level::FIRST, Remembered, Small, [], unsigned;
     RecordShown: Level::FIRST, Reapplied, Small, [], unsigned;
     PutBudgets: Level::FIRST, Remembered, Small, [], signed(Act::put_budgets(&it.budgets, it.expected_version));
+    Govern: Level::CASES, Remembered, Small, [], signed(Act::govern(&it.change));
     BeginSession: Level::FIRST, Remembered, Small, [], unsigned;
     EndSession: Level::FIRST, Remembered, Small, [], unsigned;
     SeenSessions: Level::FIRST, Reapplied, Small, [], unsigned;
@@ -274,7 +275,10 @@ fn of_user_change(change: &UserChange) -> Level {
 /// A node that cannot parse the active policies denies everyone.
 fn of_policies(step: &PolicyStep) -> Level {
     match step {
-        PolicyStep::Propose(draft) => of_functions(Function::ALL.iter().filter(|it| draft.text.contains(it.code()))),
+        // The built-in text names level 8's functions, and must stay editable below it. To Cedar they are only strings.
+        PolicyStep::Propose(draft) => of_functions(
+            Function::ALL.iter().filter(|it| Level::of_function(**it) < Level::CASES && draft.text.contains(it.code())),
+        ),
         PolicyStep::Approve(_) | PolicyStep::ApproveText(_) => Level::FIRST,
     }
 }

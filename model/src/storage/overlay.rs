@@ -9,6 +9,7 @@ use crate::storage::view::Read;
 
 /// Tables that nodes cache; a change must invalidate the caches.
 const CACHED: &[&[u8]] = &[
+    tables::REGISTER.tag,
     tables::AGENCIES.tag,
     tables::AGREEMENTS.tag,
     tables::MEMORANDA.tag,

@@ -9,6 +9,7 @@ use super::table::Range;
 use super::{Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
 use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
+use crate::access::governance;
 use crate::access::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
     SigningKey,
@@ -191,6 +192,11 @@ declare! {
     [0x7b] SIGNATURES: () => Signatures, Group, Plain, Always;
     /// By the SHA-256 of the key.
     [0x81] API_KEYS: Hash => ApiKey, Group, Plain, Always;
+    /// By section, agency and name.
+    [0x90] REGISTER: (u16, String, String) => governance::Entry, Group, Plain, Always;
+    [0x91] PERSONNEL: UserId => governance::PersonnelFile, Group, Plain, Always;
+    /// By the version of the account that the entry made.
+    [0x92] PERSONNEL_HISTORY: (UserId, u64) => governance::FileEntry, Group, Plain, Always;
 
     // Retention.
     [0x84] LEGAL_HOLDS: Slotted => Holds, Leading, Plain, Always;

@@ -110,6 +110,7 @@ macro_rules! asked {
 mod cases;
 mod disclosure;
 mod documents;
+mod governance;
 mod people;
 mod portal;
 mod primary;

@@ -35,8 +35,7 @@ impl Api {
             return Ok(None);
         }
         let directory = self.0.groups.get(GroupId::Directory)?;
-        let everybody =
-            || Ok::<_, ApiError>(directory.read(|state| state.accounting())?.is_some_and(|it| it.everybody));
+        let everybody = || directory.read(|state| state.0.accounts_for_everybody());
         let Some(condition) = accounted(on.known.agency.external, everybody)? else { return Ok(None) };
         let mut records = Vec::new();
         for (id, version) in shown {

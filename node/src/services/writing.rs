@@ -105,6 +105,8 @@ impl Api {
         // Level 2 is refused in the log, whatever labels stand beside it (R16).
         if level != AccessLevel::Two {
             labels::check(level, &admitted.caller.agency, labels)?;
+            let caller = &admitted.caller;
+            self.require_matter(&Labels::new(dataset, &caller.agency, level, labels, &caller.user))?;
             self.may_make(admitted, dataset, level, labels)?;
         }
         Ok(level)
@@ -175,11 +177,14 @@ impl Api {
         })
     }
 
-    /// Whoever enters what everybody sees has agreed to that (F74): his agency says so for its people.
+    /// Level 1 needs the agency's consent and, under the control `user-consent`, the user's own (F74).
     pub(super) fn may_enter(&self, admitted: &Admitted, level: AccessLevel) -> Result<(), ApiError> {
         let agency = admitted.authorised.as_ref().map(|on| &on.known.agency);
-        if level != AccessLevel::One || agency.is_none_or(|agency| agency.accepts_level_one) {
+        if level != AccessLevel::One {
             return Ok(());
+        }
+        if agency.is_none_or(|agency| agency.accepts_level_one) {
+            return self.require_consent(admitted);
         }
         let reason = "1 is visible to all users, which your agency has not accepted for its records: record its acceptance \
              (`portcullis agency put`), or choose 3 or 4";

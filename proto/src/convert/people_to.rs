@@ -21,7 +21,8 @@ fn time(at: Option<UnixMillis>) -> String {
     at.map(UnixMillis::rfc3339).unwrap_or_default()
 }
 
-fn stamp_to(stamp: &Stamp) -> v1::StampRecord {
+/// Who did something, and when.
+pub fn stamp_to(stamp: &Stamp) -> v1::StampRecord {
     v1::StampRecord { by: stamp.by.to_string(), at: stamp.at.rfc3339() }
 }
 
@@ -87,6 +88,7 @@ fn standing_to(standing: &Standing) -> v1::StandingRecord {
         background_until: time(background.map(|found| found.until())),
         course_until: time(standing.course_until()),
         ncic_until: time(standing.ncic_until()),
+        exception_until: String::new(),
         certified_until: time(standing.certified_until()),
         nationality: Some(v1::Nationality {
             national: standing.national,

@@ -6,8 +6,11 @@ pub mod agreement;
 pub mod budgets;
 pub mod memorandum;
 pub mod personal;
+pub mod personnel;
 pub mod policy;
+pub mod register;
 pub mod role;
+pub mod training;
 pub mod user;
 pub mod user_change;
 

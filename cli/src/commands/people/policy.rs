@@ -28,6 +28,8 @@ pub enum Command {
         #[arg(long)]
         proposed: bool,
     },
+    /// Print this version's built-in policies, to compare with your own after an upgrade.
+    BuiltIn,
     /// Check a file offline: its syntax, its conformance to the schema, and every test case in the corpus.
     Check {
         /// Policies in Cedar.
@@ -79,6 +81,10 @@ pub struct Approve {
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     match command {
         Command::Show { version, proposed } => show(globals, version, proposed).await,
+        Command::BuiltIn => {
+            let bundle = Bundle::built_in().map_err(|error| CliError::Failed(error.to_string()))?;
+            globals.output.bytes(bundle.text().as_bytes())
+        }
         Command::Check { file } => check(globals, &file),
         Command::Propose(args) => propose(globals, args).await,
         Command::Approve(args) => approve(globals, args).await,

@@ -2,6 +2,7 @@
 
 pub mod agreement;
 pub mod budgets;
+pub(crate) mod governance;
 pub mod policy;
 pub mod powers;
 pub mod user;

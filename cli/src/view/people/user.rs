@@ -115,6 +115,8 @@ impl From<v1::StandingRecord> for Standing {
             course_until,
             ncic_until,
             certified_until,
+            // `personnel show` has it.
+            exception_until: _,
             nationality,
         } = message;
         let nationality = nationality.unwrap_or_default();

@@ -3,12 +3,14 @@
 use serde::{Deserialize, Serialize};
 
 use crate::access::function::Function;
+use crate::access::governance::Control;
 use crate::audit::disclosure::Accounting;
 use crate::audit::event::EventDraft;
 use crate::base::ids::RecordId;
 use crate::command::decide::Context;
 use crate::command::disclosure::discloser;
 use crate::command::envelope::Envelope;
+use crate::command::governance::checks;
 use crate::command::people::ground::{Done, content, directory, version};
 use crate::storage::view::{Effects, Read, View, Write};
 
@@ -25,6 +27,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     let digest = content(&(command.everybody, command.expected_version))?;
     directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = discloser(view, context, envelope, Function::DisclosureApprove)?;
+        checks::require(view, Control::EveryView, command.everybody, "switch it off first")?;
         let before = view.accounting()?.map_or(0, |accounting| accounting.version);
         version(before, command.expected_version)?;
         let after = Accounting { everybody: command.everybody, set: actor.stamp(), version: before + 1 };

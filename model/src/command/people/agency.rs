@@ -11,6 +11,7 @@ use crate::audit::event::EventDraft;
 use crate::base::error::RefusalCode;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
+use crate::command::governance::checks;
 use crate::command::people::ground::{Done, Step, actor, content, directory, known, unfit, version};
 use crate::storage::view::{Effects, Read, View, Write};
 
@@ -36,6 +37,7 @@ fn change(view: &dyn View, context: Context, envelope: &Envelope, command: &PutA
     version(before.as_ref().map_or(0, |agency| agency.version), command.expected_version)?;
     let mut after = command.agency.clone();
     after.validate()?;
+    checks::fits_kind(&after, view.state().agency_kind(&after.id)?)?;
     after.operator = before.as_ref().is_some_and(|agency| agency.operator);
     if after.operator && (after.external || !after.active) {
         return Err(unfit(

@@ -12,6 +12,7 @@ use crate::base::ids::{AgencyId, AgreementId, RecordId};
 use crate::base::limits::AGREEMENTS_MAX;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
+use crate::command::governance::checks;
 use crate::command::people::ground::{
     Actor, Done, Step, actor, agency, content, denied, directory, raise_agency, unfit, version,
 };
@@ -65,6 +66,7 @@ pub fn draft(view: &dyn View, context: Context, envelope: &Envelope, command: &D
     directory(view, context, envelope, (id, digest), &command.event, || {
         let actor = entitled(view, context, envelope, Function::AgreementDraft, &command.agency)?;
         command.terms.validate()?;
+        checks::may_have_agreement(view, &command.agency)?;
         let before = view.agreement(&command.agency, &command.agreement)?;
         version(before.as_ref().map_or(0, |agreement| agreement.version), command.expected_version)?;
         if before.is_none() && view.agreements(&command.agency)?.len() >= AGREEMENTS_MAX {
@@ -97,6 +99,9 @@ pub fn advance(view: &dyn View, context: Context, envelope: &Envelope, command: 
         version(before.version, command.expected_version)?;
         let after = step(&actor, &before, command.step)?;
         let ended = after.stage == AgreementStage::Ended;
+        if !ended {
+            checks::may_advance(view, &command.agency, &command.agreement)?;
+        }
         let mut done = put(view, context, Some(&before), after)?;
         if ended {
             done.changed.change = Some(ChangeKind::Removed);

@@ -14,6 +14,7 @@ use crate::base::error::{Invalid, RefusalCode};
 use crate::base::ids::RoleId;
 use crate::base::limits::{ASSIGN_MAX, TRANSACTION_MAX_MS};
 use crate::base::time::UnixMillis;
+use crate::command::governance::checks;
 use crate::command::people::ground::{Actor, Step, agency, denied, facts, unfit};
 use crate::command::people::user::{Assignment, Grant};
 use crate::storage::view::View;
@@ -30,6 +31,7 @@ pub fn grant(view: &dyn View, actor: &Actor, before: &Profile, grant: &Grant) ->
         }
         Grant::Function(function) => {
             may_assign(view, actor, before, *function, None)?;
+            checks::may_grant_directly(view, *function)?;
             after.functions.entry(*function).or_insert(actor.stamp());
         }
     }
@@ -54,6 +56,7 @@ pub fn open(view: &dyn View, actor: &Actor, before: &Profile, assignment: Assign
         return Err(Invalid::new("to", reason).into());
     }
     may_assign(view, actor, before, function, Some((from, to)))?;
+    checks::may_grant_directly(view, function)?;
     let mut after = before.clone();
     after.transactions.retain(|one| actor.now < one.to);
     if !after.transactions.iter().any(|one| is(one, &assignment)) {

@@ -25,7 +25,8 @@ use crate::command::remember::{AUDIT, Decided, once_here, told};
 use crate::command::{Changed, Outcome};
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
-use crate::storage::view::{Effects, Read, View, ViewError, Write};
+use crate::storage::StorageError;
+use crate::storage::view::{Effects, Read, View, ViewError, Write, unreadable};
 
 /// Why a step goes no further: the state cannot be read, or the caller is refused.
 #[derive(Debug)]
@@ -39,6 +40,12 @@ pub type Step<T> = Result<T, Stop>;
 impl From<ViewError> for Stop {
     fn from(error: ViewError) -> Self {
         Self::View(error)
+    }
+}
+
+impl From<StorageError> for Stop {
+    fn from(error: StorageError) -> Self {
+        Self::View(unreadable(error))
     }
 }
 
@@ -180,7 +187,7 @@ pub fn facts(view: &dyn View, profile: &Profile, now: UnixMillis) -> Step<(Agenc
     }
     let agreements = view.agreements(&profile.agency)?;
     // No rule of these commands looks at records, so at no memorandum.
-    let principal = principal(profile, &agency, &roles, &agreements, &[], now);
+    let principal = view.state().governed(principal(profile, &agency, &roles, &agreements, &[], now), &roles, now)?;
     Ok((agency, principal))
 }
 

@@ -1,11 +1,13 @@
 //! What keeps an account in standing: approval, facts, certification.
 
 use crate::access::denial::Denial;
+use crate::access::governance::{CourseKind, Section};
 use crate::access::people::profile::{AccountState, Profile};
 use crate::access::principal::Principal;
 use crate::access::standing::standing;
 use crate::base::error::{Invalid, RefusalCode};
 use crate::base::time::UnixMillis;
+use crate::command::governance::checks;
 use crate::command::people::ground::{Actor, Step, denied, facts, unfit};
 use crate::command::people::user::{SealedPersonal, StandingFact};
 use crate::storage::view::View;
@@ -27,7 +29,12 @@ pub fn approve(view: &dyn View, actor: &Actor, before: &Profile) -> Step<Profile
     // The approval is the first certification.
     after.standing.certified_at = Some(actor.now);
     after.last_activity = actor.now;
-    let (_, principal) = facts(view, &after, actor.now)?;
+    checks::is_justified(view, actor, &before.user)?;
+    let (_, mut principal) = facts(view, &after, actor.now)?;
+    // The holder needs an account to take the course here, and can do nothing else until they pass.
+    if view.state().registered(&Section::Courses.key(CourseKind::Awareness.code()))?.is_some() {
+        principal.course_until = Some(UnixMillis(u64::MAX));
+    }
     in_standing(&principal, actor.now)?;
     Ok(after)
 }

@@ -12,6 +12,7 @@ use crate::base::ids::{PortId, RoleId, Token, UserId};
 use crate::base::time::UnixMillis;
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
+use crate::command::governance::personnel::history_of;
 use crate::command::people::ground::{Step, actor, content, directory, put_profile, target};
 use crate::command::people::{credential, grants, standing, superiors, suspension};
 use crate::crypto::merkle::Hash;
@@ -178,6 +179,9 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
             done.writes.push(Write::PutScores(Scores::none(command.user.clone())));
         }
         done.writes.extend(credential::after(view, &before, &command.change, &actor)?);
+        if let UserChange::Standing(fact) = &command.change {
+            done.writes.extend(history_of(view, &actor, &before, fact)?);
+        }
         if closed {
             done.changed.change = Some(ChangeKind::Removed);
         }

@@ -1,5 +1,7 @@
 //! What the statements of signed commands say, line by line.
 
+mod governance;
+
 use std::fmt::{Display, Write};
 
 use crate::access::api_key::KeyTerms;

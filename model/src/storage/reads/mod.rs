@@ -2,6 +2,7 @@
 
 mod audit;
 mod cluster;
+mod governance;
 mod islands;
 mod outbox;
 mod people;

@@ -148,7 +148,8 @@ impl State<'_> {
         }
         let agreements = self.agreements(&profile.agency)?;
         let memoranda = self.memoranda_for(&profile.user, &profile.agency)?;
-        let principal = principal(profile, &agency, &roles, &agreements, &memoranda, now);
+        let principal =
+            self.governed(principal(profile, &agency, &roles, &agreements, &memoranda, now), &roles, now)?;
         let agreements = agreements.into_iter().filter(Agreement::is_for_people).collect();
         Ok(Some(Facts { principal, agency, agreements, memoranda }))
     }

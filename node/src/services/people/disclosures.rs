@@ -3,7 +3,7 @@
 
 use access::{Act, Object};
 use model::access::admit::Hidden;
-use model::audit::event::{EventDraft, EventPayload, ResultRef};
+use model::audit::event::{EventDraft, EventPayload, ResultRef, Term};
 use model::codec;
 use model::command::disclosure::decide_case::DecideDisclosure;
 use model::command::disclosure::record::RecordDisclosure;
@@ -74,9 +74,14 @@ impl Api {
         // Of what was said, so that a retry is the same whatever the record and the clock say by now.
         let said = message::RecordDisclosureRequest { request_id: String::new(), ..request };
         let content = self.0.records.keys().ring().content(&said.encode_to_vec());
-        let event = self.disclosing_event(calls::DISCLOSURE_RECORD, admitted, request_id, disclosure)?;
+        // It has happened, so it is accounted for even without authority. The event and the answer say so.
+        let fault = self.transfer_fault(admitted, &record.get().header, &disclosure.to.agency, None)?;
+        let mut flagged = admitted.clone();
+        flagged.terms.extend(fault.iter().map(|it| Term { field: "unauthorised".into(), value: it.reason.clone() }));
+        let warnings = Vec::from_iter(fault.map(|it| message::Warning { field: it.field, text: it.reason }));
+        let event = self.disclosing_event(calls::DISCLOSURE_RECORD, &flagged, request_id, disclosure)?;
         let command = Command::RecordDisclosure(RecordDisclosure { content, event });
-        self.change_by(admitted, request_id, command).await
+        self.change_by(admitted, request_id, command, warnings).await
     }
 
     async fn request_case(
@@ -118,6 +123,10 @@ impl Api {
         let (case, text) = self.case(admitted, case).await?;
         let used = case.used.as_ref().map(|used| used.record_version);
         let record = self.of_version(admitted, &case, used).await?;
+        if let Some(decided) = case.decided.as_ref().filter(|_| case.is_open(admitted.at)) {
+            self.transfer_fault(admitted, &record.header, &text.to.agency, Some(&decided.agency))?
+                .map_or(Ok(()), Err)?;
+        }
         let disclosure = Disclosure {
             origin: Origin::Case.number(),
             inquiry: text.inquiry.number(),
@@ -225,10 +234,11 @@ impl Api {
     async fn get_scope(&self, admitted: &Admitted) -> Result<Released<message::DisclosureScopeRecord>, ApiError> {
         let call = calls::DISCLOSURE_SCOPE_GET;
         self.reader(call, admitted).await?;
-        let found = self.directory(admitted, |state| state.accounting()).await?;
+        let (found, everybody) =
+            self.directory(admitted, |state| Ok((state.accounting()?, state.0.accounts_for_everybody()?))).await?;
         let set = found.as_ref().map(|it| &it.set);
         let body = message::DisclosureScopeRecord {
-            everybody: found.as_ref().is_some_and(|it| it.everybody),
+            everybody,
             set: set.map(|set| message::StampRecord { by: set.by.to_string(), at: set.at.rfc3339() }),
             version: found.as_ref().map_or(0, |it| it.version),
             audit: None,

@@ -5,11 +5,15 @@
 mod agreements;
 mod budgets;
 mod calls;
+mod controls;
 mod disclosures;
 mod ledger;
 mod memoranda;
+mod personnel;
 mod policies;
 mod powers;
+mod register;
+mod training;
 mod users;
 
 use model::access::denial::Denial;
@@ -66,7 +70,7 @@ impl Api {
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         let id = request_id(request)?;
         let event = self.change_event(admitted, call.kind, id)?;
-        self.change_by(admitted, id, command(event)).await
+        self.change_by(admitted, id, command(event), Vec::new()).await
     }
 
     /// The same, of a command with its event.
@@ -75,9 +79,10 @@ impl Api {
         admitted: &Admitted,
         id: RequestId,
         command: Command,
+        warnings: Vec<message::Warning>,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
         self.0.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
-        change_answer(self.propose(GroupId::Directory, admitted, id, command).await?, Vec::new())
+        change_answer(self.propose(GroupId::Directory, admitted, id, command).await?, warnings)
     }
 
     /// The directory as of everything acknowledged before, from this node's replica.

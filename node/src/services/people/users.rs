@@ -4,7 +4,7 @@ use model::access::standing::standing_denials;
 use model::command::Command;
 use model::command::people::request::RequestUser;
 use model::command::people::user::{ChangeUser, SealedPersonal, UserChange};
-use model::ids::{AgencyId, UserId};
+use model::ids::{AgencyId, GroupId, UserId};
 use model::people::{Party, Profile};
 use model::ssn::{self, Ssn};
 use proto::convert::people::{account_from, change_from, personal_changed, personal_from, user, user_to};
@@ -22,6 +22,15 @@ fn of(profile: &Profile) -> model::audit::event::ResultRef {
 }
 
 impl Api {
+    /// Adds the end of a nationality exception, which is in the personnel file.
+    fn with_exception(&self, user: &UserId, mut record: message::UserRecord) -> Result<message::UserRecord, ApiError> {
+        let file = self.0.groups.get(GroupId::Directory)?.read(|state| state.0.personnel(user))?;
+        if let Some((standing, exception)) = record.standing.as_mut().zip(file.exception) {
+            standing.exception_until = exception.until.rfc3339();
+        }
+        Ok(record)
+    }
+
     async fn request_user(
         &self,
         admitted: &Admitted,
@@ -98,7 +107,7 @@ impl Api {
         let signing_key = key.map(|key| key.to_string()).unwrap_or_default();
         let lacks = standing_denials(&principal, admitted.at);
         let body = message::UserRecord { signing_key, ..user_to(&profile, Some(&personal), &lacks) };
-        self.release_powers(calls::USER_GET, admitted, body, vec![of(&profile)]).await
+        self.release_powers(calls::USER_GET, admitted, self.with_exception(&user, body)?, vec![of(&profile)]).await
     }
 
     async fn list_users(
@@ -126,7 +135,7 @@ impl Api {
             message::UserRecord { assign, proposed_assign, ..user_to(profile, None, &[]) }
         };
         let body = message::ListUsersResponse {
-            users: profiles.iter().map(brief).collect(),
+            users: profiles.iter().map(|it| self.with_exception(&it.user, brief(it))).collect::<Result<_, _>>()?,
             next_page_token: next.map(|user| user.to_string()).unwrap_or_default(),
             audit: None,
         };

@@ -29,6 +29,10 @@ impl Api {
             let record = self.0.store.any(id, 0).await?.ok_or(ApiError::NoRecord)?;
             let record = admitted.cut.admit(Hidden::new(record)).map_err(ApiError::Hidden)?;
             self.0.gate.may(admitted, act, Object::of(&record.get().header))?;
+            if admitted.authorised.as_ref().is_some_and(|on| on.known.agency.external) {
+                let own = admitted.caller.agency.as_str();
+                self.transfer_fault(admitted, &record.get().header, own, None)?.map_or(Ok(()), Err)?;
+            }
             records.push(record);
         }
         let level = records.iter().map(|record| record.get().header.level.to_string()).max().unwrap_or_default();

@@ -1,6 +1,6 @@
 //! An account's page.
 
-use client::rpc::{sessions, users};
+use client::rpc::{personnel, sessions, users};
 use model::access::function::Function;
 use serde_json::{Value, json};
 
@@ -11,7 +11,9 @@ use crate::web::{Cx, Error, Reply};
 
 /// The account of the path, and what the user can do with it.
 pub async fn load(cx: &Cx) -> Result<Value, Error> {
-    let account = cx.call(users::GET, json!({ "user": cx.param("user") })).await?;
+    let mut account = cx.call(users::GET, json!({ "user": cx.param("user") })).await?;
+    let file = json!({ "user": cx.param("user"), "before": cx.form().number("before")? });
+    account["file"] = section(cx.call(personnel::GET, file).await)?;
     let authority = Authority::of(cx).await?;
     Ok(json!({
         "steps": authority.steps(&account), "waiting": authority.waiting(&account),

@@ -2,7 +2,7 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use client::rpc::{roles, sessions, users};
+use client::rpc::{self, roles, sessions, users};
 use model::audit::note::VerifierKey;
 use model::ids::UserId;
 use model::limits::PAGE_MAX;
@@ -11,7 +11,7 @@ use model::people::signing::key_name;
 use serde_json::{Value, json};
 
 use super::input::{codes, in_form, items, text};
-use super::{account, path_of};
+use super::{account, path_of, personnel};
 use crate::web::{Cx, Error, Reply};
 
 const TEMPLATE: &str = "accounts/step.html";
@@ -64,6 +64,10 @@ fn secret_purpose(cx: &Cx) -> String {
 async fn apply(cx: &Cx) -> Reply {
     let (user, here) = (cx.param("user"), path_of(cx.param("user")));
     let version = cx.form().number("version")?;
+    if let Some(fact) = personnel::fact_of(cx)? {
+        cx.call(rpc::personnel::RECORD, json!({ "user": user, "expected_version": version, "fact": fact })).await?;
+        return cx.done(&here, "The personnel file is updated.");
+    }
     let change = |mut request: Value| {
         request["user"] = user.into();
         request["expected_version"] = version.into();

@@ -4,15 +4,18 @@ mod account;
 mod change;
 pub(super) mod input;
 mod list;
+mod personnel;
+mod register;
 mod request;
 mod steps;
+mod training;
 
 use model::access::function::Function::{UserRequest, UserView};
 
 use crate::web::Routes;
 
 pub fn routes(routes: Routes) -> Routes {
-    routes
+    training::routes(register::routes(routes))
         .get("/accounts", &[UserView], list::show)
         .get("/accounts/new/request", &[UserRequest], request::form)
         .post("/accounts/new/request", &[UserRequest], request::submit)

@@ -53,8 +53,9 @@ impl Authority {
         let supervisors = &account["supervisors"];
         let reinstates = (controls && account["agreed_by"] != self.user)
             || (self.is_among(supervisors) && !items(supervisors).contains(&account["agreed_by"]));
-        let approves =
-            operator && account["requested"]["by"] != self.user && missing_eligibility(account, self.now).is_none();
+        let file = &account["file"];
+        let is_another = account["requested"]["by"] != self.user && file["justified"]["by"] != self.user;
+        let approves = operator && is_another && missing_eligibility(account, self.now).is_none();
         let has_grants = !items(&account["roles"]).is_empty() || !items(&account["functions"]).is_empty();
         let may = |function: Function| self.functions.iter().any(|code| code == function.code());
         [
@@ -63,6 +64,14 @@ impl Authority {
             ("nationality", Function::StandingRecord, operator),
             ("ncic", Function::StandingRecord, operator),
             ("hold", Function::StandingRecord, operator),
+            ("test", Function::StandingRecord, operator),
+            ("position", Function::StandingRecord, operator),
+            ("exception", Function::StandingRecord, operator && account["standing"]["nationality"]["national"] != true),
+            ("end-exception", Function::StandingRecord, operator && !file["exception"].is_null()),
+            ("justify", Function::UserRequest, national || (operator && !may(Function::FunctionGrant))),
+            ("extend", Function::FunctionGrant, operator && national && active && !frozen),
+            ("confirm-extension", Function::UserApprove, operator && active && !file["extension"].is_null()),
+            ("remove-datasets", Function::FunctionGrant, above && items(&account["datasets"]).len() > 1),
             ("approve", Function::UserApprove, state == "requested" && approves),
             ("certify", Function::UserCertify, above && active),
             ("grant", Function::FunctionGrant, controls && active && !frozen),
@@ -107,11 +116,15 @@ fn has_lapsed(until: &Value, at: UnixMillis) -> bool {
 fn missing_eligibility(account: &Value, at: UnixMillis) -> Option<&'static str> {
     let standing = &account["standing"];
     let nationality = &standing["nationality"];
+    let is_excepted = nationality["foreign_service_national"] == true || !has_lapsed(&standing["exception_until"], at);
+    // Only an account's own page has its file.
+    let before_approval = |flag: &str| account["state"] == "requested" && account["file"][flag] == true;
     [
+        ("justify", before_approval("needs_justification")),
         ("hold", standing["opr_hold"] == true),
         ("background", standing["background"]["adjudicated"] != true || has_lapsed(&standing["background_until"], at)),
-        ("course", has_lapsed(&standing["course_until"], at)),
-        ("nationality", nationality["national"] != true && nationality["foreign_service_national"] != true),
+        ("course", has_lapsed(&standing["course_until"], at) && !before_approval("course_offered")),
+        ("nationality", nationality["national"] != true && !is_excepted),
     ]
     .into_iter()
     .find_map(|(step, missing)| missing.then_some(step))

@@ -1,10 +1,10 @@
 //! Agencies: the list, an agency with its agreements, and its form.
 
-use client::rpc::{agencies, agreements};
+use client::rpc::{agencies, agreements, register};
 use serde_json::{Value, json};
 
 use super::ROWS;
-use crate::screens::accounts::input::{codes, encoded, in_form};
+use crate::screens::accounts::input::{codes, encoded, in_form, section};
 use crate::web::{Cx, Error, Reply};
 
 const FORM: &str = "agreements/agency_form.html";
@@ -32,6 +32,8 @@ pub async fn show(cx: Cx) -> Reply {
     let mut values = json!({ "agency": get(&cx, id).await?, "of_operator": of_operator });
     if of_operator || cx.session()?.agency == id {
         values["agreements"] = cx.call(agreements::LIST, json!({ "agency": id })).await?["agreements"].take();
+        let charters = json!({ "section": "charters", "agency": id, "page_size": model::limits::AGREEMENTS_MAX });
+        values["charters"] = section(cx.call(register::LIST, charters).await)?;
     }
     cx.page("agreements/agency.html", values)
 }

@@ -1,0 +1,76 @@
+//! The command that changes the register and personnel files.
+
+pub(super) mod checks;
+mod extension;
+#[cfg(test)]
+mod governance_test;
+pub(super) mod personnel;
+mod register;
+mod training;
+
+use serde::{Deserialize, Serialize};
+
+pub use personnel::recorder;
+
+use crate::access::governance::{CourseKind, Fact, Item, ItemKey, ListedAgency, Section, UserNotice};
+use crate::access::people::Party;
+use crate::audit::event::EventDraft;
+use crate::base::ids::{RecordId, UserId};
+use crate::command::decide::Context;
+use crate::command::envelope::Envelope;
+use crate::command::people::ground::{actor, content, directory};
+use crate::storage::view::{Effects, Read, View};
+
+/// A change with its audit event.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Govern {
+    pub change: Change,
+    pub event: EventDraft,
+}
+
+crate::numbered! {
+    /// A change. A number is the version that the caller expects; 0 for a new item.
+    #[derive(Debug, Clone, PartialEq, Eq)]
+    pub enum Change {
+        1 => Put((Item, u64)),
+        2 => Withdraw(ItemKey),
+        3 => LoadAgencies(Vec<ListedAgency>),
+        /// Adds to another user's file.
+        4 => Record((UserId, Fact, u64)),
+        5 => Acknowledge(UserNotice),
+        6 => TakeTest(Attempt),
+    }
+}
+
+/// The caller's answers to a test. Submitting them also acknowledges the notice `own-data`.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Attempt {
+    pub course: CourseKind,
+    pub course_version: u64,
+    pub answers: Vec<u32>,
+}
+
+/// Decides the command.
+pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &Govern) -> Read<Effects> {
+    let caller = envelope.caller.as_ref().map_or("", |caller| caller.user.as_str());
+    let id = match &command.change {
+        Change::Put((item, _)) => item.key().object(),
+        Change::Withdraw(key) => key.object(),
+        Change::Record((user, ..)) => Party::User(user.clone()).object(),
+        Change::LoadAgencies(_) => Section::Agencies.key("").object(),
+        Change::Acknowledge(_) | Change::TakeTest(_) => RecordId::of_object("training", caller),
+    };
+    let holder = |function| actor(view, context, envelope, function);
+    directory(view, context, envelope, (id, content(&command.change)?), &command.event, || match &command.change {
+        Change::Put((item, expected)) => {
+            register::put(view, context, &holder(item.key().section.writer())?, item, *expected)
+        }
+        Change::Withdraw(key) => register::withdraw(view, &holder(key.section.writer())?, key),
+        Change::LoadAgencies(list) => register::load(view, context, &holder(Section::Agencies.writer())?, id, list),
+        Change::Record((user, fact, expected)) => {
+            personnel::record(view, &holder(recorder(fact))?, user, fact, *expected)
+        }
+        Change::Acknowledge(notice) => training::acknowledge(view, context.time, envelope, *notice),
+        Change::TakeTest(attempt) => training::take_test(view, context.time, envelope, attempt),
+    })
+}

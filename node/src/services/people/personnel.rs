@@ -1,0 +1,82 @@
+//! Reads personnel files and adds to them.
+
+use model::access::function::Function;
+use model::access::governance::{Control, CourseKind, Fact, FileEntry, Section};
+use model::audit::event::EventKind;
+use model::command::governance::{Change, recorder};
+use model::limits::PAGE_DEFAULT;
+use model::people::{Party, Profile};
+use model::storage::tables::PERSONNEL_HISTORY;
+use proto::convert::governance::Governing;
+use proto::convert::governance_to::{file_to, history_to};
+use proto::convert::people::user;
+use proto::v1 as message;
+use raft::machine::State;
+
+use super::result_of;
+use crate::gate::{Admitted, Need};
+use crate::runtime::error::ApiError;
+use crate::services::handlers::Reply;
+use crate::services::v1::personnel_server::record;
+use crate::services::{Api, Call};
+
+const GET: Call = Call { name: "personnel_get", kind: EventKind::UserView, need: Need::Function(Function::UserView) };
+
+/// An account's file, with the facts that `shows` accepts from one page of its history.
+pub(super) fn file_of(
+    state: &State<'_>,
+    account: &Profile,
+    before: u64,
+    shows: fn(&Fact) -> bool,
+) -> raft::storage::Result<message::PersonnelRecord> {
+    let (user, file) = (&account.user, state.0.personnel(&account.user)?);
+    let end = (user.clone(), if before == 0 { u64::MAX } else { before });
+    let scan = PERSONNEL_HISTORY.under(state.0, &(user.clone(),)).before(&end).reversed();
+    let mut page = scan.page_of(PAGE_DEFAULT, |(_, number), entry| (number, entry))?;
+    // An investigation from before the history is copied into it only when another replaces it.
+    let earlier = account.standing.background.clone().filter(|_| !file.has_investigations && !page.cut && before != 1);
+    page.rows.extend(earlier.map(|it| (1, FileEntry { fact: Fact::Investigation(it), recorded: None })));
+    let shown = page.rows.iter().filter(|(_, entry)| shows(&entry.fact));
+    Ok(message::PersonnelRecord {
+        version: account.version,
+        history: shown.map(|(number, entry)| history_to(*number, entry)).collect(),
+        next_before: page.rows.last().filter(|_| page.cut).map_or(0, |(number, _)| *number),
+        needs_justification: file.justification.is_none() && state.0.enforces(Control::NeedToKnow)?,
+        course_offered: state.0.registered(&Section::Courses.key(CourseKind::Awareness.code()))?.is_some(),
+        ..file_to(&file)
+    })
+}
+
+impl Api {
+    async fn get_personnel(
+        &self,
+        admitted: &Admitted,
+        request: message::GetPersonnelRequest,
+    ) -> Reply<message::PersonnelRecord> {
+        let user = user("user", &request.user)?;
+        let reader = self.reader(GET, admitted).await?;
+        let read = |state: State<'_>| {
+            let account = state.profile(&user)?.filter(|account| reader.viewer().sees_account(account));
+            account.map(|account| file_of(&state, &account, request.before, |_| true)).transpose()
+        };
+        let body = self.directory(admitted, read).await?.ok_or(ApiError::NoRecord)?;
+        let result = result_of(Party::User(user).object(), body.version);
+        self.release_powers(GET, admitted, body, vec![result]).await
+    }
+}
+
+serve! {
+    personnel_server::Personnel {
+        get: GET => get_personnel,
+    }
+
+    async fn record(&self, request: record::Takes) -> record::Gives {
+        let need = match request.get_ref().change() {
+            Ok(Change::Record((_, fact, _))) => Need::Function(recorder(&fact)),
+            // It is refused as invalid below.
+            _ => Need::Session,
+        };
+        let call = Call { name: "personnel_record", kind: EventKind::PersonnelWrite, need };
+        self.serve(call, request, async |by, it| self.govern(call, by, &it.request_id, it.change()?).await).await
+    }
+}

@@ -221,6 +221,7 @@ test("a privacy officer prints a DHS-191, which is audited", async ({ page, sign
   await check("disclosures");
   await press("Print DHS-191");
   await shows(/Privacy Act disclosure record.*Perpetua Halloran-Voss.*5700 E Tudor Rd/s);
+  await shows(/Component copy.*Requester copy.*Privacy Office copy/s);
   await check("dhs-191");
   const receipt = await page.locator(".marking--bottom code").innerText();
   const { event } = await cluster.cli("--as", "auditor", "audit", "shown", "--receipt", receipt);

@@ -161,6 +161,9 @@ fn act_of(function: Function) -> Act {
         }
         Function::LookoutUpdate | Function::RecordUpdate => Act::Update,
         Function::LookoutRemove | Function::RecordRemove => Act::Remove,
+        Function::CaseWrite | Function::RedressCase => Act::Create,
+        Function::SecondaryInspect | Function::CaseApprove | Function::LegalHold => Act::Update,
+        Function::ManagementReport | Function::RetentionManage => Act::Read,
         Function::LookoutApprove => Act::Approve,
         Function::OverrideRecord | Function::OverrideEnd => Act::Override,
         Function::Export => Act::Export,
@@ -372,6 +375,25 @@ proptest! {
             let hidden = !visible(&Grants::of(&principal), &object.labels);
             prop_assert!(!verdict.allowed || (expected.is_empty() && !hidden));
         }
+    }
+
+    #[test]
+    fn the_functions_of_level_8_bear_only_their_acts(principal in able(), asked in request(), object in object()) {
+        let bearers: [(Function, &[Act]); 7] = [
+            (Function::SecondaryInspect, &[Act::Read, Act::Update]),
+            (Function::CaseWrite, &[Act::Create, Act::Update]),
+            (Function::CaseApprove, &[Act::Update]),
+            (Function::RedressCase, &[Act::Read, Act::Create, Act::Update]),
+            (Function::ManagementReport, &[Act::Read]),
+            (Function::LegalHold, &[Act::Read, Act::Update]),
+            (Function::RetentionManage, &[Act::Read]),
+        ];
+        let act = if asked.act.is_to_record() { asked.act } else { Act::Read };
+        let (function, acts) = bearers[usize::from(asked.function.number()) % bearers.len()];
+        let asked = Request { act, function, object: Some(object), ..asked };
+        let verdict = BUNDLE.with(|bundle| bundle.decide(&principal, &asked));
+        prop_assert_eq!(verdict.codes.contains(&Denial::TransactionRecord), !acts.contains(&act));
+        prop_assert_eq!(model::access::governance::adds_records(function), acts.contains(&Act::Create));
     }
 
     #[test]

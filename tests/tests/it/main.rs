@@ -28,6 +28,7 @@ mod evidence;
 mod explain;
 mod forgetful;
 mod formats;
+mod governance;
 mod guards;
 mod guide;
 mod images;

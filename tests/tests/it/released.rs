@@ -39,6 +39,13 @@ fn unpack() -> (Playground, Expected) {
     (playground, expected)
 }
 
+/// The released cluster, running on this build.
+pub(crate) fn started() -> Playground {
+    let (mut playground, _) = unpack();
+    playground.start_again();
+    playground
+}
+
 /// Whether an answer has everything that the release answered. Later releases may add fields.
 fn has_all(now: &Value, then: &Value) -> bool {
     match (now, then) {

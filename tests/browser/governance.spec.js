@@ -55,12 +55,12 @@ test("administrators keep the register and a personnel file @full", async ({ pag
   test.slow();
   const { press, follow, tick, shows, sign } = screen(page);
   const cluster = await startPlayground(["--nodes", "1"]);
-  const { portal, api_key: key } = cluster.ready;
+  const { portal, yente } = cluster.ready;
   const open = async (user, path) => {
     await signIn(user, portal);
     await page.goto(portal + path);
   };
-  const call = (path, data) => page.request.post(`${portal}/v1/${path}`, { data, headers: { authorization: `Bearer ${key}` } });
+  const call = (path, data) => page.request.post(`${portal}/v1/${path}`, { data, headers: { authorization: `ApiKey ${yente.api_key}` } });
   try {
     await createUser(cluster, "ann", "record-view");
     const { id } = await cluster.cli("lookout", "create", "--name", "Ambrose Fennimore", "--action", "refer", "--reason", "warrant");

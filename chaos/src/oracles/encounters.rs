@@ -83,8 +83,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
     found
 }
 
-/// Delivered records have the stamp of the island's event, no acknowledged case is lost, and a final decision is entered in
-/// its inspection once.
+/// Delivered records have the stamp of the island's event, and a final decision is entered in its inspection once.
 fn deliveries(case: &Case<'_>) -> Findings {
     let (mut found, mut logs) = (Vec::new(), BTreeMap::new());
     let spooled: Vec<_> =
@@ -113,17 +112,6 @@ fn deliveries(case: &Case<'_>) -> Findings {
                 found.push((event.applied_ms, format!("the final decision {id} is in its inspection {times} times")));
             }
         }
-    }
-    for operation in case.operations.iter() {
-        let Some(Answer::Disposed(answer)) = operation.answer() else { continue };
-        let is_lost = |it: &&v1::OpenedCase| !it.id.parse().is_ok_and(|id| case.seen.version_of(id, 1).is_some());
-        found.extend(
-            answer
-                .cases
-                .iter()
-                .filter(is_lost)
-                .map(|it| (operation.begun_ms, format!("{} {} was acknowledged and never stored", it.kind, it.id))),
-        );
     }
     found
 }

@@ -69,6 +69,7 @@ fn disposition(asked: &v1::InspectRequest, answer: &v1::InspectResponse) -> v1::
     let decided = asked.travellers.iter().zip(&answer.travellers).map(|(traveller, told)| v1::Disposition {
         traveller: Some(traveller.clone()),
         disposition: if told.refer { "referred" } else { "admitted" }.to_string(),
+        class_of_admission: if !told.refer && traveller.name.len().is_multiple_of(3) { "B2" } else { "" }.to_string(),
         ..Default::default()
     });
     v1::DisposeRequest {

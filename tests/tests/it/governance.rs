@@ -5,7 +5,7 @@ use std::time::Duration;
 use portcullis_tests::{Cli, Playground, PlaygroundOptions, Ran, days_from_now, wait_for};
 use serde_json::{Value, json};
 
-use crate::disclosure::{context, entries, partner_who};
+use crate::disclosure::{account, context, entries, partner_who};
 
 const LOOKOUT: &str = "lookout create --name Fennimore --action refer --reason warrant";
 const NEW_FUNCTIONS: [&str; 7] = [
@@ -110,6 +110,9 @@ fn f17_f20_f37_f41_f72_f73_a_new_user_is_justified_and_passes_the_course_before_
     };
     load(3).fails(2, &["questions[0].answer"]);
     load(2).ok();
+    let offered = async { playground.client().training(Default::default()).await.unwrap().courses };
+    let offered = tokio::runtime::Runtime::new().unwrap().block_on(offered);
+    assert_eq!(offered[0].course.as_ref().unwrap().questions[0].answer, 0, "answers are never returned");
     ok(cli, "user approve ann");
     ok(cli, "user grant ann --function subject-query");
     let (ann, query) = (&context(playground, "ann", "CBP"), "screen --name Fennimore");
@@ -213,7 +216,7 @@ fn f21_f67_f77_agreements_need_an_eligible_agency_and_a_stated_purpose() {
 
 #[test]
 #[ignore = "long: scripts/test --full"]
-fn f65_a_disclosure_without_the_owners_authority_is_accounted_for_and_flagged() {
+fn f65_without_authority_a_case_is_refused_and_a_past_disclosure_is_flagged() {
     let (playground, cli) = &start();
     let agent = &partner_who(playground, "lookout-create");
     let (theirs, ours) = (id(agent, LOOKOUT), id(cli, LOOKOUT));
@@ -227,4 +230,34 @@ fn f65_a_disclosure_without_the_owners_authority_is_accounted_for_and_flagged() 
     assert!(disclose(&theirs).contains("authority of PARTNER"));
     assert_audited(cli, "disclosure-record", "unauthorised");
     wait_for("both entries", Duration::from_secs(30), || (entries(cli, &theirs).len() == 2).then_some(()));
+
+    // ICE passes on a record of TSA, whose approval of the case does not stand for the operator's.
+    ok(cli, "register agencies --standard");
+    ok(cli, "agency put TSA --accepts-level-one true");
+    ok(cli, "role put liaison --function record-view");
+    for officer in ["control-officer", "control-officer-2"] {
+        ok(
+            cli,
+            &format!("--as {officer} user assign keeper --right record-view:ICE:tecs --right record-view:TSA:tecs"),
+        );
+    }
+    let keeper = &context(playground, "keeper", "CBP");
+    let [sender, owner] = &[("sender", "ICE"), ("owner", "TSA")].map(|(user, agency)| {
+        account(playground, user, agency, "general", "keeper");
+        ok(keeper, &format!("user grant {user} --role liaison"));
+        let own = context(playground, user, agency);
+        let key = own.json(&["signing-key", &playground.text_path(&format!("data/signing/{user}.key"))]);
+        cli.json(&["user", "signing-key", user, "--key", key["key"].as_str().unwrap()]);
+        own
+    });
+    let functions = ["record-view", "lookout-create", "disclosure-case", "disclosure-approve", "export"];
+    ok(cli, &format!("role put liaison --function {}", functions.join(" --function ")));
+    let record = id(owner, LOOKOUT);
+    let to = "--to Reed --agency Troopers --address Anchorage --inquiry written";
+    let case = id(sender, &format!("disclosure request {record} {to} --need name --use warrant --authority 12.25"));
+    ok(owner, &format!("disclosure approve {case} --condition court-order"));
+    run(sender, &format!("disclosure use {case}")).fails(2, &["authority of CBP"]);
+    let until = days_from_now(30);
+    ok(cli, &format!("register transfer ICE --recipient troopers --record {record} --reference L-1 --until {until}"));
+    ok(sender, &format!("disclosure use {case}"));
 }

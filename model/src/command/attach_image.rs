@@ -67,6 +67,7 @@ fn belongs(image: &Draft, record: &RecordHeader) -> bool {
 mod tests {
     use super::*;
     use crate::base::ids::{AgencyId, Token};
+    use crate::cluster::level::Level;
     use crate::command::reseal::{Body, Reseal, Resealed};
     use crate::command::testing::*;
     use crate::command::{Command, Outcome};
@@ -131,6 +132,15 @@ mod tests {
         world.removed_by_two(record);
         let late = attach(&mut world, record, "face", "first");
         assert_eq!((code(&world.apply(&late)), stored(&world, record)), (Some(RefusalCode::NoRecordAvailable), None));
+    }
+
+    #[test]
+    fn only_an_image_outside_the_first_dataset_needs_the_level_of_cases() {
+        let mut command = attach(&mut World::default(), RecordId([1; 16]), "face", "first").command;
+        assert_eq!(Level::of(&command), Level::FIRST);
+        let Command::AttachImage(attach) = &mut command else { unreachable!() };
+        attach.draft.dataset = Dataset::Bci;
+        assert_eq!(Level::of(&command), Level::CASES);
     }
 
     #[test]

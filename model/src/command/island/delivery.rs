@@ -16,7 +16,8 @@ use crate::command::write_records::WriteRecords;
 use crate::command::{Command, Outcome, Remembered};
 use crate::records::change::ChangeKind;
 use crate::records::record::{Draft, RecordKind, Stamp, StoredRecord};
-use crate::storage::tables::UNDELIVERED;
+use crate::storage::Slotted;
+use crate::storage::tables::{TOMBSTONES, UNDELIVERED};
 use crate::storage::view::{Effects, Read, View, Write};
 
 /// Creates the records of a decision, or updates the inspection that it concludes.
@@ -35,7 +36,7 @@ pub struct SettleDeliveries {
     pub leaves: Vec<(u64, Option<EventDraft>)>,
 }
 
-/// Writes all of the records, unless an earlier delivery or the client's retry has.
+/// Writes all of the records, unless an earlier delivery or the client's retry has. What was purged stays purged.
 pub fn deliver(view: &dyn View, context: Context, command: &DeliverRecords) -> Read<Effects> {
     let DeliverRecords { request, decided, write } = command;
     let unwritten = |outcome| Ok(Effects { writes: Vec::new(), outcome });
@@ -46,6 +47,11 @@ pub fn deliver(view: &dyn View, context: Context, command: &DeliverRecords) -> R
     let slot = first.id.slot();
     if let Some(refusal) = misplaced(view, context, slot)? {
         return unwritten(Outcome::Refused(refusal));
+    }
+    for (draft, _) in &write.records {
+        if TOMBSTONES.read(view, &Slotted(draft.id))?.is_some() {
+            return unwritten(Outcome::Done(()));
+        }
     }
     if first.kind == RecordKind::Crossing && view.record(first.dataset, first.id)?.is_some() {
         for (draft, _) in write.records.iter().filter(|(draft, _)| draft.kind == RecordKind::Crossing) {
@@ -59,8 +65,9 @@ pub fn deliver(view: &dyn View, context: Context, command: &DeliverRecords) -> R
     let (mut writes, mut changes, mut outcome) = (Vec::new(), Vec::new(), Outcome::Done(()));
     for (draft, replaces) in &write.records {
         let (before, after, kind) = match replaces {
-            // A case outlives its crossing, so that crossing was delivered and purged.
-            None if view.record(draft.dataset, draft.id)?.is_some() => return unwritten(Outcome::Done(())),
+            None if view.record(draft.dataset, draft.id)?.is_some() => {
+                return Ok(Effects::refused(RefusalCode::RequestIdReused, "this request id made another record"));
+            }
             None => {
                 let mut record = StoredRecord::created(draft, stamp.clone());
                 record.header.created.at = decided.at.min(context.time);

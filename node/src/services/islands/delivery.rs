@@ -88,8 +88,13 @@ impl Api {
     /// Creates a decision's records. Returns an event as well if its request id belongs to another decision.
     async fn create_decided(&self, node: &Caller, leaf: u64) -> Result<(Pending, Option<EventDraft>), ApiError> {
         let pending = self.pending_at(leaf)?;
-        let records =
-            self.decision_records(&pending.decision, &AgencyId::new(&pending.header.agency)?, DEADLINE).await?;
+        let records = self
+            .decision_records(
+                &pending.decision,
+                (&AgencyId::new(&pending.header.agency)?, pending.decided.at),
+                DEADLINE,
+            )
+            .await?;
         match self.deliver_records(node, &pending, RecordId::of_request(RequestId(pending.header.id)), records).await {
             Err(ApiError::Refused(refusal)) if refusal.code == RefusalCode::RequestIdReused => {
                 tracing::warn!(

@@ -62,7 +62,8 @@ impl Api {
         if let Some(island) = self.0.island.as_ref().filter(|_| admitted.on_island) {
             return Ok(Released::pending(response(&self.spool_decision(island, admitted, id, decision).await?)));
         }
-        let records = self.decision_records(&decision, &admitted.caller.agency, admitted.left()?).await?;
+        let records =
+            self.decision_records(&decision, (&admitted.caller.agency, admitted.at), admitted.left()?).await?;
         let (first, event) = (RecordId::of_request(id), self.change_event(admitted, DISPOSE.kind, id)?);
         let (command, _) = connected(WriteRecords { records, content: decision.content, event });
         match self.propose_about(first, admitted, id, command).await? {
@@ -151,13 +152,13 @@ impl Api {
     pub(in crate::services) async fn decision_records(
         &self,
         decision: &LaneDecision,
-        owner: &AgencyId,
+        (owner, at): (&AgencyId, UnixMillis),
         within: Duration,
     ) -> Result<Vec<(Draft, Option<u64>)>, ApiError> {
         let (records, mut drafts) = (&self.0.records, Vec::new());
         records.keys().ready_for(CROSSINGS, within).await?;
         for (id, crossing) in &decision.crossings {
-            drafts.push((records.crossing_draft(*id, crossing, owner.clone())?, None));
+            drafts.push((records.crossing_draft_at(at, *id, crossing, owner.clone())?, None));
         }
         for (id, case) in &decision.cases {
             let heading = Heading::new(*id, case, owner.clone());

@@ -38,6 +38,7 @@ Phases run in this order, whatever the order of the flag:
   idle          processor use of nodes that have six groups and nothing to do
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
+  purge         expired crossings are purged, beside inspections at the first of --rates; only where it is asked for
   etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
   day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
 
@@ -63,6 +64,7 @@ pub enum Phase {
     Idle,
     Lane,
     Slots,
+    Purge,
     Etcd,
     Day,
 }
@@ -81,7 +83,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, slots, etcd and day if left out.
+    /// What to measure; everything but lane, slots, purge, etcd and day if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -116,6 +118,9 @@ pub struct Args {
     /// Crossings on record of each of them, a week apart.
     #[arg(long, default_value_t = 1, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=100))]
     pub crossings: u32,
+    /// Expired crossings of the phase purge.
+    #[arg(long, default_value_t = 100_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
+    pub expired: u32,
     /// Inspections a second of the phase lane.
     #[arg(long, value_delimiter = ',', value_name = "N,N", default_value = "50,500", value_parser = clap::value_parser!(u32).range(1..=100_000))]
     pub rates: Vec<u32>,
@@ -154,7 +159,7 @@ pub struct Args {
 impl Args {
     /// Whether a phase was asked for.
     pub fn wants(&self, phase: Phase) -> bool {
-        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots, Phase::Etcd, Phase::Day].contains(&phase))
+        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots, Phase::Purge, Phase::Etcd, Phase::Day].contains(&phase))
             || self.phase.contains(&phase)
     }
 }

@@ -42,6 +42,7 @@ pub struct Report {
     pub idle: Vec<Idle>,
     pub lane: Option<Lane>,
     pub slots: Vec<Span>,
+    pub purge: Vec<crate::phases::purge::Span>,
     pub etcd: Vec<Beside>,
     pub day: Option<Day>,
 }
@@ -68,6 +69,7 @@ impl Report {
             idle,
             lane: None,
             slots: Vec::new(),
+            purge: Vec::new(),
             etcd: Vec::new(),
             day: None,
         }
@@ -89,6 +91,7 @@ impl Report {
         let slots: u64 = self.slots.iter().map(|span| span.errors + span.missed).sum();
         refused
             + slots
+            + self.purge.iter().map(|span| span.errors).sum::<u64>()
             + load
             + rejected
             + overload

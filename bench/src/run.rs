@@ -15,7 +15,8 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, day, etcd, failover, flood, gate, idle, import, lane, memory, overload, people, sign_on, slots, timing,
+    audit, day, etcd, failover, flood, gate, idle, import, lane, memory, overload, people, purge, sign_on, slots,
+    timing,
 };
 use crate::report::Report;
 use crate::sample::Sample;
@@ -89,6 +90,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Slots) {
         run.slots(&config).await?;
+    }
+    if args.wants(Phase::Purge) {
+        run.purge().await?;
     }
     if args.wants(Phase::Etcd) {
         run.etcd().await?;
@@ -256,6 +260,12 @@ impl Run<'_> {
         let how = (RECORDS_GROUPS, self.args.move_rate, self.args.move_screens);
         self.report.slots = slots::measure(&cluster, &self.supply, how, self.times()).await?;
         self.output.text(&slots::to_text(&self.report.slots))
+    }
+
+    async fn purge(&mut self) -> Result<(), BenchError> {
+        let cluster = self.cluster("purged", RECORDS_GROUPS).await?;
+        self.report.purge = purge::measure(&cluster, &self.dir, self.args).await?;
+        self.output.text(&purge::to_text(&self.report.purge))
     }
 
     async fn overload(&mut self, config: &Config) -> Result<(), BenchError> {

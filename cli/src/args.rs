@@ -64,6 +64,9 @@ pub enum Command {
     Import(import::Args),
     /// List, refresh and limit sources; approve and undo their imports.
     Source(crate::commands::source::Args),
+    /// Manage retention terms, legal holds, purges and expired keys.
+    #[command(subcommand)]
+    Retention(crate::commands::retention::Command),
     /// Screen a file of travellers against lists, without a cluster.
     Vet(Box<crate::commands::vet::Args>),
     /// Screen a traveller, document, vehicle, vessel or aircraft against lookouts.

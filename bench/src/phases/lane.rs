@@ -109,7 +109,7 @@ pub async fn load_all(cluster: &Cluster, dir: &Path, border: Border, weeks: u32)
     Ok(loads)
 }
 
-async fn load(
+pub async fn load(
     cluster: &Cluster,
     file: &Path,
     (command, source): (&str, &str),
@@ -145,7 +145,7 @@ fn person(number: usize, call: &Crossing, one: Traveller) -> Value {
     json!({ "ref": number, "name": name, "dob": dob, "nationality": nationality, "document": document })
 }
 
-fn crossing(number: usize, call: Crossing, one: &Traveller, week: u32) -> Value {
+pub fn crossing(number: usize, call: Crossing, one: &Traveller, week: u32) -> Value {
     let at = time_of(&call).before(u64::from(week) * WEEK_MS).rfc3339();
     let Crossing { port, lane, direction, mode, plate, conveyance, .. } = call;
     let mut row = json!(one);

@@ -12,6 +12,7 @@ pub mod lane;
 pub mod memory;
 pub mod overload;
 pub mod people;
+pub mod purge;
 pub mod sign_on;
 pub mod slots;
 pub mod timing;

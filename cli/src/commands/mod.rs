@@ -54,6 +54,7 @@ pub mod query;
 pub mod question;
 pub mod replay;
 pub mod report;
+pub mod retention;
 pub mod root_key;
 pub mod screen;
 pub mod sign_on;
@@ -87,6 +88,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::ApiKey(command) => api_key::run(&globals, command).await,
         Command::Import(args) => import::run(&globals, args).await,
         Command::Source(args) => source::run(&globals, args).await,
+        Command::Retention(command) => retention::run(&globals, command).await,
         Command::Vet(args) => vet::run(&globals, *args).await,
         Command::Screen(args) => screen::run(&globals, args).await,
         Command::Primary(command) => primary::run(&globals, command).await,

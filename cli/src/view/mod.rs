@@ -26,6 +26,7 @@ pub mod primary;
 pub mod query;
 pub mod record;
 pub mod replay;
+pub mod retention;
 pub mod slots;
 pub mod source;
 pub mod subject;

@@ -22,6 +22,7 @@ use raft::routing::Routing;
 
 use super::Records;
 use super::store::Result;
+use crate::runtime::error::ApiError;
 
 /// The record after which a scan continues.
 pub type Cursor = (Dataset, RecordId);
@@ -37,6 +38,8 @@ pub enum Status {
     InForce,
     /// A crossing that belongs to an active matter.
     Linked,
+    /// It, or a case that may keep it, cannot be decrypted.
+    Unreadable,
     WithinTerm,
 }
 
@@ -48,6 +51,7 @@ impl Status {
             Self::Held => "held",
             Self::InForce => "in-force",
             Self::Linked => "linked",
+            Self::Unreadable => "unreadable",
             Self::WithinTerm => "within-term",
         }
     }
@@ -140,8 +144,22 @@ impl Survey {
 
     /// Assesses a record that has a term of its own. Only matters that `sees` accepts keep a crossing.
     pub fn assess(&self, record: &StoredRecord, sees: Sees<'_>) -> Result<Option<Assessment>> {
+        let Some(basis) = Basis::of(&record.header) else { return Ok(None) };
+        match self.assess_body(record, basis, sees) {
+            Err(ApiError::Internal(error)) => {
+                tracing::error!(%error, "cannot tell whether a record is due");
+                Ok(Some(Assessment {
+                    basis,
+                    due: self.schedule.due(basis, &record.header.owner),
+                    status: Status::Unreadable,
+                }))
+            }
+            assessed => assessed.map(Some),
+        }
+    }
+
+    fn assess_body(&self, record: &StoredRecord, plain: Basis, sees: Sees<'_>) -> Result<Assessment> {
         let (header, mut encounter) = (&record.header, None);
-        let Some(plain) = Basis::of(header) else { return Ok(None) };
         let is_active = header.state == RecordState::Active;
         let (basis, is_in_force) = match header.kind {
             RecordKind::Crossing => {
@@ -155,7 +173,7 @@ impl Survey {
             }
             kind if kind.is_case() => {
                 let case: Case = self.records.open_as(record)?;
-                (plain.with_case(&case), is_active && case.state.is_open())
+                (plain.with_case(&case), case.is_needed_on(header, self.on))
             }
             _ => (plain, is_lookout_in_force(header, self.on)),
         };
@@ -167,7 +185,7 @@ impl Survey {
             Some(encounter) if self.has_active_matter(header.id, encounter, sees)? => Status::Linked,
             _ => Status::Due,
         };
-        Ok(Some(Assessment { basis, due, status }))
+        Ok(Assessment { basis, due, status })
     }
 
     /// Whether a crossing's links or encounter lead to a held record, a lookout in force or an open case.

@@ -19,9 +19,6 @@ impl Restoring {
     /// Applies facts, at most one per row, to groups that were mended. Returns the digest of those that the backups
     /// lacked, if there were any.
     pub async fn replay_ledger(&self, facts: &[Fact]) -> Result<Option<Digest>> {
-        if facts.is_empty() {
-            return Ok(None);
-        }
         let (owners, entry) = (self.mend_slots()?, (self.first_entry()?.index, Level::CASES));
         let mut shares = BTreeMap::<GroupId, Vec<&Fact>>::new();
         for fact in facts {
@@ -41,7 +38,7 @@ impl Restoring {
                 Ok(store.write(overlay.into_batch())?)
             };
             // The ledger proves that the cluster had been upgraded.
-            if machine.read(|state| state.level())? < Level::CASES {
+            if !facts.is_empty() && machine.read(|state| state.level())? < Level::CASES {
                 write(vec![Write::PutLevel(Level::CASES)])?;
             }
             for facts in shares.remove(&group).unwrap_or_default().chunks(FACTS_AT_A_TIME) {
@@ -51,6 +48,11 @@ impl Restoring {
                     digest.get_or_insert_default().update(encoded(&LedgerEntry(news))?);
                     has_changed = true;
                 }
+            }
+            // The last holds before the loss may be missing, so a person must order the purge again.
+            if let Some(mut purge) = machine.read(|state| state.last_purge())?.filter(|it| it.finished.is_none()) {
+                purge.stopped = true;
+                write(replay(&Overlay::new(&**store), &[&Fact::Purge(purge)]).map_err(|error| unfit(group, error))?.0)?;
             }
             if has_changed {
                 store.compact().await?;

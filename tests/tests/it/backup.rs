@@ -30,7 +30,7 @@ fn local() -> String {
 }
 
 /// Runs `portcullis-node` with the cluster's key; a word that begins with `@` is a path of the test.
-fn offline(playground: &Playground, words: &str) -> Output {
+pub fn offline(playground: &Playground, words: &str) -> Output {
     let word = |word: &str| word.strip_prefix('@').map_or(word.to_string(), |path| playground.text_path(path));
     let words = words.split_whitespace().chain(["--key-file", "@data/cluster.key"]).map(word);
     playground.command("portcullis-node").args(words).output().unwrap()
@@ -43,13 +43,13 @@ fn done(output: Output) -> String {
 }
 
 #[track_caller]
-fn fails(output: Output, code: i32, part: &str) {
+pub fn fails(output: Output, code: i32, part: &str) {
     let said = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.code() == Some(code) && said.contains(part), "{}: {said}", output.status);
 }
 
 /// Waits until the backup of node 1 has all that was acknowledged so far.
-fn wait_for_backup(playground: &Playground) {
+pub fn wait_for_backup(playground: &Playground) {
     let now = SystemClock.now();
     wait_for("the backup has it", SOON, || {
         let status = playground.cli_of(1).json(&["backup", "status"]);

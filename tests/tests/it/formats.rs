@@ -66,6 +66,9 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::policy => Policies;
         model::record => StoredRecord;
         model::reference => Table;
+        model::records::retention => Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
+        model::keys::retired => RetiredKey;
+        model::storage::ledger => LedgerEntry, LedgerFile;
         model::root_register => RootRegister;
         model::scale => Held, Scale;
         model::seal => Sealed;

@@ -62,6 +62,7 @@ mod reference;
 mod referrals;
 mod released;
 mod restart;
+mod retention;
 mod same_answer;
 mod severity;
 mod sign_on;

@@ -131,8 +131,12 @@ fn set_term(view: &dyn View, expected: u64, rule: &Rule, by: Stamp) -> Ordered {
         return Err(Invalid::new("owner", format!("there is no agency {owner}")).into());
     }
     schedule.set.clear();
-    if rule.term < schedule.term(rule.class, rule.owner.as_ref()) {
-        let Some(first) = PROPOSED_TERM.read(view, &())?.filter(|first| first.rule == *rule) else {
+    let (current, proposal) = (schedule.term(rule.class, rule.owner.as_ref()), PROPOSED_TERM.read(view, &())?);
+    if proposal.as_ref().is_some_and(|it| *rule == Rule { term: current, ..it.rule.clone() }) {
+        return Ok((vec![PROPOSED_TERM.delete(&())], expected, ChangeKind::Updated));
+    }
+    if rule.term < current {
+        let Some(first) = proposal.filter(|first| first.rule == *rule) else {
             let proposal = PROPOSED_TERM.put(&(), &ProposedTerm { rule: rule.clone(), proposed: by })?;
             return Ok((vec![proposal], expected, ChangeKind::Submitted));
         };

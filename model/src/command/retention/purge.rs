@@ -30,6 +30,8 @@ pub const BATCH_MAX: usize = 256;
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PurgeRecords {
     pub purge: u64,
+    /// The day on which the records are due.
+    pub on: Day,
     /// It cannot change while the purge runs.
     pub schedule: Schedule,
     pub records: BTreeMap<RecordId, Candidate>,
@@ -56,7 +58,7 @@ crate::numbered! {
 
 /// Purges the candidates that still qualify, and counts the others as unchanged.
 pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &PurgeRecords) -> Read<Effects> {
-    let PurgeRecords { purge, schedule, records, event } = command;
+    let PurgeRecords { purge, on, schedule, records, event } = command;
     if records.len() > BATCH_MAX {
         return Ok(Effects::refused(RefusalCode::Invalid, format!("records: at most {BATCH_MAX} are allowed")));
     }
@@ -67,12 +69,14 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     if let Some(refusal) = misplaced_among(view, context, records.keys().map(|id| id.slot()))? {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
-    let today = Day::of(majority_time(envelope));
+    if Day::of(majority_time(envelope)) < *on {
+        return Ok(Effects::refused(RefusalCode::WrongState, format!("{on} has not begun for {}", context.group)));
+    }
     let (mut purged, mut facts, mut changes) = (Vec::new(), Vec::new(), Vec::new());
     let mut counts = BTreeMap::<(Class, Audience), u64>::new();
     for (&id, &Candidate { dataset, version, cause }) in records {
         let Some(header) = view.record(dataset, id)?.map(|record| record.header) else { continue };
-        if header.version != version || !qualifies(view, &header, cause, schedule, today)? {
+        if header.version != version || !qualifies(view, &header, cause, schedule, *on)? {
             continue;
         }
         if let Cause::Expired(basis) = cause {

@@ -9,6 +9,7 @@ use crate::base::time::UnixMillis;
 use crate::command::Command;
 use crate::command::hold::ChangeHold;
 use crate::command::testing::{World, asked_by, code, event, source_id};
+use crate::records::case::Day;
 use crate::records::life::Step;
 use crate::records::record::Dataset::Tecs;
 use crate::records::retention::{Basis, Class, Fence, Schedule};
@@ -32,7 +33,11 @@ fn scanned(world: &World, id: RecordId) -> (Candidate, UnixMillis) {
 fn purges(world: &mut World, id: RecordId, candidate: Candidate, time: UnixMillis) -> bool {
     world.time = time;
     let (schedule, records) = (Schedule::default(), [(id, candidate)].into());
-    run(world, "cluster", Command::PurgeRecords(PurgeRecords { purge: 1, schedule, records, event: event() }));
+    run(
+        world,
+        "cluster",
+        Command::PurgeRecords(PurgeRecords { purge: 1, on: Day::of(time), schedule, records, event: event() }),
+    );
     world.record(Tecs, id).expect("reads").is_none()
 }
 
@@ -68,7 +73,8 @@ fn a_replica_purges_nothing_early_changed_or_misclassified() {
     let (candidate, due) = scanned(&world, id);
     let Cause::Expired(basis) = candidate.cause else { unreachable!() };
     let cause = Cause::Expired(Basis { class: Class::CrossingResident, ..basis });
-    assert!(!purges(&mut world, id, Candidate { cause, ..candidate }, due));
+    assert!(!purges(&mut world, id, Candidate { cause, ..candidate }, due.before(9)));
+    assert!(!purges(&mut world, id, candidate, due.before(1)));
     assert!(!purges(&mut world, id, candidate, due.after(999)), "the leader may be a second ahead");
     assert!(!purges(&mut world, id, Candidate { version: 1, ..candidate }, due.after(1_000)));
     assert!(purges_when_due(&mut world, id));

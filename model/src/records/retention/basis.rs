@@ -15,6 +15,8 @@ use crate::records::travel_document::{DocumentStatus, TravelDocument};
 
 /// A lookout outlasts its time on primary by this many days, so that an island's answers can be checked against it.
 const OFF_PRIMARY_DAYS: u32 = 7;
+/// A seizure's dates are typed by one person, so a wrong year must not make it due at once.
+const SEIZURE_REVIEW_DAYS: u32 = 90;
 
 /// What a record's term depends on.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
@@ -96,6 +98,19 @@ fn last_day(date: PartialDate) -> Day {
     let (year, month, day) = date.last_day();
     let end = (1..=day).rev().find_map(|day| UnixMillis::of_day(&format!("{year:04}-{month:02}-{day:02}")));
     end.map_or(Day(if year < 1970 { 0 } else { u32::MAX }), Day::of)
+}
+
+impl Case {
+    /// Whether it is kept whatever its term.
+    pub fn is_needed_on(&self, header: &RecordHeader, today: Day) -> bool {
+        let is_open = header.state == RecordState::Active && self.state.is_open();
+        match self.details {
+            // Many departures are never recorded.
+            Details::I94(_) => is_open && today <= Class::I94.built_in().last_day(Day::of(header.created.at)),
+            Details::Seizure(_) => is_open || today <= Day::of(header.updated.at).plus(SEIZURE_REVIEW_DAYS),
+            _ => is_open,
+        }
+    }
 }
 
 impl TravelDocument {

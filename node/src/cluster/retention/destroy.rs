@@ -18,7 +18,7 @@ impl RetentionWorker {
     /// Makes one pass over all records for these keys.
     pub(super) async fn destroy(&self, keys: &[RetiredKey]) -> Result<()> {
         // A moving slot has a second copy that cannot be re-encrypted.
-        if self.groups.routing()?.holdings().restless().is_empty() {
+        if self.groups.linearize(DEADLINE).await?.holdings().restless().is_empty() {
             let fence = Fence { purge: 0, keys: keys.iter().map(|key| key.id).collect() };
             self.fence(&fence).await?;
             let (routing, mut used) = (self.groups.linearize(DEADLINE).await?, BTreeSet::new());

@@ -80,6 +80,10 @@ impl Page {
             Some(it) if it.status == Status::Due && self.scope.includes(it.basis.class) => {
                 self.add(record, Cause::Expired(it.basis))
             }
+            Some(it) if it.status == Status::Unreadable => {
+                self.incomplete = true;
+                Ok(())
+            }
             Some(it) => self.expire_by(record, Month::of(it.due.start().before(1))),
             None => Ok(()),
         }
@@ -152,7 +156,8 @@ impl RetentionWorker {
             for batch in candidates.chunks(BATCH) {
                 let event = self.event(EventKind::Purge, &[("purge", number.to_string())])?;
                 let (schedule, records) = (page.survey.schedule.clone(), batch.iter().copied().collect());
-                let command = Command::PurgeRecords(PurgeRecords { purge: number, schedule, records, event });
+                let command =
+                    Command::PurgeRecords(PurgeRecords { purge: number, on: page.scope.on, schedule, records, event });
                 paced(propose(self.groups.get(*group)?, command)).await?;
             }
         }

@@ -3,10 +3,11 @@
 use model::command::Command;
 use model::command::retention::hold::ChangeLegalHold;
 use model::error::Invalid;
-use model::ids::{MatterId, RecordId};
+use model::ids::{AgencyId, MatterId, RecordId};
 use model::limits::LIST_LOOKED_AT_MAX;
 use model::record::{RecordHeader, RecordKind};
 use model::records::case::Day;
+use model::records::retention::LegalHold;
 use proto::v1 as message;
 
 use super::sight::Sight;
@@ -37,6 +38,25 @@ fn bearer(survey: &Survey, sight: &Sight, id: RecordId) -> Result<Option<RecordH
     })
 }
 
+/// Another agency's matter may be secret, so only the fact of its hold is shown.
+fn hold_message(
+    record: &RecordHeader,
+    (agency, matter): &(AgencyId, MatterId),
+    hold: &LegalHold,
+    reader: &AgencyId,
+) -> message::LegalHold {
+    let private = |text: &str| if agency == reader { text.to_string() } else { String::new() };
+    message::LegalHold {
+        record: record.id.to_string(),
+        kind: record.kind.to_string(),
+        matter: private(matter.as_str()),
+        agency: agency.to_string(),
+        placed_by: private(hold.placed.by.as_str()),
+        placed_at: hold.placed.at.rfc3339(),
+        release_requested_by: private(hold.release_requested_by.as_ref().map_or("", |by| by.as_str())),
+    }
+}
+
 impl Api {
     pub(super) async fn change_legal_hold(
         &self,
@@ -61,13 +81,13 @@ impl Api {
         let of = (!request.record.is_empty()).then(|| record_of(&request.record)).transpose()?;
         let wanted = (!request.matter.is_empty()).then(|| MatterId::new(request.matter.trim())).transpose()?;
         let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
-        let sight = Sight::of(self, admitted);
+        let (sight, own) = (Sight::of(self, admitted), admitted.caller.agency.clone());
         let page = self.survey_retention(admitted, Day::of(admitted.at), move |survey| {
             let of = of.map(|id| bearer(survey, &sight, id)?.ok_or(ApiError::NoRecord)).transpose()?;
             let rows = survey.holds(of.map(|header| header.id), cursor.1, LIST_LOOKED_AT_MAX)?;
             let (mut more, mut holds, mut results) = (rows.len() == LIST_LOOKED_AT_MAX, Vec::new(), Vec::new());
             for (id, mut row) in rows {
-                row.holds.retain(|(_, matter), _| wanted.as_ref().is_none_or(|wanted| wanted == matter));
+                row.holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && *agency == own));
                 if !row.holds.is_empty()
                     && let Some(header) = bearer(survey, &sight, id)?
                 {
@@ -76,15 +96,7 @@ impl Api {
                         break;
                     }
                     results.push(result_of(id, header.version));
-                    holds.extend(row.holds.into_iter().map(|((agency, matter), hold)| message::LegalHold {
-                        record: id.to_string(),
-                        kind: header.kind.to_string(),
-                        matter: matter.to_string(),
-                        agency: agency.to_string(),
-                        placed_by: hold.placed.by.to_string(),
-                        placed_at: hold.placed.at.rfc3339(),
-                        release_requested_by: hold.release_requested_by.map(|by| by.to_string()).unwrap_or_default(),
-                    }));
+                    holds.extend(row.holds.iter().map(|(key, hold)| hold_message(&header, key, hold, &own)));
                 }
                 cursor.1 = id;
             }

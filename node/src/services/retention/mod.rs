@@ -1,5 +1,6 @@
 //! The retention service. Orders are stored in the directory and carried out by `cluster::retention`.
 
+mod evidence;
 mod holds;
 mod preview;
 mod sight;
@@ -66,6 +67,9 @@ impl Api {
 
     async fn order_destruction(&self, admitted: &Admitted, request: message::DestroyKeyRequest) -> Change {
         check_reason(&request.reason)?;
+        if !request.withdraw {
+            self.refuse_needed_evidence(admitted, request.key).await?;
+        }
         self.order_retention(DESTROY_KEY, admitted, &request.request_id, key_order(&request)).await
     }
 

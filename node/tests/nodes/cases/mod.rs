@@ -4,6 +4,7 @@ mod crossings;
 mod follow_ups;
 mod offline;
 mod redress;
+mod retention;
 mod secondary;
 
 use std::sync::LazyLock;
@@ -65,7 +66,7 @@ impl<'a> User<'a> {
         let service = POOL.get_service_by_name(&format!("portcullis.v1.{service}")).unwrap();
         let method = service.methods().find(|it| it.name() == method).unwrap();
         if method.input().get_field_by_name("request_id").is_some() && request.get("request_id").is_none() {
-            request["request_id"] = new_id().to_string().into();
+            request["request_id"] = self.0.clock(1).new_id().into();
         }
         let request = Bytes::from(DynamicMessage::deserialize(method.input(), request).unwrap().encode_to_vec());
         let answer = self.0.run(1, async |channel| {

@@ -1,0 +1,110 @@
+//! `purge`: expired crossings are purged while the same travellers are inspected at a steady rate.
+
+use std::path::Path;
+use std::time::Duration;
+
+use client::{Client, v1};
+use generator::border::{Border, BorderConfig};
+use serde::Serialize;
+use serde_json::Value;
+use tokio::task::JoinSet;
+use tokio::time::{Instant, interval, sleep};
+
+use super::lane::{crossing, load, question};
+use crate::args::Args;
+use crate::clients::client;
+use crate::cluster::Cluster;
+use crate::error::BenchError;
+use crate::load::{Latency, latencies};
+use crate::output::{figure, note, table};
+use crate::settle::settle;
+
+const LANES: usize = 6;
+/// Twenty years: past a resident's term.
+const WEEKS_AGO: u32 = 1_044;
+/// Every node starts to compact its files within this time of a purge.
+const COMPACTION: Duration = Duration::from_secs(60);
+
+/// Inspections during one span of time.
+#[derive(Debug, Serialize)]
+pub struct Span {
+    name: &'static str,
+    seconds: f64,
+    purged: u64,
+    inspections: u64,
+    /// From when each was due.
+    latency_ms: Latency,
+    /// Failed inspections, and records that were due and not purged.
+    pub errors: u64,
+}
+
+/// Measures before, during and after a purge.
+pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Vec<Span>, BenchError> {
+    let border = Border::new(BorderConfig { seed: args.seed, people: args.expired as usize, days: 1 });
+    let file = dir.join("purge.ndjson");
+    load(cluster, &file, ("import --format ndjson", "lookouts"), border.lookouts()).await?;
+    let calls: Vec<_> = border.calls().map(|call| call.crossing).collect();
+    let travellers = calls.iter().flat_map(|call| call.travellers.iter().map(move |one| (call, one)));
+    let rows = travellers.cycle().take(args.expired as usize).enumerate().map(|(number, (call, one))| {
+        let mut row = crossing(number, call.clone(), one, WEEKS_AGO);
+        row["class_of_admission"] = "LPR".into();
+        row
+    });
+    load(cluster, &file, ("crossing load", "expired"), rows).await?;
+    settle(cluster).await?;
+
+    let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
+    let mut work = lanes.into_iter().cycle().zip(calls.into_iter().map(question).cycle());
+    let rest = async |time| {
+        sleep(time).await;
+        Ok(0)
+    };
+    let purge = async {
+        let certificate: Value = cluster.run(&["retention", "purge", "--yes", "--reason", "benchmark"]).await?;
+        Ok(certificate["counts"][0]["records"].as_u64().unwrap_or(0))
+    };
+    let rate = args.rates.first().copied().unwrap_or(1);
+    span("warm-up", &mut work, rate, rest(Duration::from_secs(args.warm_up))).await?;
+    let before = span("before", &mut work, rate, rest(Duration::from_secs(args.seconds))).await?;
+    let mut during = span("preview and purge", &mut work, rate, purge).await?;
+    during.errors += during.purged.abs_diff(args.expired.into());
+    Ok(vec![before, during, span("after, with compaction", &mut work, rate, rest(COMPACTION)).await?])
+}
+
+async fn span(
+    name: &'static str,
+    work: &mut impl Iterator<Item = (Client, v1::InspectRequest)>,
+    per_second: u32,
+    lasts: impl Future<Output = Result<u64, BenchError>>,
+) -> Result<Span, BenchError> {
+    note(name);
+    let (begun, mut pace, mut asked) = (Instant::now(), interval(Duration::from_secs(1) / per_second), JoinSet::new());
+    let mut lasts = std::pin::pin!(lasts);
+    let purged = loop {
+        let due = tokio::select! {
+            purged = &mut lasts => break purged?,
+            due = pace.tick() => due,
+        };
+        if let Some((lane, call)) = work.next() {
+            asked.spawn(async move { (lane.inspect(call).await.is_ok_and(|answer| !answer.partial), due.elapsed()) });
+        }
+    };
+    let (seconds, mut took, mut errors) = (begun.elapsed().as_secs_f64(), latencies()?, 0);
+    for (is_whole, time) in asked.join_all().await {
+        took.saturating_record(time.as_micros() as u64);
+        errors += u64::from(!is_whole);
+    }
+    Ok(Span { name, seconds, purged, inspections: took.len(), latency_ms: Latency::of(&took), errors })
+}
+
+/// The table, with each p99 as a multiple of the first.
+pub fn to_text(spans: &[Span]) -> String {
+    let row = |it: &Span| {
+        let Latency { p50, p99, .. } = it.latency_ms;
+        let [seconds, p50, p99, ratio] = [it.seconds, p50, p99, p99 / spans[0].latency_ms.p99].map(figure);
+        let [purged, inspections, errors] = [it.purged, it.inspections, it.errors].map(|count| count.to_string());
+        [it.name.to_string(), seconds, purged, inspections, p50, p99, ratio, errors]
+    };
+    let head = ["", "seconds", "purged", "inspections", "p50 ms", "p99 ms", "p99 ratio", "errors"];
+    table("A purge beside primary inspections", head, &spans.iter().map(row).collect::<Vec<_>>())
+}

@@ -271,7 +271,7 @@ fn open_cases_outlast_their_term_and_a_hold_keeps_an_audit_key_but_no_lookout_on
         user.call("Retention/ChangeHold", hold(&lookout, true));
     }
     ann.destroys(&bob, &key);
-    let event = || ann.call("Audit/Tail", json!({"receipt": receipt}))["events"][0].take();
+    let event = || ann.call("Audit/Read", json!({"receipt": receipt}))["events"][0].take();
     eventually(|| (event()["payload_destroyed"] == true).then_some(()));
 
     travel_to(&cluster, "2175-06-23");

@@ -74,6 +74,9 @@ macro_rules! signable {
 }
 
 signable! {
+    CreateCaseRequest(_it) => None;
+    ChangeCaseRequest(_it) => None;
+    OverrideMatchRequest(_it) => None;
     RequestUserRequest(it) => Some(Act::request_user(&account_from(it, Token([0; 16]))?));
     ChangeUserRequest(it) => {
         Act::change_user(&user("user", &it.user)?, &change_from(it.change.clone())?, it.expected_version)

@@ -2,7 +2,7 @@
 
 use model::audit::found_by::FoundBy;
 use model::audit::subject::Subject;
-use model::data_key::KeySet;
+use model::data_key::{KeySet, Month};
 use model::disclosure::ledger::Way;
 use model::error::Invalid;
 use model::ids::RecordId;
@@ -16,8 +16,7 @@ use crate::gate::Admitted;
 use crate::records::survey::{START, Survey};
 use crate::services::Api;
 
-/// A key is made up to a month early and used for a month, and islands deliver late.
-const USED_FOR_DAYS: u32 = 124;
+const AUDIT_TERM_MONTHS: u16 = 25 * 12;
 
 /// The events of one audit log that may be under a key.
 struct Events<'a> {
@@ -70,12 +69,14 @@ impl Api {
     /// Refuses an audit key whose events concern a held record, or account for a disclosure of a record that still exists.
     pub(super) async fn refuse_needed_evidence(&self, admitted: &Admitted, key: u32) -> Result<()> {
         let stored = self.directory(admitted, |state| DATA_KEYS.get(state.0, &key)).await?;
-        let Some(made) = stored.filter(|it| it.bucket.set == KeySet::Audit).map(|it| it.made) else { return Ok(()) };
+        let bucket = stored.map(|it| it.bucket).filter(|it| it.set == KeySet::Audit && it.has_expired(admitted.at));
+        let Some(bucket) = bucket else { return Ok(()) };
         for log in Vec::from_iter(self.0.groups.audit()) {
             log.linearize(admitted.left()?).await?;
         }
-        let (api, caller, end) = (self.clone(), admitted.clone(), Day::of(made).plus(USED_FOR_DAYS).start());
-        let start = Day::of(made.before(model::ailment::CLOCK_OFF_MS)).start();
+        // The month in which it was used and one on either side, for clock skew and late islands.
+        let first = Day::read("key", &format!("{}-01", Month(bucket.expires.0.saturating_sub(AUDIT_TERM_MONTHS + 1))))?;
+        let (api, caller, start, end) = (self.clone(), admitted.clone(), first.start(), first.plus_months(3).start());
         let check = move |survey: &Survey| -> Result<()> {
             for log in api.0.groups.audit() {
                 let indexes = log.read(|state| Ok(state.first_leaf_at(start)?..state.first_leaf_at(end)?))?;

@@ -1,6 +1,6 @@
 //! The commands for cases, against a real node.
 
-use portcullis_tests::{Cli, Playground, PlaygroundOptions, Ran, days_from_now};
+use portcullis_tests::{Cli, Playground, PlaygroundOptions, Ran, days_from_now as day};
 use serde_json::{Value, json};
 
 const IVAN: &str = "--name Ivan_Petrov --dob 1970-01-02";
@@ -12,10 +12,6 @@ struct Desk {
 
 fn text(value: &Value) -> String {
     value.as_str().unwrap_or_else(|| panic!("not text: {value}")).to_string()
-}
-
-fn day(from_now: i64) -> String {
-    days_from_now(from_now)[..10].to_string()
 }
 
 impl Desk {
@@ -117,7 +113,7 @@ fn a_false_match_goes_through_redress_and_then_passes() {
 
     let request = "--request misidentification --route trip --statement Stopped --document BG123456:BGR";
     let case = desk.create(&format!("redress open {IVAN} {request}"));
-    desk.run(&format!("--as officer redress show {case}")).fails(3, &["no record available"]);
+    desk.run(&format!("--as officer redress show {case}")).fails(2, &["CASE: is not"]);
     let correction = format!("lookout {lookout} --expected-version 1 --remarks Has_a_scar --text");
     desk.run(&format!("redress correct {case} --expected-version 9 {correction} T")).fails(7, &["stale-version"]);
     desk.run(&format!("redress correct {case} {correction} _")).fails(2, &["--text"]);
@@ -181,6 +177,7 @@ fn every_other_kind_runs_its_course_and_bad_input_names_its_flag() {
     desk.prints("i94 overstays", &["No cases."]);
     let depart = format!("depart --departed {} --evidence Ticket", day(-1));
     assert_eq!(desk.steps("i94", &i94, &[&depart])["state"], "departed");
+    assert_eq!(desk.steps("i94", &i94, &["reopen --reason Forged", "void --reason Duplicate"])["state"], "void");
 
     let check = desk.create(&format!("record-check create {IVAN} --purpose visa --reference V1"));
     let steps = [&link, "reject --reason Other", "determine --outcome favourable --text Clear"];
@@ -197,7 +194,7 @@ fn every_other_kind_runs_its_course_and_bad_input_names_its_flag() {
         ("warning create --violation V".into(), "--name:"),
         ("warning create --violation V --name Al --dob 1970-13-01".into(), "--dob:"),
         (format!("warning create {IVAN} --violation V --issued {}", day(3)), "--issued: is in the future"),
-        (format!("warning create {IVAN} --violation V --parent 12"), "--parent: expected a case number"),
+        (format!("warning create {IVAN} --violation V --parent 12"), "--parent: is not"),
         (format!("warning void {cmir} --reason R"), "use `portcullis cmir`"),
         (format!("warning note {newer} --text _"), "--text:"),
         (format!("seizure custody {seizure} --item 3 --custodian C"), "--item: must be 1 to 2"),
@@ -206,7 +203,7 @@ fn every_other_kind_runs_its_course_and_bad_input_names_its_flag() {
     ] {
         desk.run(&line).fails(2, &[said]);
     }
-    desk.run("warning show 00000000000").fails(3, &["no record available"]);
+    desk.run(&format!("warning show {lookout}")).fails(3, &["no record available"]);
 
     // Nothing was written by the bad input.
     let page = desk.json("warning list --page-size 1");

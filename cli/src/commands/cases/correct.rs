@@ -1,13 +1,13 @@
 //! `redress correct`: changes a record through its own service, then logs the change in the case.
 
 use clap::{FromArgMatches, Subcommand};
-use client::v1;
+use client::{ClientError, ErrorKind, v1};
 use model::access::function::Function;
+use model::error::{Invalid, RefusalCode};
 use model::records::case::StepKind;
 
 use super::read::case_of;
 use super::verb::Typed;
-use super::write::refusal;
 use crate::commands::{lookout_change, subject_change};
 use crate::context::Globals;
 use crate::error::CliError;
@@ -42,10 +42,9 @@ pub async fn run(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
     let client = globals.client_for(Function::RedressCase)?;
     let case = case_of(&client, typed, 0).await?;
     if typed.get::<u64>("expected-version").is_some_and(|version| version != case.version) {
-        return Err(refusal(
-            model::error::RefusalCode::StaleVersion,
-            format!("the case is now at version {}", case.version),
-        ));
+        let stale = Invalid::new("--expected-version", format!("the case is now at version {}", case.version));
+        let code = RefusalCode::StaleVersion.to_string();
+        return Err(ClientError { kind: ErrorKind::Refused, code, ..ClientError::from(stale) }.into());
     }
     if !case.steps.contains(&StepKind::Correction.field()) {
         return Err(CliError::flag("CASE", format!("you cannot add a correction to this {} case", case.state)));
@@ -68,7 +67,7 @@ pub async fn run(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
              portcullis redress log-correction {} --record {} --version {} --text TEXT",
             case.number, record.id, record.version
         ));
-        client::ClientError { request_id: None, ..error }
+        ClientError { request_id: None, ..error }
     })?;
     let changed = Changed { change: Change::new(answer, request_id), number: case.number, record: Some(record) };
     globals.output.show(&changed, Changed::to_text)

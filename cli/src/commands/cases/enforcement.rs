@@ -5,7 +5,9 @@ use model::records::case::StepKind as K;
 
 use super::flag::{Flag, Shape, may, must, switch, today};
 use super::verb::Action::{Create, Review, Step};
-use super::verb::{CORRECT_PERSON, Kind, LINK, LIST, NOTE, REASON, REMARK, SEND_BACK, SHOW, SIGN_OFF, VOID, verb};
+use super::verb::{
+    CORRECT_PERSON, Kind, LINK, LIST, NOTE, REASON, REMARK, SEND_BACK, SHOW, SIGN_OFF, VOID, VOID_BY_REVIEW, verb,
+};
 
 const REVISE: &str = "Replace the given fields; the others stay";
 
@@ -162,7 +164,7 @@ States: open, closed, void."#,
         verb("reopen", Step(K::Reopen), "Reopen a closed case", REASON),
         NOTE,
         CORRECT_PERSON,
-        VOID,
+        VOID_BY_REVIEW,
     ],
 };
 

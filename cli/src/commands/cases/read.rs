@@ -1,16 +1,14 @@
 //! Finds a case by number or id, and prints cases and lists.
 
-use client::{Client, ErrorKind, v1};
+use client::{Client, ClientError, ErrorKind, v1};
 use model::access::function::Function;
-use model::error::RefusalCode;
 use model::ids::RecordId;
 use model::record::RecordKind;
 use model::records::case::{CaseState, StepKind};
 use serde_json::json;
 
 use super::KINDS;
-use super::verb::{Action, Typed};
-use super::write::refusal;
+use super::verb::{Action, Typed, renamed};
 use crate::commands::crossing::PAGE_SHOWN;
 use crate::context::Globals;
 use crate::error::CliError;
@@ -25,34 +23,24 @@ fn print<M: prost::Message>(globals: &Globals, name: &str, message: M, text: fn(
     globals.output.show(&to_json(name, &message)?, |_| text(&message))
 }
 
-/// The id of the case with this number or id.
-async fn id_of(client: &Client, flag: &str, case: &str) -> Result<String, CliError> {
-    if case.parse::<RecordId>().is_ok() {
-        return Ok(case.to_string());
-    }
-    if case.chars().filter(char::is_ascii_alphanumeric).count() != 11 {
-        return Err(CliError::flag(flag, "expected a case number of 11 characters, or an id of 32 hexadecimal digits"));
-    }
-    let page = client.list_cases(v1::ListCasesRequest { number: case.into(), ..Default::default() }).await?;
-    match page.cases.as_slice() {
-        [only] => Ok(only.id.clone()),
-        [] => Err(refusal(RefusalCode::NoRecordAvailable, format!("{flag}: no record available"))),
-        _ => Err(CliError::flag(flag, "several cases have this number: give the id")),
-    }
+/// Reads the case that an argument names.
+async fn get(client: &Client, argument: &str, request: v1::GetCaseRequest) -> Result<v1::CaseRecord, ClientError> {
+    let named =
+        |error: ClientError| if error.field.as_deref() == Some("id") { renamed(error, argument.into()) } else { error };
+    client.get_case(request).await.map_err(named)
 }
 
 /// Replaces the number in `--parent` with its id.
 pub async fn resolve_parent(client: &Client, parent: &mut String) -> Result<(), CliError> {
-    if !parent.is_empty() {
-        *parent = id_of(client, "--parent", parent).await?;
+    if !parent.is_empty() && parent.parse::<RecordId>().is_err() {
+        *parent = get(client, "--parent", v1::GetCaseRequest { id: parent.clone(), version: 0 }).await?.id;
     }
     Ok(())
 }
 
 /// The case that a command names, which must be of the command's kind. Version 0 is the newest.
 pub async fn case_of(client: &Client, typed: &Typed, version: u64) -> Result<v1::CaseRecord, CliError> {
-    let id = id_of(client, "CASE", &typed.get::<String>("case").unwrap_or_default()).await?;
-    let request = v1::GetCaseRequest { id, version };
+    let request = v1::GetCaseRequest { id: typed.get("case").unwrap_or_default(), version };
     // The port's own service has no daily quota. Calls without its function would count towards a suspension.
     if typed.kind == RecordKind::Secondary
         && version == 0
@@ -64,7 +52,7 @@ pub async fn case_of(client: &Client, typed: &Typed, version: u64) -> Result<v1:
             answer => return Ok(answer?),
         }
     }
-    let case = client.get_case(request).await?;
+    let case = get(client, "CASE", request).await?;
     if case.kind != typed.kind.code() {
         let command = KINDS.iter().find(|it| it.kind.code() == case.kind).map_or(case.kind.as_str(), |it| it.name);
         return Err(CliError::flag("CASE", format!("is another kind of case: use `portcullis {command}`")));

@@ -25,7 +25,7 @@ A referral by `primary dispose` opens the case. States: waiting, in-progress, su
         verb("queue", Queue, "List your port's open inspections, longest wait first", &[]),
         SHOW,
         LIST,
-        verb("take", Step(K::Take), "Take a waiting inspection", REMARK),
+        verb("take", Step(K::Take), "Take a waiting inspection, and screen the traveller again", REMARK),
         verb("release", Step(K::Release), "Return your inspection to the queue", REMARK),
         NOTE,
         verb(

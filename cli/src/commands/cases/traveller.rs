@@ -6,7 +6,8 @@ use model::records::case::StepKind as K;
 use super::flag::{Shape, may, must, today};
 use super::verb::Action::{CorrectRecord, Create, Letter, Overstays, Step, Stops, Timeline};
 use super::verb::{
-    CONFIRM, CORRECT_PERSON, Kind, LINK, LIST, NOTE, OVERRIDE, PORT, REASON, REJECT, SHOW, VOID, Verb, WHY, verb,
+    CONFIRM, CORRECT_PERSON, Kind, LINK, LIST, NOTE, OVERRIDE, PORT, REASON, REJECT, SHOW, VOID, VOID_BY_REVIEW, Verb,
+    WHY, verb,
 };
 
 pub const I94: Kind = Kind {
@@ -51,9 +52,10 @@ Admitting a nonimmigrant creates the I-94, and a departure closes it. States: ad
             "Record a departure that no crossing shows",
             &[must("departed", "DAY", "Day of departure"), must("evidence", "T", "What proves it")],
         ),
+        verb("reopen", Step(K::Reopen), "Remove a wrong departure", REASON),
         NOTE,
         CORRECT_PERSON,
-        VOID,
+        VOID_BY_REVIEW,
     ],
 };
 

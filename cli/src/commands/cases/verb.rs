@@ -105,6 +105,8 @@ pub const CORRECT_PERSON: Verb =
     verb("correct-person", Action::Step(StepKind::Correct), "Correct who the case is about; other fields stay", &[WHY]);
 pub const VOID: Verb =
     verb("void", Action::Step(StepKind::Void), "Void a case entered in error; it stays readable", REASON);
+pub const VOID_BY_REVIEW: Verb =
+    verb("void", Action::Review(StepKind::Void), "Void a case entered in error (supervisor)", REASON);
 pub const LINK: Verb = verb(
     "link",
     Action::Step(StepKind::Link),

@@ -1,8 +1,7 @@
 //! Creates a case, or applies one step to it.
 
-use client::{Client, ClientError, ErrorKind, v1};
+use client::{Client, v1};
 use model::access::function::Function;
-use model::error::RefusalCode;
 use model::ids::RequestId;
 use model::record::RecordKind;
 use model::records::case::{StepKind, number_of};
@@ -27,12 +26,6 @@ fn client_of(globals: &Globals, typed: &Typed) -> Result<(Client, String), CliEr
     })?;
     let request_id = typed.get::<RequestId>("request-id").unwrap_or_else(|| client.new_request_id());
     Ok((client, request_id.to_string()))
-}
-
-/// A refusal that needs no call.
-pub fn refusal(code: RefusalCode, text: String) -> CliError {
-    let kind = if code == RefusalCode::NoRecordAvailable { ErrorKind::NotFound } else { ErrorKind::Refused };
-    ClientError { kind, code: code.code().into(), field: None, text, outcome_unknown: false, request_id: None }.into()
 }
 
 pub async fn create(globals: &Globals, typed: &Typed) -> Result<(), CliError> {

@@ -52,7 +52,7 @@ test("a purge deletes what is due, and a held record only after two people relea
   await check("retention-holds");
 
   await preview("2005-12-31");
-  await expect(row("Crossings of citizens").getByRole("cell")).toHaveText(["1", "1", "0", "0"]);
+  await expect(row("Crossings of citizens").getByRole("cell")).toHaveText(["1", "1", "0", "0", "0"]);
   await check("retention-purge");
   await sign("Purge due records");
   await soon("Complete");

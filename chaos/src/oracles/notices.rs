@@ -55,6 +55,8 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
 fn tells_of(notice: &Notice, event: &Event, owner: &UserId) -> bool {
     let (header, at) = (&event.leaf.header, (notice.record.0, notice.version));
     match notice.kind {
+        // No workload confirms a match.
+        NoticeKind::MatchConfirmed => false,
         NoticeKind::Queried | NoticeKind::Encountered => {
             let is_met = event.payload.hits().any(|result| (result.id, result.version) == at);
             is_met && header.at_ms == notice.at.0 && header.user != owner.as_str()

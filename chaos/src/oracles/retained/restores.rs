@@ -79,7 +79,7 @@ impl Backup {
         let standing = holds.iter().filter(|hold| hold.released_ms.is_none() && hold.acknowledged_ms < *ledger_ms);
         for Hold { record, matter, begun_ms, .. } in standing.filter(|hold| has(case, manifest, hold.record)) {
             let owner = holdings.taker(record.slot()).ok_or_else(|| format!("no restored group owns {record}"))?;
-            let row = restored.read(owner, |state| LEGAL_HOLDS.get(&state, &Slotted(*record)))?;
+            let row = restored.read(owner, |state| LEGAL_HOLDS.get(state.0, &Slotted(*record)))?;
             if !row.is_some_and(|row| row.holds.keys().any(|(_, held_for)| held_for.as_str() == *matter)) {
                 return Err(
                     format!("the backup of {written_ms} ms restores {record} without its hold for {matter}").into()

@@ -61,6 +61,7 @@ mod privacy;
 mod reference;
 mod referrals;
 mod released;
+mod reports;
 mod restart;
 mod retention;
 mod same_answer;

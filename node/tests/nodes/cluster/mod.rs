@@ -206,8 +206,12 @@ pub struct Cluster {
 
 /// An address that is given out once, and below the ports that the system gives to others while a node does not listen on it.
 pub fn free_address() -> String {
-    static NEXT: AtomicUsize = AtomicUsize::new(10_000);
-    let ports = std::iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed)).take_while(|&port| port < 12_500);
+    const PORTS: usize = 2_500;
+    static NEXT: AtomicUsize = AtomicUsize::new(0);
+    // Concurrent test programs start at different ports.
+    let first = std::process::id() as usize * 953;
+    let tried = std::iter::repeat_with(|| NEXT.fetch_add(1, Ordering::Relaxed)).take_while(|&tried| tried < PORTS);
+    let ports = tried.map(|tried| 10_000 + (first + tried) % PORTS);
     let mut addresses = ports.map(|port| format!("127.0.0.1:{port}"));
     addresses.find(|address| std::net::TcpListener::bind(address).is_ok()).expect("a free port")
 }

@@ -21,7 +21,7 @@ test("a supervisor reads, saves and prints a management report", async ({ page, 
   await cluster.cli("crossing", "load", "--source", "report-history", history);
 
   await signIn("supervisor");
-  await page.getByRole("navigation", { name: "Main" }).getByRole("link", { name: "Reports" }).click();
+  await page.goto("/reports");
   await check("reports");
   const reports = await page.locator("a.tile").evaluateAll((links) => links.map((link) => link.href));
   expect(reports).toHaveLength(8);

@@ -38,15 +38,14 @@ impl Site {
     }
 
     async fn step(&self, who: Who, id: &str, step: Step) {
-        let (mut cases, reviews) = (CasesClient::new(self.channel.clone()), matches!(step, Step::SignOff(_)));
+        let mut cases = CasesClient::new(self.channel.clone());
         let case = cases.get(by(who, v1::GetCaseRequest { id: id.into(), version: 0 })).await.unwrap().into_inner();
         let (request_id, steps) = (self.id().to_string(), vec![v1::CaseStep { step: Some(step) }]);
         let request = by(who, v1::ChangeCaseRequest { request_id, id: case.id, expected_version: case.version, steps });
         let done = match case.kind.as_str() {
-            _ if reviews => cases.review(request).await,
-            "secondary" => SecondaryClient::new(self.channel.clone()).change(request).await,
+            "secondary" if who.0 == OFFICER.0 => SecondaryClient::new(self.channel.clone()).change(request).await,
             "redress" => RedressClient::new(self.channel.clone()).change(request).await,
-            _ => cases.change(request).await,
+            _ => cases.review(request).await,
         };
         done.unwrap();
     }
@@ -160,7 +159,7 @@ async fn seizures_overstays_and_redress_leave_out_void_and_hidden_cases() {
     }
     for details in [seizure("2026-03-30", &[("other", "9")]), i94("2026-01-01"), redress("access", "2026-01-01")] {
         let id = site.open(OFFICER, "Ben Ode", "", details).await;
-        site.step(OFFICER, &id, Step::Void("entered twice".into())).await;
+        site.step(CHIEF, &id, Step::Void("entered twice".into())).await;
     }
     // Another agency's lane does not change the stored I-94.
     site.open(OFFICER, "Cora Finch", "1", i94("2026-01-01")).await;

@@ -28,6 +28,14 @@ test("an inspection is worked, sent back and signed off, and a partner sees only
     await step("Return to queue");
   });
 
+  await test.step("of two officers who take one traveller, the second is told", async () => {
+    await page.goto("/secondary");
+    await cluster.cli("--as", "supervisor", "secondary", "take", restricted);
+    await row("Zelenkovic").getByRole("button", { name: "Take" }).click();
+    await expect(main.getByRole("group", { name: "What changed" })).toContainText("supervisor Inspection taken");
+    await expect(link("Confirm match")).toHaveCount(0);
+  });
+
   await page.goto(`/secondary/${id}`);
   await expect(link("Conclude")).toHaveCount(0);
   await save("Take inspection");
@@ -54,7 +62,11 @@ test("an inspection is worked, sent back and signed off, and a partner sees only
   await page.goto("/secondary");
   await check("cases-queue");
   await row(name).getByRole("link", { name: "Review" }).click();
-  await step("Send back", { "What must be done": "Issue a warning" });
+  await follow("Send back");
+  await fill({ "What must be done": "Issue a warning" });
+  await press("Send back");
+  await expect(main).toContainText("override from this inspection stays in force");
+  await check("cases-saved-with-warnings");
   await signIn("officer");
   await page.goto(`/secondary/${id}`);
   await expect(main).toContainText("Sent back by supervisor: Issue a warning");

@@ -241,7 +241,7 @@ fn f65_without_authority_a_case_is_refused_and_a_past_disclosure_is_flagged() {
             &format!("--as {officer} user assign keeper --right record-view:ICE:tecs --right record-view:TSA:tecs"),
         );
     }
-    let keeper = &context(playground, "keeper", "CBP");
+    let keeper = &playground.cli_as("keeper");
     let [sender, owner] = &[("sender", "ICE"), ("owner", "TSA")].map(|(user, agency)| {
         account(playground, user, agency, "general", "keeper");
         ok(keeper, &format!("user grant {user} --role liaison"));

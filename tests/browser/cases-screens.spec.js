@@ -19,13 +19,17 @@ test("an inspection is worked, sent back and signed off, and a partner sees only
   await field("File").setInputFiles(await picture(page));
   await save("Attach", { Caption: "Visa application" });
 
-  await test.step("a restricted lookout warns, and can be neither opened nor overridden", async () => {
+  await test.step("a restricted lookout warns, and can be neither opened, overridden nor printed", async () => {
     await page.goto(`/secondary/${restricted}`);
     await save("Take inspection");
     await expect(main).toContainText("Officer safety");
     await expect(main.getByRole("article").getByRole("link")).toHaveText(["Confirm match", "Reject match"]);
     await expect(main).not.toContainText("Grand jury");
+    await step("Confirm match", { Reason: "The case agent identified him" });
     await step("Return to queue");
+    await press("Print case");
+    await expect(main).toContainText("Returned to the queue");
+    await expect(main).not.toContainText(/armed|confirmed|case agent/i);
   });
 
   await test.step("of two officers who take one traveller, the second is told", async () => {

@@ -19,7 +19,7 @@ async function createPartner(cluster, functions) {
   };
   const covered = functions.map((it) => `--function ${it}`).join(" ");
   await run(`agency put ${AGENCY} --name Marshals --external true --accepts-level-one true`);
-  await run(`agreement draft ${AGENCY} moa-1 --kind moa ${covered} --dataset tecs --level 1 --authority Statute --effective ${day(-1)} --expires ${day(90)}`);
+  await run(`agreement draft ${AGENCY} moa-1 --kind moa ${covered} --dataset tecs --level 1 --redissemination --authority Statute --effective ${day(-1)} --expires ${day(90)}`);
   for (const step of ["review", "approve"]) await run(`agreement ${step} ${AGENCY} moa-1`);
 
   await run("pki issue", file("pki"), "user", LIAISON);

@@ -1,5 +1,7 @@
 //! Printouts. A node authorises and audits each one, with every record on it, before it is rendered.
 
+use std::collections::BTreeSet;
+
 use client::rpc;
 use model::access::function::Function;
 use serde_json::{Value, json};
@@ -36,11 +38,27 @@ async fn case(cx: Cx) -> Reply {
     if values["has_images"] == true && version == 0 {
         values["gallery"] = cx.call(rpc::images::LIST, json!({ "record": case.id })).await?;
     }
-    // The sheet names these lookouts, so its marking must cover them.
-    let lookouts = items(&values["case"]["matches"]).iter().filter(|it| it["restricted"] != true);
-    let ids: Vec<_> = lookouts.map(|it| text(&it["lookout"])).chain([case.id.as_str()]).collect();
+    leave_out_restricted(&mut values["case"]);
+    // The sheet names these records, so its marking must cover them.
+    let lookouts = items(&values["case"]["matches"]).iter().map(|it| text(&it["lookout"]));
+    let logged = items(&values["case"]["log"]).iter().map(|it| text(&it["record"])).filter(|id| !id.is_empty());
+    let ids: BTreeSet<_> = lookouts.chain(logged).chain([case.id.as_str()]).collect();
     let copy = json!({ "what": format!("case, version {}", values["case"]["version"]), "records": ids });
     print(&cx, "print/case.html", values, copy).await
+}
+
+/// A port sees that a restricted lookout matched, but no marking could cover that on paper.
+fn leave_out_restricted(case: &mut Value) {
+    let matches = case["matches"].take();
+    let (restricted, open): (Vec<_>, Vec<_>) = items(&matches).iter().partition(|it| it["restricted"] == true);
+    case["matches"] = json!(open);
+    if let Some(log) = case["log"].as_array_mut() {
+        log.retain(|entry| restricted.iter().all(|it| it["lookout"] != entry["record"]));
+    }
+    if !restricted.is_empty() {
+        case["details"]["secondary"]["reason"] = json!("");
+        case["details"]["secondary"]["safety"] = json!([]);
+    }
 }
 
 async fn letter(cx: Cx) -> Reply {

@@ -29,7 +29,7 @@ function screen(page) {
   };
 }
 
-test("a user fails and then passes a course that the registrar loaded", async ({ page, signIn, check }) => {
+test("a user fails and then passes a course that the registrar loaded @full", async ({ page, signIn, check }) => {
   const { press, follow, tick, shows, sign } = screen(page);
   await signIn("registrar");
   await page.goto("/register/courses/edit");

@@ -117,6 +117,7 @@ fn missing_eligibility(account: &Value, at: UnixMillis) -> Option<&'static str> 
     let standing = &account["standing"];
     let nationality = &standing["nationality"];
     let is_excepted = nationality["foreign_service_national"] == true || !has_lapsed(&standing["exception_until"], at);
+    let renewal = if text(&standing["exception_until"]).is_empty() { "nationality" } else { "exception" };
     // Only an account's own page has its file.
     let before_approval = |flag: &str| account["state"] == "requested" && account["file"][flag] == true;
     [
@@ -124,7 +125,7 @@ fn missing_eligibility(account: &Value, at: UnixMillis) -> Option<&'static str> 
         ("hold", standing["opr_hold"] == true),
         ("background", standing["background"]["adjudicated"] != true || has_lapsed(&standing["background_until"], at)),
         ("course", has_lapsed(&standing["course_until"], at) && !before_approval("course_offered")),
-        ("nationality", nationality["national"] != true && !is_excepted),
+        (renewal, nationality["national"] != true && !is_excepted),
     ]
     .into_iter()
     .find_map(|(step, missing)| missing.then_some(step))

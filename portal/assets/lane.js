@@ -54,7 +54,7 @@ function gather() {
   };
   const person = ["name", "birth_date", "nationality", "document"].map(take);
   const vehicle = ["plate", "conveyance"].flatMap((name) => take(name).split(";").map((value) => value && `${name} ${value}`));
-  const redress = take("redress_number").replace(/[;<«]/g, "?");
+  const redress = take("redress_number").replaceAll(";", "?");
   const lines = [box.value.trim(), person.some(Boolean) && person.join("; ").replace(/[; ]+$/, ";"), redress && `redress: ${redress}`, ...vehicle];
   box.value = lines.map((line) => (line ? `${line}\n` : "")).join("");
   focusBox();

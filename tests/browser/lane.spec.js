@@ -159,7 +159,7 @@ test("a stolen document, a wanted vehicle and a possible match are explained", a
   await check("lane-findings");
 });
 
-test("an admission gets its I-94, a photograph and a biometric reference", async ({ page, cluster, signIn, check }) => {
+test("an admission gets its I-94, a photograph and a biometric reference @full", async ({ page, cluster, signIn, check }) => {
   await signIn("officer");
   await page.goto("/lane");
   await inspect(page, "Marisol Quenneville; 1991-03-02; FRA; LN4410982", "GO");
@@ -169,6 +169,9 @@ test("an admission gets its I-94, a photograph and a biometric reference", async
   await expect(verdict(page)).toHaveText("GO");
   await page.getByLabel("Class of admission").fill("H1B");
   await page.getByLabel("Admit until").fill("D/S");
+  await page.route("**/lane/decision", (route) => route.abort(), { times: 1 });
+  await page.keyboard.press("F2");
+  await expect(page.locator("#unsaved")).toContainText("Not confirmed");
   await page.keyboard.press("F2");
   await expect(page.locator("#outcome")).toContainText(/I-94\s+\w{11}, admit until D\/S/);
   await expect(page.locator("#outcome a").first()).toHaveAttribute("href", /^\/cases\/\w{32}$/);
@@ -231,7 +234,7 @@ test("a signed-in lane keeps working while its port is an island @full", async (
     await eventually(() => cluster.cli("drill", "start", "--port", 2404, "--for", "10m"));
     await status({ connected: false });
     await page.keyboard.press("F4");
-    await expect(page.locator("#outcome")).toContainText(/Pending: stored at this port[^]*Secondary inspection \w{11}/);
+    await expect(page.locator("#outcome")).toContainText(/Pending: stored at this port[^]*Secondary inspection\s+\w{11}/);
     await lookout(cluster, { name: "Casimir Oyelaran" });
     await page.reload();
     await inspect(page, "Casimir Oyelaran", "GO");
@@ -250,9 +253,12 @@ test("a signed-in lane keeps working while its port is an island @full", async (
     await page.getByRole("button", { name: "Record" }).click();
     await expect(page.getByRole("alert")).toContainText("Class of admission: is not an active code");
     await check("lane-referrals");
+    const stale = await page.locator(".referral form").evaluate((form) => Object.fromEntries(new FormData(form)));
     await page.getByLabel("Class of admission").fill("B2");
     await page.getByRole("button", { name: "Record" }).click();
     await expect(page.locator("main")).toContainText(/I-94 \w{11}[^]*Nobody is waiting/);
+    const second = await page.request.post(page.url(), { form: { ...stale, request_id: "", class_of_admission: "B1" } });
+    expect(second.status()).toBe(409);
     await status({ decisions_spooled: 3 });
     await page.goto(`${url}/lane`);
     await inspect(page, "Ottilie Vandermolen", "REFER");

@@ -40,6 +40,9 @@ pub struct Party {
     pub travellers: Vec<Traveller>,
     pub plate: String,
     pub conveyance: String,
+    /// It goes to the latest traveller, as soon as there is one.
+    #[serde(skip)]
+    unassigned_redress: Option<String>,
 }
 
 /// The scan box, followed by the typed fields as lines. With script, the browser has already moved them there.
@@ -47,7 +50,7 @@ pub fn lines(form: &Form) -> String {
     let person = ["name", "birth_date", "nationality", "document"].map(|field| form.get(field));
     let person = person.iter().any(|value| !value.is_empty()).then(|| person.join("; "));
     let redress = Some(form.get("redress_number")).filter(|number| !number.is_empty());
-    let redress = redress.map(|number| format!("redress: {}", number.replace([';', '<', '«'], "?")));
+    let redress = redress.map(|number| format!("redress: {}", number.replace(';', "?")));
     let vehicle = ["plate", "conveyance"].into_iter().filter(|field| !form.get(field).is_empty());
     let vehicle = vehicle.map(|field| format!("{field} {}", form.get(field)));
     form.get(FIELD)
@@ -87,16 +90,18 @@ impl Party {
         match line.split_once(' ').map(|(word, rest)| (word, rest.trim())) {
             _ if line.contains(';') => self.add_typed(line)?,
             _ if line.contains(['<', '«']) || is_long_code => self.add_scanned(line),
-            Some(("redress:", number)) => {
-                self.travellers.last_mut().ok_or("enter a redress number after its traveller")?.redress_number =
-                    number.into();
-            }
+            Some(("redress:", number)) => self.unassigned_redress = Some(number.into()),
             Some(("plate", plate)) if self.plate.is_empty() => self.plate = plate.into(),
             // A trailer has a plate of its own.
             Some(("plate", plate)) => self.plate = format!("{}; {plate}", self.plate),
             Some(("conveyance", name)) if self.conveyance.is_empty() => self.conveyance = name.into(),
             Some(("conveyance", _)) => return Err("a party has only one flight or vessel"),
             _ => self.add_typed(line)?,
+        }
+        if let Some(last) = self.travellers.last_mut().filter(|last| !last.lacks_a_line())
+            && let Some(number) = self.unassigned_redress.take()
+        {
+            last.redress_number = number;
         }
         Ok(())
     }
@@ -146,6 +151,8 @@ mod tests {
         let party = Party::read(&format!("{PASSPORT}\nredress: ?!\nredress smith\n{PASSPORT}")).expect("valid");
         let read: Vec<_> = party.travellers.iter().map(|it| (&*it.name, &*it.redress_number)).collect();
         assert_eq!(read, [("", "?!"), ("redress smith", "")]);
+        let typed_first = Party::read(&format!("redress: 7KQ2\n{PASSPORT}")).expect("valid");
+        assert_eq!(typed_first.travellers[0].redress_number, "7KQ2");
     }
 
     #[test]

@@ -1,10 +1,12 @@
 //! Secondary inspection at an offline port: who is waiting, and the final decision.
 
+use axum::http::StatusCode;
 use client::rpc::primary;
 use model::access::function::Function;
 use model::records::case::secondary::LANE;
 use serde_json::{Value, json};
 
+use crate::screens::records::items;
 use crate::web::{Cx, Error, Reply};
 
 const PAGE: &str = "lane/referrals.html";
@@ -38,6 +40,14 @@ async fn record(cx: &Cx) -> Result<String, Error> {
     if form.get("comment").is_empty() {
         return Err(Error::invalid("comment", "give the reason for the decision"));
     }
+    // Another officer may have decided since the page was loaded.
+    let now = cx.call(primary::REFERRALS, json!({})).await?;
+    if !items(&now["referrals"]).iter().any(|it| it["crossing"]["id"] == crossing["id"]) {
+        return Err(Error::Http(
+            StatusCode::CONFLICT,
+            "This referral has already been decided. Nothing more was recorded.".into(),
+        ));
+    }
     let mut decided = json!({ "traveller": traveller });
     for field in ["disposition", "class_of_admission", "admit_until", "comment"] {
         decided[field] = json!(form.get(field));
@@ -54,7 +64,7 @@ async fn record(cx: &Cx) -> Result<String, Error> {
     let text = |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(str::to_owned);
     message.extend(text(&answer["cases"][0]["number"]).map(|number| format!("I-94 {number}.")));
     message.extend(text(&answer["cases"][0]["admit_until"]).map(|until| format!("Admit until {until}.")));
-    let warnings = answer["warnings"].as_array().into_iter().flatten();
+    let warnings = items(&answer["warnings"]).iter();
     message.extend(warnings.filter_map(|warning| text(&warning["text"])).map(|text| format!("Note: {text}.")));
     Ok(message.join(" "))
 }

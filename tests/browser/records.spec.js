@@ -213,7 +213,7 @@ test("subject records keep their narratives, and documents, results and lists pr
   await shows(page, /full date of birth.*Inconclusive/s);
   await search(page, "Nobodie Xylphrast 19700102");
   await shows(page, /read as a number.*Inconclusive/s);
-  await page.locator("summary").click();
+  await page.locator("main summary").click();
   await check("search-inconclusive");
   for (const text of [id, "QZV 7731"]) {
     await search(page, text);

@@ -67,9 +67,10 @@ impl Referral {
             records.push(officer.get_case(v1::GetCaseRequest { id, version: 0 }).await?);
         }
         let (disposition, class) = match (self.is_wanted, self.is_outbound) {
+            // A citizen cannot be refused entry, even a wanted one.
+            (_, false) if case.people.iter().any(|it| it.nationality == "USA") => ("admitted", "USC"),
             (true, _) => ("refused", ""),
             (false, true) => ("departed", ""),
-            (false, false) if case.people.iter().any(|it| it.nationality == "USA") => ("admitted", "USC"),
             (false, false) => ("admitted", "B2"),
         };
         let outcome = v1::SecondaryOutcome {

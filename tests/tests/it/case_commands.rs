@@ -165,6 +165,7 @@ fn every_other_kind_runs_its_course_and_bad_input_names_its_flag() {
     ];
     assert_eq!(desk.steps("seizure", &seizure, &steps)["state"], "closed");
     let reopened = desk.steps("seizure", &seizure, &["reopen --reason Petition"]);
+    desk.prints("seizure list", &["S, not appraised"]);
     assert_eq!(reopened["state"], "open");
     desk.json(&format!("link add {} {lookout} --kind other --evidence Label", text(&reopened["id"])));
     portcullis_tests::wait_for("the link", std::time::Duration::from_secs(30), || {

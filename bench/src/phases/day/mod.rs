@@ -142,7 +142,7 @@ async fn travellers(
             let answered = lane.inspect(question.clone()).await;
             let told = answered.as_ref().map_err(code).and_then(|answer| whole(answer, &truth));
             let mut done = vec![Done::now(who, (begun, due), told.map(Some))];
-            // An island records no crossings.
+            // Only inland crossings are timed: an island queues its own for later delivery.
             if let (Ok(answer), Who::Inland) = (answered, who) {
                 let decided = begun.elapsed();
                 let recorded = lane.dispose(as_advised(question, &answer)).await;

@@ -3,7 +3,7 @@
 use client::v1;
 use client::v1::case_details::Of;
 
-use super::{details, joined, labelled, waited, when};
+use super::{appraisal, details, joined, labelled, waited, when};
 use crate::view::crossing::Crossing;
 use crate::view::{columns, wrapped};
 
@@ -34,7 +34,7 @@ fn summary(case: &v1::CaseRecord) -> String {
         }
         Some(Of::Moir(it)) => it.category.clone(),
         Some(Of::Cmir(it)) => joined(&[&it.direction, &labelled("USD", &it.total_usd)]),
-        Some(Of::Seizure(it)) => joined(&[&it.statute, &labelled("USD", &it.total_usd)]),
+        Some(Of::Seizure(it)) => joined(&[&it.statute, &appraisal(it)]),
         Some(Of::Warning(it)) => it.violation.clone(),
         Some(Of::I94(it)) => {
             let over = format!("days over: {}", it.days_over);

@@ -60,6 +60,14 @@ fn waited(seconds: u64) -> String {
     }
 }
 
+fn appraisal(seizure: &v1::SeizureDetails) -> String {
+    match seizure.items.iter().filter(|item| item.value_usd.is_empty()).count() {
+        0 => format!("USD {}", seizure.total_usd),
+        all if all == seizure.items.len() => "not appraised".to_string(),
+        some => format!("USD {}, and {some} not appraised", seizure.total_usd),
+    }
+}
+
 fn details(case: &v1::CaseRecord) -> Option<&v1::case_details::Of> {
     case.details.as_ref()?.of.as_ref()
 }

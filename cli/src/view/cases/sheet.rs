@@ -5,7 +5,7 @@ use std::fmt::Write;
 use client::v1;
 use client::v1::case_details::Of;
 
-use super::{details, joined, labelled, waited, when};
+use super::{appraisal, details, joined, labelled, waited, when};
 use crate::view::{continued, percent, wrapped};
 
 struct Sheet(String);
@@ -134,7 +134,7 @@ impl Sheet {
                 self.row("  Custody", &[&it.at, &it.custodian, &it.disposal, &it.text]);
             }
         }
-        self.row("Total", &[&labelled("USD", &it.total_usd)]);
+        self.row("Total", &[&appraisal(it)]);
         if let Some(it) = &it.dates {
             self.row("Notice", &[&it.notice]);
             self.row("Petition", &[&it.petition]);

@@ -15,7 +15,8 @@ use crate::oracles::Case;
 use crate::oracles::restored::{Judged, has_all_records, holdings, restore};
 use crate::rng::Rng;
 
-/// Restores the first backup that has a record which was purged later, and a random other one.
+/// Restores the first backup that has a record which was purged later, and a random other one: if possible, one with a
+/// record which was held later.
 pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
     let mut backups = Vec::new();
     let vaults = case.run.vaults.iter().filter(|(node, _)| !case.seen.rotted(**node) && !case.seen.purges.is_empty());
@@ -38,7 +39,12 @@ pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
     }
     backups.sort_by_key(|backup| backup.written_ms);
     let Some((first, others)) = backups.split_first() else { return Ok(()) };
-    [first].into_iter().chain(Rng::new(case.run.world.seed, 23).pick(others)).try_for_each(|it| it.check(case, holds))
+    let mut others: Vec<_> = others.iter().collect();
+    Rng::new(case.run.world.seed, 23).shuffle(&mut others);
+    let other = others
+        .into_iter()
+        .max_by_key(|it| holds.iter().any(|hold| it.keeps(case, hold) && hold.begun_ms > it.written_ms));
+    [first].into_iter().chain(other).try_for_each(|it| it.check(case, holds))
 }
 
 /// Whether a backup includes the log entry that created a record.
@@ -56,6 +62,12 @@ struct Backup {
 }
 
 impl Backup {
+    /// Whether its restore must have this hold.
+    fn keeps(&self, case: &Case<'_>, hold: &Hold<'_>) -> bool {
+        let has_record = self.found.chain.last().is_some_and(|(_, manifest)| has(case, manifest, hold.record));
+        has_record && hold.released_ms.is_none() && hold.acknowledged_ms < self.ledger_ms
+    }
+
     fn check(&self, case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
         let Self { found, written_ms, ledger_ms, purged_later } = self;
         let (_, manifest) = found.chain.last().ok_or("a backup has no manifest")?;
@@ -76,8 +88,7 @@ impl Backup {
             case.run.trace.mark("a backup from before a move and a purge was restored");
         }
         let holdings = holdings(&restored)?;
-        let standing = holds.iter().filter(|hold| hold.released_ms.is_none() && hold.acknowledged_ms < *ledger_ms);
-        for Hold { record, matter, begun_ms, .. } in standing.filter(|hold| has(case, manifest, hold.record)) {
+        for Hold { record, matter, begun_ms, .. } in holds.iter().filter(|hold| self.keeps(case, hold)) {
             let owner = holdings.taker(record.slot()).ok_or_else(|| format!("no restored group owns {record}"))?;
             let row = restored.read(owner, |state| LEGAL_HOLDS.get(state.0, &Slotted(*record)))?;
             if !row.is_some_and(|row| row.holds.keys().any(|(_, held_for)| held_for.as_str() == *matter)) {

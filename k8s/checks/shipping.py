@@ -38,6 +38,7 @@ class Site:
 
     def back_up(self):
         environment = os.environ | {"PORTCULLIS_CONTEXT": str(self.work / "data/context.json")}
+        run(BIN / "portcullis", "retention", "purge", "--yes", "--reason", "check", env=environment)
         run(BIN / "portcullis", "backup", "now", env=environment)
         run(BIN / "portcullis", "lookout", "create", "--name", "Casimir Thwaite", "--action", "refer", "--reason", "check", env=environment)
         eventually((max(self.backups.glob("backup-*")) / "00000001.manifest").read_text)
@@ -116,6 +117,8 @@ def backups_are_pruned_and_objects_lost(site):
     removed = {name.partition("/")[0] for name in before - files(site.store)}
     expect(removed == {"objects", *(folder.name for folder in older)}, f"files of {removed} were removed")
     expect(newest.name in site.fetched("backup", "verify"), "the newest backup is gone")
+    ledger = files(site.backups / "ledger")
+    expect(ledger and files(f"{site.store}/ledger") == ledger, "the store lacks the retention ledger")
 
 
 def the_directory_is_empty(site):

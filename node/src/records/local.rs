@@ -12,7 +12,7 @@ use model::record::{Dataset, StoredRecord};
 use model::records::case::Day;
 use model::records::job::{JOBS_MAX, Job, JobPart, PartId};
 use model::slots::SlotSet;
-use model::storage::tables::{JOB_PARTS, JOBS};
+use model::storage::tables::{JOB_PARTS, JOBS, TOMBSTONES};
 use model::storage::{self, Page, Slotted};
 use model::view::Timed;
 use raft::groups::Groups;
@@ -146,6 +146,10 @@ impl RecordStore for LocalStore {
 
     async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>> {
         self.read(id, |state| state.image(dataset, id))
+    }
+
+    async fn was_purged(&self, id: RecordId) -> Result<bool> {
+        Ok(self.read(id, |state| TOMBSTONES.get(state.0, &Slotted(id)))?.is_some())
     }
 
     async fn jobs(&self, owner: RecordId) -> Result<Vec<(RecordId, Job)>> {

@@ -60,6 +60,9 @@ pub trait RecordStore: Send + Sync {
     async fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>>;
     /// The encrypted bytes of an image.
     async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>>;
+    /// Whether a record with this id was ever purged.
+    async fn was_purged(&self, id: RecordId) -> Result<bool>;
+
     /// The batch jobs of a user.
     async fn jobs(&self, owner: RecordId) -> Result<Vec<(RecordId, Job)>>;
     /// One part of a batch job.

@@ -57,6 +57,10 @@ impl Api {
         for entry in entries {
             let row = entry.row;
             match self.loaded(admitted, source, entry, &mut codes).await {
+                // The group would skip it too, but only after its log and the backups had a copy.
+                Ok(loaded) if self.0.store.was_purged(loaded.draft.id).await.unwrap_or(false) => {
+                    progress.unchanged += 1
+                }
                 Ok(loaded) => all.push((row, loaded)),
                 Err(ApiError::Invalid(Invalid { field, reason })) => {
                     progress.rejected.push(message::ImportRejection { row, field, reason });

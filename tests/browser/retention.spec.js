@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test, expect } from "./harness.js";
 
-test("a purge deletes what is due, and a held record only after two people release it", async ({ page, signIn, check, cluster }) => {
+test("a purge deletes what is due, and a held record only after two people release it @full", async ({ page, signIn, check, cluster }) => {
   const main = page.locator("main");
   const press = (name) => main.getByRole("button", { name, exact: true }).click();
   const link = (name) => main.getByRole("link", { name, exact: true });

@@ -73,9 +73,12 @@ impl Backup {
         let (_, manifest) = found.chain.last().ok_or("a backup has no manifest")?;
         let (restored, plan) = restore(&manifest.groups.keys().map(|group| (*group, found.clone())).collect())??;
         has_all_records(case, &restored, &plan)?;
+        let holdings = holdings(&restored)?;
         for group in restored.groups().filter(|group| group.is_records()) {
             for (id, tag) in restored.read(group, |state| case.seen.remains(state.0))? {
-                if case.seen.purges.get(&id).is_some_and(|purge| purge.at_ms < *ledger_ms) {
+                // The spare copy of a slot that was moving is never read, and is deleted when the cluster starts.
+                let is_discarded = holdings.held(group, id.slot()).litter && holdings.taker(id.slot()) != Some(group);
+                if !is_discarded && case.seen.purges.get(&id).is_some_and(|purge| purge.at_ms < *ledger_ms) {
                     return Err(format!(
                         "the backup of {written_ms} ms restores purged {id} to table {tag:#04x} of {group}"
                     )
@@ -87,7 +90,6 @@ impl Backup {
         if purged_later.iter().any(|id| moved_after(case, *id, *written_ms)) {
             case.run.trace.mark("a backup from before a move and a purge was restored");
         }
-        let holdings = holdings(&restored)?;
         for Hold { record, matter, begun_ms, .. } in holds.iter().filter(|hold| self.keeps(case, hold)) {
             let owner = holdings.taker(record.slot()).ok_or_else(|| format!("no restored group owns {record}"))?;
             let row = restored.read(owner, |state| LEGAL_HOLDS.get(state.0, &Slotted(*record)))?;

@@ -64,13 +64,17 @@ fn inspection(desk: &mut Desk) -> v1::InspectRequest {
     message
 }
 
-/// What the officer decides: he does as he is told.
+/// What the officer decides: as advised, except that at an island every other traveller is referred as well.
 fn disposition(asked: &v1::InspectRequest, answer: &v1::InspectResponse) -> v1::DisposeRequest {
-    let decided = asked.travellers.iter().zip(&answer.travellers).map(|(traveller, told)| v1::Disposition {
-        traveller: Some(traveller.clone()),
-        disposition: if told.refer { "referred" } else { "admitted" }.to_string(),
-        class_of_admission: if !told.refer && traveller.name.len().is_multiple_of(3) { "B2" } else { "" }.to_string(),
-        ..Default::default()
+    let is_offline = answer.as_of.as_ref().is_some_and(|as_of| as_of.mode == "island");
+    let decided = asked.travellers.iter().zip(&answer.travellers).map(|(traveller, told)| {
+        let refer = told.refer || (is_offline && traveller.name.len().is_multiple_of(2));
+        v1::Disposition {
+            traveller: Some(traveller.clone()),
+            disposition: if refer { "referred" } else { "admitted" }.to_string(),
+            class_of_admission: if !refer && traveller.name.len().is_multiple_of(3) { "B2" } else { "" }.to_string(),
+            ..Default::default()
+        }
     });
     v1::DisposeRequest {
         encounter: answer.encounter.clone(),

@@ -168,9 +168,10 @@ const BACK_OFFICE: [Person; 4] = [
     },
 ];
 
-/// All sample users.
+/// All sample users. A command acts as the first who has its function, so the back office precedes the control officers.
 pub fn everyone() -> impl Iterator<Item = &'static Person> {
-    PEOPLE.iter().chain(&BACK_OFFICE)
+    let precedes = |person: &&Person| person.category != "control-officer";
+    PEOPLE.iter().take_while(precedes).chain(&BACK_OFFICE).chain(PEOPLE.iter().skip_while(precedes))
 }
 
 /// A day before now, so that investigation and course have been passed when the ceremony is held.

@@ -26,9 +26,9 @@ pub fn add(cli: &Cli, group: &str, region: &str) -> Value {
     cli.json(&["placement", "add-audit-group", group, "--region", region])
 }
 
-/// The group that an answer or an event names.
+/// The group that an answer, an event or a verified log names, without a log's year.
 fn log_of(told: &Value) -> &str {
-    told["group"].as_str().unwrap_or("audit-0")
+    model::audit::shard::split(told["group"].as_str().unwrap_or("audit-0")).0
 }
 
 /// Waits until a node's answers go to a log.
@@ -52,7 +52,7 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
     cli.run(&[&adding[..], &["audit-0", "--region", "west"]].concat()).fails(2, &["audit-1 to audit-15"]);
     let plan = cli.json(&[&adding[..], &["audit-1", "--region", "west", "--dry-run"]].concat());
     assert_eq!((&plan["voters"], &plan["abroad"]), (&json!([1, 4, 5]), &json!([1])));
-    assert_eq!(auditor.json(&["audit", "verify"])["group"], "audit-0", "and no other");
+    assert_eq!(log_of(&auditor.json(&["audit", "verify"])), "audit-0", "and no other");
 
     let load = tokio::spawn(load(playground.client_of(4), &OVER));
     assert_eq!(add(&cli, "audit-1", "west")["key"], plan["key"]);
@@ -129,7 +129,7 @@ async fn a_region_is_given_its_log_under_load_and_all_that_reads_events_reads_bo
     assert_eq!(auditor.json(&["audit", "shown", "--receipt", receipt])["compared"], "same");
     auditor.json(&["audit", "prove", "--receipt", receipt, "--out", &out]);
     let verified = auditor.run(&["audit", "verify"]).ok().lines();
-    assert_eq!(each(&verified, "group"), ["audit-0", "audit-1"]);
+    assert_eq!(verified.iter().map(log_of).collect::<Vec<_>>(), ["audit-0", "audit-1"]);
     assert!(verified.iter().all(|log| log["signed"]["witnesses"][0].is_string()), "{verified:?}");
     // But where it is of one log, none is taken for all.
     for command in [&["export", "--out", &out][..], &["shown", "--index", "0"], &["search", "--from", "0"]] {

@@ -64,6 +64,9 @@ pub enum Command {
     Import(import::Args),
     /// List, refresh and limit sources; approve and undo their imports.
     Source(crate::commands::source::Args),
+    /// Manage retention terms, legal holds, purges and expired keys.
+    #[command(subcommand)]
+    Retention(crate::commands::retention::Command),
     /// Screen a file of travellers against lists, without a cluster.
     Vet(Box<crate::commands::vet::Args>),
     /// Screen a traveller, document, vehicle, vessel or aircraft against lookouts.
@@ -73,7 +76,9 @@ pub enum Command {
     Primary(primary::Command),
     /// Run an interactive inspection lane in this terminal.
     Lane(lane::Args),
-    /// Search lookouts, subject records, documents, crossings and queries.
+    #[command(flatten)]
+    Case(crate::commands::cases::Command),
+    /// Search lookouts, subject records, documents, crossings, cases and queries.
     #[command(alias = "search")]
     Find(Box<find::Args>),
     /// List border crossings, or load them from another system.
@@ -82,6 +87,8 @@ pub enum Command {
     /// Read the history of primary queries.
     #[command(subcommand)]
     Query(query::Command),
+    /// Show or save a management report by port and period.
+    Report(crate::commands::report::Args),
     /// Explain why a lookout does or does not match a query.
     #[command(after_help = explain::HELP)]
     Explain(explain::Args),
@@ -123,6 +130,15 @@ pub enum Command {
     /// Read, check, propose and approve access policies.
     #[command(subcommand)]
     Policy(people::policy::Command),
+    /// Manage controls, positions, courses, agency kinds and authorisations.
+    #[command(subcommand)]
+    Register(Box<people::register::Command>),
+    /// Read and add to personnel files: need to know, position, tests and datasets.
+    #[command(subcommand)]
+    Personnel(Box<people::personnel::Command>),
+    /// Take courses and tests, and read the notices to users.
+    #[command(subcommand)]
+    Training(people::training::Command),
     /// Certify an account for another year; short for `user certify`.
     Certify(people::user_change::OfUser),
     /// Suspend an account immediately; short for `user suspend`.

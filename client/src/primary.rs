@@ -4,7 +4,23 @@ use proto::{rpc, v1};
 
 use crate::call::Worth;
 use crate::lookouts::settle;
+use crate::people::calls;
 use crate::{Client, ClientError};
+
+calls! { primary:
+    reads {
+        /// One crossing with its photographs and biometric references.
+        get_crossing = GET_CROSSING(GetCrossingRequest) -> GetCrossingResponse;
+        /// The undecided referrals of the caller's port. An island answers it too.
+        referrals = REFERRALS(ReferralsRequest) -> ReferralsResponse;
+    }
+    writes {
+        /// Records a biometric reference on a crossing.
+        add_biometric = ADD_BIOMETRIC(AddBiometricRequest);
+        /// Removes one.
+        remove_biometric = REMOVE_BIOMETRIC(RemoveBiometricRequest);
+    }
+}
 
 impl Client {
     /// Asks about everybody and everything that stands at a lane. An answer lacks records only if two more nodes lacked
@@ -43,12 +59,20 @@ pub fn as_advised(question: v1::InspectRequest, answer: &v1::InspectResponse) ->
         referral: if answer.refer { answer.referral.clone() } else { String::new() },
         ..v1::Disposition::default()
     };
+    let mut travellers: Vec<_> = travellers.into_iter().zip(&answer.travellers).map(decided).collect();
+    // A hit on the vehicle alone refers its driver.
+    if answer.refer
+        && answer.travellers.iter().all(|traveller| !traveller.refer)
+        && let Some(driver) = travellers.first_mut()
+    {
+        (driver.disposition, driver.referral) = ("referred".to_string(), answer.referral.clone());
+    }
     v1::DisposeRequest {
         encounter: answer.encounter.clone(),
         lane,
         direction,
         mode,
-        travellers: travellers.into_iter().zip(&answer.travellers).map(decided).collect(),
+        travellers,
         plate,
         conveyance,
         ..v1::DisposeRequest::default()

@@ -9,10 +9,12 @@ use model::ids::{AgencyId, ClusterId, PortId, RequestId, Token, UserId};
 use model::signed::{Act, Signature, Statement};
 use model::time::UnixMillis;
 use proto::convert::disclosure::{basis_from, id};
+use proto::convert::governance::Governing;
 use proto::convert::people::{
     account_from, agency, agency_from, agreement, agreement_step, agreement_terms_from, change_from, functions,
     memorandum, memorandum_step, memorandum_terms_from, role, text_digest, user,
 };
+use proto::convert::retention::{key_order, purge_order, term_order};
 use proto::v1;
 use sha2::{Digest, Sha256};
 
@@ -72,11 +74,20 @@ macro_rules! signable {
 }
 
 signable! {
+    CreateCaseRequest(_it) => None;
+    ChangeCaseRequest(_it) => None;
+    OverrideMatchRequest(_it) => None;
     RequestUserRequest(it) => Some(Act::request_user(&account_from(it, Token([0; 16]))?));
     ChangeUserRequest(it) => {
         Act::change_user(&user("user", &it.user)?, &change_from(it.change.clone())?, it.expected_version)
     };
     SetPersonalRequest(_it) => None;
+    PutRegisterRequest(it) => Act::govern(&it.change()?);
+    WithdrawRegisterRequest(it) => Act::govern(&it.change()?);
+    LoadAgenciesRequest(it) => Act::govern(&it.change()?);
+    RecordPersonnelRequest(it) => Act::govern(&it.change()?);
+    AcknowledgeNoticeRequest(it) => Act::govern(&it.change()?);
+    TakeTestRequest(it) => Act::govern(&it.change()?);
     AuthoriseIslandRequest(it) => match it.until.as_str() {
         "" => None,
         until => Some(Act::authorise_island(&PortId::new(&it.port)?, UnixMillis::read("until", until)?)),
@@ -113,6 +124,11 @@ signable! {
     };
     IssueApiKeyRequest(it) => Some(Act::issue_api_key(&proto::convert::api_keys::terms_from(it)?));
     RevokeApiKeyRequest(_it) => None;
+    SetTermRequest(it) => Act::retention(&term_order(it)?);
+    StartPurgeRequest(it) => Act::retention(&purge_order(it)?);
+    DestroyKeyRequest(it) => Act::retention(&key_order(it));
+    StopPurgeRequest(_it) => None;
+    ChangeLegalHoldRequest(_it) => None;
     PutJobPartRequest(_it) => None;
     DeleteJobRequest(_it) => None;
     CreateSubjectRequest(_it) => None;
@@ -122,6 +138,8 @@ signable! {
     SettleDiscrepancyRequest(_it) => None;
     AttachImageRequest(_it) => None;
     DetachImageRequest(_it) => None;
+    AddBiometricRequest(_it) => None;
+    RemoveBiometricRequest(_it) => None;
     RecordDisclosureRequest(_it) => None;
     RequestDisclosureRequest(_it) => None;
     DecideDisclosureRequest(it) => {

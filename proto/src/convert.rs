@@ -31,9 +31,12 @@ macro_rules! coded {
 }
 
 pub mod api_keys;
+pub mod cases;
 pub mod disclosure;
 pub mod documents;
 pub mod founding;
+pub mod governance;
+pub mod governance_to;
 pub mod links;
 pub mod people;
 #[cfg(test)]
@@ -41,6 +44,7 @@ mod people_test;
 mod people_to;
 mod personal;
 pub mod reference;
+pub mod retention;
 mod sources;
 pub mod subjects;
 

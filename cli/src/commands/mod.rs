@@ -16,6 +16,7 @@ pub mod audit_tail;
 pub mod audit_verify;
 pub mod backup;
 pub mod batch;
+pub mod cases;
 pub mod cluster;
 pub mod completion;
 pub mod crossing;
@@ -52,6 +53,8 @@ pub mod primary;
 pub mod query;
 pub mod question;
 pub mod replay;
+pub mod report;
+pub mod retention;
 pub mod root_key;
 pub mod screen;
 pub mod sign_on;
@@ -85,13 +88,16 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::ApiKey(command) => api_key::run(&globals, command).await,
         Command::Import(args) => import::run(&globals, args).await,
         Command::Source(args) => source::run(&globals, args).await,
+        Command::Retention(command) => retention::run(&globals, command).await,
         Command::Vet(args) => vet::run(&globals, *args).await,
         Command::Screen(args) => screen::run(&globals, args).await,
         Command::Primary(command) => primary::run(&globals, command).await,
         Command::Lane(args) => lane::run(&globals, args).await,
+        Command::Case(command) => cases::run(&globals, command).await,
         Command::Find(args) => find::run(&globals, *args).await,
         Command::Crossing(command) => crossing::run(&globals, command).await,
         Command::Query(command) => query::run(&globals, command).await,
+        Command::Report(args) => report::run(&globals, args).await,
         Command::Explain(args) => explain::run(&globals, args).await,
         Command::Batch(args) => batch::run(&globals, args).await,
         Command::Lookout(command) => lookout::run(&globals, command).await,
@@ -106,6 +112,9 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Agreement(command) => people::agreement::run(&globals, *command).await,
         Command::Memorandum(command) => people::memorandum::run(&globals, *command).await,
         Command::Policy(command) => people::policy::run(&globals, command).await,
+        Command::Register(command) => people::register::run(&globals, *command).await,
+        Command::Personnel(command) => people::personnel::run(&globals, *command).await,
+        Command::Training(command) => people::training::run(&globals, command).await,
         Command::Certify(args) => people::user_change::certify(&globals, args).await,
         Command::Suspend(args) => people::user_change::suspend(&globals, args).await,
         Command::Grant(args) => people::user_change::grant(&globals, args).await,

@@ -2,9 +2,12 @@
 
 pub mod answer;
 pub mod backup;
+pub mod cases;
 pub mod cluster;
 pub mod crossing;
+pub mod decision;
 pub mod disclosure;
+pub(crate) mod disclosure_form;
 pub mod document;
 pub mod event;
 pub mod explanation;
@@ -23,6 +26,7 @@ pub mod primary;
 pub mod query;
 pub mod record;
 pub mod replay;
+pub mod retention;
 pub mod slots;
 pub mod source;
 pub mod subject;

@@ -74,6 +74,10 @@ crate::coded! {
         80 "findings-read" => FindingsRead,
         /// Who stands behind an account, and who is near him, was recorded anew.
         81 "personal" => Personal,
+        195 "register-write" => RegisterWrite,
+        196 "personnel-write" => PersonnelWrite,
+        /// A user took a test or acknowledged a notice.
+        197 "training" => Training,
         /// A disclosure by word or letter, entered by hand.
         90 "disclosure-record" => DisclosureRecord,
         91 "disclosure-request" => DisclosureRequest,
@@ -140,6 +144,21 @@ crate::coded! {
         173 "job-view" => JobView,
         174 "print" => Print,
         175 "download" => Download,
+        180 "case-write" => CaseWrite,
+        181 "case-view" => CaseView,
+        205 "report" => Report,
+        /// The records of an offline decision were written. The code `revoked` says that its officer has since lost access.
+        200 "dispose-delivery" => DisposeDelivery,
+        201 "biometric-write" => BiometricWrite,
+        202 "referral-list" => ReferralList,
+        185 "retention-view" => RetentionView,
+        186 "retention-term" => RetentionTerm,
+        187 "legal-hold" => LegalHold,
+        188 "purge-order" => PurgeOrder,
+        /// One batch of purged records.
+        189 "purge" => Purge,
+        190 "purge-certificate" => PurgeCertificate,
+        191 "key-destruction" => KeyDestruction,
     }
 }
 
@@ -154,11 +173,14 @@ impl EventKind {
                 | Self::Remove
                 | Self::Advance
                 | Self::Hold
+                | Self::LegalHold
                 | Self::OverrideRecord
                 | Self::DiscrepancyNote
                 | Self::Dispose
+                | Self::BiometricWrite
                 | Self::DocumentWrite
                 | Self::ImageWrite
+                | Self::CaseWrite
         )
     }
 }

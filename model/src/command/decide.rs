@@ -7,12 +7,13 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::limits::DECISION_VALID_MS;
 use crate::base::time::UnixMillis;
 use crate::command::envelope::Envelope;
+use crate::command::retention::{self, fence};
 use crate::command::spec::Retry;
 use crate::command::{
     Command, acknowledge, advance, append, attach_image, cluster, create, create_link, deliver, disclosure, end_link,
     end_override, hold, import, island, job, load, make_key, matching, move_slots, notices, people, place, publish,
     put_table, record_crossings, record_override, removal, remove, reseal, root_key, scale, source, sweep, undo_import,
-    update,
+    update, write_records,
 };
 use crate::storage::outcome::Outcome;
 use crate::storage::view::{Effects, Read, View};
@@ -37,6 +38,10 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
     {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
+    fence::guard(view, dispatch(view, context, envelope)?)
+}
+
+fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effects> {
     match &envelope.command {
         Command::CreateRecord(command) => create::decide(view, context, envelope, command),
         Command::UpdateRecord(command) => update::decide(view, context, envelope, command),
@@ -51,6 +56,11 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::RecordOverride(command) => record_override::decide(view, context, envelope, command),
         Command::EndOverride(command) => end_override::decide(view, context, envelope, command),
         Command::Reseal(command) => reseal::decide(view, command),
+        Command::OrderRetention(command) => retention::order::decide(view, context, envelope, command),
+        Command::FinishRetention(command) => retention::order::finish(view, context, command),
+        Command::ChangeLegalHold(command) => retention::hold::decide(view, context, envelope, command),
+        Command::PurgeRecords(command) => retention::purge::decide(view, context, envelope, command),
+        Command::RaiseFence(more) => fence::raise(view, more),
         Command::Deliver(command) => deliver::decide(view, context, command),
         Command::Acknowledge(command) => acknowledge::decide(view, command),
         Command::Tick(()) => Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) }),
@@ -81,6 +91,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::RecordDenials(command) => people::denials::decide(view, context, envelope, command),
         Command::RecordShown(command) => people::shown::decide(view, context, envelope, command),
         Command::PutBudgets(command) => people::budgets::decide(view, context, envelope, command),
+        Command::Govern(command) => super::governance::decide(view, context, envelope, command),
         Command::BeginSession(command) => people::session::begin(view, context, envelope, command),
         Command::EndSession(command) => people::session::end(view, context, envelope, command),
         Command::SeenSessions(command) => people::session::seen(view, context, envelope, command),
@@ -104,6 +115,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::PutTable(command) => put_table::decide(view, context, envelope, command),
         Command::LoadRecords(command) => load::decide(view, context, envelope, command),
         Command::RecordCrossings(command) => record_crossings::decide(view, context, envelope, command),
+        Command::TallyCrossings(command) => super::tally::decide(view, context, command),
         Command::AttachImage(command) => attach_image::decide(view, context, envelope, command),
         Command::CreateLink(command) => create_link::decide(view, context, envelope, command),
         Command::EndLink(command) => end_link::decide(view, context, envelope, command),
@@ -112,6 +124,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::StopDrill(id) => island::drill::stop(view, context, *id),
         Command::HandOver(command) => island::hand_over::decide(view, context, command),
         Command::JudgeAnswers(command) => island::judge::decide(view, context, command),
+        Command::DeliverRecords(command) => island::delivery::deliver(view, context, command),
+        Command::SettleDeliveries(command) => island::delivery::settle(view, context, command),
         Command::PutPlacement(command) => place::put(view, command),
         Command::PlacementReached(id) => place::reached(view, *id),
         Command::AddGroup(command) => scale::add_group(view, context, command),
@@ -125,6 +139,7 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
         Command::RevokeApiKey(command) => people::api_key::revoke(view, context, envelope, command),
         Command::PutJobPart(command) => job::put(view, context, envelope, command),
         Command::DeleteJob(command) => job::delete(view, context, envelope, command),
+        Command::WriteRecords(command) => write_records::decide(view, context, envelope, command),
         Command::MoveSlots(command) => move_slots::decide(view, context, command),
     }
 }

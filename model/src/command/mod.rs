@@ -14,6 +14,7 @@ pub mod end_link;
 pub mod end_override;
 pub mod envelope;
 mod envelope_v1;
+pub mod governance;
 pub mod hold;
 pub mod import;
 pub mod island;
@@ -33,14 +34,17 @@ pub mod remember;
 pub mod removal;
 pub mod remove;
 pub mod reseal;
+pub mod retention;
 pub mod root_key;
 pub mod scale;
 pub mod signed;
 pub mod source;
 pub mod spec;
 pub mod sweep;
+pub mod tally;
 pub mod undo_import;
 pub mod update;
+pub mod write_records;
 
 #[cfg(test)]
 mod links_test;
@@ -100,6 +104,7 @@ crate::numbered! {
         52 => RecordDenials(people::denials::RecordDenials),
         53 => RecordShown(people::shown::RecordShown),
         54 => PutBudgets(people::budgets::PutBudgets),
+        200 => Govern(governance::Govern),
         60 => BeginSession(people::session::BeginSession),
         61 => EndSession(people::session::EndSession),
         62 => SeenSessions(people::session::SeenSessions),
@@ -124,6 +129,7 @@ crate::numbered! {
         110 => PutTable(put_table::PutTable),
         115 => RecordCrossings(record_crossings::RecordCrossings),
         116 => LoadRecords(load::LoadRecords),
+        215 => TallyCrossings(tally::TallyCrossings),
         120 => CreateLink(create_link::CreateLink),
         121 => EndLink(end_link::EndLink),
         125 => AttachImage(attach_image::AttachImage),
@@ -132,6 +138,8 @@ crate::numbered! {
         132 => StopDrill(RequestId),
         133 => HandOver(island::hand_over::HandOver),
         134 => JudgeAnswers(island::judge::JudgeAnswers),
+        210 => DeliverRecords(island::delivery::DeliverRecords),
+        211 => SettleDeliveries(island::delivery::SettleDeliveries),
         140 => PutPlacement(place::PutPlacement),
         141 => PlacementReached(RequestId),
         150 => AddGroup(scale::AddGroup),
@@ -151,5 +159,11 @@ crate::numbered! {
         173 => RevokeApiKey(people::api_key::RevokeApiKey),
         174 => PutJobPart(job::PutJobPart),
         175 => DeleteJob(job::DeleteJob),
+        176 => WriteRecords(write_records::WriteRecords),
+        180 => OrderRetention(retention::order::OrderRetention),
+        181 => FinishRetention(retention::order::FinishRetention),
+        182 => ChangeLegalHold(retention::hold::ChangeLegalHold),
+        183 => PurgeRecords(retention::purge::PurgeRecords),
+        184 => RaiseFence(crate::records::retention::Fence),
     }
 }

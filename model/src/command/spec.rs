@@ -14,6 +14,7 @@ use crate::command::people::user::{Grant, UserChange};
 use crate::command::signed::Act;
 use crate::crypto::sealed::Sealed;
 use crate::records::life::NoticeKind;
+use crate::records::record::Dataset;
 
 /// What the cluster must know about a command besides its rule.
 #[derive(Debug)]
@@ -132,6 +133,7 @@ specify! { it;
     RecordDenials: Level::FIRST, Remembered, Small, [], unsigned;
     RecordShown: Level::FIRST, Reapplied, Small, [], unsigned;
     PutBudgets: Level::FIRST, Remembered, Small, [], signed(Act::put_budgets(&it.budgets, it.expected_version));
+    Govern: Level::CASES, Remembered, Small, [], signed(Act::govern(&it.change));
     BeginSession: Level::FIRST, Remembered, Small, [], unsigned;
     EndSession: Level::FIRST, Remembered, Small, [], unsigned;
     SeenSessions: Level::FIRST, Reapplied, Small, [], unsigned;
@@ -155,15 +157,18 @@ specify! { it;
     PutTable: Level::FIRST, Remembered, Small, [], unsigned;
     RecordCrossings: Level::FIRST, Remembered, Small, [], unsigned;
     LoadRecords: Level::FIRST, Reapplied, Bulk, [], unsigned;
+    TallyCrossings: Level::CASES, Reapplied, Bulk, [], unsigned;
     CreateLink: Level::FIRST, Remembered, Small, [], unsigned;
     EndLink: Level::FIRST, Remembered, Small, [], unsigned;
-    AttachImage: Level::FIRST, Remembered, Bulk, [], unsigned;
+    AttachImage: of_image(it.draft.dataset), Remembered, Bulk, [], unsigned;
     AuthoriseIsland: Level::ISLANDS, Remembered, Small, [],
         signed(it.until.map(|until| Act::authorise_island(&it.port, until)));
     StartDrill: Level::ISLANDS, Reapplied, Small, [], unsigned;
     StopDrill: Level::ISLANDS, Reapplied, Small, [], unsigned;
     HandOver: Level::ISLANDS, Reapplied, Small, [], unsigned;
     JudgeAnswers: Level::ISLANDS, Reapplied, Small, [], unsigned;
+    DeliverRecords: Level::CASES, Reapplied, Small, [], unsigned;
+    SettleDeliveries: Level::CASES, Reapplied, Small, [], unsigned;
     PutPlacement: Level::ISLANDS, Reapplied, Small, [], unsigned;
     PlacementReached: Level::ISLANDS, Reapplied, Small, [], unsigned;
     AddGroup: Level::SCALE, Reapplied, Small, [], unsigned;
@@ -183,6 +188,12 @@ specify! { it;
     RevokeApiKey: Level::PORTAL, Remembered, Small, [], unsigned;
     PutJobPart: Level::PORTAL, Remembered, Bulk, [], unsigned;
     DeleteJob: Level::PORTAL, Remembered, Small, [], unsigned;
+    OrderRetention: Level::CASES, Remembered, Small, [], signed(Act::retention(&it.order));
+    FinishRetention: Level::CASES, Reapplied, Small, [], unsigned;
+    ChangeLegalHold: Level::CASES, Remembered, Small, [], unsigned;
+    PurgeRecords: Level::CASES, Reapplied, Small, [], unsigned;
+    RaiseFence: Level::CASES, Reapplied, Small, [], unsigned;
+    WriteRecords: Level::CASES, Remembered, Small, [], unsigned;
 }
 
 impl Level {
@@ -207,13 +218,21 @@ fn of_move(moves: &MoveSlots) -> Disk {
     if moves.steps.iter().any(|(_, step)| matches!(step, Step::Begin(_))) { Bulk } else { Small }
 }
 
+fn of_image(dataset: Dataset) -> Level {
+    if dataset == Dataset::Tecs { Level::FIRST } else { Level::CASES }
+}
+
 fn personal_data(change: &UserChange) -> Option<&Sealed> {
     if let UserChange::Personal(personal) = change { Some(&personal.sealed) } else { None }
 }
 
 fn of_notices(tell: &TellOwners) -> Level {
-    let incomplete = tell.met.iter().any(|met| met.kind == NoticeKind::LookBackIncomplete);
-    if incomplete { Level::CALIBRATION } else { Level::FIRST }
+    let levels = tell.met.iter().map(|met| match met.kind {
+        NoticeKind::MatchConfirmed => Level::CASES,
+        NoticeKind::LookBackIncomplete => Level::CALIBRATION,
+        _ => Level::FIRST,
+    });
+    levels.max().unwrap_or(Level::FIRST)
 }
 
 fn of_functions<'a>(functions: impl IntoIterator<Item = &'a Function>) -> Level {
@@ -256,7 +275,10 @@ fn of_user_change(change: &UserChange) -> Level {
 /// A node that cannot parse the active policies denies everyone.
 fn of_policies(step: &PolicyStep) -> Level {
     match step {
-        PolicyStep::Propose(draft) => of_functions(Function::ALL.iter().filter(|it| draft.text.contains(it.code()))),
+        // The built-in text names level 8's functions, and must stay editable below it. To Cedar they are only strings.
+        PolicyStep::Propose(draft) => of_functions(
+            Function::ALL.iter().filter(|it| Level::of_function(**it) < Level::CASES && draft.text.contains(it.code())),
+        ),
         PolicyStep::Approve(_) | PolicyStep::ApproveText(_) => Level::FIRST,
     }
 }

@@ -16,12 +16,27 @@ crate::coded! {
         7 "enhanced-document" => EnhancedDocument,
         /// What is said of an image of a record (F19.5).
         8 "image" => Image,
+        10 "secondary" => Secondary,
+        /// A memorandum of information received.
+        11 "moir" => Moir,
+        /// A currency or monetary instruments report.
+        12 "cmir" => Cmir,
+        13 "seizure" => Seizure,
+        /// A warning in lieu of penalty.
+        14 "warning" => Warning,
+        15 "i94" => I94,
+        16 "redress" => Redress,
+        /// A record check for a benefit, a visa or a background investigation.
+        17 "check" => Check,
+        /// A reference from a crossing to biometrics in another system.
+        18 "biometric" => Biometric,
     }
 }
 
 /// How the shared rules treat a kind of record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct KindSpec {
+    /// An image is in the dataset of its record instead.
     pub dataset: Dataset,
     /// The number of the feature level from which it may be written.
     pub since: u16,
@@ -42,16 +57,31 @@ pub enum Removal {
 }
 
 impl RecordKind {
+    /// The kinds whose body is a [`crate::records::case::Case`].
+    pub const CASES: [Self; 8] =
+        [Self::Secondary, Self::Moir, Self::Cmir, Self::Seizure, Self::Warning, Self::I94, Self::Redress, Self::Check];
+
+    /// Whether it is one of [`Self::CASES`].
+    pub fn is_case(self) -> bool {
+        Self::CASES.contains(&self)
+    }
+
     /// The kind's specification. There is no default.
     pub const fn spec(self) -> KindSpec {
-        use Dataset::{Bci, Tecs};
+        use Dataset::{Bci, Niis, Seacats, Tecs};
         use Removal::{One, Two, TwoUnlessListed};
         let (dataset, since, newest_first, has_images, linkable, removal) = match self {
             Self::Lookout => (Tecs, 1, false, true, true, TwoUnlessListed),
             Self::Subject => (Tecs, 1, false, true, true, Two),
             Self::TravelDocument => (Tecs, 1, false, true, true, One),
-            Self::Crossing => (Bci, 1, true, false, true, One),
+            Self::Crossing => (Bci, 1, true, true, true, One),
+            Self::Biometric => (Bci, 8, false, false, false, One),
             Self::Link | Self::Note | Self::EnhancedDocument | Self::Image => (Tecs, 1, false, false, false, One),
+            Self::Secondary | Self::Cmir | Self::Warning | Self::Check => (Tecs, 8, true, false, true, Two),
+            Self::Moir => (Tecs, 8, true, true, true, Two),
+            Self::Seizure => (Seacats, 8, true, true, true, Two),
+            Self::I94 => (Niis, 8, true, false, true, Two),
+            Self::Redress => (Tecs, 8, true, false, false, Two),
         };
         KindSpec { dataset, since, newest_first, has_images, linkable, removal }
     }

@@ -1,5 +1,7 @@
 //! The stored record, and the body of each kind.
 
+pub mod biometric;
+pub mod case;
 pub mod change;
 pub mod crossing;
 pub mod feed;
@@ -14,6 +16,8 @@ pub mod lookout;
 mod lookout_v1;
 pub mod record;
 mod record_v1;
+pub mod report;
+pub mod retention;
 pub mod source;
 pub mod subject;
 pub mod travel_document;

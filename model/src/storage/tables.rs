@@ -6,9 +6,10 @@ use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
 use super::table::Range;
-use super::{Opaque, Slotted, State, Table, Unterminated, Value};
+use super::{Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
 use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
+use crate::access::governance;
 use crate::access::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
     SigningKey,
@@ -41,17 +42,20 @@ use crate::crypto::merkle::{Frontier, Hash, Node};
 use crate::crypto::sealed::Sealed;
 use crate::keys::body::Body;
 use crate::keys::data_key::DataKey;
+use crate::keys::retired::RetiredKey;
 use crate::keys::root_register::RootRegister;
 use crate::records::feed::Change;
 use crate::records::image::StoredImage;
 use crate::records::job::{Job, JobPart, PartId};
 use crate::records::life::Mailbox;
 use crate::records::record::{Dataset, RecordHeader, StoredRecord};
+use crate::records::retention::{Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone};
 use crate::records::source::ImportState;
 use crate::records::source::{JournalEntry, RunNumber, SourceState};
 use crate::screening::calibration::ListSize;
 use crate::screening::overrides::StoredOverride;
 use crate::screening::policy::Policies;
+use crate::storage::ledger::{LedgerEntry, TallyKey};
 use crate::storage::outcome::Remembered;
 use crate::storage::view::Timed;
 
@@ -73,6 +77,8 @@ declare! {
     [0x13] TOKENS: (Token, Dataset, RecordId) => (), Rebuilt(token_keys), Plain, WithRecord;
     /// Records by token, newest first.
     [0x1c] TIMED: (Token, Timed) => (), Rebuilt(timed_keys), Plain, WithRecord;
+    /// From feature level 8. A group checks a slot that moves to it again.
+    [0x9c] TALLIED: () => Tallied, Group, Plain, Always;
     /// The links of a record, and the ends of a link.
     [0x1d] LINKED: (Slotted, RecordId) => (), Leading, Plain, WithRecord;
     // A move's digest covers copied rows in this order, so add new ones after these three.
@@ -153,6 +159,8 @@ declare! {
     [0x5a] EPISODES: (NodeId, u64) => Episode, Group, Plain, WithAudit;
     /// By leaf index.
     [0x5b] UNJUDGED: u64 => Unjudged, Group, Plain, Pruned;
+    /// The leaves of offline decisions whose records are still to be written. From feature level 8.
+    [0x98] UNDELIVERED: u64 => (), Group, Plain, Pruned;
 
     // Accounts and access.
     [0x60] AGENCIES: AgencyId => Agency, Group, Plain, Always;
@@ -184,6 +192,22 @@ declare! {
     [0x7b] SIGNATURES: () => Signatures, Group, Plain, Always;
     /// By the SHA-256 of the key.
     [0x81] API_KEYS: Hash => ApiKey, Group, Plain, Always;
+    /// By section, agency and name.
+    [0x90] REGISTER: (u16, String, String) => governance::Entry, Group, Plain, Always;
+    [0x91] PERSONNEL: UserId => governance::PersonnelFile, Group, Plain, Always;
+    /// By the version of the account that the entry made.
+    [0x92] PERSONNEL_HISTORY: (UserId, u64) => governance::FileEntry, Group, Plain, Always;
+
+    // Retention.
+    [0x84] LEGAL_HOLDS: Slotted => Holds, Leading, Plain, Always;
+    [0x85] TOMBSTONES: Slotted => Tombstone, Leading, Plain, Always;
+    [0x86] SCHEDULES: u64 => Schedule, Group, Plain, Always;
+    [0x87] PROPOSED_TERM: () => ProposedTerm, Group, Plain, UntilRestore;
+    [0x88] PURGES: u64 => Purge, Group, Plain, Always;
+    [0x89] PURGE_TALLIES: TallyKey => Tally, Group, Plain, Always;
+    [0x8a] RETIRED_KEYS: u32 => RetiredKey, Group, Plain, Always;
+    [0x8b] FENCE: () => Fence, Group, Plain, UntilRestore;
+    [0x8c] LEDGER: u64 => LedgerEntry, Group, Plain, Always;
 
     // Batch jobs, by owner and job.
     [0x82] JOBS: (Slotted, RecordId) => Job, Leading, Plain, Pruned;

@@ -22,6 +22,7 @@ use crate::audit::island::Island;
 use crate::audit::started::Started;
 use crate::backup::{Backups, Keeper};
 use crate::cluster::placement::Reconciler;
+use crate::cluster::retention::RetentionWorker;
 use crate::cluster::scale::{LogKeeper, Mover, Replicas, Starter};
 use crate::cluster::{bootstrap, level};
 use crate::gate::{Admission, Authority, Denials, Gate, Spending, Summaries, Teller};
@@ -131,6 +132,7 @@ impl Node {
         let tables = env.tables.clone();
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()).boxed());
         tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
+        tasks.spawn(records.clone().keep_tallied(groups.clone(), stopping.clone()).boxed());
         let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
         let authority = match config.gated {
             false => None,
@@ -216,6 +218,15 @@ impl Node {
             entropy: env.entropy.clone(),
             caller: teller.caller.clone(),
         };
+        let retention = RetentionWorker {
+            groups: groups.clone(),
+            directory: directory.clone(),
+            records: records.clone(),
+            work: env.work,
+            events: (pipeline.clone(), env.entropy.clone(), teller.caller.clone()),
+            metrics: metrics.retention.clone(),
+        };
+        tasks.spawn(retention.keep(stopping.clone()).boxed());
         let replicas = Replicas::default();
         let logs = LogKeeper {
             groups: groups.clone(),
@@ -269,6 +280,7 @@ impl Node {
             colleagues: Colleagues::default(),
             notices,
             inquiries: Arc::new(tokio::sync::Semaphore::new(services::INQUIRIES_MAX)),
+            reports: Arc::new(tokio::sync::Semaphore::new(1)),
             looks_back,
             work: env.work,
             stopping: stopping.clone(),
@@ -276,6 +288,7 @@ impl Node {
         });
         tasks.spawn(api.clone().keep_looking_back(written).boxed());
         tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
+        tasks.spawn(api.clone().keep_delivering(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_judging(node_caller).boxed());
         tasks.spawn(api.clone().keep_ending_sessions().boxed());
         if let Start::First { members, .. } = &config.start {

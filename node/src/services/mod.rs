@@ -26,6 +26,7 @@ mod audit_shown;
 mod backups;
 mod bands;
 mod calibration;
+mod cases;
 mod cluster;
 mod disclosed;
 mod document_status;
@@ -56,6 +57,8 @@ mod portal;
 mod primary;
 mod reading;
 mod reference;
+mod reports;
+mod retention;
 mod routing;
 mod screening;
 mod serving;
@@ -184,6 +187,7 @@ pub struct Parts {
     pub colleagues: Colleagues,
     pub notices: Notices,
     pub inquiries: Arc<Semaphore>,
+    pub reports: Arc<Semaphore>,
     pub looks_back: LooksBack,
     pub work: Work,
     pub stopping: CancellationToken,
@@ -206,11 +210,14 @@ impl Call {
         asks && self.need.function(&caller.purpose) == Some(Function::PrimaryQuery)
     }
 
-    /// Whether an island serves it: primary queries, and the sessions that they are asked in. While the directory is in reach
+    /// Whether an island serves it: the work of the lanes, and the sessions that it is done in. While the directory is in reach
     /// these are its own, and good for everything: also for mending the group that is not.
     fn is_for(self, island: &Island, caller: &Caller) -> bool {
         let of_sessions = [sessions::LOG_ON.name, sessions::LOG_OFF.name].contains(&self.name);
-        self.is_primary(caller) || (of_sessions && island.lacks_the_directory())
+        let decides = matches!(self.kind, EventKind::Dispose | EventKind::ReferralList)
+            && island.alone_for() >= ALONE
+            && island.records_decisions();
+        self.is_primary(caller) || decides || (of_sessions && island.lacks_the_directory())
     }
 }
 
@@ -283,7 +290,8 @@ impl Api {
         if let Some(claimed) = &admitted.claimed {
             return Err(ApiError::OtherIdentity { claimed: claimed.to_string() });
         }
-        match (self.0.gate.authorise(admitted, call.need).instrument(debug_span!("gate")).await, mode) {
+        let need = self.need_of(call, admitted).await;
+        match (self.0.gate.authorise(admitted, need).instrument(debug_span!("gate")).await, mode) {
             (Err(ApiError::Group(GroupError::Unavailable { .. })), Mode::Closed(why)) => {
                 Err(AuditError::Closed(why).into())
             }

@@ -5,12 +5,14 @@
 mod ailments;
 mod batch;
 mod budgets;
+mod cases;
 mod clocks;
 mod cluster;
 mod life;
 mod misuse;
 mod people;
 mod power_loss;
+mod reports;
 mod resets;
 mod roots;
 mod services;

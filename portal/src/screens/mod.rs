@@ -5,13 +5,17 @@ mod agreements;
 mod api_docs;
 mod audit;
 mod batch;
+mod cases;
 mod cluster;
+mod crossings;
 mod home;
 mod lane;
 mod lists;
 mod manual;
 mod print;
 mod records;
+mod reports;
+mod retention;
 mod search;
 mod supervisor;
 
@@ -21,15 +25,19 @@ pub fn routes(routes: Routes) -> Routes {
     let areas = [
         home::routes,
         lane::routes,
+        crossings::routes,
         supervisor::routes,
         search::routes,
         records::routes,
+        cases::routes,
         print::routes,
         batch::routes,
         lists::routes,
+        reports::routes,
         accounts::routes,
         agreements::routes,
         audit::routes,
+        retention::routes,
         cluster::routes,
         manual::routes,
         api_docs::routes,

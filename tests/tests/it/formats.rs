@@ -32,6 +32,8 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
     reads! {
         model::access::policy_bundle => PolicyBundle, ProposedBundle;
         model::access::api_key => ApiKey;
+        model::access::governance => Entry, FileEntry, PersonnelFile;
+        model::records::case => Case;
         model::records::job => Job, JobPart;
         model::audit::event => EventDraft;
         model::audit::groups => AuditGroups;
@@ -51,7 +53,8 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::envelope => Envelope;
         model::feed => Change;
         model::image => Image, StoredImage;
-        model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged;
+        model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged, LaneDecision;
+        model::records::biometric => Biometric;
         model::level => Level;
         model::life => Mailbox;
         model::link => Link;
@@ -64,12 +67,16 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::policy => Policies;
         model::record => StoredRecord;
         model::reference => Table;
+        model::records::retention => Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
+        model::keys::retired => RetiredKey;
+        model::storage::ledger => LedgerEntry, LedgerFile;
         model::root_register => RootRegister;
         model::scale => Held, Scale;
         model::seal => Sealed;
         model::session => Session;
         model::slots => SlotMap;
         model::source => JournalEntry, RunNumber, SourceState;
+        model::storage => Tallied;
         model::subject => Discrepancy, SubjectRecord;
         model::totp => CodeSecret;
         model::travel_document => TravelDocument;

@@ -7,6 +7,7 @@ use crate::audit::misuse::asked::Asked;
 use crate::base::ids::RecordId;
 use crate::base::time::UnixMillis;
 use crate::identity::number::normalise_number;
+use crate::records::case::Person;
 use crate::records::lookout::Lookout;
 use crate::records::subject::Address;
 
@@ -65,6 +66,17 @@ impl Described {
         Self { as_asked, addresses }
     }
 
+    /// Of the people in a case.
+    pub fn of_people(people: &[Person]) -> Self {
+        let asked = |person: &Person| Asked {
+            name: Some(person.name.clone()),
+            birth_date: person.birth_date,
+            numbers: person.document.iter().map(|it| normalise_number(&it.number)).collect(),
+            ..Asked::default()
+        };
+        Self { as_asked: people.iter().map(asked).collect(), addresses: Vec::new() }
+    }
+
     /// Whether he lives at an address that is written as one text: it has the number and name of his street, and his postal code or town.
     pub(super) fn lives_at(&self, written: &str) -> bool {
         let written = words(written);
@@ -90,7 +102,9 @@ pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordI
     let named = Asked::of(payload, UnixMillis(header.at_ms)).record;
     match header.kind()? {
         EventKind::Create | EventKind::DocumentWrite => header.changes.first().map(|made| RecordId(made.id)),
-        EventKind::RecordView
+        EventKind::CaseWrite => named.or_else(|| header.changes.first().map(|made| RecordId(made.id))),
+        EventKind::CaseView
+        | EventKind::RecordView
         | EventKind::History
         | EventKind::Update
         | EventKind::Advance
@@ -98,6 +112,8 @@ pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordI
         | EventKind::OverrideList
         | EventKind::DocumentView
         | EventKind::LinkShow
+        | EventKind::CrossingList
+        | EventKind::BiometricWrite
         | EventKind::ImageView
         | EventKind::ImageWrite => named,
         _ => None,

@@ -2,12 +2,15 @@
 
 mod audit;
 mod cluster;
+mod governance;
 mod islands;
 mod outbox;
 mod people;
 mod records;
 mod sources;
+mod tallies;
 
 pub use people::Facts;
 pub use records::Fed;
 pub(super) use sources::of_source;
+pub use tallies::Tallied;

@@ -10,7 +10,7 @@ use model::date::BirthDate;
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, RequestId, Token};
 use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::record::{RecordHeader, RecordKind};
+use model::record::{RecordHeader, RecordKind, Stamp};
 use model::ssn;
 use model::time::UnixMillis;
 use model::view::Timed;
@@ -32,7 +32,7 @@ pub(super) const CROSSING_LIST: Call =
 const ROWS: usize = 100;
 
 /// A crossing that the caller sees.
-pub(super) struct Seen {
+pub(in crate::services) struct Seen {
     pub header: RecordHeader,
     pub crossing: Crossing,
     /// Of what is stored of it.
@@ -40,7 +40,7 @@ pub(super) struct Seen {
 }
 
 /// A text that is there, without what surrounds it.
-pub(super) fn given(text: &str) -> Option<&str> {
+pub(in crate::services) fn given(text: &str) -> Option<&str> {
     Some(text.trim()).filter(|text| !text.is_empty())
 }
 
@@ -190,7 +190,7 @@ impl Api {
 
     /// A crossing, if the caller sees it, as he sees it: with documents that are asked about at primary alone or without
     /// (R19).
-    pub(super) async fn seen_crossing(
+    pub(in crate::services) async fn seen_crossing(
         &self,
         admitted: &Admitted,
         id: RecordId,
@@ -214,7 +214,12 @@ impl Api {
 }
 
 /// A crossing as the API gives it.
-pub(super) fn crossing_message(Seen { header, crossing, .. }: Seen) -> message::CrossingRecord {
+pub(in crate::services) fn crossing_message(Seen { header, crossing, .. }: Seen) -> message::CrossingRecord {
+    crossing_record(header.id, &header.created, crossing)
+}
+
+/// The same of one that may not be stored yet.
+pub(super) fn crossing_record(id: RecordId, created: &Stamp, crossing: Crossing) -> message::CrossingRecord {
     // Without `..`: a new field must be decided on here.
     let Crossing {
         encounter,
@@ -235,14 +240,14 @@ pub(super) fn crossing_message(Seen { header, crossing, .. }: Seen) -> message::
         comment,
     } = crossing;
     message::CrossingRecord {
-        id: header.id.to_string(),
+        id: id.to_string(),
         encounter: encounter.to_string(),
-        at: header.created.at.rfc3339_seconds(),
+        at: created.at.rfc3339_seconds(),
         port: port.to_string(),
         lane,
         direction: direction.to_string(),
         mode: mode.to_string(),
-        officer: header.created.by.to_string(),
+        officer: created.by.to_string(),
         name: name.unwrap_or_default(),
         birth_date: birth_date.map(|date| date.to_string()).unwrap_or_default(),
         nationality: nationality.unwrap_or_default(),

@@ -1,0 +1,109 @@
+//! Places, releases and lists legal holds.
+
+use model::command::Command;
+use model::command::retention::hold::ChangeLegalHold;
+use model::error::Invalid;
+use model::ids::{AgencyId, MatterId, RecordId};
+use model::limits::LIST_LOOKED_AT_MAX;
+use model::record::{RecordHeader, RecordKind};
+use model::records::case::Day;
+use model::records::retention::LegalHold;
+use proto::v1 as message;
+
+use super::sight::Sight;
+use super::{CHANGE_HOLD, Change, Result, check_reason};
+use crate::audit::Released;
+use crate::gate::Admitted;
+use crate::records::survey::Survey;
+use crate::runtime::error::ApiError;
+use crate::services::people::result_of;
+use crate::services::writing::change_answer;
+use crate::services::{Api, page_size, request_id};
+
+fn record_of(text: &str) -> Result<RecordId> {
+    Ok(text.trim().parse().map_err(|error: Invalid| Invalid::new("record", error.reason))?)
+}
+
+/// The record that bears the holds on an id, if the caller sees it: for an attachment, its parent.
+fn bearer(survey: &Survey, sight: &Sight, id: RecordId) -> Result<Option<RecordHeader>> {
+    let Some(record) = survey.record(id)?.filter(|record| sight.sees(&record.header)) else { return Ok(None) };
+    let mut parents = Vec::new();
+    for parent in survey.records.parents(&record)? {
+        parents.extend(survey.record(parent)?.map(|parent| parent.header));
+    }
+    Ok(match record.header.kind {
+        _ if !parents.iter().all(|parent| sight.sees(parent)) => None,
+        RecordKind::Link => Some(record.header),
+        _ => parents.pop().or(Some(record.header)),
+    })
+}
+
+/// Another agency's matter may be secret, so only the fact of its hold is shown.
+fn hold_message(
+    record: &RecordHeader,
+    (agency, matter): &(AgencyId, MatterId),
+    hold: &LegalHold,
+    reader: &AgencyId,
+) -> message::LegalHold {
+    let private = |text: &str| if agency == reader { text.to_string() } else { String::new() };
+    message::LegalHold {
+        record: record.id.to_string(),
+        kind: record.kind.to_string(),
+        matter: private(matter.as_str()),
+        agency: agency.to_string(),
+        placed_by: private(hold.placed.by.as_str()),
+        placed_at: hold.placed.at.rfc3339(),
+        release_requested_by: private(hold.release_requested_by.as_ref().map_or("", |by| by.as_str())),
+    }
+}
+
+impl Api {
+    pub(super) async fn change_legal_hold(
+        &self,
+        admitted: &Admitted,
+        asked: message::ChangeLegalHoldRequest,
+    ) -> Change {
+        let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
+        let (matter, sight) = (MatterId::new(asked.matter.trim())?, Sight::of(self, admitted));
+        check_reason(&asked.reason)?;
+        let found = self.survey_retention(admitted, Day::of(admitted.at), move |survey| bearer(survey, &sight, id));
+        let RecordHeader { dataset, id, .. } = found.await?.ok_or(ApiError::NoRecord)?;
+        let event = self.change_event(admitted, CHANGE_HOLD.kind, request)?;
+        let command = Command::ChangeLegalHold(ChangeLegalHold { dataset, id, matter, release: asked.release, event });
+        change_answer(self.propose_about(id, admitted, request, command).await?, Vec::new())
+    }
+
+    pub(super) async fn list_legal_holds(
+        &self,
+        admitted: &Admitted,
+        request: message::ListLegalHoldsRequest,
+    ) -> Result<Released<message::ListLegalHoldsResponse>> {
+        let of = (!request.record.is_empty()).then(|| record_of(&request.record)).transpose()?;
+        let wanted = (!request.matter.is_empty()).then(|| MatterId::new(request.matter.trim())).transpose()?;
+        let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
+        let (sight, own) = (Sight::of(self, admitted), admitted.caller.agency.clone());
+        let page = self.survey_retention(admitted, Day::of(admitted.at), move |survey| {
+            let of = of.map(|id| bearer(survey, &sight, id)?.ok_or(ApiError::NoRecord)).transpose()?;
+            let rows = survey.holds(of.map(|header| header.id), cursor.1, LIST_LOOKED_AT_MAX)?;
+            let (mut more, mut holds, mut results) = (rows.len() == LIST_LOOKED_AT_MAX, Vec::new(), Vec::new());
+            for (id, mut row) in rows {
+                row.holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && *agency == own));
+                if !row.holds.is_empty()
+                    && let Some(header) = bearer(survey, &sight, id)?
+                {
+                    if results.len() == size || holds.len() >= LIST_LOOKED_AT_MAX {
+                        more = true;
+                        break;
+                    }
+                    results.push(result_of(id, header.version));
+                    holds.extend(row.holds.iter().map(|(key, hold)| hold_message(&header, key, hold, &own)));
+                }
+                cursor.1 = id;
+            }
+            Ok((holds, results, more.then_some(cursor)))
+        });
+        let (holds, results, next) = page.await?;
+        let body = message::ListLegalHoldsResponse { holds, next_page_token: self.survey_token(next)?, audit: None };
+        self.release_retention(admitted, body, results).await
+    }
+}

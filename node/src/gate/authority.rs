@@ -194,7 +194,7 @@ impl Authority {
         if need == Need::Identity {
             return Ok(None);
         }
-        let (function, policies) = (need.function(&caller.purpose), self.policies()?);
+        let function = need.function(&caller.purpose);
         if need != Need::Status && !on_island {
             self.fresh()?;
         }
@@ -222,6 +222,8 @@ impl Authority {
                 (known, Some(session))
             }
         };
+        // Finding a new session can advance the replica, and the policies must not be older than the session.
+        let policies = self.policies()?;
         let authorised = Authorised { known, function, session, policies, proof: proof.clone(), made_at: now };
         *circumstances = Some(authorised.circumstances());
         if function.is_some() {

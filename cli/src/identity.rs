@@ -6,6 +6,7 @@ use model::access::function::Function;
 use serde::{Deserialize, Serialize};
 
 use crate::context::TlsContext;
+use crate::playground::people::everyone;
 
 /// One of the identities of a context.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -23,17 +24,25 @@ pub struct Identity {
     pub duties: Vec<Function>,
 }
 
+impl Identity {
+    /// A playground's sample user also has the duties that its context file cannot list.
+    fn has_duty(&self, function: Function) -> bool {
+        let mut sample = everyone().filter(|it| it.user == self.user && it.listed_duties() == self.duties);
+        self.duties.contains(&function) || sample.any(|it| it.duties().contains(&function))
+    }
+}
+
 /// The identity whose duty a function is, the context's own user before others. None where he is meant whatever his duties are: a
 /// context whose user is none of its identities is his alone.
 pub fn chosen<'a>(identities: &'a [Identity], user: &str, function: Function) -> Option<&'a Identity> {
     let own = identities.iter().find(|identity| identity.user == user)?;
-    let with_duty = |identity: &&Identity| identity.duties.contains(&function);
+    let with_duty = |identity: &&Identity| identity.has_duty(function);
     Some(own).filter(with_duty).or_else(|| identities.iter().find(with_duty))
 }
 
 /// Another identity with the same duty, for what takes two persons.
 pub fn another<'a>(identities: &'a [Identity], first: &str, function: Function) -> Option<&'a Identity> {
-    identities.iter().find(|identity| identity.user != first && identity.duties.contains(&function))
+    identities.iter().find(|identity| identity.user != first && identity.has_duty(function))
 }
 
 #[cfg(test)]

@@ -299,7 +299,7 @@ impl Layout {
             let text = self.context(dir, (person, tls.clone()), Vec::new(), control).to_text()?;
             write_atomically(&dir.0.join(format!("context-{}.json", person.user)), text.as_bytes())?;
             let purpose = Some(person.purpose.to_string());
-            let duties = person.duties();
+            let duties = person.listed_duties();
             let signing_key = Some(dir.signing_key(person.user));
             identities.push(Identity { user: person.user.to_string(), purpose, tls, signing_key, duties });
         }

@@ -29,6 +29,11 @@ impl Person {
     pub fn duties(&self) -> Vec<Function> {
         self.duties.concat()
     }
+
+    /// The duties that a context file lists. Released clients refuse a file that names a function they do not know.
+    pub fn listed_duties(&self) -> Vec<Function> {
+        self.duties().into_iter().filter(|it| Level::of_function(*it) < Level::CASES).collect()
+    }
 }
 
 use Function::*;

@@ -180,8 +180,15 @@ impl Api {
             }
         }
         let screens = matches!(step, Step::Take(_) | Step::Correct(..));
+        let is_new_identity = matches!(&step, Step::Correct(people, _) if *people != case.people);
         let mut case = case.after(step, actor)?;
         if screens && case.state == CaseState::InProgress {
+            // A rejection was about the earlier identity.
+            for found in &mut case.matches {
+                if is_new_identity && !found.vehicle && found.verdict == MatchVerdict::Rejected {
+                    found.verdict = MatchVerdict::Undecided;
+                }
+            }
             self.screen_inspection(admitted, &mut case).await?;
         }
         Ok(case)

@@ -61,6 +61,11 @@ fn a_referral_is_worked_by_one_officer_and_closed_by_a_supervisor() {
     );
     assert_eq!(each(&corrected["matches"], "lookout"), json!([lookout]));
     assert_eq!(corrected["details"]["secondary"]["safety"], json!(["armed-and-dangerous"]));
+
+    // A match that was rejected must be decided again for a corrected identity.
+    let reject = json!({"reject": {"lookout": lookout, "reason": "Another passport"}});
+    let correct = json!({"correct": {"people": [traveller("Casimiro Dolgorukov", "G3000003")], "reason": "Forged"}});
+    bob.fails("Secondary/Change", bob.steps(other, json!([reject, correct, conclude])), "confirm or reject");
 }
 
 #[test]

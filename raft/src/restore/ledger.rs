@@ -16,7 +16,7 @@ use crate::machine::Overlay;
 const FACTS_AT_A_TIME: usize = 256;
 
 impl Restoring {
-    /// Applies facts, at most one per row, to groups that were mended. Returns the digest of those that the backups
+    /// Applies facts, at most one per row, to the restored groups. Returns the digest of those that the backups
     /// lacked, if there were any.
     pub async fn replay_ledger(&self, facts: &[Fact]) -> Result<Option<Digest>> {
         let (owners, entry) = (self.mend_slots()?, (self.first_entry()?.index, Level::CASES));

@@ -37,8 +37,10 @@ impl Level {
     pub const PORTAL: Self = Self(7);
     /// Case records, retention and management reports.
     pub const CASES: Self = Self(8);
+    /// Manifests, partner interfaces and the change feed.
+    pub const INTERFACES: Self = Self(9);
     /// This program's.
-    pub const NEWEST: Self = Self::CASES;
+    pub const NEWEST: Self = Self::INTERFACES;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {

@@ -8,9 +8,11 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 16] = [
+const MAY_DEPEND_ON: [(&str, &[&str]); 18] = [
     ("model", &[]),
     ("table", &[]),
+    ("edifact", &[]),
+    ("gateway", &["channel", "client", "edifact", "model", "proto", "table"]),
     ("access", &["model"]),
     ("proto", &["model"]),
     ("channel", &["model", "proto"]),
@@ -19,9 +21,9 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 16] = [
     ("search", &["model"]),
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
-    ("node", &["access", "channel", "model", "proto", "raft", "rest", "search"]),
+    ("node", &["access", "channel", "edifact", "model", "proto", "raft", "rest", "search"]),
     ("portal", &["channel", "client", "model", "proto", "rest", "table"]),
-    ("cli", &["access", "channel", "client", "generator", "model", "portal", "table"]),
+    ("cli", &["access", "channel", "client", "edifact", "gateway", "generator", "model", "portal", "table"]),
     ("tests", &["channel", "client", "generator", "model", "proto", "table"]),
     ("bench", &["channel", "client", "generator", "model", "proto", "search"]),
     ("chaos", &["client", "generator", "model", "node", "raft", "search"]),
@@ -37,7 +39,7 @@ const ONLY_IN: [(&str, &[&str]); 17] = [
     ("getrandom", &["node", "cli", "bench"]),
     ("argon2", &["node"]),
     ("rpassword", &["cli"]),
-    ("axum", &["node", "cli", "portal"]),
+    ("axum", &["node", "cli", "portal", "gateway"]),
     ("clap", &["node", "cli", "bench", "chaos"]),
     ("indicatif", &["cli"]),
     ("turmoil", &["chaos"]),

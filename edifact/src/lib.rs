@@ -1,0 +1,1 @@
+//! Reads and writes the UN/EDIFACT messages PAXLST, PNRGOV and CUSRES.

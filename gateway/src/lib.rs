@@ -1,0 +1,1 @@
+//! Runs partner interfaces, as a client of the cluster.

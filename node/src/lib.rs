@@ -21,6 +21,7 @@ mod services;
 pub use backup::inspect;
 pub use gate::cut;
 pub use keys::passwords::WAITING_MAX as PASSWORDS_WAITING_MAX;
+pub use records::entries;
 pub use runtime::node_error::NodeError;
 pub use runtime::searches::WAITING_MAX as SEARCHES_WAITING_MAX;
 pub use runtime::{env, journal};

@@ -138,6 +138,8 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::IssueApiKey(command) => people::api_key::issue(view, context, envelope, command),
         Command::RevokeApiKey(command) => people::api_key::revoke(view, context, envelope, command),
         Command::PutJobPart(command) => job::put(view, context, envelope, command),
+        Command::WriteEntries(command) => super::entries::write(view, context, envelope, command),
+        Command::ExpireEntries(ids) => super::entries::expire(view, context, ids),
         Command::DeleteJob(command) => job::delete(view, context, envelope, command),
         Command::WriteRecords(command) => write_records::decide(view, context, envelope, command),
         Command::MoveSlots(command) => move_slots::decide(view, context, command),

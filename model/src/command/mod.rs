@@ -12,6 +12,7 @@ pub mod deliver;
 pub mod disclosure;
 pub mod end_link;
 pub mod end_override;
+pub mod entries;
 pub mod envelope;
 mod envelope_v1;
 pub mod governance;
@@ -159,6 +160,8 @@ crate::numbered! {
         173 => RevokeApiKey(people::api_key::RevokeApiKey),
         174 => PutJobPart(job::PutJobPart),
         175 => DeleteJob(job::DeleteJob),
+        228 => WriteEntries(entries::WriteEntries),
+        229 => ExpireEntries(Vec<crate::records::entry::EntryId>),
         176 => WriteRecords(write_records::WriteRecords),
         180 => OrderRetention(retention::order::OrderRetention),
         181 => FinishRetention(retention::order::FinishRetention),

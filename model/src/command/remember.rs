@@ -76,6 +76,18 @@ pub fn once_here(
     event: &EventDraft,
     change: impl FnOnce() -> Read<Decided>,
 ) -> Read<Effects> {
+    once_with_optional_event(view, context, envelope, (id, content), Some(event), change)
+}
+
+/// The same for a command that may have no audit event.
+pub fn once_with_optional_event(
+    view: &dyn View,
+    context: Context,
+    envelope: &Envelope,
+    (id, content): (RecordId, Option<Token>),
+    event: Option<&EventDraft>,
+    change: impl FnOnce() -> Read<Decided>,
+) -> Read<Effects> {
     let slot = id.slot();
     let lanes = lanes_of(context.group, slot);
     let age = context.time.since(envelope.request.time());
@@ -118,15 +130,16 @@ fn lanes_of(group: GroupId, slot: SlotId) -> SlotId {
 }
 
 /// A refusal before anything was decided: nothing changes but the evidence.
-fn refused(view: &dyn View, slot: SlotId, event: &EventDraft, refusal: Refusal) -> Read<Effects> {
-    let event = told(event, Verdict::Refused, Some(refusal.code), Vec::new());
-    Ok(Effects { writes: post(view, slot, vec![event])?, outcome: Outcome::Refused(refusal) })
+fn refused(view: &dyn View, slot: SlotId, event: Option<&EventDraft>, refusal: Refusal) -> Read<Effects> {
+    let event = event.map(|event| told(event, Verdict::Refused, Some(refusal.code), Vec::new()));
+    Ok(Effects { writes: post(view, slot, Vec::from_iter(event))?, outcome: Outcome::Refused(refusal) })
 }
 
 /// The refusal of what its giver has not signed: an event of its own, since a member let it in that should have looked (T16). Nothing is
 /// remembered of it: the same request may come again, signed.
-fn unsigned(view: &dyn View, slot: SlotId, event: &EventDraft, fault: SignatureFault) -> Read<Effects> {
+fn unsigned(view: &dyn View, slot: SlotId, event: Option<&EventDraft>, fault: SignatureFault) -> Read<Effects> {
     let refusal = Refusal::new(RefusalCode::SignatureRefused, fault.text());
+    let Some(event) = event else { return refused(view, slot, None, refusal) };
     let mut alarm = told(event, Verdict::Refused, None, Vec::new());
     alarm.header.kind = EventKind::SignatureRefused.number();
     alarm.header.code = Some(fault.code().to_string());

@@ -8,10 +8,11 @@ use serde::{Deserialize, Serialize};
 use crate::access::people::Credential;
 use crate::base::ids::UserId;
 use crate::command::Outcome;
+use crate::command::entries::is_fenced;
 use crate::command::remember::is_on_its_way;
 use crate::crypto::sealed::Sealed;
 pub use crate::keys::body::Body;
-use crate::storage::tables::JOB_PARTS;
+use crate::storage::tables::{ENTRIES, JOB_PARTS};
 use crate::storage::view::{Effects, Read, View, Write};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -75,6 +76,15 @@ pub fn decide(view: &dyn View, command: &Reseal) -> Read<Effects> {
                     && anew.replaces(&mut part.sealed)
                 {
                     writes.push(JOB_PARTS.put(id, &part)?);
+                }
+            }
+            Body::Entry(id) => {
+                if !is_on_its_way(view, id.collection)?
+                    && !is_fenced(view, &anew.sealed)?
+                    && let Some(mut entry) = ENTRIES.read(view, id)?
+                    && anew.replaces(&mut entry.sealed)
+                {
+                    writes.push(ENTRIES.put(id, &entry)?);
                 }
             }
             Body::DataKey((id, _)) => {

@@ -188,6 +188,8 @@ specify! { it;
     RevokeApiKey: Level::PORTAL, Remembered, Small, [], unsigned;
     PutJobPart: Level::PORTAL, Remembered, Bulk, [], unsigned;
     DeleteJob: Level::PORTAL, Remembered, Small, [], unsigned;
+    WriteEntries: Level::INTERFACES, Remembered, if it.is_bulk() { Bulk } else { Small }, [], unsigned;
+    ExpireEntries: Level::INTERFACES, Reapplied, Small, [], unsigned;
     OrderRetention: Level::CASES, Remembered, Small, [], signed(Act::retention(&it.order));
     FinishRetention: Level::CASES, Reapplied, Small, [], unsigned;
     ChangeLegalHold: Level::CASES, Remembered, Small, [], unsigned;

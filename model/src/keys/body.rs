@@ -4,6 +4,7 @@ use crate::access::people::Party;
 use crate::base::ids::{OverrideId, RecordId, UserId};
 use crate::keys::data_key::Bucket;
 use crate::keys::seal::Scope;
+use crate::records::entry::EntryId;
 use crate::records::job::PartId;
 use crate::records::record::Dataset;
 
@@ -25,6 +26,7 @@ crate::numbered! {
         /// The bytes of an image.
         8 => Image((Dataset, RecordId)),
         9 => JobPart(PartId),
+        10 => Entry(EntryId),
     }
 }
 
@@ -41,6 +43,7 @@ impl Body {
             Self::Password(user) => Scope::Password(account(user)),
             Self::Codes(user) => Scope::Codes(account(user)),
             Self::JobPart(id) => Scope::Record(Dataset::Tecs, id.object()),
+            Self::Entry(id) => Scope::Record(Dataset::Tecs, id.object()),
             Self::DisclosureCase(id) => Scope::DisclosureCase(*id),
         }
     }
@@ -49,7 +52,7 @@ impl Body {
     pub fn dataset(&self) -> Option<Dataset> {
         match self {
             Self::Version((dataset, ..)) | Self::Override((dataset, ..)) | Self::Image((dataset, _)) => Some(*dataset),
-            Self::JobPart(_) => Some(Dataset::Tecs),
+            Self::JobPart(_) | Self::Entry(_) => Some(Dataset::Tecs),
             Self::DataKey(_) | Self::Account(_) | Self::Password(_) | Self::Codes(_) | Self::DisclosureCase(_) => None,
         }
     }

@@ -4,6 +4,7 @@ pub mod biometric;
 pub mod case;
 pub mod change;
 pub mod crossing;
+pub mod entry;
 pub mod feed;
 pub mod image;
 pub mod job;

@@ -13,6 +13,7 @@ use crate::base::ids::{
 use crate::base::time::UnixMillis;
 use crate::cluster::outbox::{Destination, Lane};
 use crate::crypto::merkle::{Hash, Node};
+use crate::records::entry::EntryId;
 use crate::records::job::PartId;
 use crate::records::record::Dataset;
 use crate::storage::view::Timed;
@@ -118,6 +119,7 @@ converted_keys! {
     Last => |it| (it.number, it.begun), |(number, begun)| Some(Self { number, begun });
     PartId => |it| (Slotted(it.owner), it.job, it.name.clone()),
         |(Slotted(owner), job, name)| Some(Self { owner, job, name });
+    EntryId => |it| (Slotted(it.collection), it.key.clone()), |(Slotted(collection), key)| Some(Self { collection, key });
     // Newest first.
     Timed => |it| (!it.at.0, it.dataset, it.id),
         |(UnixMillis(at), dataset, id)| Some(Self { at: UnixMillis(!at), dataset, id });

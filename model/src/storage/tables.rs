@@ -44,6 +44,7 @@ use crate::keys::body::Body;
 use crate::keys::data_key::DataKey;
 use crate::keys::retired::RetiredKey;
 use crate::keys::root_register::RootRegister;
+use crate::records::entry::{EntryId, StoredEntry, Usage};
 use crate::records::feed::Change;
 use crate::records::image::StoredImage;
 use crate::records::job::{Job, JobPart, PartId};
@@ -208,6 +209,13 @@ declare! {
     [0x8a] RETIRED_KEYS: u32 => RetiredKey, Group, Plain, Always;
     [0x8b] FENCE: () => Fence, Group, Plain, UntilRestore;
     [0x8c] LEDGER: u64 => LedgerEntry, Group, Plain, Always;
+
+    // Working state.
+    [0xac] ENTRIES: EntryId => StoredEntry, Leading, Rotated(|it| vec![(Body::Entry(it.id), it.sealed)]), Pruned;
+    [0xad] COLLECTIONS: Slotted => Usage, Leading, Plain, Pruned;
+    [0xae] ENTRY_EXPIRIES: (SlotId, UnixMillis, EntryId) => (), Leading, Plain, Pruned;
+    /// The last version that was given to an entry of the slot.
+    [0xaf] ENTRY_VERSIONS: SlotId => u64, Leading, Plain, Always;
 
     // Batch jobs, by owner and job.
     [0x82] JOBS: (Slotted, RecordId) => Job, Leading, Plain, Pruned;

@@ -1,6 +1,7 @@
 //! Between what records hold and how they are stored: sealing, opening, tokens, the messages of the API.
 
 pub mod deadlines;
+pub mod entries;
 pub mod local;
 pub mod near;
 pub mod notices;

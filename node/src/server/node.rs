@@ -30,6 +30,7 @@ use crate::keys::Keys;
 use crate::keys::passwords::Passwords;
 use crate::records::Records;
 use crate::records::deadlines::Sweeper;
+use crate::records::entries::Entries;
 use crate::records::local::LocalStore;
 use crate::records::near::Colleagues;
 use crate::records::notices::Notices;
@@ -133,6 +134,8 @@ impl Node {
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()).boxed());
         tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
         tasks.spawn(records.clone().keep_tallied(groups.clone(), stopping.clone()).boxed());
+        let entries = Entries::new(groups.clone(), keys.clone(), env.entropy.clone());
+        tasks.spawn(entries.clone().keep_expiring(stopping.clone()).boxed());
         let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
         let authority = match config.gated {
             false => None,
@@ -273,6 +276,7 @@ impl Node {
             records,
             id_tokens,
             store: Box::new(LocalStore(groups.clone())),
+            entries,
             metrics: metrics.clone(),
             tables,
             policies: env.policies.clone(),
@@ -333,6 +337,11 @@ impl Node {
     /// The node's replicas, for whoever watches them.
     pub fn groups(&self) -> &Groups {
         &self.groups
+    }
+
+    /// The node's store for working state.
+    pub fn entries(&self) -> &Entries {
+        &self.api.0.entries
     }
 
     /// The node's metrics, as `/metrics` gives them.

@@ -31,6 +31,7 @@ mod cluster;
 mod disclosed;
 mod document_status;
 mod documents;
+mod entries;
 mod explain;
 mod findings;
 mod founding;
@@ -124,6 +125,7 @@ use crate::cluster::scale::Replicas;
 use crate::gate::{Admission, Admitted, Denials, Gate, Need, OpenStream, Spending, counts_as};
 use crate::keys::passwords::Passwords;
 use crate::records::Records;
+use crate::records::entries::Entries;
 use crate::records::near::Colleagues;
 use crate::records::notices::Notices;
 use crate::records::store::RecordStore;
@@ -177,6 +179,7 @@ pub struct Parts {
     pub journal: Journal,
     pub records: Records,
     pub store: Box<dyn RecordStore>,
+    pub entries: Entries,
     pub passwords: Passwords,
     /// None: single sign-on is not configured.
     pub id_tokens: Option<Arc<dyn TokenVerifier>>,

@@ -2,6 +2,7 @@
 
 mod audit;
 mod cluster;
+mod entries;
 mod governance;
 mod islands;
 mod outbox;

@@ -1,0 +1,49 @@
+//! Reads of working state.
+
+use crate::base::ids::{RecordId, SlotId};
+use crate::base::limits::PAGE_BYTES_MAX;
+use crate::base::time::UnixMillis;
+use crate::records::entry::{Collection, EntryId, Span, StoredEntry};
+use crate::storage::tables::{ENTRIES, ENTRY_EXPIRIES};
+use crate::storage::{Page, Result, State};
+
+impl State<'_> {
+    /// A page of the entries that have not expired.
+    pub fn live_entries(&self, collection: Collection, span: Span<'_>, now: UnixMillis) -> Result<Page<StoredEntry>> {
+        let mut prefix = ENTRIES.key(&collection.entry(span.prefix));
+        // Without the byte that ends a key.
+        prefix.pop();
+        let all = ENTRIES.scan_bytes(self, prefix);
+        let scan = match (span.after.map(|key| collection.entry(key)), span.reversed) {
+            (after, false) => all.after(after),
+            (Some(after), true) => all.before(&after).reversed(),
+            (None, true) => all.reversed(),
+        };
+        let (mut rows, mut bytes, mut cut) = (Vec::new(), 0, false);
+        scan.each(|_, entry| {
+            if entry.is_live(now) {
+                bytes += entry.bytes();
+                cut = rows.len() >= span.limit || (bytes > PAGE_BYTES_MAX as u64 && !rows.is_empty());
+                rows.extend((!cut).then_some(entry));
+            }
+            !cut
+        })?;
+        Ok(Page { rows, cut })
+    }
+
+    /// Expired entries of the first slot, from this one on, that has any.
+    pub fn expired_entries(&self, mut from: SlotId, now: UnixMillis, limit: usize) -> Result<Vec<EntryId>> {
+        let lowest = |slot, at| (slot, at, EntryId { collection: RecordId([0; 16]), key: String::new() });
+        loop {
+            let rest = ENTRY_EXPIRIES.scan(self).from(&lowest(from, UnixMillis(0)));
+            match rest.keys(1, |(slot, at, _)| (slot, at))?.pop() {
+                None => return Ok(Vec::new()),
+                Some((slot, at)) if at > now => from = SlotId(slot.0 + 1),
+                Some((slot, _)) => {
+                    let due = ENTRY_EXPIRIES.under(self, &(slot,)).before(&lowest(slot, now.after(1)));
+                    return due.keys(limit, |(_, _, id)| id);
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,228 @@
+//! The store for working state (decision 80). It applies no access rule: the service that owns a collection does.
+
+mod batch;
+mod expiry;
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::audit::event::EventDraft;
+use model::command::entries::{Action, EntryChange, WriteEntries};
+use model::command::reseal::Body;
+use model::command::{Changed, Command, Outcome};
+use model::envelope::Envelope;
+use model::error::{Invalid, RefusalCode};
+use model::ids::{RecordId, RequestId};
+use model::records::entry::StoredEntry;
+pub use model::records::entry::{CHANGES_MAX, Collection, Span, Usage};
+use model::storage::tables::{COLLECTIONS, ENTRIES};
+use model::storage::{Page, Slotted};
+use model::time::{Entropy, UnixMillis};
+use raft::error::GroupError;
+use raft::groups::Groups;
+use raft::outbox::of_the_cluster;
+use raft::routing::Share;
+use serde::de::DeserializeOwned;
+use tokio::time::Instant;
+
+use self::batch::Step;
+pub use self::batch::{BATCH_BYTES_MAX, Batch, Expect};
+use super::{DATASET, unopened};
+use crate::keys::Keys;
+use crate::runtime::error::ApiError;
+
+/// The pause before another look at a slot that is between two groups.
+const MOVING: Duration = Duration::from_millis(20);
+/// How often a waiter checks that it still watches the group that has the slot.
+const REROUTE: Duration = Duration::from_secs(1);
+
+/// A decrypted entry.
+#[derive(Clone, PartialEq, Eq)]
+pub struct Entry {
+    pub key: String,
+    /// It rises with each write, not always by one, and is never repeated.
+    pub version: u64,
+    pub updated: UnixMillis,
+    pub expires: Option<UnixMillis>,
+    pub value: Vec<u8>,
+}
+
+impl Entry {
+    /// The value as JSON.
+    pub fn json<T: DeserializeOwned>(&self) -> Result<T, ApiError> {
+        // The parser's own message could quote the value.
+        serde_json::from_slice(&self.value).map_err(|error| {
+            ApiError::Internal(format!("entry {}: unexpected JSON at byte {}", self.key, error.column()))
+        })
+    }
+
+    /// The value as a protobuf message.
+    pub fn message<T: prost::Message + Default>(&self) -> Result<T, ApiError> {
+        T::decode(&self.value[..]).map_err(|error| ApiError::Internal(format!("entry {}: {error}", self.key)))
+    }
+}
+
+/// Whether a write was refused because an entry was not as expected.
+pub fn is_conflict(error: &ApiError) -> bool {
+    matches!(error, ApiError::Refused(refusal) if refusal.code == RefusalCode::StaleVersion)
+}
+
+/// Whether a write was refused because a collection would exceed its limit.
+pub fn is_full(error: &ApiError) -> bool {
+    // A group below the feature level refuses with the same code.
+    matches!(error, ApiError::Refused(it) if it.code == RefusalCode::WrongState && it.text.starts_with("the limit"))
+}
+
+/// Reads and writes entries. Reads use this node's replica, and may be stale unless [`Self::catch_up`] came first.
+#[derive(Clone)]
+pub struct Entries {
+    groups: Groups,
+    keys: Keys,
+    entropy: Arc<dyn Entropy>,
+}
+
+impl Entries {
+    /// The store over a node's groups.
+    pub fn new(groups: Groups, keys: Keys, entropy: Arc<dyn Entropy>) -> Self {
+        Self { groups, keys, entropy }
+    }
+
+    /// Makes later reads include every acknowledged write to the collections with this one's home.
+    pub async fn catch_up(&self, of: Collection, within: Duration) -> Result<(), ApiError> {
+        Ok(Box::pin(self.groups.linearize_slot(of.id.slot(), within)).await.map(drop)?)
+    }
+
+    /// An entry, unless it has expired.
+    pub fn get(&self, of: Collection, key: &str) -> Result<Option<Entry>, ApiError> {
+        let stored = self.share(of)?.read(|state| ENTRIES.get(state.0, &of.entry(key)))?;
+        stored.filter(|entry| entry.is_live(self.keys.now())).map(|entry| self.open(entry)).transpose()
+    }
+
+    /// Entries that have not expired, by key. A page holds at most 1 MiB, so it may be cut below the span's limit.
+    pub fn list(&self, of: Collection, span: Span<'_>) -> Result<Page<Entry>, ApiError> {
+        let Page { rows, cut } = self.share(of)?.read(|state| state.0.live_entries(of, span, self.keys.now()))?;
+        Ok(Page { rows: rows.into_iter().map(|entry| self.open(entry)).collect::<Result<_, _>>()?, cut })
+    }
+
+    /// All entries with a prefix, for a collection whose limit fits in memory.
+    pub fn all(&self, of: Collection, prefix: &str) -> Result<Vec<Entry>, ApiError> {
+        let mut all: Vec<Entry> = Vec::new();
+        loop {
+            let after = all.last().map(|entry| entry.key.as_str());
+            let page = self.list(of, Span { after, ..Span::new(prefix, usize::MAX) })?;
+            all.extend(page.rows);
+            if !page.cut {
+                return Ok(all);
+            }
+        }
+    }
+
+    /// The count, size and version of a collection, from a single row.
+    pub fn usage(&self, of: Collection) -> Result<Usage, ApiError> {
+        Ok(self.share(of)?.read(|state| COLLECTIONS.get(state.0, &Slotted(of.id)))?.unwrap_or_default())
+    }
+
+    /// Waits until a collection's version is not `seen`; false if the time ran out. Take `seen` from [`Self::usage`]
+    /// before reading the entries.
+    pub async fn changed(&self, of: Collection, seen: u64, within: Duration) -> bool {
+        let wait = async {
+            loop {
+                let progress = self.share(of).map(|share| share.group().machine().progress());
+                if self.usage(of).is_ok_and(|usage| usage.version != seen) {
+                    return;
+                }
+                let watched = match progress {
+                    Ok(mut progress) => !matches!(tokio::time::timeout(REROUTE, progress.changed()).await, Ok(Err(_))),
+                    Err(_) => false,
+                };
+                if !watched {
+                    tokio::time::sleep(REROUTE).await;
+                }
+            }
+        };
+        tokio::time::timeout(within, wait).await.is_ok()
+    }
+
+    /// Whether this node leads the group of a collection. Two nodes can briefly both think so: expect versions.
+    pub fn leads(&self, of: Collection) -> bool {
+        self.share(of).is_ok_and(|share| share.group().leads())
+    }
+
+    /// A new request id. Its text sorts by time, so it also makes a key for a queue.
+    pub fn new_id(&self) -> RequestId {
+        RequestId::new(self.keys.now(), self.entropy.sixteen())
+    }
+
+    /// Writes a batch for the cluster itself, and returns the version of the entries that it stored.
+    pub async fn write(&self, batch: Batch, event: Option<EventDraft>, within: Duration) -> Result<u64, ApiError> {
+        let end = Instant::now() + within;
+        let (home, changes) = self.seal(batch, within).await?;
+        let command = Command::WriteEntries(WriteEntries { changes, content: None, event });
+        let envelope = Envelope { request: self.new_id(), ..of_the_cluster(command) };
+        Ok(written(Box::pin(self.propose(home, &envelope, end)).await?)?.version)
+    }
+
+    /// A batch as a command carries it, and an id in its slot.
+    pub async fn seal(&self, batch: Batch, within: Duration) -> Result<(RecordId, Vec<EntryChange>), ApiError> {
+        if batch.bytes() > BATCH_BYTES_MAX {
+            let reason = format!("takes {} bytes to store, at most {BATCH_BYTES_MAX} are allowed", batch.bytes());
+            return Err(Invalid::new("content", reason).into());
+        }
+        let home = batch.steps.first().ok_or_else(|| ApiError::Internal("an empty batch of entries".into()))?.0.id;
+        Box::pin(self.keys.ready_for(DATASET, within)).await?;
+        let mut changes = Vec::new();
+        for (collection, key, expect, step) in batch.steps {
+            let action = match step {
+                Step::Put(value, expires) => {
+                    let sealed = self.keys.seal_record(DATASET, Body::Entry(collection.entry(&key)).scope(), &value);
+                    Action::Put((sealed.map_err(|error| unopened("an entry", &error))?, expires))
+                }
+                Step::Delete => Action::Delete(()),
+                Step::Check => Action::Check(()),
+                Step::Renew(expires) => Action::Renew(expires),
+            };
+            changes.push(EntryChange { collection, key, expected: expect.version(), action });
+        }
+        Ok((home, changes))
+    }
+
+    /// Proposes to the group that has a slot, following it if it moves.
+    async fn propose(&self, home: RecordId, envelope: &Envelope, end: Instant) -> Result<Outcome, ApiError> {
+        let (left, mut failure) = (|| end.saturating_duration_since(Instant::now()), ApiError::Deadline);
+        while !left().is_zero() {
+            let taker = self.groups.routing()?.taker(home.slot());
+            if let Some(group) = taker {
+                let replica = self.groups.get(group)?;
+                match replica.propose(envelope, left()).await? {
+                    Outcome::Refused(refusal) if refusal.code == RefusalCode::WrongGroup => {
+                        // An attempt whose answer was lost may have been applied before the slot froze.
+                        failure = GroupError::Unknown { group, reason: refusal.text }.into();
+                        drop(replica.linearize(left()).await);
+                    }
+                    outcome => return Ok(outcome),
+                }
+            }
+            tokio::time::sleep(MOVING).await;
+        }
+        Err(failure)
+    }
+
+    fn share(&self, of: Collection) -> Result<Share, ApiError> {
+        Ok(self.groups.routing()?.holder(of.id.slot())?.clone())
+    }
+
+    fn open(&self, StoredEntry { id, version, updated, expires, sealed }: StoredEntry) -> Result<Entry, ApiError> {
+        let key = id.key.clone();
+        let value = self.keys.open(Body::Entry(id).scope(), &sealed).map_err(|error| unopened("an entry", &error))?;
+        Ok(Entry { key, version, updated, expires, value })
+    }
+}
+
+/// The outcome of a write as a result.
+pub(crate) fn written(outcome: Outcome) -> Result<Changed, ApiError> {
+    match outcome {
+        Outcome::Changed(changed) => Ok(changed),
+        Outcome::Refused(refusal) => Err(refusal.into()),
+        other => Err(ApiError::Internal(format!("a write of entries was answered with {}", other.name()))),
+    }
+}

@@ -60,7 +60,7 @@ unless {
   [
     "primary-query", "subject-query", "batch-vetting", "ncic-query", "record-view", "record-history", "record-list",
     "override-list", "matching-compare", "query-history", "secondary-inspect", "redress-case", "management-report",
-    "legal-hold", "retention-manage"
+    "legal-hold", "retention-manage", "manifest-view", "interface-exchange"
   ].contains(context.function)
 };
 
@@ -68,7 +68,8 @@ unless {
 forbid (principal, action == Action::"create", resource)
 unless {
   [
-    "lookout-create", "list-import", "record-create", "document-feed", "crossing-record", "case-write", "redress-case"
+    "lookout-create", "list-import", "record-create", "document-feed", "crossing-record", "case-write", "redress-case",
+    "manifest-submit", "interface-exchange"
   ].contains(context.function)
 };
 
@@ -77,13 +78,13 @@ forbid (principal, action == Action::"update", resource)
 unless {
   [
     "lookout-update", "list-import", "record-update", "document-feed", "crossing-record", "secondary-inspect",
-    "case-write", "case-approve", "redress-case", "legal-hold"
+    "case-write", "case-approve", "redress-case", "legal-hold", "manifest-submit", "manifest-view", "interface-exchange"
   ].contains(context.function)
 };
 
 @id("R13-remove") @code("TXN_REC") @stage("function")
 forbid (principal, action == Action::"remove", resource)
-unless { ["lookout-remove", "list-import", "record-remove"].contains(context.function) };
+unless { ["lookout-remove", "list-import", "record-remove", "interface-exchange"].contains(context.function) };
 
 @id("R13-approve") @code("TXN_REC") @stage("function")
 forbid (principal, action == Action::"approve", resource)

@@ -37,6 +37,7 @@ pub mod documents;
 pub mod founding;
 pub mod governance;
 pub mod governance_to;
+pub mod interfaces;
 pub mod links;
 pub mod people;
 #[cfg(test)]

@@ -163,7 +163,8 @@ fn act_of(function: Function) -> Act {
         Function::LookoutRemove | Function::RecordRemove => Act::Remove,
         Function::CaseWrite | Function::RedressCase => Act::Create,
         Function::SecondaryInspect | Function::CaseApprove | Function::LegalHold => Act::Update,
-        Function::ManagementReport | Function::RetentionManage => Act::Read,
+        Function::ManagementReport | Function::RetentionManage | Function::ManifestView => Act::Read,
+        Function::ManifestSubmit | Function::InterfaceExchange => Act::Create,
         Function::LookoutApprove => Act::Approve,
         Function::OverrideRecord | Function::OverrideEnd => Act::Override,
         Function::Export => Act::Export,
@@ -378,8 +379,8 @@ proptest! {
     }
 
     #[test]
-    fn the_functions_of_level_8_bear_only_their_acts(principal in able(), asked in request(), object in object()) {
-        let bearers: [(Function, &[Act]); 7] = [
+    fn the_functions_from_level_8_bear_only_their_acts(principal in able(), asked in request(), object in object()) {
+        let bearers: [(Function, &[Act]); 11] = [
             (Function::SecondaryInspect, &[Act::Read, Act::Update]),
             (Function::CaseWrite, &[Act::Create, Act::Update]),
             (Function::CaseApprove, &[Act::Update]),
@@ -387,6 +388,10 @@ proptest! {
             (Function::ManagementReport, &[Act::Read]),
             (Function::LegalHold, &[Act::Read, Act::Update]),
             (Function::RetentionManage, &[Act::Read]),
+            (Function::ManifestSubmit, &[Act::Create, Act::Update]),
+            (Function::ManifestView, &[Act::Read, Act::Update]),
+            (Function::InterfaceManage, &[]),
+            (Function::InterfaceExchange, &[Act::Read, Act::Create, Act::Update, Act::Remove]),
         ];
         let act = if asked.act.is_to_record() { asked.act } else { Act::Read };
         let (function, acts) = bearers[usize::from(asked.function.number()) % bearers.len()];

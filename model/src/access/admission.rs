@@ -81,10 +81,11 @@ impl Priority {
             | F::CrossingRecord
             | F::CaseWrite
             | F::CaseApprove
+            | F::ManifestSubmit
             | F::LegalHold => Self::Write,
             F::SecondaryInspect => Self::Secondary,
-            F::RedressCase => Self::Subject,
-            F::ManagementReport | F::RetentionManage => Self::Batch,
+            F::RedressCase | F::ManifestView => Self::Subject,
+            F::ManagementReport | F::RetentionManage | F::InterfaceExchange => Self::Batch,
             F::MatchingPolicies
             | F::ClusterStatus
             | F::ClusterAdministration
@@ -104,6 +105,7 @@ impl Priority {
             | F::MemorandumAccept
             | F::AccessPolicies
             | F::ReferenceTables
+            | F::InterfaceManage
             | F::SessionEnd => Self::Control,
         }
     }

@@ -83,6 +83,14 @@ crate::coded! {
         105 "legal-hold" => LegalHold,
         /// Sets retention schedules, purges records and destroys keys.
         106 "retention-manage" => RetentionManage,
+        /// Submits manifests and receives boarding results.
+        107 "manifest-submit" => ManifestSubmit,
+        /// Reads flights and decides their hits.
+        108 "manifest-view" => ManifestView,
+        /// Declares partner interfaces and handles their dead letters.
+        109 "interface-manage" => InterfaceManage,
+        /// Moves data through a declared interface. Only systems can use it.
+        110 "interface-exchange" => InterfaceExchange,
     }
 }
 

@@ -11,6 +11,7 @@ pub mod function;
 pub mod governance;
 pub mod grants;
 pub mod id_token;
+pub mod interface;
 pub mod people;
 pub mod policy_bundle;
 pub mod principal;

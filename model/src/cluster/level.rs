@@ -59,6 +59,7 @@ impl Level {
             | F::ManagementReport
             | F::LegalHold
             | F::RetentionManage => Self::CASES,
+            F::ManifestSubmit | F::ManifestView | F::InterfaceManage | F::InterfaceExchange => Self::INTERFACES,
             _ => Self::FIRST,
         }
     }

@@ -10,6 +10,7 @@ use super::{Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
 use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::access::governance;
+use crate::access::interface::{Interface, Received};
 use crate::access::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
     SigningKey,
@@ -198,6 +199,11 @@ declare! {
     [0x91] PERSONNEL: UserId => governance::PersonnelFile, Group, Plain, Always;
     /// By the version of the account that the entry made.
     [0x92] PERSONNEL_HISTORY: (UserId, u64) => governance::FileEntry, Group, Plain, Always;
+
+    // Partner interfaces.
+    [0xb2] INTERFACES: String => Interface, Group, Plain, Always;
+    [0xb3] INTERFACE_VERSIONS: (String, u64) => Interface, Group, Plain, Always;
+    [0xb4] RECEIVED: Slotted => Received, Leading, Plain, Always;
 
     // Retention.
     [0x84] LEGAL_HOLDS: Slotted => Holds, Leading, Plain, Always;

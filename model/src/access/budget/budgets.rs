@@ -36,7 +36,9 @@ impl Way {
         use Function as F;
         match function {
             F::PrimaryQuery | F::SecondaryInspect => Some(Self::Lane),
-            F::BatchVetting | F::MatchingCompare => Some(Self::Vetting),
+            F::BatchVetting | F::MatchingCompare | F::ManifestView => Some(Self::Vetting),
+            // A carrier is shown no record. A feed is limited by its declaration, which two people signed.
+            F::ManifestSubmit | F::InterfaceExchange => None,
             F::SubjectQuery
             | F::NcicQuery
             | F::RecordView
@@ -49,6 +51,7 @@ impl Way {
             | F::ManagementReport
             | F::LegalHold
             | F::RetentionManage
+            | F::InterfaceManage
             | F::Export => Some(if is_system { Self::Vetting } else { Self::Desk }),
             F::LookoutCreate
             | F::LookoutUpdate

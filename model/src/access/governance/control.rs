@@ -39,6 +39,14 @@ pub fn adds_records(function: Function) -> bool {
     use Function::*;
     matches!(
         function,
-        LookoutCreate | ListImport | RecordCreate | DocumentFeed | CrossingRecord | CaseWrite | RedressCase
+        LookoutCreate
+            | ListImport
+            | RecordCreate
+            | DocumentFeed
+            | CrossingRecord
+            | CaseWrite
+            | RedressCase
+            | ManifestSubmit
+            | InterfaceExchange
     )
 }

@@ -1,4 +1,4 @@
-//! Adds datasets to an account, and the functions of feature level 8 to a control officer.
+//! Adds datasets to an account, and the functions of feature level 8 or later to a control officer.
 //!
 //! Control officers assign only what they hold, so nobody could be the first to get these. It takes the two people who
 //! could also create an account: a national control officer of the operator, and an approver. Neither is the holder.
@@ -86,8 +86,12 @@ fn new_functions(view: &dyn View, account: &Profile, id: &RoleId) -> Step<BTreeS
         return Err(Invalid::new("role", "is only for control officers, who grant roles to other users".into()).into());
     }
     let role = view.role(id)?.ok_or_else(|| unfit(RefusalCode::UnknownObject, format!("there is no role {id}")))?;
-    if let Some(other) = role.functions.iter().find(|it| Level::of_function(**it) != Level::CASES) {
-        return Err(Invalid::new("role", format!("has {other}; it may have only functions of feature level 8")).into());
+    if let Some(other) = role.functions.iter().find(|it| Level::of_function(**it) < Level::CASES) {
+        return Err(Invalid::new(
+            "role",
+            format!("has {other}; it may have only functions of feature level 8 or later"),
+        )
+        .into());
     }
     Ok(role.functions)
 }

@@ -1,0 +1,69 @@
+//! Tests of declarations and data types.
+
+use super::*;
+use crate::base::ids::{AgencyId, AgreementId, UserId};
+use crate::records::record::{AccessLevel, RecordKind};
+
+fn declaration() -> Declaration {
+    Declaration {
+        name: "atf".into(),
+        description: String::new(),
+        partner: AgencyId::new("ATF").expect("a code"),
+        agreement: AgreementId::new("isa").ok(),
+        system: UserId::new("link").ok(),
+        inbound: [DataType::Lookout].into(),
+        outbound: [DataType::Screening, DataType::Encounter].into(),
+        kinds: [ItemKind::Lookout, ItemKind::Subject, ItemKind::Cmir].into(),
+        fields: ["names.full".to_string()].into(),
+        format: Format::Json,
+        transport: Transport::Https,
+        address: "https://partner.example/in".into(),
+        queue: String::new(),
+        exchange: String::new(),
+        routing_key: String::new(),
+        max_age_seconds: 0,
+        query: None,
+        enabled: true,
+        level: AccessLevel::One,
+        change_limit: 0,
+    }
+}
+
+#[test]
+fn a_bad_declaration_names_its_field() {
+    let good = declaration;
+    assert_eq!(good().validate(), Ok(()));
+    assert_eq!(Declaration { enabled: false, agreement: None, address: String::new(), ..good() }.validate(), Ok(()));
+    let at = |transport, address: &str| Declaration { transport, address: address.into(), ..good() };
+    for (field, bad) in [
+        ("name", Declaration { name: "a.key".into(), ..good() }),
+        ("agreement", Declaration { agreement: None, ..good() }),
+        ("format", Declaration { format: Format::Niem, ..good() }),
+        ("inbound", Declaration { inbound: [DataType::Sar].into(), ..good() }),
+        ("kinds", Declaration { kinds: [ItemKind::Cmir].into(), ..good() }),
+        ("fields", Declaration { fields: ["names..full".to_string()].into(), ..good() }),
+        ("level", Declaration { level: AccessLevel::Four, ..good() }),
+        ("address", at(Transport::Https, "")),
+        ("address", at(Transport::Https, "https://user:secret@partner.example")),
+        ("address", at(Transport::Https, "https://partner.example/?key=secret")),
+        ("address", at(Transport::Folder, "a/../../b")),
+        ("address", at(Transport::Folder, "/a")),
+        ("queue", at(Transport::Amqp, "amqps://broker.example")),
+    ] {
+        assert_eq!(bad.validate().expect_err(field).field, field, "{bad:?}");
+    }
+}
+
+#[test]
+fn a_record_is_sent_only_under_its_own_type() {
+    let (declaration, name) = (declaration(), "x".repeat(40));
+    let source = |data_type: DataType| data_type.source(&name).expect("a source");
+    let subject = |from| declaration.outbound_type(ItemKind::Subject, Some(&source(from)));
+    assert_eq!((subject(DataType::Screening), subject(DataType::Nlets)), (Some(DataType::Screening), None));
+    assert_eq!(declaration.outbound_type(ItemKind::Cmir, None), Some(DataType::Encounter));
+    assert_eq!(declaration.outbound_type(ItemKind::Crossing, None), None);
+    assert_eq!(ItemKind::of(RecordKind::EnhancedDocument), None);
+    for data_type in DataType::ALL {
+        assert_eq!(interface_of(&source(*data_type)), Some(name.as_str()));
+    }
+}

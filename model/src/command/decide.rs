@@ -38,7 +38,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
     {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
-    fence::guard(view, dispatch(view, context, envelope)?)
+    let effects = fence::guard(view, dispatch(view, context, envelope)?)?;
+    super::log_changes::append(view, context, &envelope.command, effects)
 }
 
 fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effects> {

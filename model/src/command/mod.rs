@@ -21,6 +21,7 @@ pub mod import;
 pub mod island;
 pub mod job;
 pub mod load;
+mod log_changes;
 pub mod make_key;
 pub mod matching;
 pub mod move_slots;

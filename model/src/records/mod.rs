@@ -3,6 +3,7 @@
 pub mod biometric;
 pub mod case;
 pub mod change;
+pub mod change_log;
 pub mod crossing;
 pub mod entry;
 pub mod feed;

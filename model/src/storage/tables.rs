@@ -45,6 +45,7 @@ use crate::keys::body::Body;
 use crate::keys::data_key::DataKey;
 use crate::keys::retired::RetiredKey;
 use crate::keys::root_register::RootRegister;
+use crate::records::change_log::LoggedChange;
 use crate::records::entry::{EntryId, StoredEntry, Usage};
 use crate::records::feed::Change;
 use crate::records::image::StoredImage;
@@ -93,6 +94,11 @@ declare! {
     /// Outcomes of recent requests, for retries.
     [0x14] REQUESTS: (SlotId, RequestId) => Remembered, Leading, Plain, Pruned;
     [0x15] REQUESTS_BY_TIME: (SlotId, UnixMillis, RequestId) => (), Leading, Plain, Pruned;
+
+    // The change log. From feature level 9.
+    /// The sequence number of a slot's newest change.
+    [0xb8] CHANGE_HEADS: SlotId => u64, Leading, Plain, Always;
+    [0xb9] CHANGES: (SlotId, u16) => LoggedChange, Leading, Plain, Pruned;
 
     // Sources and search.
     [0x17] IMPORTS: SourceList => ImportState, Group, Plain, Always;

@@ -1,5 +1,6 @@
 //! Between what records hold and how they are stored: sealing, opening, tokens, the messages of the API.
 
+pub mod changes;
 pub mod deadlines;
 pub mod entries;
 pub mod local;

@@ -52,6 +52,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::disclosure::rule => Accounting;
         model::envelope => Envelope;
         model::feed => Change;
+        model::records::change_log => LoggedChange;
         model::image => Image, StoredImage;
         model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged, LaneDecision;
         model::records::biometric => Biometric;

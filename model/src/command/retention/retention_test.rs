@@ -6,15 +6,17 @@ use super::purge::{Candidate, Cause, PurgeRecords};
 use crate::base::error::RefusalCode;
 use crate::base::ids::{MatterId, RecordId};
 use crate::base::time::UnixMillis;
+use crate::cluster::level::Level;
 use crate::command::Command;
 use crate::command::hold::ChangeHold;
 use crate::command::testing::{World, asked_by, code, event, source_id};
 use crate::records::case::Day;
+use crate::records::change_log::KEPT;
 use crate::records::life::Step;
 use crate::records::record::Dataset::Tecs;
 use crate::records::retention::{Basis, Class, Fence, Schedule};
 use crate::storage::ledger::Fact;
-use crate::storage::tables::{JOURNAL, LEDGER, OVERRIDES, TOKENS};
+use crate::storage::tables::{CHANGE_HEADS, CHANGES, JOURNAL, LEDGER, LEVEL, OVERRIDES, TOKENS};
 use crate::storage::view::View;
 
 fn run(world: &mut World, user: &str, command: Command) -> Option<RefusalCode> {
@@ -125,4 +127,24 @@ fn a_fence_refuses_late_batches_and_ciphertext_under_its_keys() {
     assert!(!purges_when_due(&mut world, id));
     let create = world.create(1, "late");
     assert_eq!(code(&world.apply(&create)), Some(RefusalCode::KeyReplaced));
+}
+
+#[test]
+fn the_change_log_has_every_version_and_purge_from_its_level_and_overwrites_the_oldest() {
+    let (mut world, id) = (World::default(), source_id("1"));
+    let log = |world: &World| {
+        Vec::from_iter(world.all(CHANGES).into_values().map(|it| (it.sequence, it.version, it.purged.is_some())))
+    };
+    world.set(LEVEL, (), Level::CASES);
+    import(&mut world, 1, &[("1", "first")]);
+    assert!(log(&world).is_empty() && world.all(CHANGE_HEADS).is_empty());
+    world.set(LEVEL, (), Level::INTERFACES);
+    import(&mut world, 2, &[("1", "second")]);
+    import(&mut world, 3, &[("1", "second")]);
+    import(&mut world, 4, &[]);
+    assert!(purges_when_due(&mut world, id));
+    assert_eq!(log(&world), [(1, 2, false), (2, 3, false), (3, 4, true)]);
+    world.set(CHANGE_HEADS, id.slot(), KEPT);
+    import(&mut world, 5, &[("1", "third")]);
+    assert_eq!(log(&world), [(KEPT + 1, 5, false), (2, 3, false), (3, 4, true)]);
 }

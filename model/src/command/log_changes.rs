@@ -1,0 +1,57 @@
+//! Derives the change log from an entry's writes, so that no command can forget it.
+
+use std::collections::BTreeMap;
+use std::collections::btree_map::Entry;
+
+use crate::cluster::level::Level;
+use crate::command::Command;
+use crate::command::decide::Context;
+use crate::records::change_log::{LoggedChange, Purged, ring_key};
+use crate::records::record::RecordHeader;
+use crate::records::retention::Audience;
+use crate::storage::Slotted;
+use crate::storage::tables::{CHANGE_HEADS, CHANGES, RECORDS};
+use crate::storage::view::{Effects, Read, View, Write};
+
+/// Adds a change for each new version and each purge. Moving or re-encrypting a record does not change it.
+pub(super) fn append(view: &dyn View, context: Context, command: &Command, mut effects: Effects) -> Read<Effects> {
+    let is_change = |write: &Write| matches!(write, Write::PutRecord(_) | Write::DeleteRow(_));
+    if matches!(command, Command::MoveSlots(_))
+        || !effects.writes.iter().any(is_change)
+        || view.level()? < Level::INTERFACES
+    {
+        return Ok(effects);
+    }
+    let (mut heads, mut rows) = (BTreeMap::new(), Vec::new());
+    let mut log = |header: &RecordHeader, purged: Option<Purged>| -> Read<()> {
+        let RecordHeader { dataset, id, kind, version, .. } = *header;
+        let head = match heads.entry(id.slot()) {
+            Entry::Occupied(head) => head.into_mut(),
+            Entry::Vacant(head) => head.insert(CHANGE_HEADS.read(view, &id.slot())?.unwrap_or(0)),
+        };
+        *head += 1;
+        let version = version + u64::from(purged.is_some());
+        let change = LoggedChange { sequence: *head, at: context.time, dataset, id, kind, version, purged };
+        rows.push(CHANGES.put(&ring_key(id.slot(), *head), &change)?);
+        Ok(())
+    };
+    for write in &effects.writes {
+        match write {
+            Write::PutRecord(record) => log(&record.header, None)?,
+            Write::DeleteRow(key) if key.starts_with(RECORDS.tag) => {
+                if let Some((dataset, Slotted(id))) = RECORDS.parse(key)
+                    && let Some(record) = view.record(dataset, id)?
+                {
+                    let header = &record.header;
+                    log(header, Some(Purged { audience: Audience::of(header), created: header.created.clone() }))?;
+                }
+            }
+            _ => {}
+        }
+    }
+    for (slot, head) in heads {
+        rows.push(CHANGE_HEADS.put(&slot, &head)?);
+    }
+    effects.writes.extend(rows);
+    Ok(effects)
+}

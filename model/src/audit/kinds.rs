@@ -159,6 +159,9 @@ crate::coded! {
         189 "purge" => Purge,
         190 "purge-certificate" => PurgeCertificate,
         191 "key-destruction" => KeyDestruction,
+        /// Records left through an interface.
+        231 "feed-read" => FeedRead,
+        232 "handover" => Handover,
     }
 }
 

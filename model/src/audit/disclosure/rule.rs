@@ -54,6 +54,8 @@ pub fn nature(kind: Option<EventKind>) -> &'static str {
         Some(EventKind::ImageView) => "the images of a record",
         Some(EventKind::LinkShow) => "a record linked with another one",
         Some(EventKind::Print) => "a printed record",
+        Some(EventKind::FeedRead) => "a record sent to another system",
+        Some(EventKind::Handover) => "a record handed over to its owner",
         _ => "a record",
     }
 }

@@ -26,6 +26,7 @@ mod inquiries;
 mod islands;
 mod links;
 mod lookouts;
+mod manifests;
 mod matching;
 mod notices;
 mod overrides;

@@ -138,6 +138,7 @@ signable! {
     SettleDiscrepancyRequest(_it) => None;
     AttachImageRequest(_it) => None;
     DetachImageRequest(_it) => None;
+    DecideBoardingRequest(_it) => None;
     AddBiometricRequest(_it) => None;
     RemoveBiometricRequest(_it) => None;
     RecordDisclosureRequest(_it) => None;

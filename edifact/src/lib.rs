@@ -7,7 +7,10 @@
 mod date;
 mod manifest;
 mod problem;
+mod read;
 mod response;
+mod syntax;
+mod write;
 
 pub use date::{Date, DateTime, InvalidDate};
 pub use manifest::{
@@ -15,7 +18,9 @@ pub use manifest::{
     Traveller,
 };
 pub use problem::{Problem, ReadError};
+pub use read::{is_edifact, read, read_cusres};
 pub use response::{Boarding, Response, ResponseKind, TravellerResult};
+pub use write::{write_cusres, write_paxlst};
 
 /// The largest input, in bytes.
 pub const MAX_BYTES: usize = 4 << 20;
@@ -23,6 +28,8 @@ pub const MAX_BYTES: usize = 4 << 20;
 pub const MAX_MESSAGES: usize = 1_000;
 /// The most travellers in one input.
 pub const MAX_TRAVELLERS: usize = 10_000;
+/// The most segments in one input.
+pub const MAX_SEGMENTS: usize = 400_000;
 /// The longest segment, in bytes.
 pub const MAX_SEGMENT_BYTES: usize = 16 << 10;
 /// The longest value of a traveller, in characters. A longer one is cut, and the traveller is marked unchecked.

@@ -60,6 +60,11 @@ impl Manifest {
     pub fn border_leg(&self) -> Option<&Leg> {
         self.legs.iter().find(|leg| leg.crosses_border).or(self.legs.first())
     }
+
+    /// The later of the message's date and its last departure.
+    pub(crate) fn latest_date(&self) -> Option<Date> {
+        self.legs.iter().filter_map(|leg| leg.departure).chain(self.envelope.prepared).map(|time| time.date).max()
+    }
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
@@ -98,6 +103,25 @@ pub enum ListKind {
     /// A carrier's whole staff; it belongs to no flight.
     MasterCrew,
     GatePass,
+}
+
+impl ListKind {
+    /// The code in BGM.
+    pub(crate) fn code(self) -> &'static str {
+        match self {
+            Self::Passengers => "745",
+            Self::Crew => "250",
+            Self::FlightStatus => "266",
+            Self::MasterCrew => "336",
+            Self::GatePass => "655",
+        }
+    }
+
+    pub(crate) fn from_code(code: &str) -> Option<Self> {
+        [Self::Passengers, Self::Crew, Self::FlightStatus, Self::MasterCrew, Self::GatePass]
+            .into_iter()
+            .find(|known| known.code() == code)
+    }
 }
 
 /// The second element of BGM: what to do with the travellers listed.
@@ -156,6 +180,24 @@ pub enum Role {
     Crew,
     TransitPassenger,
     TransitCrew,
+}
+
+impl Role {
+    /// The qualifier in NAD.
+    pub(crate) fn code(self) -> &'static str {
+        match self {
+            Self::Passenger => "FL",
+            Self::Crew => "FM",
+            Self::TransitPassenger => "DDU",
+            Self::TransitCrew => "DDT",
+        }
+    }
+
+    pub(crate) fn from_code(code: &str) -> Option<Self> {
+        [Self::Passenger, Self::Crew, Self::TransitPassenger, Self::TransitCrew]
+            .into_iter()
+            .find(|known| known.code() == code)
+    }
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]

@@ -37,3 +37,7 @@ pub enum ReadError {
     #[error("{0}")]
     Unreadable(Problem),
 }
+
+pub(crate) fn check_limit(count: usize, limit: usize, what: &'static str) -> Result<(), ReadError> {
+    if count > limit { Err(ReadError::TooLarge { what, limit }) } else { Ok(()) }
+}

@@ -23,6 +23,7 @@ mod growth;
 mod images;
 mod import;
 mod inquiries;
+mod interfaces;
 mod islands;
 mod links;
 mod lookouts;

@@ -123,6 +123,10 @@ signable! {
         Some(Act::put_budgets(&budgets, it.expected_version))
     };
     IssueApiKeyRequest(it) => Some(Act::issue_api_key(&proto::convert::api_keys::terms_from(it)?));
+    PutInterfaceRequest(it) => {
+        Some(Act::put_interface(&proto::convert::interfaces::declaration_put(it)?, it.expected_version))
+    };
+    DisableInterfaceRequest(_it) => None;
     RevokeApiKeyRequest(_it) => None;
     SetTermRequest(it) => Act::retention(&term_order(it)?);
     StartPurgeRequest(it) => Act::retention(&purge_order(it)?);

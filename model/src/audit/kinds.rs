@@ -144,6 +144,13 @@ crate::coded! {
         173 "job-view" => JobView,
         174 "print" => Print,
         175 "download" => Download,
+        224 "interface-change" => InterfaceChange,
+        225 "interface-view" => InterfaceView,
+        226 "interface-receive" => InterfaceReceive,
+        /// A refused or failed call about a lease or cursor.
+        227 "interface-lease" => InterfaceLease,
+        /// A dead letter was stored, read, replayed or discarded.
+        228 "dead-letter" => DeadLetter,
         180 "case-write" => CaseWrite,
         181 "case-view" => CaseView,
         205 "report" => Report,

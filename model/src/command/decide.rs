@@ -7,6 +7,7 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::limits::DECISION_VALID_MS;
 use crate::base::time::UnixMillis;
 use crate::command::envelope::Envelope;
+use crate::command::interface::{declare, receive};
 use crate::command::retention::{self, fence};
 use crate::command::spec::Retry;
 use crate::command::{
@@ -114,6 +115,9 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::TellOwners(command) => notices::tell(view, command),
         Command::ReadNotices(command) => notices::read(view, command),
         Command::PutTable(command) => put_table::decide(view, context, envelope, command),
+        Command::PutInterface(command) => declare::put(view, context, envelope, command),
+        Command::DisableInterface(command) => declare::disable(view, context, envelope, command),
+        Command::ReceiveRecords(command) => receive::decide(view, context, envelope, command),
         Command::LoadRecords(command) => load::decide(view, context, envelope, command),
         Command::RecordCrossings(command) => record_crossings::decide(view, context, envelope, command),
         Command::TallyCrossings(command) => super::tally::decide(view, context, command),

@@ -18,6 +18,7 @@ mod envelope_v1;
 pub mod governance;
 pub mod hold;
 pub mod import;
+pub mod interface;
 pub mod island;
 pub mod job;
 pub mod load;
@@ -163,6 +164,9 @@ crate::numbered! {
         175 => DeleteJob(job::DeleteJob),
         228 => WriteEntries(entries::WriteEntries),
         229 => ExpireEntries(Vec<crate::records::entry::EntryId>),
+        232 => PutInterface(interface::declare::PutInterface),
+        233 => DisableInterface(interface::declare::DisableInterface),
+        234 => ReceiveRecords(interface::receive::ReceiveRecords),
         176 => WriteRecords(write_records::WriteRecords),
         180 => OrderRetention(retention::order::OrderRetention),
         181 => FinishRetention(retention::order::FinishRetention),

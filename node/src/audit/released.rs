@@ -115,6 +115,8 @@ impl NoRecordDataHere for v1::BannerResponse {}
 impl NoRecordDataHere for v1::ListTablesResponse {}
 impl NoRecordDataHere for v1::ReferenceTable {}
 impl NoRecordDataHere for v1::IslandStatusResponse {}
+impl NoRecordDataHere for v1::InterfaceLease {}
+impl NoRecordDataHere for v1::ExchangeResponse {}
 impl NoRecordDataHere for v1::Drill {}
 impl NoRecordDataHere for v1::PlacementResponse {}
 impl NoRecordDataHere for v1::AddAuditGroupResponse {}

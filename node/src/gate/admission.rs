@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use model::access::function::Function;
 use model::admission::{Buckets, Entry, Limit, Line, Nanos, Priority};
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
 use model::envelope::Caller;
@@ -19,7 +20,7 @@ use prometheus::{Gauge, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
 use proto::transport::Remote;
 use raft::metrics::Registry;
 use tokio::runtime::Handle;
-use tokio::sync::oneshot;
+use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -34,6 +35,8 @@ use crate::runtime::error::ApiError;
 const CONTROL_PLACES: usize = 64;
 /// Changes that are under way at a time: they wait for the log, which takes many at once.
 const WRITE_PLACES: usize = 512;
+/// Calls of gateways at a time. Most only wait, so they take no place from queries; heavy work also takes a turn.
+const EXCHANGE_PLACES: usize = 1_024;
 /// Between two attempts of a row at a queue that is full.
 const FULL_PAUSE: Duration = Duration::from_millis(100);
 const SUMMARY_DEADLINE: Duration = Duration::from_secs(5);
@@ -130,6 +133,7 @@ struct Inner {
     control: Mutex<Line<oneshot::Sender<bool>>>,
     writes: Mutex<Line<oneshot::Sender<bool>>>,
     work: Mutex<Line<oneshot::Sender<bool>>>,
+    exchanges: Arc<Semaphore>,
     streams: Mutex<BTreeMap<Who, usize>>,
     metrics: AdmissionMetrics,
 }
@@ -189,6 +193,8 @@ pub struct Place {
     question: bool,
     /// Whether it ended with the answer to a question, by which the number of places is judged.
     answers: bool,
+    /// Set for a gateway's call, which stands in no line.
+    exchange: Option<OwnedSemaphorePermit>,
 }
 
 /// A stream that is open until this is dropped.
@@ -223,6 +229,7 @@ impl Admission {
             control: line(Limit::fixed(CONTROL_PLACES)),
             writes: line(Limit::fixed(WRITE_PLACES)),
             work: line(Limit::between(least, start, most)),
+            exchanges: Arc::new(Semaphore::new(EXCHANGE_PLACES)),
             streams: Mutex::default(),
             metrics,
         }));
@@ -241,7 +248,11 @@ impl Admission {
         // The rate first, whatever is left of his time: that it was over is an event.
         self.within_rate(priority, admitted, admitted.left().unwrap_or_default()).await?;
         let wait = priority.wait_max().map_or(Duration::MAX, Duration::from_nanos).min(admitted.left()?);
-        match self.place(priority, Some(wait), need.is_question()).await {
+        let place = match need {
+            Need::Function(Function::InterfaceExchange) => self.exchange_place(priority),
+            _ => self.place(priority, Some(wait), need.is_question()).await,
+        };
+        match place {
             Some(place) => Ok(place),
             None => {
                 self.count_refused(priority, "place");
@@ -381,8 +392,15 @@ impl Admission {
         })
     }
 
+    fn exchange_place(&self, priority: Priority) -> Option<Place> {
+        let permit = self.0.exchanges.clone().try_acquire_owned().ok()?;
+        let mut place = self.held(priority, false);
+        place.exchange = Some(permit);
+        Some(place)
+    }
+
     fn held(&self, priority: Priority, question: bool) -> Place {
-        Place { admission: self.clone(), priority, since: Instant::now(), question, answers: false }
+        Place { admission: self.clone(), priority, since: Instant::now(), question, answers: false, exchange: None }
     }
 
     /// Tells everybody whose wait is over. Who is gone meanwhile gives his place back.
@@ -573,7 +591,9 @@ impl Place {
 impl Drop for Place {
     fn drop(&mut self) {
         let took = self.answers.then(|| nanos(self.since.elapsed()));
-        self.admission.leave(self.priority, took);
+        if self.exchange.is_none() {
+            self.admission.leave(self.priority, took);
+        }
     }
 }
 

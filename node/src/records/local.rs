@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::time::Duration;
 
+use model::access::interface::Received;
 use model::ids::{RecordId, RequestId, SlotId, Token};
 use model::image::StoredImage;
 use model::limits::PAGE_MAX;
@@ -12,7 +13,7 @@ use model::record::{Dataset, StoredRecord};
 use model::records::case::Day;
 use model::records::job::{JOBS_MAX, Job, JobPart, PartId};
 use model::slots::SlotSet;
-use model::storage::tables::{JOB_PARTS, JOBS, TOMBSTONES};
+use model::storage::tables::{JOB_PARTS, JOBS, RECEIVED, TOMBSTONES};
 use model::storage::{self, Page, Slotted};
 use model::view::Timed;
 use raft::groups::Groups;
@@ -146,6 +147,10 @@ impl RecordStore for LocalStore {
 
     async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>> {
         self.read(id, |state| state.image(dataset, id))
+    }
+
+    async fn received(&self, id: RecordId) -> Result<Option<Received>> {
+        self.read(id, |state| RECEIVED.get(state.0, &Slotted(id)))
     }
 
     async fn was_purged(&self, id: RecordId) -> Result<bool> {

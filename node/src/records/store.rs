@@ -4,6 +4,7 @@
 use std::ops::Range;
 use std::time::Duration;
 
+use model::access::interface::Received;
 use model::ids::{GroupId, RecordId, RequestId, SlotId, Token};
 use model::image::StoredImage;
 use model::overrides::StoredOverride;
@@ -60,6 +61,8 @@ pub trait RecordStore: Send + Sync {
     async fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>>;
     /// The encrypted bytes of an image.
     async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>>;
+    /// The newest version of a record that an interface has delivered.
+    async fn received(&self, id: RecordId) -> Result<Option<Received>>;
     /// Whether a record with this id was ever purged.
     async fn was_purged(&self, id: RecordId) -> Result<bool>;
 

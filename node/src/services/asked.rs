@@ -111,6 +111,7 @@ mod cases;
 mod disclosure;
 mod documents;
 mod governance;
+mod interfaces;
 mod people;
 mod portal;
 mod primary;

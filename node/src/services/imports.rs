@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
+use model::access::interface::interface_of;
 use model::audit::event::{EventKind, Term, Verdict};
 use model::command::import::{ImportBatch, ImportSweep, Seen};
 use model::command::source::ImportStep;
@@ -163,6 +164,12 @@ impl Begin {
         if self.brings == Brings::Lookouts && feed_of(&source).is_some() {
             let reason = "is the name of a feed of travel documents; give the list another one".into();
             return Err(Invalid::new("source", reason));
+        }
+        if interface_of(&source).is_some() {
+            return Err(Invalid::new(
+                "source",
+                "names that begin with `interface:` are reserved for interfaces".into(),
+            ));
         }
         Ok(Running { call, source, import, brings: self.brings, tally: RunTally::default() })
     }

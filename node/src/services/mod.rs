@@ -41,6 +41,7 @@ mod images;
 mod imports;
 mod input;
 mod inquiries;
+mod interfaces;
 mod islands;
 mod life;
 mod links;

@@ -8,6 +8,7 @@ mod budgets;
 mod cases;
 mod clocks;
 mod cluster;
+mod interfaces;
 mod life;
 mod misuse;
 mod people;

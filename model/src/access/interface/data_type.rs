@@ -52,6 +52,18 @@ impl ItemKind {
         Self::ALL.iter().copied().find(|it| it.code() == kind.code())
     }
 
+    /// The message of the API that its data is.
+    pub fn message(self) -> &'static str {
+        match self {
+            Self::Lookout => "Lookout",
+            Self::Subject => "Subject",
+            Self::TravelDocument => "TravelDocument",
+            Self::Crossing => "CrossingRecord",
+            Self::Secondary | Self::Moir | Self::Cmir | Self::I94 => "CaseRecord",
+            Self::Manifest => "Manifest",
+        }
+    }
+
     /// The dataset of its records.
     pub fn dataset(self) -> Dataset {
         match self {

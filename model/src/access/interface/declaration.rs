@@ -177,6 +177,9 @@ impl Declaration {
             require(fits, "format", &format!("{} cannot carry {data_type}", self.format))?;
             require(self.kinds_of(data_type).next().is_some(), "kinds", &format!("has no kind of {data_type}"))?;
         }
+        let mut received = self.inbound.iter().flat_map(|it| self.kinds_of(*it));
+        let is_open = received.any(|kind| matches!(kind, ItemKind::Crossing | ItemKind::Manifest));
+        require(!is_open || self.level == AccessLevel::One, "level", "must be 1 for crossings and manifests")?;
         bounded("fields", self.fields.len(), FIELDS_MAX)?;
         let is_path = |it: &String| it.len() <= FIELD_BYTES_MAX && it.split('.').all(|part| is_word(part, '_'));
         require(self.fields.iter().all(is_path), "fields", "must be dotted paths, such as names.full")?;

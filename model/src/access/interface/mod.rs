@@ -8,7 +8,7 @@ mod declaration_test;
 use serde::{Deserialize, Serialize};
 
 use crate::base::codec::Stored;
-use crate::base::ids::Token;
+use crate::base::ids::{RecordId, Token};
 use crate::records::record::Stamp;
 pub use data_type::{DataType, Direction, ItemKind, interface_of};
 pub use declaration::{Declaration, Format, Query, QueryProtocol, QueryService, Transport, check_name};
@@ -18,7 +18,7 @@ pub const INTERFACES_MAX: usize = 256;
 /// Items of one inbound call.
 pub const ITEMS_MAX: usize = 256;
 /// Bytes of an item, and of the body of a dead letter.
-pub const BODY_BYTES_MAX: usize = 192 * 1024;
+pub const BODY_BYTES_MAX: usize = 768 * 1024;
 /// Dead letters of one interface.
 pub const DEAD_LETTERS_MAX: usize = 1_000;
 
@@ -31,6 +31,13 @@ pub struct Interface {
     pub proposed: Option<(Declaration, Stamp)>,
     pub updated: Stamp,
     pub version: u64,
+}
+
+impl Interface {
+    /// The id under which an interface stands in the audit log.
+    pub fn object(name: &str) -> RecordId {
+        RecordId::of_object("interface", name)
+    }
 }
 
 impl Stored for Interface {

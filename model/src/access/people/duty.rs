@@ -10,7 +10,7 @@ use Function::*;
 
 /// Functions that change people and powers, or disclose records: each command of `command/people/` and `command/disclosure/` asks for
 /// one of them.
-const ADMINISTRATION: [Function; 18] = [
+const ADMINISTRATION: [Function; 19] = [
     UserRequest,
     UserApprove,
     StandingRecord,
@@ -29,6 +29,7 @@ const ADMINISTRATION: [Function; 18] = [
     DisclosureApprove,
     Export,
     IslandAuthorise,
+    InterfaceManage,
 ];
 
 /// Whether a category may hold a function at all (R09). Control officers may hold any, since they assign only what they

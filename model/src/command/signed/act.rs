@@ -1,6 +1,7 @@
 //! What the statements of signed commands say, line by line.
 
 mod governance;
+mod interface;
 
 use std::fmt::{Display, Write};
 

@@ -7,21 +7,14 @@ mod redress;
 mod retention;
 mod secondary;
 
-use std::sync::LazyLock;
-
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{General, Supervisor};
 use model::record::Dataset;
 use model::records::case::Day;
-use prost::Message;
-use prost_reflect::{DescriptorPool, DynamicMessage, SerializeOptions};
-use proto::rpc::{Bytes, RawCodec};
 use serde_json::{Value, json};
 
 use crate::cluster::people::Person;
 use crate::cluster::{Cluster, new_id};
-
-static POOL: LazyLock<DescriptorPool> = LazyLock::new(|| DescriptorPool::decode(proto::v1::DESCRIPTORS).unwrap());
 
 /// Two officers, a supervisor, an analyst who writes lookouts and has only the dataset `tecs`, and a redress officer.
 const STAFF: [&str; 5] = ["ann", "bob", "chief", "analyst", "rita"];
@@ -61,26 +54,8 @@ impl<'a> User<'a> {
     }
 
     /// Calls `Service/Method`, with a new request id unless it has one. An error is its code and its text.
-    fn try_call(&self, call: &str, mut request: Value) -> Result<Value, String> {
-        let (service, method) = call.split_once('/').unwrap();
-        let service = POOL.get_service_by_name(&format!("portcullis.v1.{service}")).unwrap();
-        let method = service.methods().find(|it| it.name() == method).unwrap();
-        if method.input().get_field_by_name("request_id").is_some() && request.get("request_id").is_none() {
-            request["request_id"] = self.0.clock(1).new_id().into();
-        }
-        let request = Bytes::from(DynamicMessage::deserialize(method.input(), request).unwrap().encode_to_vec());
-        let answer = self.0.run(1, async |channel| {
-            let mut client = tonic::client::Grpc::new(channel);
-            client.ready().await.unwrap();
-            client.unary(self.1.asked(request), format!("/portcullis.v1.{call}").parse().unwrap(), RawCodec).await
-        });
-        let answer = answer.map_err(|it| format!("{:?} {}", it.metadata().get(proto::metadata::CODE), it.message()))?;
-        let options = SerializeOptions::new()
-            .use_proto_field_name(true)
-            .skip_default_fields(false)
-            .stringify_64_bit_integers(false);
-        let answer = DynamicMessage::decode(method.output(), answer.into_inner()).unwrap();
-        Ok(answer.serialize_with_options(serde_json::value::Serializer, &options).unwrap())
+    fn try_call(&self, call: &str, request: Value) -> Result<Value, String> {
+        self.0.call_json(self.0.channel_with(1, None), &self.1, call, request)
     }
 
     #[track_caller]

@@ -30,6 +30,8 @@ use tokio::sync::{mpsc, watch};
 use tonic::Request;
 use tonic::transport::Channel;
 
+pub mod certified;
+mod json;
 pub mod people;
 
 const NODES: u64 = 3;
@@ -363,6 +365,7 @@ impl Cluster {
             let spools = self.spools.iter().filter(|_| *id == NodeId(1));
             let env = Env {
                 spools: spools.map(|spool| Arc::new(spool.clone()) as Arc<dyn Engine>).collect(),
+                network: Arc::new(certified::Certified(None)),
                 clock: clock.clone(),
                 gauges: Some(Arc::new(disk.clone())),
                 ..Env::in_memory(Arc::new(disk.clone()))

@@ -89,7 +89,7 @@ fn founder(id: &str, category: Category, functions: &[Function], now: UnixMillis
             background: Some(Background { kind: BackgroundKind::Full, completed: before, adjudicated: true }),
             opr_hold: false,
             course_passed: Some(before),
-            ncic_passed: None,
+            ncic_passed: functions.contains(&NcicQuery).then_some(before),
             certified_at: Some(before),
             national: true,
             foreign_service_national: false,

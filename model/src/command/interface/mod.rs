@@ -1,0 +1,4 @@
+//! The commands of partner interfaces.
+
+pub mod declare;
+pub mod receive;

@@ -1,0 +1,64 @@
+//! The status of an interface: lag, freshness and the last error.
+
+use model::access::interface::Interface;
+use model::time::UnixMillis;
+use proto::v1;
+
+use super::dead_letters::Letters;
+use super::{Result, state_of};
+use crate::gate::Admitted;
+use crate::records::entries::{Batch, Expect};
+use crate::services::Api;
+
+/// An empty entry whose time is that of the last inbound message.
+const ARRIVAL: &str = "arrival";
+/// It is written at most this often.
+const ARRIVAL_STEP_MS: u64 = 2_000;
+
+impl Api {
+    /// Records that inbound data has arrived.
+    pub(super) async fn note_arrival(&self, admitted: &Admitted, interface: &str) -> Result<()> {
+        let last = self.0.entries.get(state_of(interface), ARRIVAL)?;
+        if last.is_none_or(|last| admitted.at.since(last.updated) >= ARRIVAL_STEP_MS) {
+            let mut batch = Batch::default();
+            batch.put(state_of(interface), ARRIVAL, Expect::Any, Vec::new(), None);
+            self.write_entries(admitted, batch).await?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn interface_status(&self, interface: &Interface, now: UnixMillis) -> Result<v1::InterfaceStatus> {
+        let (declaration, name) = (&interface.declaration, &interface.declaration.name);
+        let (lease, _) = self.stored_lease(name)?;
+        let has_gateway = self.interface_has_gateway(name, now)?;
+        let arrival = self.0.entries.get(state_of(name), ARRIVAL)?.map(|it| it.updated);
+        let age = |at: Option<UnixMillis>| now.since(at.unwrap_or(interface.updated.at)) / 1_000;
+        let unsent = lease.lag_seconds.saturating_add(if has_gateway { 0 } else { age(lease.reported) });
+        let limit = u64::from(declaration.max_age_seconds);
+        let is_late = (!declaration.inbound.is_empty() && age(arrival) > limit)
+            || (!declaration.outbound.is_empty() && unsent > limit);
+        let stale = declaration.enabled && limit > 0 && is_late;
+        let states = [
+            (!declaration.enabled, "disabled"),
+            (self.interface_agreement(declaration, now)?.is_none(), "no-agreement"),
+            (!has_gateway, "no-gateway"),
+            (lease.failing, "failing"),
+            (stale, "stale"),
+        ];
+        let (letters, time) =
+            (Letters::of(name), |at: Option<UnixMillis>| at.map(|at| at.rfc3339_seconds()).unwrap_or_default());
+        Ok(v1::InterfaceStatus {
+            state: states.into_iter().find(|(applies, _)| *applies).map_or("running", |(_, state)| state).into(),
+            holder: if has_gateway { lease.holder } else { String::new() },
+            reported_at: time(lease.reported),
+            lag_seconds: lease.lag_seconds,
+            last_received_at: time(arrival),
+            last_sent_at: time(lease.sent),
+            last_error: lease.error,
+            last_error_at: time(lease.error_at),
+            dead_letters: self.0.entries.usage(letters.heads)?.entries as u32,
+            replays: self.0.entries.usage(letters.replays)?.entries as u32,
+            stale,
+        })
+    }
+}

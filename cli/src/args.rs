@@ -100,6 +100,9 @@ pub enum Command {
     /// Read notices about lookouts that you or your staff created.
     #[command(subcommand)]
     Notice(notice::Command),
+    /// Keep screening a file of travellers, and read its new hits.
+    #[command(subcommand)]
+    Subscription(crate::commands::subscription::Command),
     /// Record a false match so that a lookout does not stop the traveller again.
     #[command(subcommand)]
     Override(overrides::Command),

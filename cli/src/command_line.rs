@@ -13,7 +13,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
     ("Officers", &["screen", "primary", "lane", "document", "crossing", "override"]),
     ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
-    ("Analysts", &["find", "explain", "batch", "lookout", "subject", "link", "image", "notice"]),
+    ("Analysts", &["find", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"]),
     ("Supervisors", &["query", "report", "island"]),
     ("Data managers", &["import", "source", "matcher", "table", "retention"]),
     (

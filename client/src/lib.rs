@@ -46,6 +46,7 @@ mod signing;
 mod sources;
 mod stream;
 mod subjects;
+mod subscriptions;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -66,6 +67,7 @@ pub use receipt::{Receipt, Receipts};
 pub use session::{InMemory, SessionStore};
 pub use session_file::SessionFile;
 pub use signing::act_of;
+pub use subscriptions::known_matches;
 
 use endpoints::Endpoints;
 

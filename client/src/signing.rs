@@ -135,6 +135,11 @@ signable! {
     ChangeLegalHoldRequest(_it) => None;
     PutJobPartRequest(_it) => None;
     DeleteJobRequest(_it) => None;
+    CreateSubscriptionRequest(_it) => None;
+    AddSubscriptionRowsRequest(_it) => None;
+    ExtendSubscriptionRequest(_it) => None;
+    CancelSubscriptionRequest(_it) => None;
+    AcknowledgeSubscriptionRequest(_it) => None;
     CreateSubjectRequest(_it) => None;
     UpdateSubjectRequest(_it) => None;
     RemoveSubjectRequest(_it) => None;

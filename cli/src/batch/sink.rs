@@ -16,7 +16,7 @@ use crate::view::Warning;
 use crate::view::answer::{DocumentCheck, Hit};
 
 /// Bytes of a line: an answer is one message, and its JSON is not eight times as long.
-const LINE_BYTES_MAX: u64 = 8 * MESSAGE_BYTES_MAX as u64;
+pub(crate) const LINE_BYTES_MAX: u64 = 8 * MESSAGE_BYTES_MAX as u64;
 
 const OTHER_INPUT: &str = "holds the answers of another input, of other flags or of an older version; nobody was \
                            screened. Delete it, or choose another name";

@@ -155,7 +155,7 @@ fn prepare_outputs(input: &Path, out: Option<&Path>, report: Option<&Path>) -> R
 }
 
 /// Opens the input. Also returns the digest that binds answers to its content and to the flags that affect them.
-fn open(path: &Path, options: &TableOptions, manner: Manner) -> Result<(Travellers, String), CliError> {
+pub(super) fn open(path: &Path, options: &TableOptions, manner: Manner) -> Result<(Travellers, String), CliError> {
     let read = || -> Result<_, table::Error> {
         let mut input = Input::open(path)?;
         let travellers = Travellers::open(&input, options, manner)?;

@@ -66,6 +66,7 @@ pub mod subject_change;
 pub mod subject_fields;
 pub mod subject_notes;
 pub mod subject_read;
+pub mod subscription;
 pub mod table;
 pub mod table_file;
 pub mod upgrade;
@@ -101,6 +102,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Explain(args) => explain::run(&globals, args).await,
         Command::Batch(args) => batch::run(&globals, args).await,
         Command::Lookout(command) => lookout::run(&globals, command).await,
+        Command::Subscription(command) => subscription::run(&globals, command).await,
         Command::Notice(command) => notice::run(&globals, command).await,
         Command::Override(command) => overrides::run(&globals, command).await,
         Command::Subject(command) => subject::run(&globals, command).await,

@@ -278,7 +278,7 @@ impl Answer {
 }
 
 impl Hit {
-    fn write(&self, text: &mut String) {
+    pub(super) fn write(&self, text: &mut String) {
         if let Some(state) = &self.document_state {
             let _ = writeln!(text, "DOCUMENT REPORTED {}", state.to_uppercase());
         }

@@ -30,6 +30,7 @@ pub mod retention;
 pub mod slots;
 pub mod source;
 pub mod subject;
+pub mod subscription;
 pub mod table;
 pub mod upgrade;
 

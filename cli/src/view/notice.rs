@@ -3,6 +3,7 @@
 use client::v1;
 use model::life::NoticeKind;
 use model::limits::LOOK_BACK_NOTICES_MAX;
+use model::screening::subscription::NOTICE_KIND;
 use serde::Serialize;
 
 use super::{AuditRef, optional};
@@ -75,6 +76,9 @@ impl Notices {
         if self.notices.iter().any(|notice| notice.kind == NoticeKind::MatchConfirmed.code()) {
             lines
                 .push("match-confirmed: `secondary list --port PORT` shows the inspection and its result.".to_string());
+        }
+        for notice in self.notices.iter().filter(|notice| notice.kind == NOTICE_KIND && !notice.read) {
+            lines.push(format!("new-hits: `subscription hits {}` shows them.", notice.record));
         }
         if self.more {
             lines.push("There are older ones: read some, or raise --limit.".to_string());

@@ -142,6 +142,12 @@ crate::coded! {
         171 "api-key-revoke" => ApiKeyRevoke,
         172 "job-write" => JobWrite,
         173 "job-view" => JobView,
+        219 "subscription-write" => SubscriptionWrite,
+        220 "subscription-view" => SubscriptionView,
+        /// Rows were subscribed. The terms are their queries.
+        221 "subscription-rows" => SubscriptionRows,
+        /// All rows of a subscription were screened for its owner.
+        222 "subscription-check" => SubscriptionCheck,
         174 "print" => Print,
         175 "download" => Download,
         224 "interface-change" => InterfaceChange,

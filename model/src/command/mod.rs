@@ -50,6 +50,8 @@ pub mod update;
 pub mod write_records;
 
 #[cfg(test)]
+mod entries_test;
+#[cfg(test)]
 mod links_test;
 #[cfg(test)]
 mod portal_test;

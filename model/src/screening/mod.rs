@@ -6,3 +6,4 @@ pub mod overrides;
 pub mod policy;
 pub mod primary;
 pub mod screen;
+pub mod subscription;

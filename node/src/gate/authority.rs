@@ -63,6 +63,8 @@ pub struct Authorised {
     policies: (u64, Arc<Bundle>),
     proof: Proof,
     made_at: UnixMillis,
+    /// The work was ordered earlier, in a session that began with the banner.
+    delegated: bool,
 }
 
 /// What is counted of decisions.
@@ -224,13 +226,34 @@ impl Authority {
         };
         // Finding a new session can advance the replica, and the policies must not be older than the session.
         let policies = self.policies()?;
-        let authorised = Authorised { known, function, session, policies, proof: proof.clone(), made_at: now };
+        let authorised =
+            Authorised { known, function, session, policies, proof: proof.clone(), made_at: now, delegated: false };
         *circumstances = Some(authorised.circumstances());
         if function.is_some() {
             self.may(&authorised, caller, Act::Use, None, now)?;
         }
         stepped_up(function, authorised.session.as_ref(), now)?;
         Ok(Some(authorised))
+    }
+
+    /// Decides on work for an absent caller.
+    pub(super) fn delegated(
+        &self,
+        caller: &Caller,
+        proof: &Proof,
+        function: Function,
+        now: UnixMillis,
+    ) -> Result<(Authorised, Circumstances), ApiError> {
+        self.fresh()?;
+        let known = match proof {
+            Proof::System { name, .. } => self.system((&caller.agency, &caller.user, name), None, now)?,
+            _ => self.person((&caller.agency, &caller.user), now)?,
+        };
+        let (function, policies, proof) = (Some(function), self.policies()?, proof.clone());
+        let authorised = Authorised { known, function, session: None, policies, proof, made_at: now, delegated: true };
+        self.may(&authorised, caller, Act::Use, None, now)?;
+        let circumstances = authorised.circumstances();
+        Ok((authorised, circumstances))
     }
 
     /// Decides again for a write that is about to be proposed: on what is known now. When that was says the clock
@@ -301,7 +324,7 @@ impl Authority {
             },
             system: matches!(on.proof, Proof::System { .. }),
             // A session begins with the banner in force and with nothing else (R08).
-            consent: on.session.is_some() || on.function == Some(Function::ClusterStatus),
+            consent: on.session.is_some() || on.delegated || on.function == Some(Function::ClusterStatus),
         }
     }
 

@@ -7,6 +7,7 @@ mod alone;
 mod authority;
 mod brake;
 pub mod cut;
+mod delegation;
 mod denials;
 mod known;
 mod need;
@@ -44,6 +45,7 @@ use tonic::metadata::MetadataMap;
 
 pub use admission::{Admission, AdmissionMetrics, Capacity, OpenStream, Place, Summaries};
 pub use authority::{AccessMetrics, Authorised, Authority, Proof};
+pub use delegation::Delegation;
 pub use denials::{DenialMetrics, Denials, Teller, counts_as};
 pub use need::{Need, PRIMARY};
 pub use second::Second;

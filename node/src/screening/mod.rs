@@ -1,5 +1,6 @@
 //! Searches this node's replicas for lookouts, and keeps their indexes.
 
+pub mod changed;
 pub mod index_metrics;
 pub mod question;
 pub mod replica;

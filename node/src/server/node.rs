@@ -290,6 +290,7 @@ impl Node {
             stopping: stopping.clone(),
             keepers: keepers.clone(),
         });
+        tasks.spawn(api.clone().keep_subscriptions().boxed());
         tasks.spawn(api.clone().keep_looking_back(written).boxed());
         tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_delivering(node_caller.clone()).boxed());

@@ -119,6 +119,7 @@ mod reports;
 mod retention;
 mod sources;
 mod subjects;
+mod subscriptions;
 
 asked! {
     ScreenRequest(it) => [

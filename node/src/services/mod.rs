@@ -69,6 +69,7 @@ mod shown;
 mod slots;
 mod sources;
 mod subjects;
+mod subscriptions;
 mod upgrades;
 mod watch;
 pub mod wire;

@@ -16,6 +16,7 @@ use raft::storage;
 
 use super::lookouts::sighted;
 use super::reading::result_of;
+use super::subscriptions::notice_of;
 use super::{Api, Call, page_size};
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
@@ -74,7 +75,9 @@ impl Api {
                 reads_history || !matches!(one.notice.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete)
             })
             .collect();
-        let (mut notices, mut results, mut more) = (Vec::new(), Vec::<ResultRef>::new(), false);
+        let mut notices = self.subscription_notices(admitted, request.read).await?;
+        let (mut results, mut more) = (Vec::<ResultRef>::new(), notices.len() > size);
+        notices.truncate(size);
         for (number, one) in found.into_iter().enumerate() {
             if number >= LIST_LOOKED_AT_MAX {
                 more = true;
@@ -131,11 +134,19 @@ impl Api {
             return Err(Invalid::new("ids", format!("has {count} entries, at most {PAGE_MAX} are allowed")).into());
         }
         let mut of_group: BTreeMap<GroupId, Vec<u64>> = BTreeMap::new();
+        let mut of_subscriptions = Vec::new();
         for (at, id) in request.ids.iter().enumerate() {
+            if let Some(notice) = notice_of(id) {
+                of_subscriptions.push(notice);
+                continue;
+            }
             let (group, number) = place_of(id).ok_or_else(|| {
                 Invalid::new(format!("ids[{at}]"), "is not a notice ID, such as records-0/7".to_string())
             })?;
             of_group.entry(group).or_default().push(number);
+        }
+        if !of_subscriptions.is_empty() {
+            self.read_subscription_notices(admitted, &of_subscriptions).await?;
         }
         for (group, numbers) in of_group {
             let command = Command::ReadNotices(ReadNotices { owner: admitted.caller.user.clone(), numbers });

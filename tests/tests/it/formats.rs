@@ -35,6 +35,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::access::api_key => ApiKey;
         model::access::governance => Entry, FileEntry, PersonnelFile;
         model::records::case => Case;
+        model::records::entry => StoredEntry, Usage;
         model::records::job => Job, JobPart;
         model::audit::event => EventDraft;
         model::audit::groups => AuditGroups;

@@ -45,6 +45,7 @@ pub fn nature(kind: Option<EventKind>) -> &'static str {
             "a record that met a question"
         }
         Some(EventKind::CrossingList) => "the crossings of a person",
+        Some(EventKind::SubscriptionView) => "a record that matched a subscribed row",
         Some(EventKind::Explain) => "a record compared with a question",
         Some(EventKind::History) => "the versions of a record",
         Some(EventKind::List | EventKind::NoticeList) => "a record in a list",

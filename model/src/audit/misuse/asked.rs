@@ -100,7 +100,7 @@ pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
             "asked about"
         }
         EventKind::Dispose => "decided about",
-        EventKind::BatchRow => "had a row of a file about",
+        EventKind::BatchRow | EventKind::SubscriptionRows => "had a row of a file about",
         EventKind::Create => "made a record of",
         EventKind::Update | EventKind::Advance | EventKind::ImageWrite => "changed a record of",
         EventKind::DiscrepancyNote => "noted what differs from a record of",

@@ -201,7 +201,7 @@ impl<'a> Watch<'a> {
         }
         let lane = at_the_lane(header);
         // Files of questions are made to ask about many.
-        let by_hand = header.kind() != Some(EventKind::BatchRow);
+        let by_hand = !matches!(header.kind(), Some(EventKind::BatchRow | EventKind::SubscriptionRows));
         if let (Some(rule), Some(subject), true) = (&self.rules.fishing, asked.subject(), by_hand) {
             let most = if lane { rule.at_the_lane } else { rule.at_the_desk };
             let held = &mut counts.subjects.at(now, rule.length_ms())[usize::from(lane)];

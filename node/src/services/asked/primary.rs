@@ -12,7 +12,7 @@ use super::{Asked, number, redress_number, stated};
 /// its length the beginning does, so that the refusal is recorded.
 const KEPT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
 
-fn kept(terms: Vec<Term>) -> Vec<Term> {
+pub(super) fn kept(terms: Vec<Term>) -> Vec<Term> {
     let mut bytes = 0;
     let fits = |term: &Term| {
         bytes += term.field.len() + term.value.len();

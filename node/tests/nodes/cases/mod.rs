@@ -1,11 +1,13 @@
 //! Case records through the API, written as JSON.
 
 mod crossings;
+mod entries;
 mod follow_ups;
 mod offline;
 mod redress;
 mod retention;
 mod secondary;
+mod subscriptions;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{General, Supervisor};

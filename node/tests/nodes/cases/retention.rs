@@ -13,7 +13,7 @@ use crate::cluster::{asked, until};
 const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJ";
 
 /// Sets every clock to noon of a future day, and waits until each group takes writes again.
-fn travel_to(cluster: &Cluster, day: &str) {
+pub fn travel_to(cluster: &Cluster, day: &str) {
     let noon = UnixMillis::read("day", &format!("{day}T12:00:00Z")).unwrap();
     cluster.pass(Duration::from_millis(noon.0 - cluster.clock(1).now().0));
     let tick = raft::outbox::of_the_cluster(model::command::Command::Tick(()));
@@ -25,7 +25,7 @@ fn travel_to(cluster: &Cluster, day: &str) {
 }
 
 #[track_caller]
-fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
+pub fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
     let pause = || std::thread::sleep(Duration::from_millis(50));
     std::iter::repeat_with(pause).take(1_200).find_map(|()| look()).expect("it happens within a minute")
 }

@@ -6,6 +6,7 @@ pub(super) mod reading;
 mod results;
 mod review;
 mod screening;
+mod subscriptions;
 mod upload;
 
 use client::{rpc, v1};
@@ -29,6 +30,11 @@ pub fn routes(routes: Routes) -> Routes {
         .post("/batch/{job}/decide", NEEDS, review::decide)
         .upload("/batch/{job}/download", NEEDS, download::report)
         .post("/batch/{job}/delete", NEEDS, delete)
+        .upload("/batch/{job}/subscribe", NEEDS, subscriptions::create)
+        .get("/batch/subscriptions/{id}", NEEDS, |cx| subscriptions::show(cx, None))
+        .post("/batch/subscriptions/{id}/read", NEEDS, subscriptions::acknowledge)
+        .post("/batch/subscriptions/{id}/extend", NEEDS, subscriptions::extend)
+        .post("/batch/subscriptions/{id}/cancel", NEEDS, subscriptions::cancel)
 }
 
 async fn index(cx: Cx, error: Option<Error>) -> Reply {
@@ -38,7 +44,13 @@ async fn index(cx: Cx, error: Option<Error>) -> Reply {
         json!({ "id": info.job, "updated_at": info.updated_at, "bytes": info.bytes, "summary": summary })
     };
     let jobs = cx.client()?.list_jobs(v1::ListJobsRequest {}).await?.jobs;
-    reading::page(&cx, "batch/index.html", json!({ "jobs": Vec::from_iter(jobs.iter().map(view)) }), error)
+    // During an upgrade, a node may not know subscriptions yet.
+    let mut values = match cx.call(rpc::subscriptions::LIST, json!({})).await {
+        Err(error) if !error.interrupts() => json!({ "subscriptions_error": error.view() }),
+        listed => listed?,
+    };
+    values["jobs"] = jobs.iter().map(view).collect();
+    reading::page(&cx, "batch/index.html", values, error)
 }
 
 async fn delete(cx: Cx) -> Reply {

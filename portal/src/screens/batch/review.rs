@@ -21,7 +21,7 @@ fn chosen_filter(cx: &Cx) -> Option<Filter> {
     Filter::ALL.into_iter().find(|filter| filter.code() == cx.form().get("show"))
 }
 
-async fn page(cx: &Cx, error: Option<Error>) -> Reply {
+pub async fn page(cx: &Cx, error: Option<Error>) -> Reply {
     let mut job = Job::open(cx).await?;
     if job.summary.started_at.is_none() {
         return cx.redirect(&format!("{}/columns", job.url()));

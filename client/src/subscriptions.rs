@@ -1,0 +1,108 @@
+//! Calls about standing vetting.
+
+use model::screening::subscription::{PART_BYTES_MAX, PART_QUERIES_MAX, PARTS_MAX};
+use prost::Message;
+use proto::v1;
+use serde_json::Value;
+
+use crate::lookouts::settle;
+use crate::people::calls;
+use crate::{Client, ClientError};
+
+calls! { subscriptions:
+    reads {
+        /// The caller's subscriptions.
+        list_subscriptions = LIST(ListSubscriptionsRequest) -> ListSubscriptionsResponse;
+        /// A page of a subscription's hits.
+        subscription_hits = HITS(SubscriptionHitsRequest) -> SubscriptionHitsResponse;
+    }
+    writes {
+        /// Creates a subscription that waits for its rows.
+        create_subscription = CREATE(CreateSubscriptionRequest);
+        /// Adds the next rows.
+        add_subscription_rows = ADD_ROWS(AddSubscriptionRowsRequest);
+        /// Moves a subscription's last day.
+        extend_subscription = EXTEND(ExtendSubscriptionRequest);
+        /// Deletes a subscription.
+        cancel_subscription = CANCEL(CancelSubscriptionRequest);
+        /// Marks hits as read.
+        acknowledge_subscription = ACKNOWLEDGE(AcknowledgeSubscriptionRequest);
+    }
+}
+
+impl Client {
+    /// Creates a subscription with all its rows, and returns its id and the warnings about them. With the same request id,
+    /// it continues an upload that was interrupted.
+    pub async fn subscribe(
+        &self,
+        mut request: v1::CreateSubscriptionRequest,
+        rows: Vec<v1::SubscriptionRow>,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        request.rows = u32::try_from(rows.len()).unwrap_or(u32::MAX);
+        let (first, parts) = (settle(self, &mut request.request_id)?, parts_of(rows));
+        if parts.len() > PARTS_MAX {
+            return Err(ClientError::invalid("rows", "need more queries than one subscription takes; split the file"));
+        }
+        let mut created = self.create_subscription(request).await?;
+        for (number, rows) in (1_u128..).zip(parts) {
+            let request_id = format!("{:032x}", u128::from_be_bytes(first.0) ^ number);
+            let part = v1::AddSubscriptionRowsRequest { request_id, subscription: created.id.clone(), rows };
+            created.warnings.extend(self.add_subscription_rows(part).await?.warnings);
+        }
+        Ok(created)
+    }
+}
+
+fn parts_of(rows: Vec<v1::SubscriptionRow>) -> Vec<Vec<v1::SubscriptionRow>> {
+    let (mut parts, mut queries, mut bytes) = (Vec::<Vec<_>>::new(), 0, 0);
+    for row in rows {
+        let size = (row.queries.len().max(1), row.encoded_len());
+        (queries, bytes) = (queries + size.0, bytes + size.1);
+        match parts.last_mut() {
+            Some(part) if queries <= PART_QUERIES_MAX && bytes <= PART_BYTES_MAX => part.push(row),
+            _ => {
+                (queries, bytes) = size;
+                parts.push(vec![row]);
+            }
+        }
+    }
+    parts
+}
+
+/// The matches in a screening's JSON answer. An overridden one is left out, so that it is new when its override ends.
+pub fn known_matches(answer: &Value) -> Vec<v1::KnownMatch> {
+    let text = |of: &Value, field: &str| of[field].as_str().unwrap_or_default().to_owned();
+    let mut known = Vec::new();
+    for (band, possible) in [("hits", false), ("possible", true)] {
+        for hit in answer[band].as_array().into_iter().flatten().filter(|hit| hit["overridden"].is_null()) {
+            let [record, action, document_state] = ["id", "action", "document_state"].map(|field| text(hit, field));
+            known.push(v1::KnownMatch { record, possible, action, document_state });
+        }
+    }
+    let document_state = text(answer, "document_state");
+    known.extend((!document_state.is_empty()).then(|| v1::KnownMatch { document_state, ..Default::default() }));
+    known
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn rows_are_split_by_their_queries() {
+        let row = |queries| v1::SubscriptionRow { queries: vec![Default::default(); queries], ..Default::default() };
+        let parts = parts_of([16, 16, 16, 15, 0, 1, 16].map(row).into());
+        assert_eq!(Vec::from_iter(parts.iter().map(Vec::len)), [5, 2]);
+    }
+
+    #[test]
+    fn an_overridden_match_is_not_known() {
+        let answer = serde_json::json!({
+            "hits": [{"id": "a"}, {"id": "b", "overridden": {}}], "possible": [{"id": "c"}], "document_state": "lost",
+        });
+        let known = known_matches(&answer);
+        let known =
+            Vec::from_iter(known.iter().map(|it| (it.record.as_str(), it.possible, it.document_state.as_str())));
+        assert_eq!(known, [("a", false, ""), ("c", true, ""), ("", false, "lost")]);
+    }
+}

@@ -1,0 +1,159 @@
+//! Delivers hits and their notices. A stored hit only names its record, which is read under the owner's current access.
+
+use model::access::admit::Hidden;
+use model::access::function::Function;
+use model::ids::RecordId;
+use model::limits::PAGE_BYTES_MAX;
+use model::record::{RecordKind, RecordState, StoredRecord};
+use model::screening::subscription::NOTICE_KIND;
+use model::travel_document::TravelDocument;
+use prost::Message;
+use proto::v1 as message;
+use search::PreparedRecord;
+
+use super::HITS;
+use super::state::{Address, Edit, Progress, hit_key};
+use crate::gate::Admitted;
+use crate::records::DATASET;
+use crate::records::entries::Span;
+use crate::runtime::error::ApiError;
+use crate::services::handlers::Reply;
+use crate::services::input::Asks;
+use crate::services::screening::evidence_message;
+use crate::services::{Api, page_size};
+
+const PAGE_HITS_MAX: usize = 100;
+
+/// The subscription and the number of hits in the id of a notice, if it is such a notice.
+pub fn notice_of(id: &str) -> Option<(RecordId, u32)> {
+    let (subscription, hits) = id.split_once('/')?;
+    Some((subscription.parse().ok()?, hits.parse().ok()?))
+}
+
+impl Api {
+    pub(super) async fn subscription_hits(
+        &self,
+        admitted: &Admitted,
+        request: message::SubscriptionHitsRequest,
+    ) -> Reply<message::SubscriptionHitsResponse> {
+        let (address, size) = (Address::named(admitted, &request.subscription)?, page_size(request.page_size)?);
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let (head, _) = self.subscription_head(address)?;
+        let last = request.after.unwrap_or(head.progress.acknowledged).min(head.progress.hits);
+        let (after, size) = (hit_key(last), size.min(PAGE_HITS_MAX).min((head.progress.hits - last) as usize));
+        let page = self.0.entries.list(address.results(), Span { after: Some(&after), ..Span::new("hit/", size) })?;
+        let subscription = Some(head.message(admitted.at));
+        let mut body = message::SubscriptionHitsResponse { subscription, last, ..Default::default() };
+        let (mut shown, mut bytes) = (Vec::new(), 0);
+        for entry in page.rows {
+            let mut hit: message::SubscriptionHit = entry.message()?;
+            body.last = hit.number;
+            let record = self.0.store.get(DATASET, hit.record.parse()?).await?;
+            let record = record.filter(|record| record.header.kind != RecordKind::EnhancedDocument);
+            let Some(record) = record.and_then(|record| admitted.cut.admit(Hidden::new(record)).ok()) else {
+                body.withheld += 1;
+                continue;
+            };
+            self.describe_subscription_hit(admitted, &mut hit, record.get())?;
+            bytes += hit.encoded_len();
+            body.hits.push(hit);
+            shown.push(record);
+            if bytes > PAGE_BYTES_MAX {
+                break;
+            }
+            tokio::task::yield_now().await;
+        }
+        body.more = body.last < head.progress.hits;
+        self.release_showing(admitted, HITS, &shown, body).await
+    }
+
+    /// Adds what the record says now. Of a removed one nothing is shown.
+    fn describe_subscription_hit(
+        &self,
+        admitted: &Admitted,
+        hit: &mut message::SubscriptionHit,
+        record: &StoredRecord,
+    ) -> Result<(), ApiError> {
+        let (header, tables) = (&record.header, &*self.0.tables);
+        hit.withdrawn = header.state != RecordState::Active;
+        if hit.withdrawn {
+            return Ok(());
+        }
+        if header.kind != RecordKind::Lookout {
+            hit.withdrawn = self.0.records.open_as::<TravelDocument>(record)?.status.to_string() != hit.document_state;
+            return Ok(());
+        }
+        let (lookout, source) = (self.0.records.open(record)?, header.source.as_ref());
+        let asks = Asks::read(&hit.query.clone().unwrap_or_default(), admitted.at, tables)?;
+        let question = asks.question(admitted.at, &self.rules(admitted.caller.purpose.clone())?, &admitted.cut, tables);
+        let prepared = PreparedRecord::new(&lookout, tables);
+        let (_, explained) = question.with_possible().explain(source.map(|it| &it.list), (&lookout, &prepared), tables);
+        let presence = header.life.presence(admitted.at);
+        hit.lookout = Some(message::Hit {
+            id: hit.record.clone(),
+            version: header.version,
+            source: source.map(|source| source.list.to_string()).unwrap_or_default(),
+            source_ref: source.map(|source| source.reference.clone()).unwrap_or_default(),
+            name: lookout.display_name().to_string(),
+            score: explained.score.fraction(),
+            action: lookout.action.to_string(),
+            reason: lookout.reason,
+            explanation: explained.evidence.into_iter().map(evidence_message).collect(),
+            sentence: explained.sentence,
+            overridden: None,
+            document_state: hit.document_state.clone(),
+            overdue: presence.overdue,
+            off_primary: !presence.on_primary,
+        });
+        Ok(())
+    }
+
+    /// One notice for each of the caller's subscriptions that has hits. They follow from the heads, so none can be lost.
+    pub(in crate::services) async fn subscription_notices(
+        &self,
+        admitted: &Admitted,
+        with_read: bool,
+    ) -> Result<Vec<message::Notice>, ApiError> {
+        let mut notices = Vec::new();
+        if self.0.gate.also_as(admitted, Function::BatchVetting).is_none() {
+            return Ok(notices);
+        }
+        for head in self.own_subscriptions(admitted).await? {
+            let Progress { hits, last_hit, noticed, .. } = head.progress;
+            let (id, read) = (format!("{}/{hits}", head.address.id), noticed >= hits);
+            if hits > 0 && (with_read || !read) {
+                notices.push(message::Notice {
+                    key: RecordId::of_object(NOTICE_KIND, &format!("{id}/{}", last_hit.0)).to_string(),
+                    id,
+                    owner: admitted.caller.user.to_string(),
+                    kind: NOTICE_KIND.into(),
+                    at: last_hit.rfc3339(),
+                    record: head.address.id.to_string(),
+                    version: hits.into(),
+                    name: head.name,
+                    read,
+                    ..Default::default()
+                });
+            }
+        }
+        Ok(notices)
+    }
+
+    /// Marks notices as read. Their hits stay unread.
+    pub(in crate::services) async fn read_subscription_notices(
+        &self,
+        admitted: &Admitted,
+        notices: &[(RecordId, u32)],
+    ) -> Result<(), ApiError> {
+        for head in self.own_subscriptions(admitted).await? {
+            let hits = notices.iter().filter(|(id, _)| *id == head.address.id).map(|(_, hits)| *hits).max();
+            let Some(hits) = hits else { continue };
+            let edit: &Edit<'_> = &|head, _| {
+                head.progress.noticed = head.progress.noticed.max(hits.min(head.progress.hits));
+                Ok(())
+            };
+            self.update_subscription(head.address, None, edit).await?;
+        }
+        Ok(())
+    }
+}

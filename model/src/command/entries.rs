@@ -88,8 +88,8 @@ pub fn write(view: &dyn View, context: Context, envelope: &Envelope, command: &W
                     _ => ChangeKind::Updated,
                 };
                 let id = first.collection.entry(&first.key).object();
-                let event =
-                    event.map(|it| told(it, Verdict::Changed, None, vec![ChangedRecord::new(id, version, kind)]));
+                // The event leaves out the version, which counts other writes to the slot.
+                let event = event.map(|it| told(it, Verdict::Changed, None, vec![ChangedRecord::new(id, 1, kind)]));
                 (writes, Outcome::Changed(Changed { id, version, change: Some(kind) }), event)
             }
             Err(refusal) => {

@@ -66,3 +66,21 @@ fn entries_survive_a_slot_move_a_key_rotation_and_a_power_cut_and_then_expire() 
     assert!(cluster.run(1, async |_| entries.changed(queue, version, DEADLINE).await));
     eventually(|| stored(&cluster).is_empty().then_some(()));
 }
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn an_entry_is_re_encrypted_before_its_key_is_destroyed() {
+    let cluster = Cluster::start();
+    let (entries, queue) = (cluster.node(1).entries(), Collection::new(RecordId([1; 16]), "queue"));
+    let mut batch = Batch::default();
+    batch.put(queue, "cursor", Expect::Any, b"17".into(), None);
+    eventually(|| cluster.run(1, async |_| entries.write(batch.clone(), None, DEADLINE).await).ok());
+    let key = eventually(|| stored(&cluster).pop()).sealed.key;
+    travel_to(&cluster, &Day::of(new_id().time().years_later(77)).to_string());
+    let [ann, bob] = ["ann", "bob"].map(|user| User::of(&cluster, user, "CBP"));
+    ann.destroys(&bob, &json!(key));
+    let directory = cluster.node(1).groups().get(GroupId::Directory).unwrap();
+    eventually(|| directory.read(|state| state.data_keys()).unwrap().iter().all(|it| it.id != key).then_some(()));
+    eventually(|| (stored(&cluster)[0].sealed.key != key).then_some(()));
+    assert_eq!(entries.get(queue, "cursor").unwrap().unwrap().value, b"17");
+}

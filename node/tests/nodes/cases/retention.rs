@@ -129,7 +129,7 @@ impl User<'_> {
         link["id"].clone()
     }
 
-    fn destroys(&self, second: &Self, key: &Value) {
+    pub fn destroys(&self, second: &Self, key: &Value) {
         let request = json!({"key": key, "reason": "Term ended"});
         assert_eq!(self.call("Retention/DestroyKey", request.clone())["change"], "submitted");
         self.fails("Retention/DestroyKey", request.clone(), "second-person");

@@ -77,6 +77,11 @@ async fn once(
         if known < map.version {
             done = false;
             if group.leads() {
+                // Slots make a group ready. At a lower level it would record a referral without opening its case.
+                let level = directory.read(|state| state.level())?;
+                if group.read(|state| state.level())? < level {
+                    group.propose(&of_the_cluster(Command::RaiseLevel(level)), DEADLINE).await?;
+                }
                 group.propose(&of_the_cluster(Command::AssignSlots(map.clone())), DEADLINE).await?;
             }
         }

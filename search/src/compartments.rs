@@ -115,6 +115,12 @@ impl Compartments {
         Ok(())
     }
 
+    /// Removes what is left of deleted records from the files, once for each purge number. Call it after a write.
+    pub fn expunge(&self, purge: u64) -> Result<(), IndexError> {
+        self.named.expunge(purge)?;
+        self.open.expunge(purge)
+    }
+
     /// See [`Index::unchanged_to`].
     pub fn unchanged_to(&self, covered: u64) {
         self.named.unchanged_to(covered);

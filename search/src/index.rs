@@ -206,6 +206,26 @@ impl Index {
         Ok(())
     }
 
+    /// Rewrites the segments that hold deleted records and removes their files, once for each purge number.
+    pub(crate) fn expunge(&self, purge: u64) -> Result<(), IndexError> {
+        if self.is_touched_by(&[])? {
+            self.write_as(&[], Payload { covered: self.covered(), ..self.last_commit() })?;
+        }
+        // Tantivy's garbage collection skips names that begin with a dot.
+        let (marker, number, mut writer) = (Path::new(".expunged"), purge.to_be_bytes(), self.writer());
+        if writer.index().directory().atomic_read(marker).is_ok_and(|done| done == number) {
+            return Ok(());
+        }
+        let segments = writer.index().searchable_segment_metas()?;
+        let stale: Vec<_> = segments.into_iter().filter(|it| it.has_deletes()).map(|it| it.id()).collect();
+        if !stale.is_empty() {
+            writer.merge(&stale).wait()?;
+            self.show(self.covered())?;
+        }
+        writer.garbage_collect_files().wait()?;
+        Ok(writer.index().directory().atomic_write(marker, &number)?)
+    }
+
     /// What the last commit says; nothing if there was none, or a write has failed since.
     pub(crate) fn last_commit(&self) -> Payload {
         *self.committed()

@@ -524,3 +524,23 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn expunging_leaves_no_deleted_name_in_any_file() {
+    let (dir, tables) = (tempfile::tempdir().expect("a directory"), tables());
+    let index = Index::open(Place::Directory(dir.path().into()), tables.clone()).expect("opens");
+    let is_on_disk = || {
+        std::fs::read_dir(dir.path()).expect("lists").any(|file| {
+            let bytes = std::fs::read(file.expect("a file").path()).expect("reads");
+            bytes.windows(7).any(|part| part.eq_ignore_ascii_case(b"ndrabel") || part.eq_ignore_ascii_case(b"lebardn"))
+        })
+    };
+    let names = (0..40).map(|n| put(n, if n == 7 { "Zondrabelo Wu" } else { "Ann Lee" }, &tables));
+    index.write(&names.collect::<Vec<_>>(), 1).expect("writes");
+    index.write(&[IndexChange::Delete(id(7))], 2).expect("writes");
+    index.take(&[put(50, "Ivo Brandt", &tables)], 3).expect("takes");
+    assert!(is_on_disk());
+    index.expunge(1).expect("expunges");
+    assert!(!is_on_disk());
+    assert_eq!((index.view().records(), index.covered()), (40, 3));
+}

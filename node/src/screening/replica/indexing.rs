@@ -10,6 +10,7 @@ use model::feed::Change;
 use model::ids::RecordId;
 use model::known_bugs::{KnownBug, planted};
 use model::record::{RecordKind, RecordState, StoredRecord};
+use model::storage::tables::FENCE;
 use raft::machine::{Fed, State};
 use raft::storage;
 use search::{IndexChange, IndexError, PreparedRecord};
@@ -36,11 +37,13 @@ impl Replica {
         let mut progress = self.0.group.machine().progress();
         // Of what is taken and not committed: when that is due, and how many records it is.
         let (mut due, mut taken) = (None, 0);
+        // The last purge whose records are gone from the index's files.
+        let mut expunged = 0;
         while !stopping.is_cancelled() {
             let (this, stop) = (self.clone(), stopping.clone());
             let is_due = due.is_some_and(|due| due <= Instant::now());
             let room = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(taken) };
-            let done = self.0.work.run(move || this.index_some(room, &stop)).await;
+            let done = self.0.work.run(move || this.index_some(room, expunged, &stop)).await;
             let more = match done.unwrap_or_else(|| Err(ApiError::Internal("indexing panicked".into()))) {
                 Ok(Done::Nothing) => Ok(false),
                 Ok(Done::Taken(records)) => {
@@ -48,8 +51,8 @@ impl Replica {
                     taken += records;
                     Ok(false)
                 }
-                Ok(Done::Committed { installs, upto, more }) => {
-                    (due, taken) = (None, 0);
+                Ok(Done::Committed { installs, upto, more, purge }) => {
+                    (due, taken, expunged) = (None, 0, purge);
                     self.0.group.trim_feed(installs, upto).await.map(|()| more).map_err(ApiError::from)
                 }
                 Err(error) => Err(error),
@@ -78,7 +81,7 @@ impl Replica {
 
     /// One step's worth of work; a commit unless fewer records have changed than there is room for. Afterwards the index holds every record
     /// as of the log index that it covers, no older and no newer: so a state that replays the log after a crash meets an index of its own past or waits.
-    fn index_some(&self, room: usize, stopping: &CancellationToken) -> Result<Done, ApiError> {
+    fn index_some(&self, room: usize, expunged: u64, stopping: &CancellationToken) -> Result<Done, ApiError> {
         let group = &self.0.group;
         let installs = group.machine().progress().borrow().installs;
         let covered = self.0.index.covered();
@@ -89,9 +92,15 @@ impl Replica {
         }
         if due.trimmed > covered {
             let upto = self.rebuild(stopping)?;
-            return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed { installs, upto, more: true }));
+            return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed {
+                installs,
+                upto,
+                more: true,
+                purge: expunged,
+            }));
         }
-        let commits = due.more || due.records.len() >= room;
+        let purge = if due.more || due.applied < covered { expunged } else { due.purge };
+        let commits = due.more || due.records.len() >= room || purge != expunged;
         if due.records.is_empty() && !commits {
             // Nothing is trimmed for it: the feed goes only as far as what the index has made durable.
             self.0.index.unchanged_to(due.applied);
@@ -102,7 +111,10 @@ impl Replica {
         let changes = changes?;
         let done = if commits {
             self.0.index.write(&changes, due.upto).map_err(failed)?;
-            Done::Committed { installs, upto: due.upto, more: due.more }
+            if purge != expunged {
+                self.0.index.expunge(purge).map_err(failed)?;
+            }
+            Done::Committed { installs, upto: due.upto, more: due.more, purge }
         } else {
             self.0.index.take(&changes, due.upto).map_err(failed)?;
             Done::Taken(changes.len())
@@ -169,6 +181,8 @@ type Versioned = (RecordId, Option<StoredRecord>);
 struct Due {
     trimmed: u64,
     applied: u64,
+    /// The last purge that has finished in this group.
+    purge: u64,
     /// The log index that the index covers then.
     upto: u64,
     more: bool,
@@ -180,6 +194,7 @@ impl Due {
     fn of(state: State<'_>, covered: u64) -> storage::Result<Self> {
         let applied = state.position()?.applied.map_or(0, |id| id.index);
         let trimmed = state.feed_trimmed()?;
+        let purge = FENCE.get(state.0, &())?.map_or(0, |fence| fence.purge);
         let mut fed = if trimmed > covered { Vec::new() } else { state.feed(covered, COMMIT_CHANGES_MAX)? };
         let more = fed.len() >= COMMIT_CHANGES_MAX;
         let mut upto = applied;
@@ -199,9 +214,9 @@ impl Due {
         if more && !is_whole {
             // What a slot had at `upto` has left with it, or was copied over: the index must not claim to be of that moment.
             let (records, _) = Self::versions(state, &state.feed(covered, usize::MAX)?)?;
-            return Ok(Self { trimmed, applied, upto: applied, more: false, records });
+            return Ok(Self { trimmed, applied, purge, upto: applied, more: false, records });
         }
-        Ok(Self { trimmed, applied, upto, more, records })
+        Ok(Self { trimmed, applied, purge, upto, more, records })
     }
 
     /// Each record at the last version that these changes name, and whether all of them are still there.
@@ -232,5 +247,7 @@ enum Done {
         upto: u64,
         /// Whether there is more to index.
         more: bool,
+        /// The last purge that was expunged.
+        purge: u64,
     },
 }

@@ -163,6 +163,8 @@ crate::numbered! {
         180 => OrderRetention(retention::order::OrderRetention),
         181 => FinishRetention(retention::order::FinishRetention),
         182 => ChangeLegalHold(retention::hold::ChangeLegalHold),
+        220 => PurgeAccounts(retention::account::PurgeAccounts),
+        221 => ChangeAccountHold(retention::hold::ChangeAccountHold),
         183 => PurgeRecords(retention::purge::PurgeRecords),
         184 => RaiseFence(crate::records::retention::Fence),
     }

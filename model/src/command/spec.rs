@@ -191,6 +191,8 @@ specify! { it;
     OrderRetention: Level::CASES, Remembered, Small, [], signed(Act::retention(&it.order));
     FinishRetention: Level::CASES, Reapplied, Small, [], unsigned;
     ChangeLegalHold: Level::CASES, Remembered, Small, [], unsigned;
+    PurgeAccounts: Level::CASES, Reapplied, Small, [], unsigned;
+    ChangeAccountHold: Level::CASES, Remembered, Small, [], unsigned;
     PurgeRecords: Level::CASES, Reapplied, Small, [], unsigned;
     RaiseFence: Level::CASES, Reapplied, Small, [], unsigned;
     WriteRecords: Level::CASES, Remembered, Small, [], unsigned;

@@ -6,6 +6,7 @@ use crate::base::codec::Stored;
 use crate::base::time::UnixMillis;
 use crate::keys::data_key::{Bucket, KeySet, Month};
 use crate::records::record::Stamp;
+use crate::records::retention::{Class, Schedule};
 
 /// A key whose destruction was requested. The row stays for ever, so that the id is never reused.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,8 +33,11 @@ impl RetiredKey {
 
 impl Bucket {
     /// Whether its keys may be destroyed. Audit keys last a month longer, because an island records its events late.
-    pub fn has_expired(self, now: UnixMillis) -> bool {
-        Month::of(now) > if self.set == KeySet::Audit { self.expires.next() } else { self.expires }
+    pub fn has_expired(self, now: UnixMillis, schedule: &Schedule) -> bool {
+        // An audit key is named for the built-in term, whatever the schedule says.
+        let term = schedule.term(Class::Audit, None);
+        let added = u16::from(term.years.saturating_sub(Class::Audit.built_in().years)) * 12 + term.days.div_ceil(28);
+        Month::of(now).0 > self.expires.0.saturating_add(if self.set == KeySet::Audit { added + 1 } else { 0 })
     }
 
     /// The bucket for December of the same year.

@@ -3,14 +3,16 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::tables::{LEDGER, LEGAL_HOLDS, PURGE_TALLIES, PURGES, RETIRED_KEYS, SCHEDULES, TOMBSTONES};
+use super::tables::{
+    ACCOUNT_RETENTION, LEDGER, LEGAL_HOLDS, PURGE_TALLIES, PURGES, RETIRED_KEYS, SCHEDULES, TOMBSTONES,
+};
 use super::view::{Read, View, Write, unreadable};
 use super::{Result, Slotted, State};
 use crate::base::codec::Stored;
-use crate::base::ids::{ClusterId, GroupId, RecordId, Token};
+use crate::base::ids::{ClusterId, GroupId, RecordId, Token, UserId};
 use crate::keys::retired::RetiredKey;
 use crate::records::record::RecordHeader;
-use crate::records::retention::{Holds, Purge, Schedule, Tally, Tombstone};
+use crate::records::retention::{AccountRetention, Holds, Purge, Schedule, Tally, Tombstone};
 
 /// A purge's number, the group that counted, and the digest of class and audience.
 pub type TallyKey = (u64, GroupId, Token);
@@ -26,6 +28,7 @@ crate::numbered! {
         5 => Purge(Purge),
         /// The approval of a key's destruction.
         6 => Key(RetiredKey),
+        7 => Account((UserId, AccountRetention)),
     }
 }
 
@@ -63,6 +66,7 @@ impl Fact {
             Self::Schedule(it) => SCHEDULES.key(&it.version),
             Self::Purge(it) => PURGES.key(&it.number),
             Self::Key(it) => RETIRED_KEYS.key(&it.id),
+            Self::Account((user, _)) => ACCOUNT_RETENTION.key(user),
         }
     }
 
@@ -75,6 +79,7 @@ impl Fact {
             Self::Schedule(it) => (it.set.last().map_or(0, |set| set.at.0), 0),
             Self::Purge(it) => (it.finished.map_or(0, |at| at.0), it.stopped.into()),
             Self::Key(it) => (it.approved.as_ref().map_or(0, |approved| approved.at.0), 0),
+            Self::Account((_, it)) => it.purged.map_or((it.holds.changed.0, it.holds.revision), |at| (u64::MAX, at.0)),
         }
     }
 
@@ -87,6 +92,7 @@ impl Fact {
             Self::Schedule(it) => SCHEDULES.read(view, &it.version)?.map(Self::Schedule),
             Self::Purge(it) => PURGES.read(view, &it.number)?.map(Self::Purge),
             Self::Key(it) => RETIRED_KEYS.read(view, &it.id)?.map(Self::Key),
+            Self::Account((user, _)) => ACCOUNT_RETENTION.read(view, user)?.map(|it| Self::Account((user.clone(), it))),
         };
         Ok(known.is_none_or(|known| known.rank() < self.rank()))
     }
@@ -99,6 +105,7 @@ impl Fact {
             Self::Schedule(it) => SCHEDULES.put(&it.version, it),
             Self::Purge(it) => PURGES.put(&it.number, it),
             Self::Key(it) => RETIRED_KEYS.put(&it.id, it),
+            Self::Account((user, it)) => ACCOUNT_RETENTION.put(user, it),
         }
     }
 }

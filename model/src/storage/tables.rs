@@ -49,7 +49,7 @@ use crate::records::image::StoredImage;
 use crate::records::job::{Job, JobPart, PartId};
 use crate::records::life::Mailbox;
 use crate::records::record::{Dataset, RecordHeader, StoredRecord};
-use crate::records::retention::{Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone};
+use crate::records::retention::{AccountRetention, Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone};
 use crate::records::source::ImportState;
 use crate::records::source::{JournalEntry, RunNumber, SourceState};
 use crate::screening::calibration::ListSize;
@@ -201,6 +201,7 @@ declare! {
     // Retention.
     [0x84] LEGAL_HOLDS: Slotted => Holds, Leading, Plain, Always;
     [0x85] TOMBSTONES: Slotted => Tombstone, Leading, Plain, Always;
+    [0xa0] ACCOUNT_RETENTION: UserId => AccountRetention, Group, Plain, Always;
     [0x86] SCHEDULES: u64 => Schedule, Group, Plain, Always;
     [0x87] PROPOSED_TERM: () => ProposedTerm, Group, Plain, UntilRestore;
     [0x88] PURGES: u64 => Purge, Group, Plain, Always;

@@ -25,7 +25,7 @@ impl Restoring {
             let group = match fact {
                 Fact::Purged((id, _)) | Fact::Holds((id, _)) => owners.get(&id.slot()),
                 Fact::Tally(((_, group, _), _)) => Some(group).filter(|group| self.groups.contains_key(*group)),
-                Fact::Schedule(_) | Fact::Purge(_) | Fact::Key(_) => None,
+                Fact::Schedule(_) | Fact::Purge(_) | Fact::Key(_) | Fact::Account(_) => None,
             };
             shares.entry(group.copied().unwrap_or(GroupId::Directory)).or_default().push(fact);
         }

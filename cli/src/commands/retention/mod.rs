@@ -117,7 +117,7 @@ pub struct SetTerm {
 
 #[derive(Debug, clap::Args)]
 pub struct HoldArgs {
-    /// The id of a record of any kind.
+    /// The id of a record of any kind, or account:USER.
     record: String,
     /// The case or proceeding, as a code without spaces.
     #[arg(long, value_name = "CODE")]
@@ -204,9 +204,10 @@ async fn change_hold(globals: &Globals, client: &Client, args: HoldArgs, release
     let HoldArgs { record, matter, why: Why { reason, once } } = args;
     let (request_id, state) =
         (once.id(client), format!("{} for {matter}", if release { "no longer held" } else { "held" }));
+    let account = record.starts_with("account:").then(|| record.clone());
     let request = v1::ChangeLegalHoldRequest { request_id: request_id.clone(), record, matter, release, reason };
     let answer = client.change_legal_hold(request).await?;
-    let done = format!("{} is {state}", answer.id);
+    let done = format!("{} is {state}", account.as_ref().unwrap_or(&answer.id));
     show_change(globals, answer, request_id, done)
 }
 

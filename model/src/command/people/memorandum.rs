@@ -143,7 +143,8 @@ fn end(view: &dyn View, actor: &Actor, before: Memorandum) -> Step<Done> {
         }
         Some(Grantee::Users(users)) => {
             for user in users {
-                let mut profile = known(view, &user)?;
+                // The account may have been purged.
+                let Some(mut profile) = view.profile(&user)? else { continue };
                 profile.epoch += 1;
                 done.floors.push(Floor { party: Party::User(user), epoch: profile.epoch });
                 done.writes.push(Write::PutProfile(Box::new(profile)));

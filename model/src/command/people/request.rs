@@ -17,6 +17,7 @@ use crate::base::ids::{AgencyId, PortId, RecordId, Token, UserId};
 use crate::command::decide::Context;
 use crate::command::envelope::Envelope;
 use crate::command::people::ground::{Actor, Done, Step, actor, agency, content, denied, directory, known, unfit};
+use crate::command::retention::account::was_purged;
 use crate::crypto::sealed::Sealed;
 use crate::records::record::Dataset;
 use crate::storage::view::{Effects, Read, View, Write};
@@ -59,7 +60,7 @@ fn request(view: &dyn View, actor: &Actor, id: RecordId, command: &RequestUser) 
         let text = "accounts are asked for by supervisors of the operator or by the agency's national control officers";
         return Err(denied(RefusalCode::NotEntitled, Denial::Approval, text));
     }
-    if view.profile(&draft.user)?.is_some() {
+    if view.profile(&draft.user)?.is_some() || was_purged(view, &draft.user)? {
         return Err(unfit(RefusalCode::WrongState, "there is an account of this id; ids are never given again"));
     }
     superiors(view, &own, &draft.user, Some(&draft.control_officer), &draft.supervisors)?;

@@ -43,7 +43,7 @@ pub(super) fn erase(view: &dyn View, records: &[RecordHeader]) -> Read<Vec<Write
 
 /// Brings a restored group up to date with facts, at most one per row. Returns the writes and the facts that it lacked.
 pub fn replay(view: &dyn View, facts: &[&Fact]) -> Read<(Vec<Write>, Vec<Fact>)> {
-    let (mut news, mut purged) = (Vec::new(), Vec::new());
+    let (mut news, mut purged, mut writes) = (Vec::new(), Vec::new(), Vec::new());
     for &fact in facts {
         match fact {
             _ if !fact.is_news(view)? => continue,
@@ -52,13 +52,14 @@ pub fn replay(view: &dyn View, facts: &[&Fact]) -> Read<(Vec<Write>, Vec<Fact>)>
                 let header = view.record(tombstone.dataset, *id)?.map(|record| record.header);
                 purged.extend(header.filter(|header| header.updated.at <= tombstone.at));
             }
+            Fact::Account((user, it)) if it.purged.is_some() => writes.extend(super::account::erase(view, user)?),
             // The backup is older than the key.
             Fact::Key(key) if view.data_key(key.id)?.is_none_or(|stored| stored.made != key.made) => continue,
-            Fact::Schedule(_) | Fact::Holds(_) | Fact::Tally(_) | Fact::Purge(_) | Fact::Key(_) => {}
+            Fact::Schedule(_) | Fact::Holds(_) | Fact::Tally(_) | Fact::Purge(_) | Fact::Key(_) | Fact::Account(_) => {}
         }
         news.push(fact.clone());
     }
-    let mut writes = erase(view, &purged)?;
+    writes.extend(erase(view, &purged)?);
     writes.extend(ledger::record(view, news.clone())?);
     Ok((writes, news))
 }

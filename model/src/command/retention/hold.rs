@@ -1,11 +1,12 @@
-//! Places and releases legal holds, on records of any kind and in any state.
+//! Places and releases legal holds, on accounts and on records of any kind and in any state.
 
 use serde::{Deserialize, Serialize};
 
+use crate::access::people::Party;
 use crate::audit::event::{EventDraft, Verdict};
 use crate::base::caller::Caller;
 use crate::base::error::{Refusal, RefusalCode};
-use crate::base::ids::{MatterId, RecordId};
+use crate::base::ids::{MatterId, RecordId, UserId};
 use crate::base::limits::HOLDS_MAX;
 use crate::base::time::UnixMillis;
 use crate::cluster::outbox::Message;
@@ -16,10 +17,10 @@ use crate::command::remember::{AUDIT, Decided, misplaced, once_here, told};
 use crate::command::{Changed, Outcome};
 use crate::records::change::ChangeKind;
 use crate::records::record::{Dataset, Stamp};
-use crate::records::retention::{Holds, LegalHold};
+use crate::records::retention::{AccountRetention, Holds, LegalHold};
 use crate::storage::Slotted;
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::LEGAL_HOLDS;
+use crate::storage::tables::{ACCOUNT_RETENTION, LEGAL_HOLDS};
 use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -38,34 +39,84 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
     once_here(view, context, envelope, (*id, Some(content(&(matter, release))?)), event, || {
+        let version = view.record(*dataset, *id)?.map(|record| record.header.version);
+        let holds = LEGAL_HOLDS.read(view, &Slotted(*id))?.unwrap_or_default();
+        let target = Target { id: *id, version, holds, fact: &|holds| Fact::Holds((*id, holds)) };
+        target.change(view, context, envelope, (matter, *release), event)
+    })
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChangeAccountHold {
+    pub user: UserId,
+    pub matter: MatterId,
+    pub release: bool,
+    pub event: EventDraft,
+}
+
+/// The same for an account, in the directory.
+pub fn of_account(
+    view: &dyn View,
+    context: Context,
+    envelope: &Envelope,
+    command: &ChangeAccountHold,
+) -> Read<Effects> {
+    let ChangeAccountHold { user, matter, release, event } = command;
+    let id = Party::User(user.clone()).object();
+    once_here(view, context, envelope, (id, Some(content(&(matter, release))?)), event, || {
+        let version = view.profile(user)?.map(|profile| profile.version);
+        let holds = ACCOUNT_RETENTION.read(view, user)?.unwrap_or_default().holds;
+        let fact = &|holds| Fact::Account((user.clone(), AccountRetention { holds, purged: None }));
+        Target { id, version, holds, fact }.change(view, context, envelope, (matter, *release), event)
+    })
+}
+
+/// A record or an account.
+struct Target<'a> {
+    id: RecordId,
+    /// None if it does not exist.
+    version: Option<u64>,
+    holds: Holds,
+    fact: &'a dyn Fn(Holds) -> Fact,
+}
+
+impl Target<'_> {
+    fn change(
+        self,
+        view: &dyn View,
+        context: Context,
+        envelope: &Envelope,
+        asked: (&MatterId, bool),
+        event: &EventDraft,
+    ) -> Read<Decided> {
+        let Self { id, version, mut holds, fact } = self;
         let refused = |it: Refusal| Decided::refused(told(event, Verdict::Refused, Some(it.code), Vec::new()), it);
-        let Some((record, caller)) = view.record(*dataset, *id)?.zip(envelope.caller.as_ref()) else {
+        let Some((version, caller)) = version.zip(envelope.caller.as_ref()) else {
             return Ok(refused(Refusal::new(RefusalCode::NoRecordAvailable, "no record available")));
         };
-        let mut holds = LEGAL_HOLDS.read(view, &Slotted(*id))?.unwrap_or_default();
-        let change = match change(&mut holds, command, caller, context.time) {
+        let change = match change(&mut holds, asked, caller, context.time) {
             Ok(change) => change,
             Err(refusal) => return Ok(refused(refusal)),
         };
         (holds.changed, holds.revision) = (holds.changed.max(context.time), holds.revision + 1);
-        let writes = ledger::record(view, change.map(|_| Fact::Holds((*id, holds))).into_iter().collect())?;
+        let writes = ledger::record(view, change.map(|_| fact(holds)).into_iter().collect())?;
         let mut event = told(event, change.map_or(Verdict::Unchanged, |_| Verdict::Changed), None, Vec::new());
         event.header.code = change.map(|change| change.to_string());
-        let outcome = Outcome::Changed(Changed { id: *id, version: record.header.version, change });
+        let outcome = Outcome::Changed(Changed { id, version, change });
         Ok(Decided { writes, outcome, posts: vec![(AUDIT, Message::Audit(event))] })
-    })
+    }
 }
 
 fn change(
     Holds { holds, .. }: &mut Holds,
-    command: &ChangeLegalHold,
+    (matter, release): (&MatterId, bool),
     caller: &Caller,
     at: UnixMillis,
 ) -> Result<Option<ChangeKind>, Refusal> {
     let invalid = |reason: &str| Err(Refusal::new(RefusalCode::Invalid, format!("matter: {reason}")));
-    let key = (caller.agency.clone(), command.matter.clone());
+    let key = (caller.agency.clone(), matter.clone());
     let is_full = holds.keys().filter(|(agency, _)| *agency == caller.agency).count() >= HOLDS_MAX;
-    match (holds.get_mut(&key), command.release) {
+    match (holds.get_mut(&key), release) {
         (None, true) => invalid("your agency has no such hold on this record"),
         (None, false) if is_full => invalid(&format!("an agency can have at most {HOLDS_MAX} holds on a record")),
         (None, false) => {

@@ -1,12 +1,15 @@
 //! The commands of retention. Orders go to the directory; holds and purges go to the record's own group, whose log
 //! settles every race between them.
 
+pub mod account;
 pub mod erase;
 pub mod fence;
 pub mod hold;
 pub mod order;
 pub mod purge;
 
+#[cfg(test)]
+mod account_test;
 #[cfg(test)]
 mod retention_test;
 

@@ -23,7 +23,7 @@ use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
 use crate::records::retention::{Fence, ProposedTerm, Purge, PurgeScope, Rule};
 use crate::storage::ledger::{self, Fact};
-use crate::storage::tables::{DATA_KEYS, PROPOSED_TERM, PURGES, RETIRED_KEYS};
+use crate::storage::tables::{DATA_KEYS, PROPOSED_TERM, PURGE_TALLIES, PURGES, RETIRED_KEYS};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 const TERMS_MAX: usize = 512;
@@ -124,6 +124,7 @@ fn set_term(view: &dyn View, expected: u64, rule: &Rule, by: Stamp) -> Ordered {
     let mut schedule = view.state().schedule().map_err(unreadable)?;
     version(schedule.version, expected)?;
     finished_purges(view)?;
+    rule.validate()?;
     if let Some(owner) = &rule.owner
         && view.any_profile()?
         && view.agency(owner)?.is_none()
@@ -185,8 +186,10 @@ fn destroy_key(view: &dyn View, id: u32, now: UnixMillis, by: Stamp) -> Ordered 
     let request = request_for(view, id)?;
     let key = view.data_key(id)?.ok_or_else(|| Invalid::new("key", format!("there is no data key {id}")))?;
     let (bucket, made) = (key.bucket, key.made);
-    if !bucket.has_expired(now) {
-        return Err(Invalid::new("key", format!("has not expired: it protects {bucket}")).into());
+    if !bucket.has_expired(now, &view.state().schedule().map_err(unreadable)?) {
+        return Err(
+            Invalid::new("key", format!("has not expired under the current schedule: it protects {bucket}")).into()
+        );
     }
     let Some(request) = request else {
         let request = RetiredKey { id, bucket, made, requested: by, approved: None, destroyed: None };
@@ -212,6 +215,10 @@ pub fn finish(view: &dyn View, context: Context, command: &FinishRetention) -> R
                 let purge = Purge { finished: now, incomplete, ..purge };
                 event.header.code = Some(purge.state().into());
                 writes = ledger::record(view, vec![Fact::Purge(purge)])?;
+                if PURGE_TALLIES.under(view.state(), &(number,)).count(1).map_err(unreadable)? > 0 {
+                    // Accounts were deleted, so the directory compacts its files too.
+                    writes.extend(fence::raise(view, &Fence { purge: number, ..Fence::default() })?.writes);
+                }
             }
         }
         Finished::Key(id) => {

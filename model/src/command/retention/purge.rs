@@ -89,16 +89,28 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
         changes.push(ChangedRecord::new(id, version + 1, ChangeKind::Purged));
         purged.push(header);
     }
-    for ((class, audience), count) in counts {
-        let key = (*purge, context.group, content(&(class, &audience))?);
-        let records = count + PURGE_TALLIES.read(view, &key)?.map_or(0, |tally| tally.records);
-        facts.push(Fact::Tally((key, Tally { class, audience, records })));
-    }
+    facts.extend(tallies(view, context, *purge, counts)?);
     let mut writes = erase(view, &purged)?;
     writes.extend(ledger::record(view, facts)?);
     writes.extend(tell(view, event, &changes)?);
     let (removed, unchanged) = (purged.len() as u32, (records.len() - purged.len()) as u32);
     Ok(Effects { writes, outcome: Outcome::Imported(Imported { removed, unchanged, ..Imported::default() }) })
+}
+
+/// Adds to this group's counts for a purge's certificate.
+pub(super) fn tallies(
+    view: &dyn View,
+    context: Context,
+    purge: u64,
+    counts: BTreeMap<(Class, Audience), u64>,
+) -> Read<Vec<Fact>> {
+    let mut facts = Vec::new();
+    for ((class, audience), count) in counts {
+        let key = (purge, context.group, content(&(class, &audience))?);
+        let records = count + PURGE_TALLIES.read(view, &key)?.map_or(0, |tally| tally.records);
+        facts.push(Fact::Tally((key, Tally { class, audience, records })));
+    }
+    Ok(facts)
 }
 
 fn qualifies(view: &dyn View, header: &RecordHeader, cause: Cause, schedule: &Schedule, today: Day) -> Read<bool> {

@@ -28,3 +28,15 @@ impl Stored for Holds {
     const TAG: u16 = 192;
     const VERSION: u8 = 1;
 }
+
+/// The holds on an account, and when it was purged. The row stays, so that the user id is never reused.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AccountRetention {
+    pub holds: Holds,
+    pub purged: Option<UnixMillis>,
+}
+
+impl Stored for AccountRetention {
+    const TAG: u16 = 230;
+    const VERSION: u8 = 1;
+}

@@ -9,6 +9,6 @@ mod schedule;
 mod retention_test;
 
 pub use self::basis::{Basis, is_lookout_in_force};
-pub use self::hold::{Holds, LegalHold};
+pub use self::hold::{AccountRetention, Holds, LegalHold};
 pub use self::purge::{Audience, Fence, Purge, PurgeScope, Tally, Tombstone};
 pub use self::schedule::{Class, ProposedTerm, Rule, Schedule, Term};

@@ -24,7 +24,10 @@ pub struct PurgeScope {
 impl PurgeScope {
     /// Parses the fields of a request.
     pub fn read(on: &str, classes: &[String]) -> Result<Self, Invalid> {
-        let classes = classes.iter().map(|code| Class::read("classes", code)).collect::<Result<_, _>>()?;
+        let classes: BTreeSet<_> = classes.iter().map(|code| Class::read("classes", code)).collect::<Result<_, _>>()?;
+        if classes.contains(&Class::Audit) {
+            return Err(Invalid::new("classes", "audit events are not purged; destroy their expired keys".into()));
+        }
         Ok(Self { on: Day::read("on", on)?, classes })
     }
 
@@ -95,6 +98,12 @@ pub struct Audience {
 }
 
 impl Audience {
+    /// Of an agency's accounts. Only the owner matters.
+    pub fn of_accounts(owner: AgencyId) -> Self {
+        let (kind, dataset, level) = (RecordKind::Subject, Dataset::Tecs, AccessLevel::One);
+        Self { kind, dataset, owner, level, labels: Vec::new(), creator: None }
+    }
+
     /// Of a record.
     pub fn of(header: &RecordHeader) -> Self {
         let RecordHeader { kind, dataset, level, .. } = *header;

@@ -32,6 +32,10 @@ crate::coded! {
         8 "case" => Case,
         9 "travel-document" => TravelDocument,
         10 "enhanced-document" => EnhancedDocument,
+        /// With its personnel file and training records.
+        12 "account" => Account,
+        /// Payloads of audit events. They end with their key, not by a purge.
+        13 "audit" => Audit,
     }
 }
 
@@ -47,7 +51,8 @@ impl Class {
     /// The term in section 5.1 of the TECS Platform's privacy impact assessment.
     pub fn built_in(self) -> Term {
         let years = match self {
-            Self::Lookout | Self::Subject | Self::CrossingOther | Self::I94 | Self::Case => 75,
+            Self::Lookout | Self::Subject | Self::CrossingOther | Self::I94 | Self::Case | Self::Account => 75,
+            Self::Audit => 25,
             Self::CrossingResident => 15,
             Self::Seizure => 5,
             Self::SeizureLapsed => 2,
@@ -63,6 +68,8 @@ impl Class {
             Self::Lookout => "last edit, or delisting",
             Self::Subject | Self::Case => "last edit",
             Self::CrossingResident | Self::CrossingOther => "the crossing",
+            Self::Account => "closing of the account",
+            Self::Audit => "end of the event's month",
             Self::I94 => "date recorded",
             Self::Seizure => "closing of the matter",
             Self::SeizureLapsed => "expiry of the limitation",
@@ -113,6 +120,20 @@ impl Rule {
         let owner = (!owner.is_empty()).then(|| AgencyId::new(owner)).transpose();
         let owner = owner.map_err(|error| Invalid::new("owner", error.reason))?;
         Ok(Self { class: Class::read("class", class)?, owner, term })
+    }
+
+    /// Checks the limits of the audit term. Verifiers report a payload that vanishes before the built-in term as tampering.
+    pub fn validate(&self) -> Result<(), Invalid> {
+        let least = self.class.built_in();
+        match self.class {
+            Class::Audit if self.owner.is_some() => {
+                Err(Invalid::new("owner", "all agencies share one audit term".into()))
+            }
+            Class::Audit if self.term < least => {
+                Err(Invalid::new("years", format!("must be at least {} for the audit log", least.years)))
+            }
+            _ => Ok(()),
+        }
     }
 }
 

@@ -1,17 +1,19 @@
-//! A purge: one pass for records that are due, a second for their attachments and links, then the certificate. Crossings
-//! that stay are moved to the key that expires with them.
+//! A purge: one pass for records that are due, a second for their attachments and links, then accounts and the certificate.
+//! Crossings that stay are moved to the key that expires with them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::EventKind;
 use model::command::Command;
+use model::command::retention::account::{PurgeAccounts, expired};
 use model::command::retention::order::Finished;
 use model::command::retention::purge::{Candidate, Cause, PurgeRecords};
 use model::data_key::{Bucket, KeySet, Month};
 use model::ids::{GroupId, RecordId};
 use model::limits::PAGE_BYTES_MAX;
 use model::record::StoredRecord;
-use model::records::retention::{Fence, Purge, PurgeScope};
+use model::records::retention::{Class, Fence, Purge, PurgeScope};
+use model::storage::tables::PROFILES;
 use raft::machine::BodyRow;
 
 use super::{DEADLINE, Result, RetentionWorker, paced, propose};
@@ -23,6 +25,8 @@ use crate::runtime::error::ApiError;
 const PAGE: usize = 256;
 /// Records in one log entry: few, because a lane's write waits behind it.
 const BATCH: usize = 32;
+/// Accounts that are scanned and purged at a time.
+const ACCOUNTS: usize = 32;
 
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq)]
 enum Pass {
@@ -135,7 +139,10 @@ impl RetentionWorker {
             *progress = Progress { number, pass: Pass::Records(START), incomplete: false };
         }
         let pass = match progress.pass {
-            Pass::Done => return self.certify(&purge, progress.incomplete).await,
+            Pass::Done => {
+                self.purge_accounts(&purge).await?;
+                return self.certify(&purge, progress.incomplete).await;
+            }
             // Even a stopped purge leaves no orphans.
             Pass::Records(_) if purge.stopped => Pass::Dependents(START),
             pass => pass,
@@ -167,6 +174,28 @@ impl RetentionWorker {
             }
         }
         (progress.pass, progress.incomplete) = (next, progress.incomplete || page.incomplete);
+        Ok(())
+    }
+
+    async fn purge_accounts(&self, purge: &Purge) -> Result<()> {
+        let (mut after, mut more) = (None, purge.scope.includes(Class::Account));
+        while more {
+            let mut users = BTreeSet::new();
+            self.directory.read(|state| {
+                let (schedule, page) = (state.schedule()?, PROFILES.scan(state.0).after(after.take()).page(ACCOUNTS)?);
+                for account in &page.rows {
+                    users.extend(expired(state.0, account, &schedule, purge.scope.on)?.map(|_| account.user.clone()));
+                }
+                (after, more) = (page.rows.last().map(|last| last.user.clone()), page.cut);
+                Ok(())
+            })?;
+            if !users.is_empty() {
+                let event = self.event(EventKind::Purge, &[("purge", purge.number.to_string())])?;
+                let command = Command::PurgeAccounts(PurgeAccounts { purge: purge.number, users, event });
+                paced(propose(&self.directory, command)).await?;
+            }
+            tokio::task::yield_now().await;
+        }
         Ok(())
     }
 

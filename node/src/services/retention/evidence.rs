@@ -68,8 +68,10 @@ impl Events<'_> {
 impl Api {
     /// Refuses an audit key whose events concern a held record, or account for a disclosure of a record that still exists.
     pub(super) async fn refuse_needed_evidence(&self, admitted: &Admitted, key: u32) -> Result<()> {
+        let schedule = self.current_schedule(admitted).await?;
         let stored = self.directory(admitted, |state| DATA_KEYS.get(state.0, &key)).await?;
-        let bucket = stored.map(|it| it.bucket).filter(|it| it.set == KeySet::Audit && it.has_expired(admitted.at));
+        let bucket =
+            stored.map(|it| it.bucket).filter(|it| it.set == KeySet::Audit && it.has_expired(admitted.at, &schedule));
         let Some(bucket) = bucket else { return Ok(()) };
         for log in Vec::from_iter(self.0.groups.audit()) {
             log.linearize(admitted.left()?).await?;

@@ -1,7 +1,8 @@
 //! Places, releases and lists legal holds.
 
+use model::audit::event::ResultRef;
 use model::command::Command;
-use model::command::retention::hold::ChangeLegalHold;
+use model::command::retention::hold::{ChangeAccountHold, ChangeLegalHold};
 use model::error::Invalid;
 use model::ids::{AgencyId, MatterId, RecordId};
 use model::limits::LIST_LOOKED_AT_MAX;
@@ -39,16 +40,16 @@ fn bearer(survey: &Survey, sight: &Sight, id: RecordId) -> Result<Option<RecordH
 }
 
 /// Another agency's matter may be secret, so only the fact of its hold is shown.
-fn hold_message(
-    record: &RecordHeader,
+pub(super) fn hold_message(
+    (record, kind): (String, &str),
     (agency, matter): &(AgencyId, MatterId),
     hold: &LegalHold,
     reader: &AgencyId,
 ) -> message::LegalHold {
     let private = |text: &str| if agency == reader { text.to_string() } else { String::new() };
     message::LegalHold {
-        record: record.id.to_string(),
-        kind: record.kind.to_string(),
+        record,
+        kind: kind.into(),
         matter: private(matter.as_str()),
         agency: agency.to_string(),
         placed_by: private(hold.placed.by.as_str()),
@@ -63,9 +64,14 @@ impl Api {
         admitted: &Admitted,
         asked: message::ChangeLegalHoldRequest,
     ) -> Change {
-        let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
         let (matter, sight) = (MatterId::new(asked.matter.trim())?, Sight::of(self, admitted));
         check_reason(&asked.reason)?;
+        if let Some(user) = self.named_account(admitted, &asked.record).await? {
+            let command =
+                |event| Command::ChangeAccountHold(ChangeAccountHold { user, matter, release: asked.release, event });
+            return self.change_powers(CHANGE_HOLD, admitted, &asked.request_id, command).await;
+        }
+        let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
         let found = self.survey_retention(admitted, Day::of(admitted.at), move |survey| bearer(survey, &sight, id));
         let RecordHeader { dataset, id, .. } = found.await?.ok_or(ApiError::NoRecord)?;
         let event = self.change_event(admitted, CHANGE_HOLD.kind, request)?;
@@ -78,8 +84,25 @@ impl Api {
         admitted: &Admitted,
         request: message::ListLegalHoldsRequest,
     ) -> Result<Released<message::ListLegalHoldsResponse>> {
-        let of = (!request.record.is_empty()).then(|| record_of(&request.record)).transpose()?;
         let wanted = (!request.matter.is_empty()).then(|| MatterId::new(request.matter.trim())).transpose()?;
+        let account = self.named_account(admitted, &request.record).await?;
+        let (mut body, mut results) = match account.is_some() || self.account_cursor(&request.page_token).is_some() {
+            true => Default::default(),
+            false => self.record_holds(admitted, &request, wanted.clone()).await?,
+        };
+        if account.is_some() || (request.record.is_empty() && body.next_page_token.is_empty()) {
+            self.add_account_holds(admitted, &request, (account, wanted), (&mut body, &mut results)).await?;
+        }
+        self.release_retention(admitted, body, results).await
+    }
+
+    async fn record_holds(
+        &self,
+        admitted: &Admitted,
+        request: &message::ListLegalHoldsRequest,
+        wanted: Option<MatterId>,
+    ) -> Result<(message::ListLegalHoldsResponse, Vec<ResultRef>)> {
+        let of = (!request.record.is_empty()).then(|| record_of(&request.record)).transpose()?;
         let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
         let (sight, own) = (Sight::of(self, admitted), admitted.caller.agency.clone());
         let page = self.survey_retention(admitted, Day::of(admitted.at), move |survey| {
@@ -96,7 +119,11 @@ impl Api {
                         break;
                     }
                     results.push(result_of(id, header.version));
-                    holds.extend(row.holds.iter().map(|(key, hold)| hold_message(&header, key, hold, &own)));
+                    holds.extend(
+                        row.holds.iter().map(|(key, hold)| {
+                            hold_message((header.id.to_string(), header.kind.code()), key, hold, &own)
+                        }),
+                    );
                 }
                 cursor.1 = id;
             }
@@ -104,6 +131,6 @@ impl Api {
         });
         let (holds, results, next) = page.await?;
         let body = message::ListLegalHoldsResponse { holds, next_page_token: self.survey_token(next)?, audit: None };
-        self.release_retention(admitted, body, results).await
+        Ok((body, results))
     }
 }

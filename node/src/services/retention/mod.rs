@@ -1,5 +1,6 @@
 //! The retention service. Orders are stored in the directory and carried out by `cluster::retention`.
 
+mod accounts;
 mod evidence;
 mod holds;
 mod preview;

@@ -2,9 +2,10 @@
 
 use std::collections::BTreeMap;
 
+use model::audit::event::ResultRef;
 use model::limits::LIST_LOOKED_AT_MAX;
 use model::records::case::Day;
-use model::records::retention::PurgeScope;
+use model::records::retention::{Class, PurgeScope};
 use proto::v1 as message;
 
 use super::Result;
@@ -21,8 +22,25 @@ impl Api {
         admitted: &Admitted,
         request: message::PreviewPurgeRequest,
     ) -> Result<Released<message::PreviewPurgeResponse>> {
-        let on = if request.on.is_empty() { Day::of(admitted.at).to_string() } else { request.on };
-        let (scope, sight) = (PurgeScope::read(&on, &request.classes)?, Sight::of(self, admitted));
+        let on = if request.on.is_empty() { Day::of(admitted.at).to_string() } else { request.on.clone() };
+        let scope = PurgeScope::read(&on, &request.classes)?;
+        let (mut body, mut results) = match self.account_cursor(&request.page_token) {
+            Some(_) => Default::default(),
+            None => self.preview_records(admitted, &request, scope.clone()).await?,
+        };
+        if body.next_page_token.is_empty() && scope.includes(Class::Account) {
+            self.add_expired_accounts(admitted, &request, scope.on, (&mut body, &mut results)).await?;
+        }
+        self.release_retention(admitted, body, results).await
+    }
+
+    async fn preview_records(
+        &self,
+        admitted: &Admitted,
+        request: &message::PreviewPurgeRequest,
+        scope: PurgeScope,
+    ) -> Result<(message::PreviewPurgeResponse, Vec<ResultRef>)> {
+        let sight = Sight::of(self, admitted);
         let (size, from) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
         let counts_only = request.counts_only;
         let page = self.survey_retention(admitted, scope.on, move |survey| {
@@ -61,6 +79,6 @@ impl Api {
         });
         let (mut body, results, next) = page.await?;
         body.next_page_token = self.survey_token(next)?;
-        self.release_retention(admitted, body, results).await
+        Ok((body, results))
     }
 }

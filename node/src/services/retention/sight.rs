@@ -3,9 +3,9 @@
 use model::access::admit::{Hidden, Labelled};
 use model::access::function::Function;
 use model::access::labels::Labels;
-use model::ids::UserId;
+use model::ids::{AgencyId, UserId};
 use model::record::{RecordHeader, RecordKind};
-use model::records::retention::Audience;
+use model::records::retention::{Audience, Class, Tally};
 
 use crate::gate::Admitted;
 use crate::gate::cut::Cut;
@@ -14,8 +14,9 @@ use crate::services::Api;
 pub(super) struct Sight {
     cut: Cut,
     user: UserId,
+    agency: AgencyId,
     redress: bool,
-    enhanced_documents: bool,
+    is_operator: bool,
 }
 
 struct Labelling(Labels);
@@ -32,15 +33,24 @@ impl Sight {
         Self {
             cut: admitted.cut.clone(),
             user: admitted.caller.user.clone(),
+            agency: admitted.caller.agency.clone(),
             redress: account.is_none() || api.0.gate.may_use(admitted, Function::RedressCase),
-            enhanced_documents: account.is_none_or(|on| on.known.agency.operator),
+            is_operator: account.is_none_or(|on| on.known.agency.operator),
         }
     }
 
-    pub fn includes(&self, Audience { kind, dataset, owner, level, labels, creator }: &Audience) -> bool {
+    pub fn sees_accounts_of(&self, agency: &AgencyId) -> bool {
+        self.is_operator || self.agency == *agency
+    }
+
+    pub fn counts(&self, Tally { class, audience, .. }: &Tally) -> bool {
+        if *class == Class::Account { self.sees_accounts_of(&audience.owner) } else { self.includes(audience) }
+    }
+
+    fn includes(&self, Audience { kind, dataset, owner, level, labels, creator }: &Audience) -> bool {
         let by_kind = match kind {
             RecordKind::Redress => self.redress,
-            RecordKind::EnhancedDocument => self.enhanced_documents,
+            RecordKind::EnhancedDocument => self.is_operator,
             _ => true,
         };
         // The creator is absent only at levels that ignore it.

@@ -83,7 +83,7 @@ impl Api {
         for group in self.0.groups.iter() {
             group.read(|state| {
                 PURGE_TALLIES.under(state.0, &(purge.number,)).each(|_, tally| {
-                    if sight.includes(&tally.audience) {
+                    if sight.counts(&tally) {
                         *counts.entry(tally.class).or_default() += tally.records;
                     }
                     true
@@ -114,11 +114,11 @@ impl Api {
         admitted: &Admitted,
         _: message::ListExpiredKeysRequest,
     ) -> Result<Released<message::ListExpiredKeysResponse>> {
-        self.current_schedule(admitted).await?;
+        let schedule = self.current_schedule(admitted).await?;
         let (stored, retired) =
             self.directory(admitted, |state| Ok((state.data_keys()?, state.retired_keys()?))).await?;
         let mut keys = BTreeMap::new();
-        for key in stored.iter().filter(|key| key.bucket.has_expired(admitted.at)) {
+        for key in stored.iter().filter(|key| key.bucket.has_expired(admitted.at, &schedule)) {
             keys.insert(key.id, key_message(key.id, key.bucket, "expired"));
         }
         for key in retired {

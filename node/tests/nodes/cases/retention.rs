@@ -225,6 +225,36 @@ fn a_shorter_term_takes_two_and_a_purge_reveals_no_hidden_record() {
 }
 
 #[test]
+fn a_closed_account_is_purged_unless_held_and_its_id_is_not_reused() {
+    let cluster = Cluster::founded_with_records_officers();
+    let [ann, bob, boss, sco] = ["ann", "bob", "boss", "sco"].map(|user| User::of(&cluster, user, "CBP"));
+    let account = |user| json!({"user": user, "agency": "CBP", "category": "general", "control_officer": "sco", "datasets": ["tecs"], "personal": {"name": "Ann Lee", "contact": "ann@example"}});
+    for user in ["gone", "held"] {
+        boss.call("Users/Request", account(user));
+        sco.call("Users/Change", json!({"user": user, "expected_version": 1, "close": {}}));
+    }
+    let term = |class| json!({"expected_version": 1, "class": class, "reason": "Policy"});
+    ann.fails("Retention/SetTerm", term("audit"), "years: must be at least 25");
+    for user in [&ann, &bob] {
+        user.call("Retention/SetTerm", term("account"));
+    }
+    ann.fails("Retention/ChangeHold", hold(&json!("account:nobody"), false), "no-record-available");
+    ann.call("Retention/ChangeHold", hold(&json!("account:held"), false));
+    for (record, held) in [("", json!(["account:held"])), ("account:gone", json!([]))] {
+        assert_eq!(each(&ann.call("Retention/ListHolds", json!({"record": record}))["holds"], "record"), held);
+    }
+    travel_to(&cluster, &Day::of(new_id().time()).plus(1).to_string());
+    assert_eq!(counts(&ann.preview()), ["1 account due", "1 account held"]);
+    let first = ann.call("Retention/Preview", json!({"page_size": 1}));
+    let rest = ann.call("Retention/Preview", json!({"page_token": first["next_page_token"]}));
+    assert_eq!(each(&rest["records"], "id"), json!(["account:held"]));
+
+    assert_eq!(ann.purge(), ["1 account purged"]);
+    assert_eq!(["gone", "held"].map(|user| sco.try_call("Users/Get", json!({"user": user})).is_ok()), [false, true]);
+    boss.fails("Users/Request", account("gone"), "never given again");
+}
+
+#[test]
 fn a_wrong_clock_on_one_node_purges_nothing() {
     let cluster = Cluster::start();
     load(&cluster, &[[&days_ago(14 * 365), "USC", "USA"]]);

@@ -188,6 +188,14 @@ impl Cluster {
         cluster
     }
 
+    /// The same with two records officers, `ann` and `bob`.
+    pub fn founded_with_records_officers() -> Self {
+        let (cluster, now) = (Self::start(), SystemClock.now());
+        let officers = ["ann", "bob"].map(|id| founder(id, General, &[RetentionManage, LegalHold], now));
+        cluster.found(founders(now).into_iter().chain(officers).collect());
+        cluster
+    }
+
     /// Starts a cluster with a gate and founds it with these people beside the others; all work at one station.
     pub fn gated_with(people: &[(&str, &[Function])]) -> Self {
         let cluster = Self::gated();

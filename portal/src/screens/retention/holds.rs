@@ -33,5 +33,9 @@ pub async fn change(cx: Cx) -> Reply {
         _ if release => "Nothing changed.",
         _ => "The record is held.",
     };
-    cx.done(&format!("/retention/holds?record={}", answer["id"].as_str().unwrap_or_default()), message)
+    // A hold on an attachment is placed on its record.
+    let account = Some(form.get("record")).filter(|record| record.starts_with("account:"));
+    let record = account.or(answer["id"].as_str()).unwrap_or_default();
+    let record: String = form_urlencoded::byte_serialize(record.as_bytes()).collect();
+    cx.done(&format!("/retention/holds?record={record}"), message)
 }

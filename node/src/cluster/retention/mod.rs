@@ -30,7 +30,7 @@ use crate::runtime::error::ApiError;
 const DEADLINE: Duration = Duration::from_secs(5);
 const RETRY: Duration = Duration::from_millis(500);
 /// After each step the worker rests this many times as long as the step took, so that it yields to a busy cluster.
-const REST_FACTOR: u32 = 2;
+const REST_FACTOR: u32 = 1;
 const REST_MAX: Duration = Duration::from_secs(1);
 
 type Result<T> = std::result::Result<T, ApiError>;

@@ -22,9 +22,9 @@ use crate::records::survey::{Cursor, START, Status, Survey};
 use crate::runtime::error::ApiError;
 
 /// Records that are scanned at a time.
-const PAGE: usize = 256;
+const PAGE: usize = 768;
 /// Records in one log entry: few, because a lane's write waits behind it.
-const BATCH: usize = 32;
+const BATCH: usize = 96;
 /// Accounts that are scanned and purged at a time.
 const ACCOUNTS: usize = 32;
 

@@ -72,6 +72,7 @@ mod slots;
 mod snapshot;
 mod sources;
 mod subjects;
+mod subscriptions;
 mod tidy;
 mod travel_documents;
 mod un_list;

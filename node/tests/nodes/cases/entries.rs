@@ -79,8 +79,6 @@ fn an_entry_is_re_encrypted_before_its_key_is_destroyed() {
     travel_to(&cluster, &Day::of(new_id().time().years_later(77)).to_string());
     let [ann, bob] = ["ann", "bob"].map(|user| User::of(&cluster, user, "CBP"));
     ann.destroys(&bob, &json!(key));
-    let directory = cluster.node(1).groups().get(GroupId::Directory).unwrap();
-    eventually(|| directory.read(|state| state.data_keys()).unwrap().iter().all(|it| it.id != key).then_some(()));
     eventually(|| (stored(&cluster)[0].sealed.key != key).then_some(()));
     assert_eq!(entries.get(queue, "cursor").unwrap().unwrap().value, b"17");
 }

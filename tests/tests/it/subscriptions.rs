@@ -1,0 +1,80 @@
+//! Standing vetting between real processes: revoked access, disclosure accounting, and a restore.
+
+use std::time::Duration;
+
+use portcullis_tests::{Cli, Playground, PlaygroundOptions, days_from_now, files_below, wait_for};
+use serde_json::Value;
+
+use crate::backup::{restored, wait_for_backup};
+use crate::disclosure::{entries, partner_who};
+use crate::slots::create;
+
+const WITHIN: Duration = Duration::from_secs(120);
+/// Their rows are 2 to 4.
+const CREW: [&str; 3] = ["Casimir Oddlethorpe", "Dorothea Plinkhurst", "Hesper Brackwater"];
+
+fn subscribe(playground: &Playground, cli: &Cli) -> String {
+    let file = playground.text_path("crew.csv");
+    std::fs::write(&file, format!("name\n{}\n", CREW.join("\n"))).unwrap();
+    cli.json(&["subscription", "create", "--in", &file, "--until", &days_from_now(3)])["id"].as_str().unwrap().into()
+}
+
+fn wait_for_hits(cli: &Cli, hits: u64) {
+    wait_for("the hits are found", WITHIN, || {
+        let it = cli.json(&["subscription", "list"])["subscriptions"][0].take();
+        (it["state"] == "active" && it["hits"] == hits).then_some(())
+    });
+}
+
+fn new_rows(cli: &Cli, id: &str) -> Vec<Value> {
+    cli.run(&["subscription", "hits", id]).ok().lines().iter().map(|hit| hit["row"].clone()).collect()
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_subscription_follows_its_owners_access_and_its_hits_are_accounted() {
+    let playground = Playground::start_with(PlaygroundOptions { nodes: 1, ..Default::default() });
+    let agent = partner_who(&playground, "batch-vetting");
+    let [officer, writer, control, privacy] =
+        ["officer", "supervisor", "control-officer", "privacy-officer"].map(|user| playground.cli_as(user));
+    let [own, partners] = [&officer, &agent].map(|cli| subscribe(&playground, cli));
+    wait_for_hits(&officer, 0);
+    control.json(&["user", "revoke", "officer", "--function", "batch-vetting"]);
+    let lookout = create(&writer, CREW[0], &[]);
+    wait_for("the node stops checking for the officer", WITHIN, || {
+        let logs =
+            files_below(&playground.path("")).into_iter().filter(|file| file.extension() == Some("log".as_ref()));
+        logs.flat_map(std::fs::read_to_string).find(|log| log.contains("vetting is interrupted") && log.contains(&own))
+    });
+    assert_eq!(officer.json(&["notice", "list"])["notices"], serde_json::json!([]));
+    control.json(&["user", "grant", "officer", "--function", "batch-vetting"]);
+    wait_for_hits(&officer, 1);
+    assert_eq!(new_rows(&officer, &own), [2]);
+
+    wait_for_hits(&agent, 1);
+    assert!(entries(&privacy, &lookout).is_empty());
+    assert_eq!(new_rows(&agent, &partners), [2]);
+    assert!(new_rows(&agent, &partners).is_empty());
+    let accounted = entries(&privacy, &lookout);
+    assert_eq!((accounted.len(), accounted[0]["reference"].as_str()), (1, Some("moa-1")));
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_restored_subscription_keeps_its_unread_hits_and_finds_new_ones() {
+    let playground = Playground::start_with(PlaygroundOptions { nodes: 1, backups: true, ..Default::default() });
+    let cli = playground.cli();
+    let id = subscribe(&playground, &cli);
+    create(&cli, CREW[0], &[]);
+    wait_for_hits(&cli, 1);
+    assert_eq!(new_rows(&cli, &id), [2]);
+    cli.json(&["backup", "now"]);
+    create(&cli, CREW[1], &[]);
+    wait_for_hits(&cli, 2);
+    wait_for_backup(&playground);
+    playground.kill(1);
+    let (_nodes, cli) = restored(&playground, "--from @data/backup-1");
+    create(&cli, CREW[2], &[]);
+    wait_for_hits(&cli, 3);
+    assert_eq!(new_rows(&cli, &id), [3, 4]);
+}

@@ -85,12 +85,14 @@ def playground():
     need("prometheus")
     need_programs()
     with scratch() as work:
-        command = [BIN / "portcullis", "playground", "--no-portal", "--backups", "--data-dir", work / "data", "--ready-file", work / "ready.json"]
+        command = [BIN / "portcullis", "playground", "--no-portal", "--gateway", "--backups", "--data-dir", work / "data", "--ready-file", work / "ready.json"]
         with started(work / "playground.log", *command):
-            nodes = eventually(lambda: json.loads((work / "ready.json").read_text()))["nodes"]
+            ready = eventually(lambda: json.loads((work / "ready.json").read_text()))
+            nodes = ready["nodes"]
+            gateway = {"job_name": "gateway-portcullis", "static_configs": [{"targets": [ready["gateway"]["http"]]}]}
             scraped = {"job_name": "portcullis", "static_configs": [{"targets": [node["http"] for node in nodes]}]}
             often = {"scrape_interval": "2s", "evaluation_interval": "2s"}
-            (work / "prometheus.yml").write_text(yaml.safe_dump({"global": often, "rule_files": [str(RULES)], "scrape_configs": [scraped]}))
+            (work / "prometheus.yml").write_text(yaml.safe_dump({"global": often, "rule_files": [str(RULES)], "scrape_configs": [scraped, gateway]}))
             address = free_address()
             flags = [f"--config.file={work}/prometheus.yml", f"--storage.tsdb.path={work}/series", f"--web.listen-address={address}"]
             with started(work / "prometheus.log", "prometheus", *flags):

@@ -12,6 +12,7 @@ from .common import BIN, K8S, ROOT, Skipped, need, need_programs, none, run, scr
 
 # Kubernetes supports its three newest minor versions; the schemas' package, which scripts/setup pins, says which these are.
 SUPPORTED = 3
+CLIENTS = ("portal", "gateway")
 OPERATORS = "monitoring.coreos.com/v1"
 
 
@@ -29,13 +30,13 @@ def overlays():
 
 
 @functools.cache
-def portal():
+def client(name):
     need_kustomize()
-    return list(yaml.safe_load_all(run("kubectl", "kustomize", K8S / "portal")))
+    return list(yaml.safe_load_all(run("kubectl", "kustomize", K8S / name)))
 
 
-def portal_pod():
-    (deployment,) = of_kind(portal(), "Deployment")
+def client_pod(name):
+    (deployment,) = of_kind(client(name), "Deployment")
     return template(deployment)["spec"]
 
 
@@ -53,7 +54,7 @@ def schemas():
     except ModuleNotFoundError:
         raise Skipped("Python has no kubernetes-validate (scripts/setup --full)") from None
     versions = list(dict.fromkeys(map(utils.major_minor, utils.all_versions())))[-SUPPORTED:]
-    objects = {json.dumps(it): it for built in [*overlays().values(), portal()] for it in built if it["apiVersion"] != OPERATORS}
+    objects = {json.dumps(it): it for built in [*overlays().values(), *map(client, CLIENTS)] for it in built if it["apiVersion"] != OPERATORS}
     faults = []
     for it in objects.values():
         for version in versions:
@@ -62,7 +63,7 @@ def schemas():
             except (utils.ValidationError, utils.SchemaNotFoundError) as error:
                 faults.append(f"{utils.kn(it)} in {version}: {error.message}")
     none(faults)
-    return f"{len(objects)} objects of {', '.join(overlays())} and the portal fit {', '.join(versions)}; not the operator's two kinds, for lack of a schema"
+    return f"{len(objects)} objects of {', '.join(overlays())}, the portal and the gateway fit {', '.join(versions)}; not the operator's kinds, for lack of a schema"
 
 
 def selects(selector, labels):
@@ -111,7 +112,7 @@ def cluster_rules(objects):
 
 
 def policies():
-    faults = [f"the portal: {rule}" for rule, holds in pod_rules(portal_pod()) if not holds]
+    faults = [f"the {name}: {rule}" for name in CLIENTS for rule, holds in pod_rules(client_pod(name)) if not holds]
     for overlay, objects in overlays().items():
         faults += [f"{overlay}: {rule}" for rule, holds in cluster_rules(objects) if not holds]
         for it in of_kind(objects, "StatefulSet", "CronJob"):
@@ -192,7 +193,7 @@ def names():
     faults = [fault for objects in overlays().values() for fault in wiring(objects)]
     lines = [line for unit in K8S.glob("systemd/*.service")
              for line in re.findall(r"^ExecStart=\S*/(.*)", unit.read_text().replace("\\\n", ""), re.M)]
-    lines += [" ".join(it["command"] + it["args"]) for it in portal_pod()["containers"]]
+    lines += [" ".join(it["command"] + it["args"]) for name in CLIENTS for it in client_pod(name)["containers"]]
     pages = [(ROOT / "docs" / page).read_text() for page in ("runbooks.md", "install.md")]
     lines += [line for page in pages for line in re.findall(r"`(portcullis(?:-node)?\s[^`]*)`", page)]
     lines += [f"portcullis-node {flag}" for page in pages for flag in re.findall(r"`(--[a-z-]+)[^`]*`", page)]

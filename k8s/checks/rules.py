@@ -29,7 +29,7 @@ def generated():
 def unit_test(name, series, fires):
     def whole(short):
         metric, _, own = short.rstrip("}").partition("{")
-        labels = ['job="portcullis"', "" if "instance=" in own else 'instance="a"', own]
+        labels = ["" if "job=" in own else 'job="portcullis"', "" if "instance=" in own else 'instance="a"', own]
         return metric + "{" + ",".join(filter(None, labels)) + "}"
 
     def firing(alert):

@@ -142,3 +142,14 @@ cases:
   a first budget is spent, and later a second:
     series: {'portcullis_budgets_spent_total{way="desk"}': _x5 1x24 2x30}
     fires: {3: [], 6: [BudgetSpent warning], 25: [], 31: [BudgetSpent warning]}
+  one gateway fails, and later the other disappears:
+    series: {'up{job="gateway-portcullis"}': 1x4 0x60, 'up{job="gateway-portcullis",instance="b"}': 1x19 stale}
+    fires: {15: [], 25: [GatewayDown critical]}
+  a partner is away for a moment, and later for long:
+    series:
+      portcullis_gateway_failing{interface="x"}: 1x2 0x6 1x29 0x20
+      portcullis_gateway_lag_seconds{interface="x"}: 0x9 0+60x29 0x20
+    fires: {8: [], 16: [InterfaceFailing critical], 35: [InterfaceFailing critical, InterfaceLagging warning], 45: []}
+  a partner sends bad rows, and later nothing:
+    series: {'portcullis_gateway_dead_letters{interface="x"}': 2x9 0x30, 'portcullis_gateway_stale{interface="x"}': 0x19 1x20}
+    fires: {6: [InterfaceDeadLetters warning], 15: [], 30: [InterfaceStale warning]}

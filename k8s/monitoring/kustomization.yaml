@@ -1,7 +1,7 @@
 # Needs the Prometheus operator. Grafana's sidecar finds the dashboards by their label.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-resources: [service-monitor.yaml, prometheus-rule.yaml]
+resources: [service-monitor.yaml, gateway-monitor.yaml, prometheus-rule.yaml]
 configMapGenerator:
   - name: portcullis-dashboards
     options:

@@ -284,3 +284,42 @@ spec:
           annotations:
             summary: "A user or agency reached the daily record quota ({{ $labels.way }})."
             runbook: docs/runbooks.md#portcullisbudgetspent
+    - name: portcullis-gateway
+      rules:
+        - alert: PortcullisGatewayDown
+          expr: |
+            max by (job) (max_over_time(up{job=~"gateway-portcullis.*"}[1d]))
+            unless max by (job) (up{job=~"gateway-portcullis.*"}) == 1
+          for: 2m
+          labels: {severity: critical}
+          annotations:
+            summary: "No gateway of {{ $labels.job }} answers, so no interface runs."
+            runbook: docs/runbooks.md#portcullisgatewaydown
+        - alert: PortcullisInterfaceFailing
+          expr: max by (job, interface) (portcullis_gateway_failing) == 1
+          for: 5m
+          labels: {severity: critical}
+          annotations:
+            summary: "Interface {{ $labels.interface }} keeps failing."
+            runbook: docs/runbooks.md#portcullisinterfacefailing
+        - alert: PortcullisInterfaceLagging
+          expr: max by (job, interface) (portcullis_gateway_lag_seconds) > 900
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "Interface {{ $labels.interface }} is {{ $value | humanizeDuration }} behind."
+            runbook: docs/runbooks.md#portcullisinterfacelagging
+        - alert: PortcullisInterfaceStale
+          expr: max by (job, interface) (portcullis_gateway_stale) == 1
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "The data of interface {{ $labels.interface }} is older than its declaration allows."
+            runbook: docs/runbooks.md#portcullisinterfacestale
+        - alert: PortcullisInterfaceDeadLetters
+          expr: max by (job, interface) (portcullis_gateway_dead_letters) > 0
+          for: 5m
+          labels: {severity: warning}
+          annotations:
+            summary: "Interface {{ $labels.interface }} has {{ $value }} dead letters."
+            runbook: docs/runbooks.md#portcullisinterfacedeadletters

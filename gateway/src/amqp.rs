@@ -1,0 +1,97 @@
+//! A connection to an AMQP 0-9-1 broker: over TLS, or in plain text on loopback.
+
+use std::net::IpAddr;
+use std::time::Duration;
+
+use lapin::options::{BasicPublishOptions, QueueDeclareOptions};
+use lapin::tcp::OwnedTLSConfig;
+use lapin::types::ShortString;
+use lapin::uri::{AMQPScheme, AMQPUri, AMQPUserInfo};
+use lapin::{BasicProperties, Channel, Confirmation, Connection, Consumer, DefaultConnectionBuilder};
+
+use crate::fault::Fault;
+use crate::secrets::Secrets;
+
+const TIMEOUT: Duration = Duration::from_secs(30);
+const HEARTBEAT_SECONDS: u16 = 15;
+const PERSISTENT: u8 = 2;
+
+/// Dropping it closes the connection, and the broker takes back what was not acknowledged.
+pub struct Broker {
+    channel: Channel,
+    _connection: Connection,
+}
+
+impl Broker {
+    pub async fn connect(address: &str, secrets: &Secrets) -> Result<Self, Fault> {
+        let tls = OwnedTLSConfig { identity: None, cert_chain: secrets.authorities.clone().map(|(_, pem)| pem) };
+        let builder = DefaultConnectionBuilder::new()?.with_uri(uri(address, secrets.login.clone())?).with_tls_config(tls);
+        let connection = in_time(builder.connect()).await?;
+        let channel = in_time(connection.create_channel()).await?;
+        in_time(channel.confirm_select(Default::default())).await?;
+        Ok(Self { channel, _connection: connection })
+    }
+
+    /// Delivers one message at a time, which keeps their order and bounds memory.
+    pub async fn consume(&self, queue: &str) -> Result<Consumer, Fault> {
+        in_time(self.channel.basic_qos(1, Default::default())).await?;
+        in_time(self.channel.basic_consume(short(queue)?, "".into(), Default::default(), Default::default())).await
+    }
+
+    /// Creates a durable queue unless it exists.
+    pub async fn declare(&self, queue: &str) -> Result<(), Fault> {
+        let durable = QueueDeclareOptions { durable: true, ..Default::default() };
+        in_time(self.channel.queue_declare(short(queue)?, durable, Default::default())).await.map(drop)
+    }
+
+    /// Returns when a queue has the message.
+    pub async fn publish(&self, exchange: &str, key: &str, properties: BasicProperties, body: &[u8]) -> Result<(), Fault> {
+        let mandatory = BasicPublishOptions { mandatory: true, ..Default::default() };
+        let properties = properties.with_delivery_mode(PERSISTENT);
+        let sent = in_time(self.channel.basic_publish(short(exchange)?, short(key)?, mandatory, body, properties)).await?;
+        match in_time(sent).await? {
+            Confirmation::Ack(None) => Ok(()),
+            Confirmation::Ack(Some(_)) => Err(Fault::Broker(format!("no queue is bound to the routing key `{key}`"))),
+            _ => Err(Fault::Broker("the message was not confirmed".into())),
+        }
+    }
+}
+
+pub async fn in_time<T>(call: impl Future<Output = lapin::Result<T>>) -> Result<T, Fault> {
+    Ok(tokio::time::timeout(TIMEOUT, call).await.map_err(|_| Fault::Broker("no answer in time".into()))??)
+}
+
+pub fn short(name: &str) -> Result<ShortString, Fault> {
+    ShortString::try_new(name).map_err(|_| Fault::Setup("an AMQP name is longer than 255 bytes"))
+}
+
+fn uri(address: &str, login: Option<(String, String)>) -> Result<AMQPUri, Fault> {
+    let is_safe = |uri: &AMQPUri| {
+        let host = uri.authority.host.trim_matches(['[', ']']);
+        uri.scheme == AMQPScheme::AMQPS || host == "localhost" || host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+    };
+    let rule = "the address must be amqps://HOST[:PORT][/VHOST], or amqp:// with a loopback host";
+    let mut uri = address.parse().ok().filter(is_safe).ok_or(Fault::Setup(rule))?;
+    let (username, password) = login.ok_or(Fault::Setup("the secret NAME.amqp, with USER:PASSWORD, is missing"))?;
+    uri.authority.userinfo = AMQPUserInfo { username, password };
+    uri.query.heartbeat.get_or_insert(HEARTBEAT_SECONDS);
+    uri.query.connection_timeout = Some(TIMEOUT.as_secs() * 1_000);
+    if uri.vhost.is_empty() {
+        uri.vhost = "/".into();
+    }
+    Ok(uri)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_broker_needs_a_login_and_beyond_loopback_tls() {
+        let vhost = |address| uri(address, Some(("user".into(), "password".into()))).ok().map(|uri| uri.vhost);
+        assert_eq!(vhost("amqps://broker.invalid/border").as_deref(), Some("border"));
+        assert_eq!(vhost("amqp://[::1]:1/").as_deref(), Some("/"));
+        assert_eq!(vhost("amqp://broker.invalid"), None);
+        assert!(uri("amqps://broker.invalid", None).is_err());
+    }
+}

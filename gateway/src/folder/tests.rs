@@ -1,0 +1,75 @@
+//! Drop folders with slow writers, reused names and links.
+
+use std::io::Write;
+use std::os::unix::fs::symlink;
+
+use super::*;
+
+fn only(entries: impl IntoIterator<Item = Entry>) -> Entry {
+    let [entry] = <[Entry; 1]>::try_from(Vec::from_iter(entries)).expect("one entry");
+    entry
+}
+
+#[test]
+fn a_file_is_taken_when_it_rests_and_again_if_its_writer_had_only_paused() -> io::Result<()> {
+    let root = tempfile::tempdir()?;
+    let (folder, mut watched) = (Folder::new(root.path(), "a"), Watched::default());
+    assert!(folder.waiting()?.is_empty());
+    for unfinished in [".hidden", "list.PART"] {
+        std::fs::write(root.path().join("a/in").join(unfinished), "x")?;
+    }
+    let mut writer = std::fs::File::create(root.path().join("a/in/list"))?;
+    assert_eq!(watched.settled(folder.waiting()?, 0), []);
+    writer.write_all(b"one")?;
+    assert_eq!(watched.settled(folder.waiting()?, SETTLE_MS), []);
+    folder.claim(&only(watched.settled(folder.waiting()?, 2 * SETTLE_MS)), 1)?;
+    folder.finish(&only(folder.claimed()?), 2)?;
+    folder.sweep(LINGER_MS)?;
+    assert!(folder.waiting()?.is_empty());
+
+    writer.write_all(b" two")?;
+    folder.sweep(2 * LINGER_MS)?;
+    folder.claim(&only(folder.waiting()?), 3)?;
+    let claimed = only(folder.claimed()?);
+    assert_eq!(folder.read(&claimed)?, b"one two");
+    folder.finish(&claimed, 4)?;
+    folder.sweep(2 * LINGER_MS)?;
+    assert!(folder.oldest("done")?.is_empty() && folder.waiting()?.is_empty());
+    Ok(())
+}
+
+#[test]
+fn a_reused_name_overwrites_nothing() -> io::Result<()> {
+    let root = tempfile::tempdir()?;
+    let folder = Folder::new(root.path(), "a");
+    folder.waiting()?;
+    for (now, content) in [(1, "first"), (2, "second")] {
+        std::fs::write(root.path().join("a/in").join("n".repeat(255)), content)?;
+        folder.claim(&only(folder.waiting()?), now)?;
+    }
+    let read: io::Result<Vec<_>> = folder.claimed()?.iter().map(|entry| folder.read(entry)).collect();
+    assert_eq!(read?, [&b"first"[..], b"second"]);
+    Ok(())
+}
+
+#[test]
+fn no_address_and_no_link_leads_out_of_the_root() -> io::Result<()> {
+    let temp = tempfile::tempdir()?;
+    let (root, outside) = (temp.path().join("root"), temp.path().join("outside"));
+    std::fs::create_dir_all(root.join("a/in"))?;
+    std::fs::create_dir(&outside)?;
+    symlink(&outside, root.join("link"))?;
+    symlink(&outside, root.join("a/out"))?;
+    for address in ["../outside", &outside.to_string_lossy(), "link", "a"] {
+        assert!(Folder::new(&root, address).send("f.json", b"x", 1).is_err(), "{address}");
+    }
+    assert_eq!(std::fs::read_dir(&outside)?.count(), 0);
+
+    std::fs::write(outside.join("file"), "private")?;
+    symlink(outside.join("file"), root.join("a/in/list"))?;
+    let folder = Folder::new(&root, "a");
+    folder.claim(&only(folder.waiting()?), 1)?;
+    let link = only(folder.claimed()?);
+    assert!(!link.is_file && folder.read(&link).is_err());
+    Ok(())
+}

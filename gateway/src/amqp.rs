@@ -32,6 +32,10 @@ impl Broker {
         Ok(Self { channel, _connection: connection })
     }
 
+    pub fn is_connected(&self) -> bool {
+        self.channel.status().connected()
+    }
+
     /// Delivers one message at a time, which keeps their order and bounds memory.
     pub async fn consume(&self, queue: &str) -> Result<Consumer, Fault> {
         in_time(self.channel.basic_qos(1, Default::default())).await?;

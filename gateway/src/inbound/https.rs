@@ -1,0 +1,113 @@
+//! `POST /interfaces/NAME`. Every gateway serves it, with or without the lease.
+
+use std::net::IpAddr;
+use std::sync::Arc;
+use std::time::Duration;
+
+use axum::response::{IntoResponse, Response};
+use bytes::Bytes;
+use client::Credentials;
+use http_body_util::{BodyExt, LengthLimitError, Limited};
+use hyper::body::{Body, Incoming};
+use hyper::header::{ALLOW, AUTHORIZATION, CONTENT_TYPE, RETRY_AFTER, WWW_AUTHENTICATE};
+use hyper::{Method, Request, StatusCode};
+use model::access::interface::Transport;
+use proto::transport::BoxFuture;
+use serde_json::{Value, json};
+use tokio::time::timeout;
+
+use super::{Intake, MESSAGE_BYTES_MAX, Receipt, TOO_LARGE, report_kept};
+use crate::fault::Fault;
+use crate::gateway::Gateway;
+use crate::link::Link;
+use crate::state::lock;
+
+const BODY_TIMEOUT: Duration = Duration::from_secs(60);
+const QUEUE_TIMEOUT: Duration = Duration::from_secs(5);
+/// The memory that the smallest request counts for, which limits a partner to 32 at a time.
+const CHARGE_MIN: u64 = MESSAGE_BYTES_MAX as u64 / 32;
+
+type Refusal = (StatusCode, &'static str);
+
+pub fn handle(gateway: Arc<Gateway>, request: Request<Incoming>, from: IpAddr) -> BoxFuture<'static, Response> {
+    Box::pin(async move { answer(&gateway, request, from).await.unwrap_or_else(refuse) })
+}
+
+fn refuse((status, error): Refusal) -> Response {
+    let header = match status {
+        StatusCode::UNAUTHORIZED => Some([(WWW_AUTHENTICATE, "Bearer")]),
+        StatusCode::METHOD_NOT_ALLOWED => Some([(ALLOW, "POST")]),
+        StatusCode::TOO_MANY_REQUESTS | StatusCode::SERVICE_UNAVAILABLE => Some([(RETRY_AFTER, "2")]),
+        _ => None,
+    };
+    (header, as_json(status, &json!({"error": error}))).into_response()
+}
+
+fn as_json(status: StatusCode, body: &Value) -> Response {
+    (status, [(CONTENT_TYPE, "application/json")], format!("{body}\n")).into_response()
+}
+
+/// An unknown interface looks the same as a wrong token.
+fn authenticate(gateway: &Gateway, request: &Request<Incoming>) -> Result<Arc<Link>, Refusal> {
+    const USAGE: &str = "use POST /interfaces/NAME";
+    let name = request.uri().path().strip_prefix("/interfaces/").ok_or((StatusCode::NOT_FOUND, USAGE))?;
+    if request.method() != Method::POST {
+        return Err((StatusCode::METHOD_NOT_ALLOWED, USAGE));
+    }
+    let credentials = request.headers().get(AUTHORIZATION).and_then(|value| value.to_str().ok()?.split_once(' '));
+    let token = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer")).map_or("", |(_, it)| it.trim());
+    let state = lock(&gateway.interfaces).get(name).cloned().filter(|state| state.current().secrets.accepts(token));
+    let state = state.ok_or((StatusCode::UNAUTHORIZED, "the interface or the bearer token is unknown"))?;
+    let link = state.current().link.upgrade().ok_or((StatusCode::SERVICE_UNAVAILABLE, "the interface is not running"))?;
+    if link.transport != Transport::Https || link.declaration.inbound.is_empty() {
+        return Err((StatusCode::FORBIDDEN, "the interface does not receive over HTTPS"));
+    }
+    Ok(link)
+}
+
+async fn answer(gateway: &Gateway, request: Request<Incoming>, from: IpAddr) -> Result<Response, Refusal> {
+    let link = authenticate(gateway, &request)?;
+    let length = request.body().size_hint().exact().unwrap_or(u64::MAX);
+    let charge = length.clamp(CHARGE_MIN, MESSAGE_BYTES_MAX as u64) as u32;
+    let memory = async { (link.state.memory.acquire_many(charge).await, gateway.memory.acquire_many(charge).await) };
+    let _memory = timeout(QUEUE_TIMEOUT, memory).await.map_err(|_| (StatusCode::TOO_MANY_REQUESTS, "too many requests"))?;
+    let body = read(request.into_body()).await?;
+    let is_too_large = body.is_none();
+    let receipt = take(&link, body, from).await.map_err(|fault| {
+        tracing::warn!(interface = link.state.name, %fault, "a partner's request failed");
+        link.state.current().counts.failures += 1;
+        (StatusCode::SERVICE_UNAVAILABLE, "the message was not fully processed; send it again")
+    })?;
+    let status = match receipt.is_unreadable || receipt.not_kept.is_some() {
+        true if is_too_large => StatusCode::PAYLOAD_TOO_LARGE,
+        true => StatusCode::UNPROCESSABLE_ENTITY,
+        false => StatusCode::OK,
+    };
+    Ok(match receipt.cusres {
+        Some(cusres) => (status, [(CONTENT_TYPE, link.format.content_type())], cusres).into_response(),
+        None => as_json(status, &json!(receipt)),
+    })
+}
+
+/// None if it is too large.
+async fn read(body: Incoming) -> Result<Option<Bytes>, Refusal> {
+    match timeout(BODY_TIMEOUT, Limited::new(body, MESSAGE_BYTES_MAX).collect()).await {
+        Ok(Ok(body)) => Ok(Some(body.to_bytes())),
+        Ok(Err(error)) if error.is::<LengthLimitError>() => Ok(None),
+        Ok(Err(_)) => Err((StatusCode::BAD_REQUEST, "the body is incomplete")),
+        Err(_) => Err((StatusCode::REQUEST_TIMEOUT, "the body did not arrive within 60 s")),
+    }
+}
+
+async fn take(link: &Link, body: Option<Bytes>, from: IpAddr) -> Result<Receipt, Fault> {
+    let client = link.client.acting_for(Credentials::ApiKey { key: &link.secrets.key, purpose: None }, from);
+    let client = client.map_err(|error| Fault::Internal(error.to_string()))?;
+    let receipt = match body {
+        Some(body) => Intake::new(link, &client).message(body).await?,
+        None => Receipt { not_kept: Some(TOO_LARGE.into()), ..Receipt::default() },
+    };
+    if let Some(reason) = &receipt.not_kept {
+        report_kept(link, "only by the sender, who was told", reason).await?;
+    }
+    Ok(receipt)
+}

@@ -1,0 +1,69 @@
+//! Sends messages to a partner over the declared transport.
+
+pub mod boarding;
+pub mod feed;
+
+use std::time::Duration;
+
+use lapin::BasicProperties;
+use model::access::interface::Transport;
+
+use crate::amqp::{Broker, short};
+use crate::fault::Fault;
+use crate::https::Endpoint;
+use crate::link::{Link, id_of};
+
+/// Between reads that found nothing to send.
+const POLL_EVERY: Duration = Duration::from_millis(500);
+const POST_TIMEOUT: Duration = Duration::from_secs(60);
+
+/// Connects on first use, and again after a failure.
+pub struct Outlet<'a> {
+    link: &'a Link,
+    endpoint: Option<Endpoint>,
+    broker: Option<Broker>,
+}
+
+impl<'a> Outlet<'a> {
+    pub fn new(link: &'a Link) -> Self {
+        Self { link, endpoint: None, broker: None }
+    }
+
+    /// Sends a message of so many items, and returns its id once the partner's side has it.
+    pub async fn send(&mut self, body: &[u8], items: usize) -> Result<String, Fault> {
+        let (link, id) = (self.link, id_of(body));
+        match link.transport {
+            Transport::Https => self.post(&id, body).await?,
+            Transport::Amqp => self.publish(&id, body).await?,
+            Transport::Folder => {
+                let (name, body, now) = (format!("{id}.{}", link.format.extension()), body.to_vec(), link.gateway.stamp());
+                link.in_folder(move |folder| folder.send(&name, &body, now)).await?;
+            }
+        }
+        link.state.current().counts.sent += items;
+        Ok(id)
+    }
+
+    async fn post(&mut self, id: &str, body: &[u8]) -> Result<(), Fault> {
+        let endpoint = self.endpoint.take().map_or_else(|| self.link.endpoint(), Ok)?;
+        let headers = [("content-type", self.link.format.content_type()), ("idempotency-key", id)];
+        let reply = endpoint.post("", &headers, body.to_vec(), POST_TIMEOUT).await?;
+        self.endpoint = Some(endpoint);
+        match reply.status {
+            200..300 => Ok(()),
+            status => Err(Fault::Status { status, retry_after: reply.retry_after }),
+        }
+    }
+
+    async fn publish(&mut self, id: &str, body: &[u8]) -> Result<(), Fault> {
+        let Link { declaration, secrets, format, .. } = self.link;
+        let broker = match self.broker.take() {
+            Some(broker) => broker,
+            None => Broker::connect(&declaration.address, secrets).await?,
+        };
+        let properties = BasicProperties::default().with_message_id(short(id)?).with_content_type(short(format.content_type())?);
+        broker.publish(&declaration.exchange, &declaration.routing_key, properties, body).await?;
+        self.broker = Some(broker);
+        Ok(())
+    }
+}

@@ -227,6 +227,8 @@ pub enum Command {
     Completion(completion::Args),
     /// Serve the web portal and the yente-compatible API.
     Portal(Box<crate::commands::portal::Args>),
+    /// Run partner interfaces over HTTPS, drop folders and AMQP.
+    Gateway(Box<crate::commands::gateway::Args>),
     /// Issue, list and revoke the API keys of partner systems.
     #[command(subcommand)]
     ApiKey(crate::commands::api_key::Command),

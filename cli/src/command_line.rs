@@ -43,6 +43,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "events",
             "cluster",
             "portal",
+            "gateway",
             "placement",
             "slots",
             "backup",

@@ -46,11 +46,7 @@ impl Setup {
             let config = Config { endpoints: self.endpoints.clone(), ..config };
             Client::connect(config, Arc::new(network), Arc::new(SystemClock), entropy.clone())
         };
-        let network = secured(self.tls)?;
-        let mut names = network.names().into_iter().filter_map(|name| name.parse::<CertificateName>().ok());
-        let name = names.find(|name| matches!(name.bearer, Bearer::Portal(_))).ok_or_else(|| {
-            CliError::flag("--tls-certificate", "does not name a portal; run `portcullis pki issue DIR portal NAME`")
-        })?;
+        let (network, name) = portal_network(self.tls)?;
         let mut samples = Vec::new();
         for SampleSetup { config, tls, description } in self.samples {
             samples.push(Sample { client: connect(config, secured(tls)?)?, description: description.into() });
@@ -75,6 +71,16 @@ impl Setup {
             entropy,
         })
     }
+}
+
+/// The network of a portal certificate, and the name in it.
+pub fn portal_network(tls: Files) -> Result<(Secured, CertificateName), CliError> {
+        let network = secured(tls)?;
+        let mut names = network.names().into_iter().filter_map(|name| name.parse::<CertificateName>().ok());
+        let name = names.find(|name| matches!(name.bearer, Bearer::Portal(_))).ok_or_else(|| {
+            CliError::flag("--tls-certificate", "does not name a portal; run `portcullis pki issue DIR portal NAME`")
+        })?;
+Ok((network, name))
 }
 
 fn secured(files: Files) -> Result<Secured, CliError> {

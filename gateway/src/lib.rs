@@ -1,1 +1,27 @@
 //! Runs partner interfaces, as a client of the cluster.
+//!
+//! The gateway stores nothing and decides nothing about access. For each interface it acts as the declared system, and the
+//! nodes enforce that system's agreement. Leases, cursors and dead letters are in the cluster.
+
+mod amqp;
+mod backoff;
+mod fault;
+mod federation;
+mod folder;
+pub mod format;
+mod gateway;
+mod https;
+mod inbound;
+mod jobs;
+mod lease;
+mod link;
+mod monitor;
+mod outbound;
+mod replay;
+mod secrets;
+mod server;
+mod state;
+
+pub use proto::transport::Listener;
+
+pub use crate::gateway::{Gateway, Settings};

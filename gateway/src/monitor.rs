@@ -48,7 +48,7 @@ fn metrics(interfaces: &[Arc<State>], now: u64) -> prometheus::Result<String> {
 
 fn values(current: &Current, now: u64) -> [(&'static str, &'static str, u64); 13] {
     let Current { status, counts, .. } = current;
-    let seconds = |time: &str| UnixMillis::parse("time", time).map_or(0, |time| time.0 / 1_000);
+    let seconds = |time: &str| UnixMillis::read("time", time).map_or(0, |time| time.0 / 1_000);
     [
         ("enabled", "1 if the cluster lets the interface run.", (current.link.strong_count() > 0).into()),
         ("lease_held", "1 if this gateway holds the lease.", current.holds_lease.into()),

@@ -12,6 +12,7 @@ mod cli;
 mod context;
 mod events;
 mod forgetful;
+pub mod gateway;
 mod ill_machine;
 mod lists;
 mod metrics;

@@ -123,6 +123,11 @@ impl Playground {
 
     /// Starts the playground that was stopped or killed, on what it left.
     pub fn start_again(&mut self) {
+        self.start_with_flags(&[]);
+    }
+
+    /// The same with further flags.
+    pub fn start_with_flags(&mut self, flags: &[&str]) {
         assert!(self.child.is_none(), "the playground runs");
         let log = std::fs::File::create(self.path("playground.log")).expect("a log");
         let mut command = self.command("portcullis");
@@ -130,7 +135,7 @@ impl Playground {
         command.arg("--data-dir").arg(self.data_dir()).arg("--ready-file").arg(self.ready_file());
         command.arg("--records-groups").arg(self.options.records_groups.to_string());
         // The portal's API key would add an agency, sessions and audit events; tests/browser covers it.
-        command.arg("--no-portal");
+        command.arg("--no-portal").args(flags);
         command.env("PORTCULLIS_PLAYGROUND_PORTS", self.ports.range());
         if let Some(factor) = self.options.rate_factor {
             command.arg("--rate-factor").arg(factor.to_string());
@@ -255,7 +260,7 @@ impl Playground {
         self.client_as("administrator", "administration")
     }
 
-    fn client_as(&self, user: &str, purpose: &str) -> Client {
+    pub(crate) fn client_as(&self, user: &str, purpose: &str) -> Client {
         let files = Context::read(&self.path(&format!("data/context-{user}.json"))).files();
         client_as((user, purpose), self.context().endpoints(), files, DEADLINE)
     }

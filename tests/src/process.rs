@@ -140,6 +140,11 @@ impl Program {
         wait_for(&what, within, || self.child.try_wait().expect("a child"))
     }
 
+    /// Its process id.
+    pub fn pid(&self) -> u32 {
+        self.child.id()
+    }
+
     /// Whether it still runs.
     pub fn running(&mut self) -> bool {
         self.child.try_wait().expect("a child").is_none()

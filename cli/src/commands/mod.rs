@@ -26,6 +26,7 @@ pub mod explain;
 pub mod factors;
 pub mod find;
 pub mod founding;
+pub mod gateway;
 pub mod generate;
 pub mod identifying;
 pub mod image;
@@ -85,6 +86,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
     let globals = Globals { context: cli.context, identity: cli.identity, output: Output::new(cli.output) };
     match cli.command {
         Command::Playground(args) => playground::run(&globals, args).await,
+        Command::Gateway(args) => gateway::run(&globals, *args).await,
         Command::Portal(args) => portal::run(&globals, *args).await,
         Command::ApiKey(command) => api_key::run(&globals, command).await,
         Command::Import(args) => import::run(&globals, args).await,

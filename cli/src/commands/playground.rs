@@ -61,8 +61,9 @@ const HELP: &str = r#"Runs until Ctrl-C or SIGTERM, then stops all nodes cleanly
 data. A killed node stays down until `restart-node`, unless you use --restart; the other nodes keep running.
 
 The ready file: {"context": "path of a context file", "nodes": [{"id","pid","grpc","http"}], "portal": URL,
-"yente": {"url","api_key"}}; the last two are absent with --no-portal or --plain-text. Each node's log is
-DIR/node-N/log. The node's program is portcullis-node beside this one, or PORTCULLIS_NODE.
+"yente": {"url","api_key"}}; the last two are absent with --no-portal or --plain-text. --gateway adds
+"gateway": {"dir","carrier","feed","http"}. Each node's log is DIR/node-N/log. The node's program is
+portcullis-node beside this one, or PORTCULLIS_NODE.
 
 Examples:
   portcullis playground --nodes 3 --data-dir /tmp/demo --ready-file /tmp/demo-ready.json

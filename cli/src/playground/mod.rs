@@ -4,6 +4,7 @@
 //! (ids and ports), `cluster.key`, `context.json`, `node-N/` with each node's data and log.
 
 pub mod control;
+pub(crate) mod interfaces;
 pub mod layout;
 pub mod node;
 mod partner;

@@ -302,6 +302,7 @@ impl Supervisor {
                 return self.late(started, Vec::new());
             }
             self.web.provide_key(&self.settings.dir, &self.settings.layout, self.settings.entropy).await;
+            self.web.start_gateway(&self.settings.dir, &self.settings.layout, self.settings.entropy).await?;
             self.serves = true;
             self.write_ready_file();
             if let Some(owner) = owner {

@@ -9,6 +9,7 @@ use model::time::{Clock, Entropy};
 use portal::Portal;
 use serde::Serialize;
 
+use super::interfaces::Interfaces;
 use super::layout::{CERTIFICATE_DAYS, Dir, Layout, local};
 use super::people::{AGENCY, STATION, everyone};
 use super::{partner, ports};
@@ -20,7 +21,7 @@ use crate::portal_setup::{SampleSetup, Setup};
 use crate::signing_key;
 use crate::system::{SystemClock, SystemEntropy};
 
-/// The flags of `playground` that concern its portal.
+/// The flags of `playground` that concern its portal and gateway.
 #[derive(Debug, Default, clap::Args)]
 pub struct WebFlags {
     /// Do not serve the portal, where any user of this machine can sign in, and create no API key.
@@ -32,6 +33,9 @@ pub struct WebFlags {
     /// OpenID Connect providers for the nodes and the portal, JSON.
     #[arg(long, value_name = "FILE", env = "PORTCULLIS_OIDC_PROVIDERS")]
     pub oidc_providers: Option<PathBuf>,
+    /// Run a gateway, with a sample carrier and a sample lookout feed on drop folders in DIR/gateway.
+    #[arg(long, conflicts_with = "plain_text")]
+    pub gateway: bool,
 }
 
 /// The portal of a running playground, as the ready file shows it.
@@ -41,6 +45,10 @@ pub(crate) struct Web {
     portal: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     yente: Option<Yente>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    gateway: Option<Interfaces>,
+    #[serde(skip)]
+    wants_gateway: bool,
     #[serde(skip)]
     oidc_providers: Option<PathBuf>,
 }
@@ -54,7 +62,7 @@ struct Yente {
 impl Web {
     /// Starts the portal, unless the playground has none. It ends with the process.
     pub async fn start(flags: WebFlags, dir: &Dir, layout: &Layout, entropy: SystemEntropy) -> Result<Self, CliError> {
-        let mut web = Self { oidc_providers: flags.oidc_providers, ..Self::default() };
+        let mut web = Self { oidc_providers: flags.oidc_providers, wants_gateway: flags.gateway, ..Self::default() };
         if flags.no_portal || layout.plain_text {
             return Ok(web);
         }
@@ -77,10 +85,18 @@ impl Web {
     /// Provides the API key once the cluster is founded. Without one, as below feature level 7, the playground still runs.
     pub async fn provide_key(&mut self, dir: &Dir, layout: &Layout, entropy: SystemEntropy) {
         let Some(url) = self.portal.clone() else { return };
-        match partner::api_key(dir, layout.cluster_id, entropy).await {
+        match partner::SCREENING.api_key(dir, &dir.api_key(), layout.cluster_id, entropy).await {
             Ok(api_key) => self.yente = Some(Yente { url, api_key }),
             Err(error) => note(format!("the playground has no API key: {error}")),
         }
+    }
+
+    /// Starts the gateway once the cluster is founded, if it was asked for.
+    pub async fn start_gateway(&mut self, dir: &Dir, layout: &Layout, entropy: SystemEntropy) -> Result<(), CliError> {
+        if self.wants_gateway {
+            self.gateway = Some(Box::pin(Interfaces::start(dir, layout.cluster_id, entropy)).await?);
+        }
+        Ok(())
     }
 
     /// What to add to each node's command line.
@@ -91,7 +107,8 @@ impl Web {
     /// Where to point a browser.
     pub fn to_text(&self) -> String {
         let portal = self.portal.iter().map(|url| format!("Open the portal at {url} and sign in as a sample user.\n"));
-        portal.chain(self.yente.iter().map(|it| format!("Its API takes the key {}\n", it.api_key))).collect()
+        let key = self.yente.iter().map(|it| format!("Its API takes the key {}\n", it.api_key));
+portal.chain(key).chain(self.gateway.iter().map(Interfaces::to_text)).collect()
     }
 }
 

@@ -84,12 +84,10 @@ impl<'a> Intake<'a> {
         if body.len() > EDIFACT_BYTES_MAX {
             return Ok(Receipt { not_kept: Some("the manifest is too large; send it in parts".into()), ..self.receipt });
         }
-        let request = v1::SubmitManifestRequest { edifact: body.into(), ..Default::default() };
+        let request = v1::SubmitManifestRequest { edifact: body.into(), interface: self.link.name(), ..Default::default() };
         let answer = match self.client.submit_manifest(request).await {
-            Err(error) if error.kind == ErrorKind::Invalid || error.code == RefusalCode::WrongState.code() => {
-                return Ok(Receipt { not_kept: Some(error.to_string()), ..self.receipt });
-            }
-            answer => answer?,
+            Ok(answer) => answer,
+Err(error) => return self.not_kept(error).await.map(|()| self.receipt),
         };
         self.link.state.current().counts.received += answer.receipts.len();
         if !answer.quarantined.is_empty() {
@@ -184,7 +182,7 @@ async fn process(link: &Link, outlet: &mut Outlet<'_>, body: Bytes) -> Result<Op
     let _order = link.boarding_order.lock().await;
     let receipt = Intake::new(link, &link.client).message(body).await?;
     if let Some(cusres) = receipt.cusres {
-        outlet.send(cusres.as_bytes(), 1).await?;
+        outlet.send(&id_of(cusres.as_bytes()), cusres.as_bytes(), 1).await?;
     }
     Ok(receipt.not_kept)
 }

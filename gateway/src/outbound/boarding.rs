@@ -4,7 +4,7 @@ use client::v1;
 
 use super::{Outlet, POLL_EVERY};
 use crate::fault::Fault;
-use crate::link::Link;
+use crate::link::{Link, id_of};
 use crate::state::Job;
 
 const PAGE_SIZE: u32 = 200;
@@ -25,12 +25,12 @@ pub async fn run(link: &Link) -> Result<(), Fault> {
 /// Returns whether more are waiting.
 async fn push(link: &Link, outlet: &mut Outlet<'_>) -> Result<bool, Fault> {
     let _order = link.boarding_order.lock().await;
-    let page = link.client.boarding_updates(v1::BoardingUpdatesRequest { page_size: PAGE_SIZE }).await?;
+    let page = link.client.boarding_updates(v1::BoardingUpdatesRequest { interface: link.name(), page_size: PAGE_SIZE }).await?;
     let (mut ids, mut outcome) = (Vec::new(), Ok(page.more));
     for update in page.updates {
         link.state.current().behind_since.get_or_insert(link.gateway.now());
-        match outlet.send(update.cusres.as_bytes(), 1).await {
-            Ok(_) => ids.push(update.id),
+        match outlet.send(&id_of(update.id.as_bytes()), update.cusres.as_bytes(), 1).await {
+            Ok(()) => ids.push(update.id),
             Err(fault) if fault.is_rejection() => outcome = Err(fault),
             Err(fault) => {
                 outcome = Err(fault);

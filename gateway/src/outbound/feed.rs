@@ -107,13 +107,14 @@ impl<'a> Delivery<'a> {
             Ok(body) => body,
             Err(error) => return Ok(Some(error.to_string())),
         };
-        let receipt = match outlet.send(&body, batch.len()).await {
+        let id = id_of(&body);
+match outlet.send(&id, &body, batch.len()).await {
             Err(fault) if fault.is_rejection() => return Ok(Some(fault.to_string())),
             sent => sent?,
-        };
+}
         for item in batch {
             if item.r#type == DataType::Sar.code() && item.operation != "delete" {
-                self.confirm(item.reference.clone(), receipt.clone()).await?;
+                self.confirm(item.reference.clone(), id.clone()).await?;
             }
         }
         Ok(None)

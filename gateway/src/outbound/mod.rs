@@ -11,7 +11,7 @@ use model::access::interface::Transport;
 use crate::amqp::{Broker, short};
 use crate::fault::Fault;
 use crate::https::Endpoint;
-use crate::link::{Link, id_of};
+use crate::link::Link;
 
 /// Between reads that found nothing to send.
 const POLL_EVERY: Duration = Duration::from_millis(500);
@@ -29,19 +29,19 @@ impl<'a> Outlet<'a> {
         Self { link, endpoint: None, broker: None }
     }
 
-    /// Sends a message of so many items, and returns its id once the partner's side has it.
-    pub async fn send(&mut self, body: &[u8], items: usize) -> Result<String, Fault> {
-        let (link, id) = (self.link, id_of(body));
+    /// Sends a message of so many items, and returns once the partner's side has it.
+    pub async fn send(&mut self, id: &str, body: &[u8], items: usize) -> Result<(), Fault> {
+        let link = self.link;
         match link.transport {
-            Transport::Https => self.post(&id, body).await?,
-            Transport::Amqp => self.publish(&id, body).await?,
+            Transport::Https => self.post(id, body).await?,
+            Transport::Amqp => self.publish(id, body).await?,
             Transport::Folder => {
                 let (name, body, now) = (format!("{id}.{}", link.format.extension()), body.to_vec(), link.gateway.stamp());
                 link.in_folder(move |folder| folder.send(&name, &body, now)).await?;
             }
         }
         link.state.current().counts.sent += items;
-        Ok(id)
+        Ok(())
     }
 
     async fn post(&mut self, id: &str, body: &[u8]) -> Result<(), Fault> {

@@ -28,6 +28,7 @@ mod evidence;
 mod explain;
 mod forgetful;
 mod formats;
+mod gateway;
 mod governance;
 mod guards;
 mod guide;

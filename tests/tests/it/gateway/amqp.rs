@@ -1,0 +1,64 @@
+//! AMQP over TLS, against a real RabbitMQ.
+
+use portcullis_tests::gateway::Broker;
+
+use super::*;
+
+fn queues(site: &Site, broker: &Broker, name: &str) -> v1::Interface {
+    let (queue, routing_key) = (format!("{name}-in"), format!("{name}-out"));
+    broker.publish(&queue, &[]);
+    v1::Interface { queue, routing_key, ..lookouts(site, name, "amqp", &broker.admit(name)) }
+}
+
+/// Takes messages until they are enough.
+#[track_caller]
+fn collect(broker: &Broker, queue: &str, is_enough: impl Fn(&[Vec<u8>]) -> bool) -> Vec<Vec<u8>> {
+    let mut messages = Vec::new();
+    until(queue, || {
+        messages.extend(broker.drain(queue));
+        is_enough(&messages)
+    });
+    messages
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn killing_the_broker_and_the_gateway_in_mid_flow_loses_nothing_and_applies_nothing_twice() {
+    const TOTAL: usize = 600;
+    let site = Site::start(1);
+    let mut broker = Broker::start(&site);
+    site.declare(v1::Interface { outbound: Vec::new(), ..queues(&site, &broker, "sender") });
+    site.declare(queues(&site, &broker, "reader"));
+    let messages: Vec<_> = (0..TOTAL).map(|number| message(number..number + 1)).collect();
+
+    // The reader's queue does not exist yet, so the broker confirms the message but returns it.
+    broker.publish("sender-in", &messages[..1]);
+    let first = site.gateway_with_lease(6);
+    until("the message is returned", || first.program.said().contains("no queue is bound"));
+    broker.publish("reader-out", &[]);
+    first.wait_metric("reader", "sent_total", 1..);
+    first.stop();
+
+    broker.publish("sender-in", &messages);
+    let second = site.gateway_with_lease(6);
+    second.wait_metric("sender", "received_total", 20..);
+    drop(second);
+    let third = site.gateway_with_lease(6);
+    third.wait_metric("sender", "received_total", 20..);
+    broker.kill();
+    third.wait_metric("sender", "failing", 1..);
+    println!("taken before the broker died: {:?}", third.metric("portcullis_gateway_received_total", &[]));
+    broker.restart();
+    let sent = collect(&broker, "reader-out", |sent| references(sent).len() >= TOTAL);
+    assert_eq!(stored_once(&site, TOTAL), references(&sent));
+
+    site.declare(carrier(queues(&site, &broker, "airline")));
+    broker.publish("airline-in", &[FLIGHT.into()]);
+    collect(&broker, "airline-out", |sent| count(sent, BOARD) >= 2);
+    broker.publish("sender-in", &["x".repeat(TOO_LARGE), LOOKOUT[..40].into(), LOOKOUT.into()]);
+    collect(&broker, "airline-out", |sent| count(sent, REVIEW) > 0);
+    assert_eq!(broker.drain("sender-in.rejected")[0].len(), TOO_LARGE);
+    assert_eq!(dead_letters(&site, "sender").len(), 2);
+    third.stop();
+    assert!(broker.drain("sender-in").is_empty());
+}

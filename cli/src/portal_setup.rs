@@ -75,12 +75,12 @@ impl Setup {
 
 /// The network of a portal certificate, and the name in it.
 pub fn portal_network(tls: Files) -> Result<(Secured, CertificateName), CliError> {
-        let network = secured(tls)?;
-        let mut names = network.names().into_iter().filter_map(|name| name.parse::<CertificateName>().ok());
-        let name = names.find(|name| matches!(name.bearer, Bearer::Portal(_))).ok_or_else(|| {
-            CliError::flag("--tls-certificate", "does not name a portal; run `portcullis pki issue DIR portal NAME`")
-        })?;
-Ok((network, name))
+    let network = secured(tls)?;
+    let mut names = network.names().into_iter().filter_map(|name| name.parse::<CertificateName>().ok());
+    let name = names.find(|name| matches!(name.bearer, Bearer::Portal(_))).ok_or_else(|| {
+        CliError::flag("--tls-certificate", "does not name a portal; run `portcullis pki issue DIR portal NAME`")
+    })?;
+    Ok((network, name))
 }
 
 fn secured(files: Files) -> Result<Secured, CliError> {

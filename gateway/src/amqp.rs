@@ -25,7 +25,8 @@ pub struct Broker {
 impl Broker {
     pub async fn connect(address: &str, secrets: &Secrets) -> Result<Self, Fault> {
         let tls = OwnedTLSConfig { identity: None, cert_chain: secrets.authorities.clone().map(|(_, pem)| pem) };
-        let builder = DefaultConnectionBuilder::new()?.with_uri(uri(address, secrets.login.clone())?).with_tls_config(tls);
+        let builder =
+            DefaultConnectionBuilder::new()?.with_uri(uri(address, secrets.login.clone())?).with_tls_config(tls);
         let connection = in_time(builder.connect()).await?;
         let channel = in_time(connection.create_channel()).await?;
         in_time(channel.confirm_select(Default::default())).await?;
@@ -49,10 +50,17 @@ impl Broker {
     }
 
     /// Returns when a queue has the message.
-    pub async fn publish(&self, exchange: &str, key: &str, properties: BasicProperties, body: &[u8]) -> Result<(), Fault> {
+    pub async fn publish(
+        &self,
+        exchange: &str,
+        key: &str,
+        properties: BasicProperties,
+        body: &[u8],
+    ) -> Result<(), Fault> {
         let mandatory = BasicPublishOptions { mandatory: true, ..Default::default() };
         let properties = properties.with_delivery_mode(PERSISTENT);
-        let sent = in_time(self.channel.basic_publish(short(exchange)?, short(key)?, mandatory, body, properties)).await?;
+        let sent =
+            in_time(self.channel.basic_publish(short(exchange)?, short(key)?, mandatory, body, properties)).await?;
         match in_time(sent).await? {
             Confirmation::Ack(None) => Ok(()),
             Confirmation::Ack(Some(_)) => Err(Fault::Broker(format!("no queue is bound to the routing key `{key}`"))),

@@ -90,7 +90,8 @@ impl Endpoint {
     async fn exchange(&self, request: Request<Full<Bytes>>) -> Result<Reply, HttpsError> {
         let port = self.uri.port_u16().unwrap_or(if self.uses_tls { 443 } else { 80 });
         let address = format!("{}:{port}", self.uri.host().unwrap_or_default());
-        let connecting = if self.uses_tls { self.network.connect_https(&address) } else { self.network.connect(&address) };
+        let connecting =
+            if self.uses_tls { self.network.connect_https(&address) } else { self.network.connect(&address) };
         let stream = TokioIo::new(connecting.await.map_err(unreachable)?);
         let (mut sender, connection) = hyper::client::conn::http1::handshake(stream).await.map_err(unreachable)?;
         let _connection = tokio_util::task::AbortOnDropHandle::new(tokio::spawn(connection));

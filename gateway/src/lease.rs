@@ -111,7 +111,10 @@ impl Keeper {
     fn not_renewed(&mut self, fault: &Fault) {
         let error = if let Fault::Cluster(error) = fault { Some(error) } else { None };
         let is_outage = error.is_some_and(|error| matches!(error.kind, ErrorKind::Unavailable | ErrorKind::Internal));
-        if error.is_some_and(|error| error.code == RefusalCode::WrongState.code()) {
+        // An agreement that has lapsed gives the same code, but should raise the alert.
+        if error
+            .is_some_and(|error| error.code == RefusalCode::WrongState.code() && error.text.ends_with("is disabled"))
+        {
             if self.link.is_some() || !self.state.current().reaches_cluster {
                 tracing::info!(interface = self.state.name, %fault, "not running");
             }

@@ -42,7 +42,8 @@ impl Link {
     }
 
     pub fn endpoint(&self) -> Result<Endpoint, Fault> {
-        let authorities = self.secrets.authorities.as_ref().map_or(&self.gateway.settings.authorities, |(path, _)| path);
+        let authorities =
+            self.secrets.authorities.as_ref().map_or(&self.gateway.settings.authorities, |(path, _)| path);
         Ok(Endpoint::new(&self.declaration.address, authorities, self.secrets.token.clone())?)
     }
 
@@ -51,7 +52,8 @@ impl Link {
         &self,
         work: impl FnOnce(Folder) -> std::io::Result<T> + Send + 'static,
     ) -> Result<T, Fault> {
-        let root = self.gateway.settings.folder_root.as_ref().ok_or(Fault::Setup("the gateway has no --folder-root"))?;
+        let root =
+            self.gateway.settings.folder_root.as_ref().ok_or(Fault::Setup("the gateway has no --folder-root"))?;
         let folder = Folder::new(root, &self.declaration.address);
         Ok(blocking(move || work(folder)).await??)
     }
@@ -64,7 +66,12 @@ impl Link {
     }
 
     /// Stores a dead letter, of which `body` has the id and the items or payload.
-    pub async fn dead_letter(&self, direction: Direction, reason: &str, body: v1::DeadLetter) -> Result<(), ClientError> {
+    pub async fn dead_letter(
+        &self,
+        direction: Direction,
+        reason: &str,
+        body: v1::DeadLetter,
+    ) -> Result<(), ClientError> {
         let letter = v1::DeadLetter { direction: direction.code().into(), reason: one_line(reason), ..body };
         self.client.put_dead_letter(v1::PutDeadLetterRequest { interface: self.name(), letter: Some(letter) }).await?;
         self.state.current().counts.refused += 1;

@@ -18,9 +18,13 @@ pub fn handle(gateway: Arc<Gateway>, request: Request<Incoming>, _: IpAddr) -> B
     // A partner's outage must not take the gateway away from the others.
     let is_ready = interfaces.is_empty() || interfaces.iter().any(|state| state.current().reaches_cluster);
     let response = match request.uri().path() {
-        "/readyz" if !is_ready => (StatusCode::SERVICE_UNAVAILABLE, "no interface reaches the cluster\n").into_response(),
+        "/readyz" if !is_ready => {
+            (StatusCode::SERVICE_UNAVAILABLE, "no interface reaches the cluster\n").into_response()
+        }
         "/healthz" | "/readyz" => "ok\n".into_response(),
-        "/metrics" => metrics(&interfaces, gateway.now()).map_err(|_| StatusCode::INTERNAL_SERVER_ERROR).into_response(),
+        "/metrics" => {
+            metrics(&interfaces, gateway.now()).map_err(|_| StatusCode::INTERNAL_SERVER_ERROR).into_response()
+        }
         _ => StatusCode::NOT_FOUND.into_response(),
     };
     Box::pin(std::future::ready(response))

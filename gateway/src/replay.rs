@@ -33,10 +33,9 @@ async fn attempt(link: &Link, outlet: &mut Outlet<'_>, letter: v1::DeadLetter) -
         return Delivery::new(link, &letter.items).resume(outlet).await.map(|()| None);
     }
     let intake = Intake::new(link, &link.client);
-    match (letter.items.is_empty(), letter.payload.is_empty()) {
-        (false, _) => Ok(intake.items(letter.items, Vec::new()).await?.not_kept),
-        (true, false) => Ok(intake.message(letter.payload.into()).await?.not_kept),
-        // It only says where the message is.
-        (true, true) => Ok(Some(letter.reason)),
-    }
+    let receipt = match letter.items.is_empty() {
+        true => intake.message(letter.payload.into()).await?,
+        false => intake.items(letter.items, Vec::new()).await?,
+    };
+    Ok(receipt.not_kept)
 }

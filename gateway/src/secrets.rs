@@ -44,7 +44,8 @@ pub fn names(dir: &Path) -> io::Result<BTreeSet<String>> {
 impl Secrets {
     /// Reads the files of an interface. Only its key must exist.
     pub fn read(dir: &Path, name: &str) -> Result<Self, Fault> {
-        let invalid = |ending: &str, cause: &str| Fault::Secret { file: format!("{name}.{ending}"), cause: cause.into() };
+        let invalid =
+            |ending: &str, cause: &str| Fault::Secret { file: format!("{name}.{ending}"), cause: cause.into() };
         let path = |ending: &str| dir.join(format!("{name}.{ending}"));
         let read = |ending: &str| text(&path(ending)).map_err(|error| invalid(ending, &error.to_string()));
         let word = |ending: &str| match read(ending)? {

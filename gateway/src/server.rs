@@ -26,7 +26,12 @@ const ACCEPT_PAUSE: Duration = Duration::from_millis(100);
 pub type Handler = fn(Arc<Gateway>, Request<Incoming>, IpAddr) -> BoxFuture<'static, Response>;
 
 /// Serves until `stop`, then lets requests finish.
-pub async fn serve(gateway: &Arc<Gateway>, listener: Option<Box<dyn Listener>>, handler: Handler, stop: &CancellationToken) {
+pub async fn serve(
+    gateway: &Arc<Gateway>,
+    listener: Option<Box<dyn Listener>>,
+    handler: Handler,
+    stop: &CancellationToken,
+) {
     let Some(mut listener) = listener else { return };
     let permits = Arc::new(Semaphore::new(CONNECTIONS_MAX as usize));
     let accept = async {
@@ -40,7 +45,8 @@ pub async fn serve(gateway: &Arc<Gateway>, listener: Option<Box<dyn Listener>>, 
             let answer = move |request| handler(gateway.clone(), request, from).map(Ok::<Response, Infallible>);
             let mut http = hyper::server::conn::http1::Builder::new();
             http.timer(TokioTimer::new()).header_read_timeout(HEADER_TIMEOUT).max_buf_size(HEADER_BYTES_MAX);
-            let mut connection = Box::pin(http.serve_connection(TokioIo::new(stream), hyper::service::service_fn(answer)));
+            let mut connection =
+                Box::pin(http.serve_connection(TokioIo::new(stream), hyper::service::service_fn(answer)));
             tokio::spawn(async move {
                 if stop.run_until_cancelled(&mut connection).await.is_none() {
                     connection.as_mut().graceful_shutdown();

@@ -84,7 +84,9 @@ impl Interfaces {
 
     pub fn to_text(&self) -> String {
         let [dir, carrier, feed] = [&self.dir, &self.carrier, &self.feed].map(|path| path.display());
-        format!("To try the gateway, run these and watch {carrier}/out:\n  cp {dir}/flight.edi {carrier}/in\n  cp {dir}/lookout.json {feed}/in\n")
+        format!(
+            "To try the gateway, run these and watch {carrier}/out:\n  cp {dir}/flight.edi {carrier}/in\n  cp {dir}/lookout.json {feed}/in\n"
+        )
     }
 }
 
@@ -105,13 +107,16 @@ async fn declare(dir: &Dir, partner: &Partner, data_type: &str, format: &str) ->
         ..Default::default()
     };
     let people = [client(dir, "registrar")?, client(dir, "custodian")?];
-    let version = match people[0].get_interface(v1::GetInterfaceRequest { name: interface.name.clone(), version: 0 }).await {
-        Err(error) if error.kind == ErrorKind::NotFound => 0,
-        found => found?.version,
-    };
+    let version =
+        match people[0].get_interface(v1::GetInterfaceRequest { name: interface.name.clone(), version: 0 }).await {
+            Err(error) if error.kind == ErrorKind::NotFound => 0,
+            found => found?.version,
+        };
     for (expected_version, person) in (0..).zip(&people).filter(|(step, _)| *step >= version) {
         let interface = Some(interface.clone());
-        person.put_interface(v1::PutInterfaceRequest { request_id: String::new(), interface, expected_version }).await?;
+        person
+            .put_interface(v1::PutInterfaceRequest { request_id: String::new(), interface, expected_version })
+            .await?;
     }
     Ok(())
 }

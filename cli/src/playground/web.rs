@@ -108,7 +108,7 @@ impl Web {
     pub fn to_text(&self) -> String {
         let portal = self.portal.iter().map(|url| format!("Open the portal at {url} and sign in as a sample user.\n"));
         let key = self.yente.iter().map(|it| format!("Its API takes the key {}\n", it.api_key));
-portal.chain(key).chain(self.gateway.iter().map(Interfaces::to_text)).collect()
+        portal.chain(key).chain(self.gateway.iter().map(Interfaces::to_text)).collect()
     }
 }
 

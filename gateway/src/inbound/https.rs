@@ -58,7 +58,8 @@ fn authenticate(gateway: &Gateway, request: &Request<Incoming>) -> Result<Arc<Li
     let token = credentials.filter(|(scheme, _)| scheme.eq_ignore_ascii_case("bearer")).map_or("", |(_, it)| it.trim());
     let state = lock(&gateway.interfaces).get(name).cloned().filter(|state| state.current().secrets.accepts(token));
     let state = state.ok_or((StatusCode::UNAUTHORIZED, "the interface or the bearer token is unknown"))?;
-    let link = state.current().link.upgrade().ok_or((StatusCode::SERVICE_UNAVAILABLE, "the interface is not running"))?;
+    let link =
+        state.current().link.upgrade().ok_or((StatusCode::SERVICE_UNAVAILABLE, "the interface is not running"))?;
     if link.transport != Transport::Https || link.declaration.inbound.is_empty() {
         return Err((StatusCode::FORBIDDEN, "the interface does not receive over HTTPS"));
     }
@@ -70,7 +71,8 @@ async fn answer(gateway: &Gateway, request: Request<Incoming>, from: IpAddr) -> 
     let length = request.body().size_hint().exact().unwrap_or(u64::MAX);
     let charge = length.clamp(CHARGE_MIN, MESSAGE_BYTES_MAX as u64) as u32;
     let memory = async { (link.state.memory.acquire_many(charge).await, gateway.memory.acquire_many(charge).await) };
-    let _memory = timeout(QUEUE_TIMEOUT, memory).await.map_err(|_| (StatusCode::TOO_MANY_REQUESTS, "too many requests"))?;
+    let _memory =
+        timeout(QUEUE_TIMEOUT, memory).await.map_err(|_| (StatusCode::TOO_MANY_REQUESTS, "too many requests"))?;
     let body = read(request.into_body()).await?;
     let is_too_large = body.is_none();
     let receipt = take(&link, body, from).await.map_err(|fault| {

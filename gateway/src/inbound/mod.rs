@@ -16,7 +16,7 @@ use crate::fault::{Fault, blocking};
 use crate::link::{Link, id_of};
 use crate::outbound::Outlet;
 
-pub const MESSAGE_BYTES_MAX: usize = 8 << 20;
+pub const MESSAGE_BYTES_MAX: usize = crate::format::BYTES_MAX;
 const TOO_LARGE: &str = "the message is larger than 8 MiB";
 const BATCH_BYTES_MAX: usize = 1 << 20;
 const EDIFACT_BYTES_MAX: usize = model::limits::MESSAGE_BYTES_MAX - 1_024;
@@ -65,8 +65,8 @@ impl<'a> Intake<'a> {
         if self.link.is_carrier() {
             return self.manifest(body).await;
         }
-        let (format, declaration, bytes) = (self.link.format, self.link.declaration.clone(), body.clone());
-        match blocking(move || format.decode(&declaration, &bytes)).await? {
+        let (format, bytes) = (self.link.format, body.clone());
+        match blocking(move || format.decode(&bytes)).await? {
             Ok(decoded) => {
                 for row in decoded.rejected {
                     self.set_aside(row.reason, &row.payload).await?;
@@ -82,12 +82,16 @@ impl<'a> Intake<'a> {
 
     async fn manifest(mut self, body: Bytes) -> Result<Receipt, Fault> {
         if body.len() > EDIFACT_BYTES_MAX {
-            return Ok(Receipt { not_kept: Some("the manifest is too large; send it in parts".into()), ..self.receipt });
+            return Ok(Receipt {
+                not_kept: Some("the manifest is too large; send it in parts".into()),
+                ..self.receipt
+            });
         }
-        let request = v1::SubmitManifestRequest { edifact: body.into(), interface: self.link.name(), ..Default::default() };
+        let request =
+            v1::SubmitManifestRequest { edifact: body.into(), interface: self.link.name(), ..Default::default() };
         let answer = match self.client.submit_manifest(request).await {
             Ok(answer) => answer,
-Err(error) => return self.not_kept(error).await.map(|()| self.receipt),
+            Err(error) => return self.not_kept(error).await.map(|()| self.receipt),
         };
         self.link.state.current().counts.received += answer.receipts.len();
         if !answer.quarantined.is_empty() {
@@ -123,7 +127,8 @@ Err(error) => return self.not_kept(error).await.map(|()| self.receipt),
             bytes += item.encoded_len();
             batch.push((item, row));
         }
-        if !batch.is_empty() {
+        // A message without items is a heartbeat.
+        if !batch.is_empty() || self.receipt.refused == 0 {
             self.store(batch).await?;
         }
         Ok(self.receipt)
@@ -167,8 +172,11 @@ Err(error) => return self.not_kept(error).await.map(|()| self.receipt),
     /// Goes on if repeating would not help, so that one bad message cannot hold up later lookouts.
     async fn not_kept(&mut self, error: ClientError) -> Result<(), Fault> {
         if error.code == RefusalCode::WrongState.code() {
-            // This fails too if the interface is disabled, but not if it only has too many dead letters.
-            self.client.receive_items(v1::ReceiveRequest { interface: self.link.name(), items: Vec::new() }).await?;
+            // This call changes nothing. It fails if the interface was stopped, but not if it is only out of room.
+            let (interface, holder) = (self.link.name(), "nobody".into());
+            self.client
+                .lease_interface(v1::InterfaceLeaseRequest { interface, holder, release: true, ..Default::default() })
+                .await?;
         } else if error.kind != ErrorKind::Invalid {
             return Err(error.into());
         }

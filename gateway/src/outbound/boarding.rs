@@ -25,7 +25,10 @@ pub async fn run(link: &Link) -> Result<(), Fault> {
 /// Returns whether more are waiting.
 async fn push(link: &Link, outlet: &mut Outlet<'_>) -> Result<bool, Fault> {
     let _order = link.boarding_order.lock().await;
-    let page = link.client.boarding_updates(v1::BoardingUpdatesRequest { interface: link.name(), page_size: PAGE_SIZE }).await?;
+    let page = link
+        .client
+        .boarding_updates(v1::BoardingUpdatesRequest { interface: link.name(), page_size: PAGE_SIZE })
+        .await?;
     let (mut ids, mut outcome) = (Vec::new(), Ok(page.more));
     for update in page.updates {
         link.state.current().behind_since.get_or_insert(link.gateway.now());

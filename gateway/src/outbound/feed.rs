@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use client::{ErrorKind, v1};
-use model::access::interface::{BODY_BYTES_MAX, DataType, Direction};
-use prost::Message;
+use model::access::interface::{DataType, Direction};
 use tokio::time::Instant;
 
 use super::{Outlet, POLL_EVERY};
@@ -33,7 +32,9 @@ impl Position {
     async fn save(&mut self, link: &Link) -> Result<(), Fault> {
         if self.cursor != self.saved {
             let cursor = Some(v1::InterfaceCursor { name: CURSOR.into(), value: self.cursor.clone() });
-            link.client.save_cursor(v1::SaveCursorRequest { interface: link.name(), epoch: self.epoch, cursor }).await?;
+            link.client
+                .save_cursor(v1::SaveCursorRequest { interface: link.name(), epoch: self.epoch, cursor })
+                .await?;
             self.saved.clone_from(&self.cursor);
         }
         Ok(())
@@ -45,7 +46,8 @@ pub async fn run(link: &Link, position: &mut Position) -> Result<(), Fault> {
     position.save(link).await?;
     let (mut outlet, mut saved_at) = (Outlet::new(link), Instant::now());
     while link.state.is_running() {
-        let request = v1::ReadFeedRequest { interface: link.name(), cursor: position.cursor.clone(), page_size: PAGE_SIZE };
+        let request =
+            v1::ReadFeedRequest { interface: link.name(), cursor: position.cursor.clone(), page_size: PAGE_SIZE };
         let page = link.client.read_feed(request).await?;
         link.state.current().behind_since = Some(link.gateway.now().saturating_sub(page.lag_ms));
         if !page.resend.is_empty() {
@@ -108,10 +110,10 @@ impl<'a> Delivery<'a> {
             Err(error) => return Ok(Some(error.to_string())),
         };
         let id = id_of(&body);
-match outlet.send(&id, &body, batch.len()).await {
+        match outlet.send(&id, &body, batch.len()).await {
             Err(fault) if fault.is_rejection() => return Ok(Some(fault.to_string())),
             sent => sent?,
-}
+        }
         for item in batch {
             if item.r#type == DataType::Sar.code() && item.operation != "delete" {
                 self.confirm(item.reference.clone(), id.clone()).await?;
@@ -121,8 +123,15 @@ match outlet.send(&id, &body, batch.len()).await {
     }
 
     async fn confirm(&self, reference: String, receipt: String) -> Result<(), Fault> {
-        match self.link.client.confirm_sar(v1::ConfirmSarRequest { interface: self.link.name(), reference, receipt }).await {
-            Err(error) if matches!(error.kind, ErrorKind::Unavailable | ErrorKind::Internal) => return Err(error.into()),
+        match self
+            .link
+            .client
+            .confirm_sar(v1::ConfirmSarRequest { interface: self.link.name(), reference, receipt })
+            .await
+        {
+            Err(error) if matches!(error.kind, ErrorKind::Unavailable | ErrorKind::Internal) => {
+                return Err(error.into());
+            }
             Err(error) => tracing::warn!(interface = self.link.state.name, %error, "a SAR's receipt was not recorded"),
             Ok(_) => {}
         }
@@ -130,10 +139,8 @@ match outlet.send(&id, &body, batch.len()).await {
     }
 
     async fn set_aside(&self, mut item: v1::InterfaceItem, reason: &str) -> Result<(), Fault> {
-        if item.encoded_len() > BODY_BYTES_MAX / 2 {
-            // A replay reads the record again.
-            item.data.clear();
-        }
+        // A replay reads the record again.
+        item.data.clear();
         let letter = v1::DeadLetter { id: id_of(item.id.as_bytes()), items: vec![item], ..Default::default() };
         Ok(self.link.dead_letter(Direction::Outbound, reason, letter).await?)
     }

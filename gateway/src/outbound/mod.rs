@@ -36,7 +36,8 @@ impl<'a> Outlet<'a> {
             Transport::Https => self.post(id, body).await?,
             Transport::Amqp => self.publish(id, body).await?,
             Transport::Folder => {
-                let (name, body, now) = (format!("{id}.{}", link.format.extension()), body.to_vec(), link.gateway.stamp());
+                let (name, body, now) =
+                    (format!("{id}.{}", link.format.extension()), body.to_vec(), link.gateway.stamp());
                 link.in_folder(move |folder| folder.send(&name, &body, now)).await?;
             }
         }
@@ -61,7 +62,8 @@ impl<'a> Outlet<'a> {
             Some(broker) => broker,
             None => Broker::connect(&declaration.address, secrets).await?,
         };
-        let properties = BasicProperties::default().with_message_id(short(id)?).with_content_type(short(format.content_type())?);
+        let properties =
+            BasicProperties::default().with_message_id(short(id)?).with_content_type(short(format.content_type())?);
         broker.publish(&declaration.exchange, &declaration.routing_key, properties, body).await?;
         self.broker = Some(broker);
         Ok(())

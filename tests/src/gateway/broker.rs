@@ -57,7 +57,10 @@ impl<'a> Broker<'a> {
         // With this the script becomes the server, so that killing it kills the server.
         command.env("RUNNING_UNDER_SYSTEMD", "true");
         let mut epmd = Command::new("epmd");
-        let _epmd = Program::spawn(epmd.args(["-address", "127.0.0.1", "-port", &epmd_port.to_string()]), &dir.join("epmd.log"));
+        let _epmd = Program::spawn(
+            epmd.args(["-address", "127.0.0.1", "-port", &epmd_port.to_string()]),
+            &dir.join("epmd.log"),
+        );
         let mut broker = Self { site, dir, plain_port, tls_port, command, server: None, _epmd };
         broker.restart();
         broker
@@ -103,7 +106,8 @@ impl<'a> Broker<'a> {
             channel.confirm_select(Default::default()).await?;
             for message in messages {
                 let persistent = BasicProperties::default().with_delivery_mode(2);
-                let sent = channel.basic_publish("".into(), queue.into(), Default::default(), message.as_bytes(), persistent);
+                let sent =
+                    channel.basic_publish("".into(), queue.into(), Default::default(), message.as_bytes(), persistent);
                 assert!(sent.await?.await?.is_ack());
             }
             Ok(())

@@ -38,7 +38,10 @@ impl Site {
         for dir in ["data/gateway/secrets", "data/gateway/folders"] {
             std::fs::create_dir_all(playground.path(dir)).expect("a directory");
         }
-        Self { playground, runtime: Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime") }
+        Self {
+            playground,
+            runtime: Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime"),
+        }
     }
 
     fn pki(&self, file: &str) -> PathBuf {
@@ -55,7 +58,8 @@ impl Site {
     /// A client that acts as the system of an API key.
     pub fn system(&self, key: &str) -> Client {
         let _runtime = self.runtime.enter();
-        let [certificate, private, authorities] = ["portal-gateway.pem", "portal-gateway.key", "ca.pem"].map(|it| self.pki(it));
+        let [certificate, private, authorities] =
+            ["portal-gateway.pem", "portal-gateway.key", "ca.pem"].map(|it| self.pki(it));
         let files = channel::Files { certificate, key: private, authorities, revoked: Vec::new() };
         let client = client_of(self.playground.context().endpoints(), files, Duration::from_secs(60));
         client.acting_for(Credentials::ApiKey { key, purpose: None }, [127, 0, 0, 1].into()).expect("a key")
@@ -83,15 +87,22 @@ impl Site {
         let registrar = self.client("registrar");
         if self.runtime.block_on(registrar.get_agency(v1::GetAgencyRequest { agency: agency.into() })).is_err() {
             let (id, name) = (agency.into(), format!("Partner {agency}"));
-            let new = v1::Agency { id, name, external: true, accepts_level_one: true, active: true, ..Default::default() };
+            let new =
+                v1::Agency { id, name, external: true, accepts_level_one: true, active: true, ..Default::default() };
             let request = v1::PutAgencyRequest { agency: Some(new), ..Default::default() };
             self.runtime.block_on(registrar.put_agency(request)).expect("an agency");
         }
-        let draft = v1::DraftAgreementRequest { agency: agency.into(), agreement: agreement.into(), terms, ..Default::default() };
+        let draft = v1::DraftAgreementRequest {
+            agency: agency.into(),
+            agreement: agreement.into(),
+            terms,
+            ..Default::default()
+        };
         let mut expected_version = self.runtime.block_on(registrar.draft_agreement(draft)).expect("a draft").version;
         for (step, user) in [("review", "privacy-officer"), ("approve", "custodian")] {
             let (agency, agreement, step) = (agency.into(), agreement.into(), step.into());
-            let request = v1::AdvanceAgreementRequest { request_id: String::new(), agency, agreement, step, expected_version };
+            let request =
+                v1::AdvanceAgreementRequest { request_id: String::new(), agency, agreement, step, expected_version };
             expected_version = self.runtime.block_on(self.client(user).advance_agreement(request)).expect(user).version;
         }
     }
@@ -115,13 +126,18 @@ impl Site {
 
     /// Creates or replaces a declaration, with a second person's approval if it needs one.
     pub fn declare(&self, interface: v1::Interface) {
-        let (registrar, request) = (self.client("registrar"), v1::GetInterfaceRequest { name: interface.name.clone(), version: 0 });
+        let (registrar, request) =
+            (self.client("registrar"), v1::GetInterfaceRequest { name: interface.name.clone(), version: 0 });
         let version = match self.runtime.block_on(registrar.get_interface(request)) {
             Err(error) if error.kind == ErrorKind::NotFound => 0,
             found => found.expect("a declaration").version,
         };
         let put = |client: &Client, expected_version| {
-            let request = v1::PutInterfaceRequest { request_id: String::new(), interface: Some(interface.clone()), expected_version };
+            let request = v1::PutInterfaceRequest {
+                request_id: String::new(),
+                interface: Some(interface.clone()),
+                expected_version,
+            };
             self.runtime.block_on(client.put_interface(request)).expect(&interface.name)
         };
         let first = put(&registrar, version);

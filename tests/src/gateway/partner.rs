@@ -50,7 +50,9 @@ impl Site {
                 while let Ok((stream, _)) = listener.accept().await {
                     let shared = shared.clone();
                     let service = hyper::service::service_fn(move |request| respond(shared.clone(), request));
-                    tokio::spawn(hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service));
+                    tokio::spawn(
+                        hyper::server::conn::http1::Builder::new().serve_connection(TokioIo::new(stream), service),
+                    );
                 }
             }),
         }
@@ -60,7 +62,8 @@ impl Site {
 async fn respond(shared: Arc<Shared>, request: hyper::Request<Incoming>) -> hyper::Result<hyper::Response<String>> {
     let (head, body) = request.into_parts();
     let body = body.collect().await?.to_bytes().into();
-    let headers = head.headers.iter().map(|(name, value)| (name.to_string(), value.to_str().expect("text").into())).collect();
+    let headers =
+        head.headers.iter().map(|(name, value)| (name.to_string(), value.to_str().expect("text").into())).collect();
     let request = Request { path: head.uri.path().into(), headers, body };
     shared.requests.lock().expect("a lock").push(request.clone());
     // A plain thread, because the runtime would wait for a blocked one of its own when the test ends.

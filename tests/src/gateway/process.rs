@@ -37,7 +37,12 @@ impl Site {
     pub fn gateway_with_lease(&self, seconds: u32) -> Gateway {
         let mut command = self.playground.command("portcullis");
         command.args(["--output=json", "gateway", "--listen=127.0.0.1:0", "--http=127.0.0.1:0"]);
-        command.args(["--lease", &seconds.to_string(), "--endpoints", &self.playground.context().endpoints().join(",")]);
+        command.args([
+            "--lease",
+            &seconds.to_string(),
+            "--endpoints",
+            &self.playground.context().endpoints().join(","),
+        ]);
         command.current_dir(self.playground.data_dir()).args([
             "--secrets=gateway/secrets",
             "--folder-root=gateway/folders",
@@ -92,7 +97,9 @@ impl Gateway {
     #[track_caller]
     pub fn wait_metric(&self, interface: &str, name: &str, range: impl std::ops::RangeBounds<u64>) {
         let (name, label) = (format!("portcullis_gateway_{name}"), format!("\"{interface}\""));
-        wait_for(&format!("{name} of {label}"), PATIENCE, || self.metric(&name, &[&label]).filter(|it| range.contains(&(*it as u64))));
+        wait_for(&format!("{name} of {label}"), PATIENCE, || {
+            self.metric(&name, &[&label]).filter(|it| range.contains(&(*it as u64)))
+        });
     }
 
     /// Sends SIGTERM; it must end well.

@@ -34,7 +34,8 @@ fn partners_exchange_lookouts_and_boarding_results_over_https() {
     assert_eq!(gateway.post("airline", "not a manifest").0, 422);
     assert_eq!(gateway.post("police", "x".repeat(TOO_LARGE)).0, 413);
     assert_eq!(dead_letters(&site, "police").len(), 3);
-    for (interface, token) in [("police", ""), ("police", &inbound_token("airline")), ("none", &inbound_token("none"))] {
+    for (interface, token) in [("police", ""), ("police", &inbound_token("airline")), ("none", &inbound_token("none"))]
+    {
         assert_eq!(gateway.post_once(interface, token, b"").0, 401);
     }
 
@@ -83,7 +84,12 @@ fn a_feed_outlasts_a_failing_partner_replays_what_it_rejected_and_follows_its_de
 
     status.store(204, SeqCst);
     site.declare(declaration.clone());
-    let replay = v1::ResolveDeadLettersRequest { interface: "police".into(), all: true, action: "replay".into(), ..Default::default() };
+    let replay = v1::ResolveDeadLettersRequest {
+        interface: "police".into(),
+        all: true,
+        action: "replay".into(),
+        ..Default::default()
+    };
     site.runtime.block_on(site.client("custodian").resolve_dead_letters(replay)).unwrap();
     gateway.wait_metric("police", "dead_letters", ..1);
     assert!(has(&awkward) && gateway.post("police", LOOKOUT).1.contains("\"duplicates\":1"));
@@ -91,6 +97,7 @@ fn a_feed_outlasts_a_failing_partner_replays_what_it_rejected_and_follows_its_de
 
     site.declare(v1::Interface { enabled: false, ..declaration.clone() });
     gateway.wait_metric("police", "enabled", ..1);
+    gateway.wait_metric("police", "failing", ..1);
     assert_eq!(gateway.post_once("police", &inbound_token("police"), b"").0, 503);
     let removal = v1::RemoveLookoutRequest { id: first.clone(), reason: "test".into(), ..Default::default() };
     site.runtime.block_on(site.client("officer").remove_lookout(removal)).unwrap();

@@ -89,6 +89,8 @@ pub enum Command {
     Query(query::Command),
     /// Show or save a management report by port and period.
     Report(crate::commands::report::Args),
+    /// Save all records of a dataset for the agency that owns them.
+    Handover(crate::commands::handover::Args),
     /// Explain why a lookout does or does not match a query.
     #[command(after_help = explain::HELP)]
     Explain(explain::Args),

@@ -15,7 +15,7 @@ const GROUPS: &[(&str, &[&str])] = &[
     ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
     ("Analysts", &["find", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"]),
     ("Supervisors", &["query", "report", "island"]),
-    ("Data managers", &["import", "source", "matcher", "table", "retention"]),
+    ("Data managers", &["import", "source", "matcher", "table", "retention", "handover"]),
     (
         "Access administrators",
         &[

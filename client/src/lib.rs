@@ -17,6 +17,7 @@ mod error;
 mod failover_test;
 #[cfg(test)]
 mod fake;
+mod feeds;
 mod forward;
 mod governance;
 mod growth;

@@ -28,6 +28,7 @@ pub mod find;
 pub mod founding;
 pub mod gateway;
 pub mod generate;
+pub mod handover;
 pub mod identifying;
 pub mod image;
 pub mod import;
@@ -101,6 +102,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Crossing(command) => crossing::run(&globals, command).await,
         Command::Query(command) => query::run(&globals, command).await,
         Command::Report(args) => report::run(&globals, args).await,
+        Command::Handover(args) => handover::run(&globals, args).await,
         Command::Explain(args) => explain::run(&globals, args).await,
         Command::Batch(args) => batch::run(&globals, args).await,
         Command::Lookout(command) => lookout::run(&globals, command).await,

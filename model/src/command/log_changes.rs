@@ -43,7 +43,11 @@ pub(super) fn append(view: &dyn View, context: Context, command: &Command, mut e
                     && let Some(record) = view.record(dataset, id)?
                 {
                     let header = &record.header;
-                    log(header, Some(Purged { audience: Audience::of(header), created: header.created.clone() }))?;
+                    let list = header.source.as_ref().map(|source| source.list.clone());
+                    log(
+                        header,
+                        Some(Purged { audience: Audience::of(header), created: header.created.clone(), list }),
+                    )?;
                 }
             }
             _ => {}

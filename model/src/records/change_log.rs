@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::codec::Stored;
-use crate::base::ids::{RecordId, SlotId};
+use crate::base::ids::{RecordId, SlotId, SourceList};
 use crate::base::time::UnixMillis;
 use crate::records::record::{Dataset, RecordKind, Stamp};
 use crate::records::retention::Audience;
@@ -35,6 +35,7 @@ impl Stored for LoggedChange {
 pub struct Purged {
     pub audience: Audience,
     pub created: Stamp,
+    pub list: Option<SourceList>,
 }
 
 /// The key of a change. A later change overwrites it, so nothing needs pruning.

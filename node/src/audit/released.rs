@@ -196,6 +196,13 @@ impl Released<v1::DisposeResponse> {
     }
 }
 
+impl Released<v1::FeedPage> {
+    /// A page of a feed without its items, which holds no record data.
+    pub(crate) fn without_items(body: v1::FeedPage) -> Self {
+        Self(v1::FeedPage { items: Vec::new(), ..body })
+    }
+}
+
 impl Released<v1::ScreenResponse> {
     /// The same answer as a row of a batch.
     pub(crate) fn into_row(self, row: u64) -> Released<v1::BatchResponse> {

@@ -33,6 +33,7 @@ mod document_status;
 mod documents;
 mod entries;
 mod explain;
+mod feeds;
 mod findings;
 mod founding;
 mod handlers;

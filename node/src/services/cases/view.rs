@@ -90,7 +90,7 @@ impl Api {
     }
 
     /// A case without its matches and log.
-    pub(super) async fn case_summary(
+    pub(in crate::services) async fn case_summary(
         &self,
         admitted: &Admitted,
         seen: &SeenCase,
@@ -143,7 +143,7 @@ impl Api {
     }
 
     /// Leaves out what concerns records that the caller may not know of. Returns the lookouts whose names are shown.
-    async fn add_matches_and_log(
+    pub(in crate::services) async fn add_matches_and_log(
         &self,
         admitted: &Admitted,
         case: &Case,

@@ -97,7 +97,11 @@ impl Api {
             }
         }
         let payload = EventPayload { results, ..admitted.payload() };
-        self.release(&link.admitted, Unreleased::new(body, None, admitted.event(EventKind::DeadLetter), payload)).await
+        self.release(
+            &self.as_feed_reader(&link)?,
+            Unreleased::new(body, None, admitted.event(EventKind::DeadLetter), payload),
+        )
+        .await
     }
 
     pub(super) async fn settle_letter(

@@ -219,7 +219,11 @@ pub(in crate::services) fn crossing_message(Seen { header, crossing, .. }: Seen)
 }
 
 /// The same of one that may not be stored yet.
-pub(super) fn crossing_record(id: RecordId, created: &Stamp, crossing: Crossing) -> message::CrossingRecord {
+pub(in crate::services) fn crossing_record(
+    id: RecordId,
+    created: &Stamp,
+    crossing: Crossing,
+) -> message::CrossingRecord {
     // Without `..`: a new field must be decided on here.
     let Crossing {
         encounter,

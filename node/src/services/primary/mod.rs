@@ -22,7 +22,7 @@ use crate::gate::Admitted;
 use crate::records::CROSSINGS;
 use attachments::{BIOMETRIC_ADD, BIOMETRIC_REMOVE, CROSSING_GET};
 use crossings::CROSSING_LIST;
-pub(super) use crossings::{crossing_message, given, time};
+pub(super) use crossings::{crossing_message, crossing_record, given, time};
 use dispose::DISPOSE;
 use inspect::INSPECT;
 pub(super) use lane::within;

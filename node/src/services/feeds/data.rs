@@ -1,0 +1,96 @@
+//! The data of an item: a record in the shape of the public API, without enhanced licences and tribal cards (F55).
+
+use model::access::interface::ItemKind;
+use model::crossing::{Crossing, DocumentUsed, is_enhanced};
+use model::record::StoredRecord;
+use model::records::case::{Case, CaseState, Details, StepKind};
+use model::ssn;
+use proto::convert::documents::travel_document_to;
+use proto::convert::lookout_shown;
+use proto::convert::subjects::subject_shown;
+use proto::v1;
+use serde_json::Value;
+
+use super::fields::redact;
+use super::items::Revision;
+use crate::runtime::error::ApiError;
+use crate::services::Api;
+use crate::services::cases::SeenCase;
+use crate::services::interfaces::{Link, json};
+use crate::services::primary::crossing_record;
+
+impl Api {
+    pub(super) async fn item_data(
+        &self,
+        link: &Link,
+        record: &StoredRecord,
+        revision: Revision,
+    ) -> Result<Value, ApiError> {
+        let records = &self.0.records;
+        // A receiver would refuse the whole record for a masked Social Security number.
+        let is_whole = |document: &v1::Document| !ssn::is_masked(&document.number);
+        match revision.class.1 {
+            ItemKind::Lookout => {
+                let mut lookout = lookout_shown(&records.open(record)?);
+                lookout.documents.retain(is_whole);
+                json::write("Lookout", &lookout)
+            }
+            ItemKind::Subject => {
+                let mut subject = subject_shown(&records.open_as(record)?);
+                subject.documents.retain(is_whole);
+                json::write("Subject", &subject)
+            }
+            ItemKind::TravelDocument => json::write("TravelDocument", &travel_document_to(&records.open_as(record)?)),
+            ItemKind::Crossing => self.crossing_data(record).await,
+            ItemKind::Manifest => {
+                let (manifest, _) = self.manifest_for_partner(link, record).await?.ok_or(ApiError::NoRecord)?;
+                json::write("Manifest", &manifest)
+            }
+            kind @ (ItemKind::Secondary | ItemKind::Moir | ItemKind::Cmir | ItemKind::I94) => {
+                let (mut header, mut case) = (record.header.clone(), records.open_as::<Case>(record)?);
+                if kind == ItemKind::Moir {
+                    // Recording the delivery must not change the item.
+                    case.log.retain(|entry| entry.step != StepKind::SarSent);
+                    (case.state, header.version, header.updated.at) = (CaseState::Nominated, 0, revision.at);
+                }
+                let seen = SeenCase { header, case, result_only: kind == ItemKind::Secondary, bytes: 0 };
+                // Nor must the day on which it is read.
+                let mut reader = link.admitted.clone();
+                reader.at = revision.at;
+                self.case_data(&seen.case, &self.case_summary(&reader, &seen).await?).await
+            }
+        }
+    }
+
+    pub(super) async fn crossing_data(&self, record: &StoredRecord) -> Result<Value, ApiError> {
+        let mut crossing: Crossing = self.0.records.open_as(record)?;
+        let is_withheld = match &crossing.document {
+            Some(document) => self.is_never_shared(document).await?,
+            None => false,
+        };
+        let withheld = crossing.document.take_if(|_| is_withheld);
+        let mut data =
+            json::write("CrossingRecord", &crossing_record(record.header.id, &record.header.created, crossing))?;
+        withheld.iter().for_each(|document| redact(&mut data, &document.number));
+        Ok(data)
+    }
+
+    /// The message of a case already lacks the withheld documents of its people, but its texts may repeat them.
+    pub(super) async fn case_data(&self, case: &Case, message: &v1::CaseRecord) -> Result<Value, ApiError> {
+        let mut documents = Vec::from_iter(case.people.iter().filter_map(|person| person.document.as_ref()));
+        if let Details::Secondary(inspection) = &case.details {
+            documents.extend(&inspection.crossing.document);
+        }
+        let mut data = json::write("CaseRecord", message)?;
+        for document in documents {
+            if self.is_never_shared(document).await? {
+                redact(&mut data, &document.number);
+            }
+        }
+        Ok(data)
+    }
+
+    async fn is_never_shared(&self, document: &DocumentUsed) -> Result<bool, ApiError> {
+        Ok(document.kind.as_deref().is_some_and(is_enhanced) || self.is_for_the_lane_alone(&document.number).await?)
+    }
+}

@@ -1,0 +1,105 @@
+//! Feeds.Read: one page of changes and existing records, and the cursor after it.
+
+use model::audit::event::EventKind;
+use model::error::Invalid;
+use proto::v1;
+
+use super::cursor::{self, FeedCursor};
+use super::items::Items;
+use super::page::CHUNK;
+use crate::audit::Released;
+use crate::gate::Admitted;
+use crate::records::changes::{ChangeLog, Changes, Gap};
+use crate::runtime::error::ApiError;
+use crate::services::Api;
+use crate::services::handlers::Reply;
+
+/// Fewer changes than this that yield no item leave the cursor as it is. That saves the gateway a write, and does not
+/// tell when a hidden record changed.
+const SKIPPED_MAX: usize = 256;
+
+impl Api {
+    pub(super) async fn read_feed(&self, admitted: &Admitted, request: v1::ReadFeedRequest) -> Reply<v1::FeedPage> {
+        let link = self.interface_link(admitted, &request.interface).await?;
+        if link.declaration.outbound.is_empty() {
+            return Err(Invalid::new("interface", "has no outbound data types".into()).into());
+        }
+        // The backfill must include every change that the cursor has passed, perhaps on another node.
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let (log, records, token) = (ChangeLog(&self.0.groups), &self.0.records, request.cursor);
+        let (mut items, has_old_key) =
+            (Items::new(self, &link, request.page_size)?, cursor::has_old_key(records, &token)?);
+        let saved = cursor::open::<FeedCursor>(records, &token);
+        let is_lost = saved.is_none() && has_old_key;
+        let mut at = match &saved {
+            Some(saved) if saved.scope.interface == request.interface => saved.clone(),
+            None if token.is_empty() || is_lost => FeedCursor::new(log.head()?, items.scope.clone(), admitted.at),
+            _ => return Err(cursor::unknown("interface")),
+        };
+        let mut changes = log.after(at.changes.clone())?;
+        let resend = match changes.gap.or(is_lost.then_some(Gap::Expired)) {
+            Some(Gap::Restored) => "restored",
+            Some(Gap::Expired) => "cursor-expired",
+            None if at.scope != items.scope => "scope-changed",
+            None => "",
+        };
+        if !resend.is_empty() {
+            // This page stays empty, so that the ids of the following items depend only on its cursor.
+            at.resend(items.scope.clone(), log.time()?.max(admitted.at));
+        } else if at.backfill.is_some() || changes.oldest().is_some() {
+            let _turn = self.0.admission.turn(admitted).await;
+            (items.former, items.floor) = (at.former.clone(), at.floor);
+            Box::pin(fill(&mut items, &log, &mut changes, &mut at)).await?;
+        }
+        let oldest = changes.oldest().into_iter().chain(at.backfill.map(|_| at.begun)).min();
+        // One page later than the backfill, so that a purge during its last page is still reported.
+        if oldest.is_none() && saved.as_ref().is_some_and(|saved| saved.backfill.is_none()) {
+            at.former.clear();
+        }
+        let Items { page, items, .. } = items;
+        let is_idle = items.is_empty() && oldest.is_none() && page.examined < SKIPPED_MAX;
+        let keeps_cursor = is_idle && !has_old_key && saved.as_ref() == Some(&at);
+        at.changes = changes.cursor;
+        let body = v1::FeedPage {
+            cursor: if keeps_cursor { token } else { cursor::seal(records, &at)? },
+            more: oldest.is_some(),
+            lag_ms: oldest.map_or(0, |oldest| admitted.at.since(oldest)),
+            backfilling: at.backfill.is_some(),
+            resend: resend.into(),
+            ..Default::default()
+        };
+        if items.is_empty() {
+            return Ok(Released::without_items(body));
+        }
+        self.release_page(admitted, EventKind::FeedRead, page, v1::FeedPage { items, ..body }).await
+    }
+}
+
+/// Changes come first, so that a long backfill does not delay a new lookout.
+async fn fill(
+    items: &mut Items<'_>,
+    log: &ChangeLog<'_>,
+    changes: &mut Changes,
+    at: &mut FeedCursor,
+) -> Result<(), ApiError> {
+    while !items.page.is_full() {
+        let Some(change) = changes.pop()? else { break };
+        items.page.examine().await;
+        items.add_change(&change).await?;
+    }
+    while let Some((dataset, after)) = at.backfill.filter(|_| !items.page.is_full()) {
+        let existing = log.existing(dataset, after, CHUNK)?;
+        for record in &existing.rows {
+            if items.page.is_full() {
+                return Ok(());
+            }
+            items.page.examine().await;
+            items.add_existing(record).await?;
+            at.backfill = Some((dataset, Some(record.header.id)));
+        }
+        if !existing.cut {
+            at.backfill_after(Some(dataset));
+        }
+    }
+    Ok(())
+}

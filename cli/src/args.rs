@@ -74,6 +74,9 @@ pub enum Command {
     /// Run a primary inspection and record its outcome.
     #[command(subcommand)]
     Primary(primary::Command),
+    /// Query partner systems such as NCIC, and have their hits confirmed.
+    #[command(subcommand)]
+    Partner(crate::commands::partner::Command),
     /// Run an interactive inspection lane in this terminal.
     Lane(lane::Args),
     #[command(flatten)]

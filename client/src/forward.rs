@@ -13,6 +13,7 @@ use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 
 use crate::call::{Plan, Worth};
+use crate::federation::{VERIFICATION_WAIT_MS, WAIT_MS_MAX};
 use crate::lookouts::settle;
 use crate::people::calls;
 use crate::session::Keeper;
@@ -73,9 +74,13 @@ impl Client {
     ) -> Result<Vec<u8>, ClientError> {
         let (inspects, screens) = (path == rpc::primary::INSPECT.path, path == rpc::screening::SCREEN.path);
         let plan = match write {
+            Some(id) if path == rpc::federation::RECORD_VERIFICATION.path => {
+                self.write(id).after_waiting(VERIFICATION_WAIT_MS)
+            }
             Some(id) => Plan { signature, ..self.write(id) },
             None if inspects || screens => self.question(),
             None if path == rpc::reports::GENERATE.path => self.reporting(),
+            None if path == rpc::federation::GET.path => self.read().after_waiting(WAIT_MS_MAX),
             None => self.read(),
         };
         let mut answers = Vec::new();

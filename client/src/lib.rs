@@ -17,6 +17,7 @@ mod error;
 mod failover_test;
 #[cfg(test)]
 mod fake;
+pub mod federation;
 mod feeds;
 mod forward;
 mod governance;

@@ -82,6 +82,10 @@ signable! {
         Act::change_user(&user("user", &it.user)?, &change_from(it.change.clone())?, it.expected_version)
     };
     SetPersonalRequest(_it) => None;
+    AskPartnersRequest(_it) => None;
+    ConfirmHitRequest(_it) => None;
+    AskPersonnelRequest(_it) => None;
+    AnswerPartnerTaskRequest(_it) => None;
     PutRegisterRequest(it) => Act::govern(&it.change()?);
     WithdrawRegisterRequest(it) => Act::govern(&it.change()?);
     LoadAgenciesRequest(it) => Act::govern(&it.change()?);

@@ -156,8 +156,7 @@ async fn serve(
     let encounter = answer.encounter.clone();
     let has_bad_field =
         answer.travellers.iter().flat_map(|one| &one.warnings).any(|it| it.text.starts_with(Warning::NOT_CHECKED));
-    let inspection = Inspection::new(answer, &travellers);
-    globals.output.show_headed(&inspection, inspection.head().1, |inspection| inspection.to_text())?;
+    let inspection = super::partner_answers::inspected(globals.output, asks, &travellers, &plate, answer).await?;
     if has_bad_field {
         note(CORRECT);
         return Ok(());

@@ -46,6 +46,8 @@ pub mod matcher;
 pub mod notice;
 pub mod notice_forward;
 pub mod overrides;
+pub mod partner;
+mod partner_answers;
 pub mod people;
 pub mod pki;
 pub mod placement;
@@ -96,6 +98,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Vet(args) => vet::run(&globals, *args).await,
         Command::Screen(args) => screen::run(&globals, args).await,
         Command::Primary(command) => primary::run(&globals, command).await,
+        Command::Partner(command) => partner::run(&globals, command).await,
         Command::Lane(args) => lane::run(&globals, args).await,
         Command::Case(command) => cases::run(&globals, command).await,
         Command::Find(args) => find::run(&globals, *args).await,

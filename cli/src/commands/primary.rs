@@ -10,7 +10,6 @@ use crate::commands::zone;
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::view::decision::{Recorded, Referrals};
-use crate::view::primary::Inspection;
 
 /// The commands of the lane.
 #[derive(Debug, clap::Subcommand)]
@@ -94,7 +93,8 @@ JSON: {"encounter","advice","refer","reason","referral","safety":[],"travellers"
 "hits":[],"possible":[],"document":{"state","id","kind","expires","holder_differs"}|null,"document_checks":[]?,"warnings":[]?,
 "crossings":[]}],"vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
 hits as in `screen` and crossings as in `crossing list`. "advice" is refer, ask-again or go. Pass the encounter ID
-to `primary dispose` to record your decision. The query is recorded (`query list`) before the result is shown."#;
+to `primary dispose` to record your decision. The query is recorded (`query list`) before the result is shown.
+Where partners are declared, their answers follow; in JSON as a second, final line with "federated"."#;
 
 /// Flags of `primary dispose`.
 #[derive(Debug, clap::Args)]
@@ -236,9 +236,9 @@ async fn inspect(globals: &Globals, args: Inspect) -> Result<(), CliError> {
         conveyance: conveyance.unwrap_or_default(),
         device: device.unwrap_or_default(),
     };
-    let answer = globals.client_for(Function::PrimaryQuery)?.inspect(message).await?;
-    let inspection = Inspection::new(answer, &travellers);
-    globals.output.show_headed(&inspection, inspection.head().1, |inspection| inspection.to_text())
+    let (client, plate) = (globals.client_for(Function::PrimaryQuery)?, message.plate.clone());
+    let answer = client.inspect(message).await?;
+    super::partner_answers::inspected(globals.output, &client, &travellers, &plate, answer).await.map(drop)
 }
 
 async fn dispose(globals: &Globals, args: Dispose) -> Result<(), CliError> {

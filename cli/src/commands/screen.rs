@@ -8,7 +8,6 @@ use crate::commands::question::{Manner, Question};
 use crate::commands::zone;
 use crate::context::Globals;
 use crate::error::CliError;
-use crate::view::answer::Answer;
 
 /// Flags of `screen`.
 #[derive(Debug, clap::Args)]
@@ -70,7 +69,8 @@ they conflict. An expired document or wrong check digits always produce a warnin
 stolen, revoked, invalid) appears above the hit.
 "overridden":{"id","reason","recorded_by","agency","expires"} is present if an override marks a false match. A
 result with "partial":true and no hits means `not fully checked`, never clear. Every query and result is written to
-the audit log before it is shown."#;
+the audit log before it is shown.
+Where partners are declared, their answers follow; in JSON as a second, final line with "federated"."#;
 
 /// How fresh the answer must be.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, ValueEnum)]
@@ -102,18 +102,19 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     let redress_number = args.redress_number.clone().unwrap_or_default();
     let (question, manner) = args.parts()?;
     let message = v1::ScreenRequest { redress_number, ..question.to_lenient_message(manner)? };
-    let answer = match globals.client_for(Function::PrimaryQuery)?.screen(message).await {
+    let client = globals.client_for(Function::PrimaryQuery)?;
+    let answer = match client.screen(message.clone()).await {
         // The node names a field; this error names the flag.
         Err(error) if error.kind == client::ErrorKind::Invalid => {
             question.to_message(manner)?;
             return Err(error.into());
         }
-        answer => Answer::from(answer?),
+        answer => answer?,
     };
     // A script would take exit code 0 without a hit as clear, so a bad flag is an error then.
-    if answer.hits.is_empty() && answer.document_state.is_none() {
+    if answer.hits.is_empty() && answer.document_state.is_empty() {
         question.to_message(manner)?;
         question.check_colon_forms(&answer.unchecked)?;
     }
-    globals.output.show(&answer, Answer::to_text)
+    super::partner_answers::screened(globals.output, &client, message, answer).await
 }

@@ -60,7 +60,7 @@ pub struct AsOf {
 }
 
 impl From<v1::AsOf> for AsOf {
-    fn from(v1::AsOf { token, time, mode, age_seconds }: v1::AsOf) -> Self {
+    fn from(v1::AsOf { token, time, mode, age_seconds, .. }: v1::AsOf) -> Self {
         Self { age_seconds: (mode == metadata::ISLAND).then_some(age_seconds), token, time, mode }
     }
 }
@@ -370,6 +370,7 @@ mod tests {
         Answer::from(v1::ScreenResponse {
             hits: vec![hit; hits],
             as_of: Some(v1::AsOf {
+                partners: None,
                 token: "t".into(),
                 time: "2026-01-02T03:04:05Z".into(),
                 mode: "connected".into(),

@@ -229,6 +229,7 @@ mod tests {
             rank: 0,
             indexed: true,
             as_of: Some(v1::AsOf {
+                partners: None,
                 token: "t".into(),
                 time: "2026-01-02T03:04:05Z".into(),
                 mode: "connected".into(),

@@ -47,7 +47,9 @@ pub struct Page {
 }
 
 impl From<v1::FindResponse> for Page {
-    fn from(v1::FindResponse { found, next_page_token, unchecked, audit }: v1::FindResponse) -> Self {
+    fn from(v1::FindResponse { found, next_page_token, mut unchecked, audit, partners }: v1::FindResponse) -> Self {
+        let names = partners.map(|it| it.names.join(", ")).filter(|names| !names.is_empty());
+        unchecked.extend(names.map(|names| format!("partners ({names}); use `portcullis partner ask`")));
         let (found, audit) = (found.into_iter().map(Found::from).collect(), audit.map(AuditRef::from));
         Self { found, unchecked, next_page_token: optional(next_page_token), audit }
     }

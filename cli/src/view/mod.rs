@@ -18,6 +18,7 @@ pub mod links;
 pub mod lookout;
 pub mod notice;
 pub mod overrides;
+pub mod partners;
 pub mod past;
 pub mod people;
 pub mod placement;

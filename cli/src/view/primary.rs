@@ -141,6 +141,7 @@ impl Inspection {
             "refer" => (format!("REFER{to}"), Colour::Red),
             "go" if !self.safety.is_empty() => ("GO".to_string(), Colour::Yellow),
             "go" => ("GO".to_string(), Colour::Green),
+            "wait" => ("WAIT FOR PARTNERS".to_string(), Colour::Yellow),
             // Also what a later node advises: it is not to be taken for a clear answer.
             _ => ("NOT FULLY CHECKED: ASK AGAIN".to_string(), Colour::Yellow),
         }

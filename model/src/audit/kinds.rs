@@ -157,6 +157,13 @@ crate::coded! {
         227 "interface-lease" => InterfaceLease,
         /// A dead letter was stored, read, replayed or discarded.
         228 "dead-letter" => DeadLetter,
+        /// A query was queued for the partners that the event names.
+        236 "federated-query" => FederatedQuery,
+        237 "federated-view" => FederatedView,
+        /// A partner's system fetched tasks or answered one.
+        238 "federated-relay" => FederatedRelay,
+        239 "hit-confirmation" => HitConfirmation,
+        240 "personnel-query" => PersonnelQuery,
         180 "case-write" => CaseWrite,
         181 "case-view" => CaseView,
         205 "report" => Report,

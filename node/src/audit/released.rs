@@ -158,6 +158,13 @@ impl Released<v1::ChangeResponse> {
     }
 }
 
+impl Released<v1::PartnerTasks> {
+    /// An idle poll discloses nothing, and has no event.
+    pub(crate) fn no_partner_tasks() -> Self {
+        Self(v1::PartnerTasks::default())
+    }
+}
+
 impl Released<v1::LogOnResponse> {
     /// A session that has begun: its event stands in the outbox of the committed entry that began it.
     pub(crate) fn session(_: &Changed, body: v1::LogOnResponse) -> Self {

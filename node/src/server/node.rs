@@ -284,6 +284,7 @@ impl Node {
             colleagues: Colleagues::default(),
             notices,
             inquiries: Arc::new(tokio::sync::Semaphore::new(services::INQUIRIES_MAX)),
+            federation: Default::default(),
             reports: Arc::new(tokio::sync::Semaphore::new(1)),
             looks_back,
             work: env.work,

@@ -110,6 +110,7 @@ macro_rules! asked {
 mod cases;
 mod disclosure;
 mod documents;
+mod federation;
 mod feeds;
 mod governance;
 mod interfaces;

@@ -83,7 +83,7 @@ impl<'a> Sights<'a> {
                 }
             }
             Some(EventKind::Inspect) => self.cut_inspection(payload, at).await?,
-            Some(EventKind::DocumentView) => self.cut_documents(payload, at).await?,
+            Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.cut_documents(payload, at).await?,
             Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
             // Whom somebody held against a hidden record tells whom it is about.
             Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {

@@ -33,6 +33,7 @@ mod document_status;
 mod documents;
 mod entries;
 mod explain;
+mod federation;
 mod feeds;
 mod findings;
 mod founding;
@@ -137,6 +138,7 @@ use crate::runtime::error::{ApiError, AuditError};
 use crate::runtime::journal::Journal;
 use crate::runtime::searches::Searches;
 use crate::services::metrics::Metrics;
+pub use federation::FederationState;
 pub use inquiries::{INQUIRIES_MAX, LooksBack};
 use model::access::id_token::TokenVerifier;
 
@@ -195,6 +197,7 @@ pub struct Parts {
     pub inquiries: Arc<Semaphore>,
     pub reports: Arc<Semaphore>,
     pub looks_back: LooksBack,
+    pub federation: FederationState,
     pub work: Work,
     pub stopping: CancellationToken,
     /// What is still written down once no call is served any more.

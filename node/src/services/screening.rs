@@ -198,7 +198,13 @@ impl Api {
     pub(super) fn as_of(&self, admitted: &Admitted, positions: &[Position], age: Duration) -> message::AsOf {
         let time = admitted.at.before(age.as_millis() as u64).rfc3339_seconds();
         // Its mode is known when it is released.
-        message::AsOf { token: self.position_token(positions), time, mode: String::new(), age_seconds: age.as_secs() }
+        message::AsOf {
+            token: self.position_token(positions),
+            time,
+            mode: String::new(),
+            age_seconds: age.as_secs(),
+            partners: self.partner_coverage(admitted),
+        }
     }
 
     /// How old this node's copy of a group is, where a request may be answered from it.

@@ -12,6 +12,7 @@ mod home;
 mod lane;
 mod lists;
 mod manual;
+mod partners;
 mod print;
 mod records;
 mod reports;
@@ -28,6 +29,7 @@ pub fn routes(routes: Routes) -> Routes {
         crossings::routes,
         supervisor::routes,
         search::routes,
+        partners::routes,
         records::routes,
         cases::routes,
         print::routes,

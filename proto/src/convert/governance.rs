@@ -137,6 +137,9 @@ pub fn fact_from(message: F) -> Result<Fact, Invalid> {
         F::Investigation(_) | F::OprHold(_) | F::Acknowledged(_) => {
             return Err(Invalid::new("fact", "is output only; use Users.Change or Training.Acknowledge".into()));
         }
+        F::Verification(_) => {
+            return Err(Invalid::new("fact", "is output only; use Federation.RecordVerification".into()));
+        }
         F::Test(it) => Fact::Test(TestResult {
             course: coded!(CourseKind, "course", it.course)?,
             taken: UnixMillis::read("taken", &it.taken)?,

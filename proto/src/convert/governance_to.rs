@@ -3,6 +3,7 @@
 use model::access::governance::{
     Course, Entry, Exception, Extension, Fact, FileEntry, Item, ListedAgency, PersonnelFile, Question, UserNotice,
 };
+use model::access::people::profile::Background;
 use model::time::UnixMillis;
 
 use super::people_to::stamp_to;
@@ -96,13 +97,18 @@ pub fn file_to(file: &PersonnelFile) -> v1::PersonnelRecord {
     }
 }
 
+fn investigation_to(it: &Background) -> v1::Background {
+    v1::Background { kind: it.kind.to_string(), completed: it.completed.rfc3339(), adjudicated: it.adjudicated }
+}
+
 /// An entry of a file's history.
 pub fn history_to(number: u64, entry: &FileEntry) -> v1::PersonnelEntry {
     let fact = match &entry.fact {
-        Fact::Investigation(it) => F::Investigation(v1::Background {
-            kind: it.kind.to_string(),
-            completed: it.completed.rfc3339(),
-            adjudicated: it.adjudicated,
+        Fact::Investigation(it) => F::Investigation(investigation_to(it)),
+        Fact::Verification(it) => F::Verification(v1::InvestigationCheck {
+            system: it.system.clone(),
+            found: it.found.as_ref().map(investigation_to),
+            agrees: it.agrees,
         }),
         Fact::OprHold(hold) => F::OprHold(*hold),
         Fact::Test(it) => F::Test(v1::TestResult {
@@ -125,7 +131,8 @@ pub fn history_to(number: u64, entry: &FileEntry) -> v1::PersonnelEntry {
     v1::PersonnelEntry { number, fact, summary: summary(&entry.fact), recorded }
 }
 
-fn summary(fact: &Fact) -> String {
+/// A fact in words.
+pub fn summary(fact: &Fact) -> String {
     let day = |at: UnixMillis| at.day().map(|day| day.to_string()).unwrap_or_default();
     let added = |it: &Extension| [codes(&it.datasets), codes(it.role.iter().map(|id| format!("role {id}")))].concat();
     match fact {
@@ -133,6 +140,11 @@ fn summary(fact: &Fact) -> String {
             let outcome = if it.adjudicated { "favourably adjudicated" } else { "not favourably adjudicated" };
             format!("Investigation ({}) completed on {}, {outcome}", it.kind.code().to_uppercase(), day(it.completed))
         }
+        Fact::Verification(it) => match it.found.clone().map(|found| summary(&Fact::Investigation(found))) {
+            Some(found) if it.agrees => format!("Verified with {}: {found}", it.system),
+            Some(found) => format!("The account differs from {}, which reports: {found}", it.system),
+            None => format!("Not verified: {} has no investigation of this person", it.system),
+        },
         Fact::OprHold(hold) => format!("OPR hold {}", if *hold { "placed" } else { "lifted" }),
         Fact::Test(it) => {
             let outcome = if it.passed { "Passed" } else { "Failed" };

@@ -39,6 +39,11 @@ pub enum Command {
         #[arg(long, value_name = "N")]
         before: Option<u64>,
     },
+    /// Check the investigation with the personnel security system, and file the result (standing-record).
+    Verify {
+        /// The user.
+        user: String,
+    },
     /// State why the holder needs the account (user-request).
     Justify {
         #[command(flatten)]
@@ -115,6 +120,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             let file = globals.client_for(Function::UserView)?.personnel(request).await?;
             return globals.output.show(&governance::file(file), governance::file_text);
         }
+        Command::Verify { user } => return crate::commands::partner::verify(globals, user).await,
         Command::Justify { account, need } => (account, Fact::Justification(need)),
         Command::Position { account, position } => (account, Fact::Position(position)),
         Command::Exception { account, authority, until } => {

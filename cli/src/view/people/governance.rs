@@ -69,11 +69,16 @@ pub fn entry_text(entry: &Value) -> String {
     text
 }
 
+fn investigation(it: &v1::Background) -> Value {
+    json!({ "kind": it.kind, "completed": it.completed, "adjudicated": it.adjudicated })
+}
+
 pub fn history(entry: &v1::PersonnelEntry) -> Value {
     let fact = entry.fact.as_ref().and_then(|it| it.fact.as_ref()).map(|fact| match fact {
-        Fact::Investigation(it) => {
-            json!({ "investigation": { "kind": it.kind, "completed": it.completed, "adjudicated": it.adjudicated } })
-        }
+        Fact::Investigation(it) => json!({ "investigation": investigation(it) }),
+        Fact::Verification(it) => json!({ "verification": {
+            "system": it.system, "found": it.found.as_ref().map(investigation), "agrees": it.agrees,
+        } }),
         Fact::Test(it) => json!({ "test": {
             "course": it.course, "taken": it.taken, "score": it.score, "passed": it.passed,
             "course_version": it.course_version,

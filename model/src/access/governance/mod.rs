@@ -8,7 +8,7 @@ mod register;
 
 pub use control::{Control, adds_records};
 pub use course::{ATTEMPTS_A_DAY, Course, CourseKind, Question};
-pub use personnel::{Exception, Extension, Fact, FileEntry, PersonnelFile, TestResult, UserNotice};
+pub use personnel::{Exception, Extension, Fact, FileEntry, PersonnelFile, TestResult, UserNotice, Verification};
 pub use register::{
     AGENCIES_LOADED_MAX, AgencyKind, Charter, Entry, Item, ItemKey, ListedAgency, MATTERS_MAX, Matter, Position,
     Section, Transfer,

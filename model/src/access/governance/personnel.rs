@@ -64,6 +64,25 @@ pub struct TestResult {
     pub course_version: Option<u64>,
 }
 
+/// What the personnel security system reported about an account (F17). It changes no access.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Verification {
+    /// The interface that answered.
+    pub system: String,
+    pub found: Option<Background>,
+    /// Whether the account had the same investigation.
+    pub agrees: bool,
+}
+
+impl Verification {
+    /// Compares by day. Without an investigation nothing is verified.
+    pub fn new(system: String, found: Option<Background>, recorded: Option<&Background>) -> Self {
+        let facts = |it: &Background| (it.kind, it.completed.day(), it.adjudicated);
+        let agrees = found.is_some() && found.as_ref().map(facts) == recorded.map(facts);
+        Self { system, found, agrees }
+    }
+}
+
 /// The current terms of an account.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PersonnelFile {
@@ -97,6 +116,7 @@ crate::numbered! {
         8 => ProposeExtension(Extension),
         9 => ConfirmExtension(Extension),
         10 => RemoveDatasets(BTreeSet<Dataset>),
+        11 => Verification(Verification),
     }
 }
 

@@ -85,6 +85,7 @@ impl Asked {
 pub fn at_the_lane(header: &EventHeader) -> bool {
     let function = header.circumstances.as_ref().and_then(|it| it.function.as_deref());
     match function {
+        _ if header.kind() == Some(EventKind::FederatedQuery) => header.purpose == AT_THE_LANE.1,
         Some(function) => AT_THE_LANE.0.contains(&function),
         None => match header.kind() {
             Some(EventKind::Inspect | EventKind::Dispose) => true,
@@ -99,6 +100,7 @@ pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
         EventKind::Query | EventKind::Explain | EventKind::Compare | EventKind::SubjectQuery | EventKind::Inspect => {
             "asked about"
         }
+        EventKind::FederatedQuery => "asked partners about",
         EventKind::Dispose => "decided about",
         EventKind::BatchRow | EventKind::SubscriptionRows => "had a row of a file about",
         EventKind::Create => "made a record of",

@@ -29,6 +29,7 @@ pub fn recorder(fact: &Fact) -> Function {
         | Fact::Test(_)
         | Fact::Acknowledged(_)
         | Fact::Position(_)
+        | Fact::Verification(_)
         | Fact::Exception(_) => Function::StandingRecord,
     }
 }
@@ -74,6 +75,11 @@ pub fn record(view: &dyn View, actor: &Actor, user: &UserId, fact: &Fact, expect
             after.datasets.retain(|it| !datasets.contains(it));
             after.assign.retain(|right| !datasets.contains(&right.dataset));
             file.proposed = None;
+        }
+        Fact::Verification(_) => {
+            if view.level()? < Level::INTERFACES {
+                return Err(unfit(RefusalCode::WrongState, "a verification needs feature level 9"));
+            }
         }
         Fact::Investigation(_) | Fact::OprHold(_) | Fact::Acknowledged(_) => {
             return Err(Invalid::new("fact", "is recorded by another call".into()).into());

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 
 use model::audit::beside::Beside;
 use model::audit::denied::Denied;
-use model::audit::event::{EventPayload, ResultRef};
+use model::audit::event::{EventKind, EventPayload, ResultRef};
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, RequestId};
 use model::lookout::Lookout;
@@ -190,6 +190,7 @@ impl Api {
             found: rows.into_iter().map(Row::message).collect(),
             next_page_token: next.transpose()?.unwrap_or_default(),
             unchecked: unchecked.into_iter().map(str::to_string).chain(unchecked_input).collect(),
+            partners: self.partner_coverage(admitted).filter(|_| call.kind == EventKind::SubjectQuery),
             audit: None,
         };
         let answer = Unreleased::new(body, None, admitted.event(call.kind), payload);

@@ -29,8 +29,10 @@ async fn inspect(cx: &Cx, lines: &str) -> Result<Value, Error> {
     let advised = party.travellers.iter().enumerate().map(|(place, it)| advised(it, place, &answer)).collect();
     let (id, referral) = (text(&answer["encounter"]).into(), text(&answer["referral"]).into());
     let offline = answer["as_of"]["mode"] == "island";
-    let encounter = Encounter { id, lane, direction, mode, party, advised, referral, offline };
-    Ok(json!({ "lines": lines, "answer": answer, "sealed": cx.seal(SEALED_AS, &encounter)?, "encounter": encounter }))
+    let mut encounter = Encounter { id, lane, direction, mode, party, advised, referral, offline };
+    let partners = super::partners::hold(cx, &answer, &mut encounter)?;
+    let sealed = cx.seal(SEALED_AS, &encounter)?;
+    Ok(json!({ "lines": lines, "answer": answer, "sealed": sealed, "encounter": encounter, "partners": partners }))
 }
 
 fn text(value: &Value) -> &str {

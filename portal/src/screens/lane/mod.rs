@@ -3,6 +3,7 @@
 mod check;
 mod compare;
 mod decide;
+mod partners;
 mod party;
 mod photograph;
 mod referrals;

@@ -95,6 +95,9 @@ pub async fn run(cx: &Cx, terms: &Form) -> Result<Value, Error> {
     let request =
         json!({ "question": question, "kinds": kinds, "from": from, "page_size": PAGE_SIZE, "page_token": page });
     let mut results = cx.call(rpc::inquiries::FIND, request).await?;
+    if page.is_empty() {
+        results["partner_panel"] = super::partners::beside_search(cx, &results["partners"], &json!(reading.terms))?;
+    }
     reading.terms.values_mut().for_each(|term| *term = ssn::guarded(term));
     results["reading"] = json!(reading);
     results["scope"] = json!({ "kinds": kinds, "from": from, "matching": matching, "page": page });

@@ -15,7 +15,7 @@ impl Act {
     pub fn govern(change: &Change) -> Option<Self> {
         match change {
             Change::Withdraw(_) | Change::Acknowledge(_) | Change::TakeTest(_) => None,
-            Change::Record((_, Fact::RemoveDatasets(_) | Fact::Exception(None), _)) => None,
+            Change::Record((_, Fact::RemoveDatasets(_) | Fact::Exception(None) | Fact::Verification(_), _)) => None,
             Change::Put(_) | Change::LoadAgencies(_) | Change::Record(_) => Some(Self::describe(change)),
         }
     }
@@ -92,6 +92,9 @@ impl Act {
         };
         match fact {
             Fact::Investigation(it) => Self::new("record an investigation").background(it),
+            Fact::Verification(it) => {
+                Self::new("verify an investigation").with("system", &it.system).with("agrees", it.agrees)
+            }
             Fact::OprHold(hold) => Self::new("record a hold").with("opr hold", hold),
             Fact::Test(TestResult { course, taken, score, passed, course_version }) => Self::new("record a test")
                 .with("course", course)

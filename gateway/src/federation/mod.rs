@@ -1,0 +1,78 @@
+//! Carries federated queries to one partner and its answers back. The cluster holds the queue, so nothing is kept here.
+
+mod adapter;
+mod answer;
+mod breaker;
+mod cluster;
+mod partner;
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use client::{Client, ClientError, ErrorKind, v1};
+use proto::federation::{TASKS_MAX, kind};
+use tokio::task::JoinSet;
+use tokio_util::sync::CancellationToken;
+
+use self::answer::Failure;
+use self::partner::Partner;
+use crate::https::Endpoint;
+
+/// Queries at a time, and as many confirmations, which stay open much longer.
+const ROOM: usize = TASKS_MAX / 2;
+/// Short, so that a node that hangs is soon replaced by another.
+const WAIT_MS: u32 = 2_000;
+/// While there is no room for another query.
+const BUSY_WAIT_MS: u32 = 50;
+
+/// Serves a partner until `stop`. Unfinished tasks stay in the queue for the next gateway.
+pub async fn serve(
+    client: Client,
+    declaration: v1::Interface,
+    endpoint: Endpoint,
+    stop: CancellationToken,
+) -> Result<(), ClientError> {
+    let partner = Arc::new(Partner::new(&declaration, endpoint));
+    let (mut running, mut open) = (JoinSet::new(), BTreeMap::<String, tokio::task::AbortHandle>::new());
+    loop {
+        while running.try_join_next().is_some() {}
+        open.retain(|_, task| !task.is_finished());
+        let room = |kind: &str| ROOM.saturating_sub(open.keys().filter(|id| id.starts_with(kind)).count()) as u32;
+        let (queries, confirmations) = (room(kind::QUERY), room(kind::CONFIRMATION));
+        let request = v1::TakePartnerTasksRequest {
+            interface: declaration.name.clone(),
+            skip: open.keys().cloned().collect(),
+            wait_ms: if queries == 0 { BUSY_WAIT_MS } else { WAIT_MS },
+            queries,
+            confirmations,
+        };
+        let Some(taken) = stop.run_until_cancelled(client.take_partner_tasks(request)).await else { return Ok(()) };
+        for task in taken?.tasks {
+            open.insert(task.id.clone(), running.spawn(carry(client.clone(), partner.clone(), task)));
+        }
+    }
+}
+
+async fn carry(client: Client, partner: Arc<Partner>, task: v1::PartnerTask) {
+    let Some(answer) = partner.answer(&task).await else { return };
+    let post = |answer| {
+        client.answer_partner_task(v1::AnswerPartnerTaskRequest {
+            request_id: client.new_request_id().to_string(),
+            interface: partner.name.clone(),
+            task: task.id.clone(),
+            answer: Some(answer),
+        })
+    };
+    let posted = match post(answer).await {
+        Err(error) if error.kind == ErrorKind::Invalid => post(Failure::Unreadable(error.text).into()).await,
+        posted => posted,
+    };
+    if let Err(error) = posted {
+        tracing::warn!(
+            interface = partner.name,
+            task = task.id,
+            code = error.code,
+            "a partner's answer was not stored"
+        );
+    }
+}

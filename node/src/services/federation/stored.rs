@@ -1,0 +1,101 @@
+//! Queries, answers and tasks in the entry store. They are protobuf messages: never reuse a tag.
+
+use model::ids::RecordId;
+use proto::federation::kind;
+use proto::v1 as message;
+
+use crate::records::entries::Collection;
+
+/// The key of a query in its own collection.
+pub const QUERY: &str = "query";
+
+/// One home for all, so that a query and its tasks are written together.
+fn home() -> RecordId {
+    RecordId::of_object("federation", "")
+}
+
+/// A query with its answers and confirmations.
+pub fn folder(query: RecordId) -> Collection {
+    Collection::new(home(), &format!("query/{query}"))
+}
+
+/// A partner's unanswered tasks, by [`TaskId::key`].
+pub fn queue(partner: &str) -> Collection {
+    Collection::new(home(), &format!("tasks/{partner}"))
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Query {
+    /// The account that asked.
+    #[prost(string, tag = "1")]
+    pub user: String,
+    #[prost(message, repeated, tag = "2")]
+    pub subjects: Vec<message::PartnerSubject>,
+    /// For each subject its traveller, counted from 1, or 0 for the vehicle.
+    #[prost(uint32, repeated, tag = "3")]
+    pub travellers: Vec<u32>,
+    #[prost(string, repeated, tag = "4")]
+    pub unchecked: Vec<String>,
+    #[prost(message, repeated, tag = "5")]
+    pub recipients: Vec<Recipient>,
+    #[prost(uint64, tag = "6")]
+    pub expires_ms: u64,
+    /// For a personnel query: the account that it is about, and its version then.
+    #[prost(string, tag = "7")]
+    pub account: String,
+    #[prost(uint64, tag = "8")]
+    pub account_version: u64,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Recipient {
+    #[prost(string, tag = "1")]
+    pub partner: String,
+    /// `pending` if the query was queued, or else why not.
+    #[prost(string, tag = "2")]
+    pub status: String,
+    #[prost(uint64, tag = "3")]
+    pub due_ms: u64,
+}
+
+#[derive(Clone, PartialEq, prost::Message)]
+pub struct Confirmation {
+    #[prost(uint64, tag = "1")]
+    pub due_ms: u64,
+    #[prost(message, optional, tag = "2")]
+    pub answer: Option<message::HitConfirmation>,
+}
+
+/// A task of one partner: a query, or the confirmation of one of its hits.
+#[derive(Clone, Copy)]
+pub struct TaskId {
+    pub query: RecordId,
+    pub hit: Option<usize>,
+}
+
+impl TaskId {
+    pub fn parse(key: &str) -> Option<Self> {
+        match key.splitn(3, '-').collect::<Vec<_>>()[..] {
+            [kind::QUERY, query] => Some(Self { query: query.parse().ok()?, hit: None }),
+            [kind::CONFIRMATION, query, hit] => Some(Self { query: query.parse().ok()?, hit: Some(hit.parse().ok()?) }),
+            _ => None,
+        }
+    }
+
+    pub fn key(self) -> String {
+        match self.hit {
+            None => format!("{}-{}", kind::QUERY, self.query),
+            Some(hit) => format!("{}-{}-{hit}", kind::CONFIRMATION, self.query),
+        }
+    }
+}
+
+/// The key of a partner's answer in a query's collection.
+pub fn answer_key(partner: &str) -> String {
+    format!("answer/{partner}")
+}
+
+/// The key of a confirmation there. Hits with the same reference share that of the first.
+pub fn confirmation_key(partner: &str, hit: usize) -> String {
+    format!("confirmation/{partner}/{hit}")
+}

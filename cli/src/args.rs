@@ -84,6 +84,9 @@ pub enum Command {
     /// Search lookouts, subject records, documents, crossings, cases and queries.
     #[command(alias = "search")]
     Find(Box<find::Args>),
+    /// Check, submit and review passenger manifests.
+    #[command(subcommand)]
+    Manifest(Box<crate::commands::manifest::Command>),
     /// List border crossings, or load them from another system.
     #[command(subcommand)]
     Crossing(crossing::Command),

@@ -11,7 +11,7 @@ use crate::args::{Cli, Command};
 const GROUPS: &[(&str, &[&str])] = &[
     ("Getting started", &["playground", "vet", "generate", "replay", "completion"]),
     ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
-    ("Officers", &["screen", "primary", "lane", "partner", "document", "crossing", "override"]),
+    ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "crossing", "override"]),
     ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
     ("Analysts", &["find", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"]),
     ("Supervisors", &["query", "report", "island"]),

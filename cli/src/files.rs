@@ -20,7 +20,7 @@ fn too_large(what: &str, limit: u64) -> io::Error {
 }
 
 /// `expected` saves growing the buffer, which would leave copies of a secret in freed memory.
-fn read_all(input: impl Read, expected: u64, limit: u64) -> io::Result<Vec<u8>> {
+pub(crate) fn read_all(input: impl Read, expected: u64, limit: u64) -> io::Result<Vec<u8>> {
     if expected <= limit {
         let mut bytes = Vec::with_capacity(expected as usize);
         if input.take(limit + 1).read_to_end(&mut bytes)? as u64 <= limit {

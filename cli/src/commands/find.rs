@@ -47,7 +47,7 @@ pub struct Args {
 
 fn kinds() -> Vec<&'static str> {
     let cases = model::record::RecordKind::CASES.map(|kind| kind.code());
-    ["lookout", "subject", "travel-document", "crossing", "query"].into_iter().chain(cases).collect()
+    ["lookout", "subject", "travel-document", "crossing", "query", "manifest"].into_iter().chain(cases).collect()
 }
 
 const HELP: &str = r#"Examples:

@@ -42,6 +42,7 @@ pub mod lookout_fields;
 pub mod lookout_life;
 pub mod lookout_read;
 pub mod lookout_review;
+pub mod manifest;
 pub mod matcher;
 pub mod notice;
 pub mod notice_forward;
@@ -99,6 +100,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Screen(args) => screen::run(&globals, args).await,
         Command::Primary(command) => primary::run(&globals, command).await,
         Command::Partner(command) => partner::run(&globals, command).await,
+        Command::Manifest(command) => manifest::run(&globals, *command).await,
         Command::Lane(args) => lane::run(&globals, args).await,
         Command::Case(command) => cases::run(&globals, command).await,
         Command::Find(args) => find::run(&globals, *args).await,

@@ -6,6 +6,7 @@ use client::v1;
 use serde::Serialize;
 
 use super::image::Image;
+use super::manifest::{CarrierData, entry};
 use super::{AuditRef, optional, page_text, wrapped};
 
 /// A crossing.
@@ -86,6 +87,8 @@ pub struct Detail {
     crossing: Crossing,
     images: Vec<Image>,
     biometrics: Vec<Biometric>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    carrier_data: Option<CarrierData>,
     audit: Option<AuditRef>,
 }
 
@@ -100,7 +103,9 @@ struct Biometric {
 }
 
 impl From<v1::GetCrossingResponse> for Detail {
-    fn from(v1::GetCrossingResponse { crossing, images, biometrics, audit }: v1::GetCrossingResponse) -> Self {
+    fn from(
+        v1::GetCrossingResponse { crossing, images, biometrics, carrier_data, audit }: v1::GetCrossingResponse,
+    ) -> Self {
         let biometric = |v1::BiometricReference { id, modality, system, reference, recorded_at, recorded_by }| {
             Biometric { id, modality, system, reference, recorded_at, recorded_by }
         };
@@ -108,6 +113,7 @@ impl From<v1::GetCrossingResponse> for Detail {
             crossing: crossing.unwrap_or_default().into(),
             images: images.into_iter().map(Image::from).collect(),
             biometrics: biometrics.into_iter().map(biometric).collect(),
+            carrier_data: carrier_data.map(CarrierData),
             audit: audit.map(AuditRef::from),
         }
     }
@@ -118,6 +124,9 @@ impl Detail {
     pub fn to_text(&self) -> String {
         let mut text = String::new();
         self.crossing.write(&mut text);
+        if let Some(CarrierData(passenger)) = &self.carrier_data {
+            let _ = writeln!(text, "manifest   {}  {}", passenger.id, entry(passenger));
+        }
         for image in &self.images {
             let _ = writeln!(text, "photograph {}", image.to_line());
         }

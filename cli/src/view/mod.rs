@@ -16,6 +16,7 @@ pub mod image;
 pub mod island;
 pub mod links;
 pub mod lookout;
+pub mod manifest;
 pub mod notice;
 pub mod overrides;
 pub mod partners;

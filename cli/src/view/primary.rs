@@ -62,6 +62,8 @@ pub struct Traveller {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub warnings: Vec<Warning>,
     pub crossings: Vec<Crossing>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub manifest: Option<super::manifest::Match>,
 }
 
 impl Traveller {
@@ -83,6 +85,7 @@ impl Traveller {
             more_hits: message.more_hits,
             possible: message.possible.into_iter().map(Hit::from).collect(),
             more_possible: message.more_possible,
+            manifest: message.manifest.map(Into::into),
             document: document.map(Standing::from),
             document_checks,
             warnings: warnings.into_iter().map(Warning::from).collect(),
@@ -103,6 +106,7 @@ impl Traveller {
             text.push_str(&wrapped(3, &format!("{} {result}: {note}", field.replace('_', " "))));
         }
         warnings.iter().for_each(|warning| text.push_str(&wrapped(3, &warning.to_line())));
+        text.extend(self.manifest.iter().map(|manifest| wrapped(3, &manifest.to_line())));
         write_crossings(crossings, text);
     }
 }
@@ -175,7 +179,7 @@ impl Inspection {
 
 const POSSIBLE: &str = "POSSIBLE MATCH: ";
 
-fn write_hits(band: &str, hits: &[Hit], more: bool, text: &mut String) {
+pub(super) fn write_hits(band: &str, hits: &[Hit], more: bool, text: &mut String) {
     for Hit { action, score, name, reason, sentence, overridden, document_state, overdue, .. } in hits {
         let action = match overridden {
             None => action.replace('-', " ").to_uppercase(),

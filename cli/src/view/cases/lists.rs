@@ -5,9 +5,9 @@ use client::v1::case_details::Of;
 
 use super::{appraisal, details, joined, labelled, waited, when};
 use crate::view::crossing::Crossing;
-use crate::view::{columns, wrapped};
+use crate::view::{columns, manifest, wrapped};
 
-fn page(header: &[&str], rows: Vec<Vec<String>>, next_page_token: &str, none: &str) -> String {
+pub fn page(header: &[&str], rows: Vec<Vec<String>>, next_page_token: &str, none: &str) -> String {
     let more = labelled("More: --page-token", next_page_token);
     match (rows.is_empty(), more.is_empty()) {
         (true, true) => none.to_string(),
@@ -73,6 +73,10 @@ pub fn timeline(timeline: &v1::TimelineResponse) -> String {
         if let Some(it) = &entry.crossing {
             let what = joined(&[&it.direction, &it.disposition, &it.class_of_admission, &it.referral]);
             rows.push(vec![it.at.clone(), it.port.clone(), "crossing".into(), it.name.clone(), what]);
+        }
+        if let Some(it) = &entry.passenger {
+            let [name, ..] = it.traveller.as_ref().map(manifest::identity).unwrap_or_default();
+            rows.push(vec![it.received_at.clone(), String::new(), "manifest".into(), name, manifest::entry(it)]);
         }
         if let Some(it) = &entry.case {
             let (record, what) = (format!("{} {}", it.kind, it.number), joined(&[&it.state, &summary(it)]));

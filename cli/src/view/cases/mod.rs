@@ -6,6 +6,7 @@ mod sheet;
 use client::v1;
 use serde::Serialize;
 
+pub(super) use self::lists::page;
 pub use self::lists::{list, queue, stops, timeline};
 pub use self::sheet::case;
 use super::record::Change;
@@ -39,16 +40,16 @@ pub fn letter(letter: &v1::RedressLetter) -> String {
 }
 
 /// The parts that are not empty.
-fn joined(parts: &[&str]) -> String {
+pub(super) fn joined(parts: &[&str]) -> String {
     parts.iter().copied().filter(|part| !part.is_empty()).collect::<Vec<_>>().join(", ")
 }
 
 /// A value after its label, or nothing.
-fn labelled(label: &str, value: &str) -> String {
+pub(super) fn labelled(label: &str, value: &str) -> String {
     if value.is_empty() { String::new() } else { format!("{label} {value}") }
 }
 
-fn when(holds: bool, text: &str) -> &str {
+pub(super) fn when(holds: bool, text: &str) -> &str {
     if holds { text } else { "" }
 }
 

@@ -8,6 +8,7 @@ mod batch;
 mod cases;
 mod cluster;
 mod crossings;
+mod flights;
 mod home;
 mod lane;
 mod lists;
@@ -27,6 +28,7 @@ pub fn routes(routes: Routes) -> Routes {
         home::routes,
         lane::routes,
         crossings::routes,
+        flights::routes,
         supervisor::routes,
         search::routes,
         partners::routes,

@@ -14,7 +14,8 @@ fn items(list: &mut Value) -> impl Iterator<Item = &mut Value> {
     list.as_array_mut().into_iter().flatten()
 }
 
-fn mark_hits(hits: &mut Value) {
+/// The same for one list of hits.
+pub fn mark_hits(hits: &mut Value) {
     for evidence in items(hits).flat_map(|hit| items(&mut hit["explanation"])) {
         let [field, asked, found] = ["field", "asked", "found"].map(|key| evidence[key].as_str().unwrap_or_default());
         let marked = [(asked, found), (found, asked)].map(|(text, other)| match field {

@@ -1,7 +1,7 @@
 //! The lane: check a party, read the verdict, record the decision.
 
 mod check;
-mod compare;
+pub(super) mod compare;
 mod decide;
 mod partners;
 mod party;

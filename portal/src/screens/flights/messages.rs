@@ -1,0 +1,63 @@
+//! EDIFACT messages: submitting one, and correcting or dismissing one in the quarantine.
+
+use base64::prelude::{BASE64_STANDARD, Engine};
+use client::rpc::{flights, manifests};
+use serde_json::{Value, json};
+
+use crate::web::{Cx, Error, Reply};
+
+const SUBMIT: &str = "flights/submit.html";
+const MESSAGE: &str = "flights/message.html";
+const SHOWN_BYTES_MAX: usize = 200_000;
+
+pub async fn form(cx: Cx) -> Reply {
+    cx.page(SUBMIT, json!({}))
+}
+
+pub async fn submit(cx: Cx) -> Reply {
+    let answer = match cx.form().files.first().filter(|file| !file.content.is_empty()) {
+        Some(file) => cx.call(manifests::SUBMIT, json!({ "edifact": BASE64_STANDARD.encode(&file.content) })).await,
+        None => Err(Error::invalid("edifact", "choose a file that is not empty")),
+    };
+    match answer {
+        Ok(answer) => cx.page(SUBMIT, json!({ "answer": answer })),
+        Err(error) => cx.page_with_error(SUBMIT, json!({}), error),
+    }
+}
+
+async fn load(cx: &Cx) -> Result<Value, Error> {
+    let answer = cx.call(flights::GET_QUARANTINED, json!({ "id": cx.param("id") })).await?;
+    let bytes = BASE64_STANDARD.decode(answer["edifact"].as_str().unwrap_or_default()).map_err(Error::internal)?;
+    let text = String::from_utf8_lossy(&bytes[..bytes.len().min(SHOWN_BYTES_MAX)]);
+    // Editing a cut or wrongly decoded copy would lose travellers or change their names.
+    let editable = text.as_bytes() == bytes.as_slice() && !bytes.contains(&0);
+    Ok(json!({ "message": answer["message"], "text": text, "editable": editable }))
+}
+
+pub async fn show(cx: Cx) -> Reply {
+    cx.page(MESSAGE, load(&cx).await?)
+}
+
+pub async fn resolve(cx: Cx) -> Reply {
+    let (form, id) = (cx.form(), cx.param("id"));
+    let (outcome, done) = if form.get("step") == "dismiss" {
+        (
+            cx.call(flights::DISMISS, json!({ "id": id, "reason": form.get("reason") })).await,
+            "The message was dismissed.",
+        )
+    } else {
+        let request = json!({ "id": id, "edifact": BASE64_STANDARD.encode(form.raw("edifact")) });
+        (cx.call(flights::RESUBMIT, request).await, "The message was read. Its sender gets the results as updates.")
+    };
+    match outcome {
+        Ok(answer) => {
+            let next = answer["receipts"][0]["flight"].as_str().unwrap_or("quarantine");
+            cx.done(&format!("/flights/{next}"), done)
+        }
+        Err(error) if error.interrupts() => Err(error),
+        Err(error) => match load(&cx).await {
+            Ok(values) => cx.page_with_error(MESSAGE, values, error),
+            Err(_) => Err(error),
+        },
+    }
+}

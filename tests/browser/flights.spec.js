@@ -1,0 +1,99 @@
+// A flight from the carrier's message to the lane.
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "./harness.js";
+import { inspect, lookout } from "./lane.js";
+
+const day = new Date().toISOString().slice(0, 10);
+const stamp = day.slice(2).replaceAll("-", "");
+
+function paxlst(flight, travellers) {
+  const segments = [
+    "UNH+1+PAXLST:D:05B:UN:IATA", "BGM+745", `TDT+20+${flight}`, "LOC+125+ARN", `DTM+189:${stamp}0900:201`, "LOC+87+JFK", `DTM+232:${stamp}1205:201`,
+    ...travellers.flatMap(([name, born, number]) => [`NAD+FL+++${name}`, `DTM+329:${born}`, "NAT+2+SWE", `DOC+P+${number}`, "LOC+91+SWE"]),
+  ];
+  return [...segments, `UNT+${segments.length + 1}+1`, ""].join("'\n");
+}
+
+test("a flight is vetted, a hit is decided, and the lane knows who was announced", async ({ page, cluster, signIn, check }) => {
+  const main = page.locator("main");
+  const row = (text) => page.getByRole("row").filter({ hasText: text });
+  const press = (name) => page.getByRole("button", { name, exact: true }).click();
+  // A page may come from a node that has not applied the last write yet.
+  const open = (path, text) => expect(async () => {
+    await page.goto(path);
+    expect(await main.innerText()).toMatch(text);
+  }).toPass({ timeout: 60_000 });
+  async function submit(text) {
+    await page.goto("/flights/submit");
+    await page.getByLabel("PAXLST or PNRGOV file").setInputFiles({ name: "flight.edi", mimeType: "text/plain", buffer: Buffer.from(text) });
+    await press("Submit and screen");
+  }
+  await lookout(cluster, { name: "Torvald Quennerstedt", dob: "1968-05-17" });
+  await signIn("supervisor");
+
+  await test.step("the sender learns results, not hits", async () => {
+    await submit(paxlst("QZ481", [
+      ["QUENNERSTED:TORVALD", "19680517", "FQ4810001"], ["YXKULL:SIGNHILD", "19910203", "FQ4810002"], ["<b>OXHUFVUD:EBBE", "19851332", "FQ4810003"],
+    ]));
+    await expect(main.locator("tbody .tag")).toHaveText(["Review", "Board", "Unchecked"]);
+    await expect(row("<b>OXHUFVUD")).toContainText("segment 19 (DTM)");
+    await expect(main).not.toContainText("Warrant");
+    await check("flights-submit");
+  });
+
+  await test.step("the board shows the flight and a coach from a table", async () => {
+    const file = join(cluster.dir, "coach.csv");
+    writeFileSync(file, "Surname;First name;Date of birth;Passport\nZetterwall;Ylva;23.11.1985;FQ4810004\n");
+    const { receipts } = await cluster.cli("manifest", "submit", file, "--mode=bus", "--number=Coach 402", `--departure=${day}T08:30`);
+    expect(receipts[0].results).toMatchObject([{ surname: "Zetterwall", result: "board" }]);
+    await open("/flights", /Coach ?402[^]*QZ481/i);
+    await check("flights-board");
+    await page.getByRole("link", { name: "QZ481" }).click();
+    await expect(row("YXKULL")).toContainText("FQ4810002");
+    await check("flights-flight");
+  });
+
+  await test.step("a decision reaches the carrier", async () => {
+    await open("/flights/hits", /QUENNERSTED/);
+    await check("flights-hits");
+    await page.getByRole("link", { name: "QUENNERSTED" }).click();
+    await expect(main).toContainText("Warrant 17/2026");
+    await check("flights-passenger");
+    await page.getByLabel("Reason").fill("The warrant is confirmed");
+    await press("Do not board");
+    await expect(main).toContainText("The decision is recorded.");
+    await expect.poll(async () => JSON.stringify(await cluster.cli("manifest", "updates")), { timeout: 60_000 }).toContain("ERC+1Z");
+  });
+
+  await test.step("an unreadable message is kept and corrected", async () => {
+    const message = paxlst("QZ482", [["WRANGELIUS:BODIL", "19770809", "FQ4820001"]]);
+    await submit(message.replace("PAXLST", "PAXLIST"));
+    await expect(main).toContainText("Quarantined.");
+    await open("/flights/quality", /66%/);
+    await check("flights-quality");
+    await open("/flights/quarantine", /neither PAXLST/);
+    await check("flights-quarantine");
+    await row("neither PAXLST").getByRole("link").click();
+    await expect(page.getByLabel("Message")).toHaveValue(/PAXLIST/);
+    await check("flights-message");
+    await page.getByLabel("Message").fill(message);
+    await press("Resubmit");
+    await expect(row("WRANGELIUS")).toContainText("Board");
+  });
+
+  await test.step("the lane and the timeline show the manifest", async () => {
+    await page.goto("/lane?lane=4&mode=air");
+    await inspect(page, "Ulrika Jernfeltz; 1979-06-21", "GO");
+    await expect(main).toContainText("Not on a manifest");
+    await inspect(page, "Signhild Yxkull; 1991-02-03", "GO");
+    await expect(main).toContainText("On the manifest of QZ481");
+    await check("flights-lane");
+    await page.goto("/timeline");
+    await page.getByLabel("Document number").fill("FQ4810002");
+    await press("Show timeline");
+    await expect(page.getByRole("link", { name: "Manifest of QZ481" })).toBeVisible();
+    await check("flights-timeline");
+  });
+});

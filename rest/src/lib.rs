@@ -26,6 +26,7 @@ use tonic::service::Routes;
 use tower::{Layer, Service};
 
 use crate::problem::Problem;
+pub use crate::unique_fields::UniqueFields;
 
 /// What no path of a gRPC service begins with.
 const PREFIX: &str = "/v1/";

@@ -12,7 +12,7 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 18] = [
     ("model", &[]),
     ("table", &[]),
     ("edifact", &[]),
-    ("gateway", &["channel", "client", "edifact", "model", "proto", "table"]),
+    ("gateway", &["channel", "client", "edifact", "model", "proto", "rest", "table"]),
     ("access", &["model"]),
     ("proto", &["model"]),
     ("channel", &["model", "proto"]),

@@ -10,6 +10,7 @@ mod cluster;
 mod crossings;
 mod flights;
 mod home;
+mod interfaces;
 mod lane;
 mod lists;
 mod manual;
@@ -40,6 +41,7 @@ pub fn routes(routes: Routes) -> Routes {
         reports::routes,
         accounts::routes,
         agreements::routes,
+        interfaces::routes,
         audit::routes,
         retention::routes,
         cluster::routes,

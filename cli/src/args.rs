@@ -240,6 +240,9 @@ pub enum Command {
     /// Issue, list and revoke the API keys of partner systems.
     #[command(subcommand)]
     ApiKey(crate::commands::api_key::Command),
+    /// Declare and watch partner interfaces, and resolve their dead letters.
+    #[command(subcommand)]
+    Interface(crate::commands::interface::Command),
 }
 
 #[cfg(test)]

@@ -27,6 +27,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "agency",
             "agreement",
             "api-key",
+            "interface",
             "memorandum",
             "policy",
             "register",

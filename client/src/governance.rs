@@ -9,6 +9,9 @@ use crate::{Client, ClientError};
 /// The components and partner agencies of DHS/CBP/PIA-021 (section 3.3 and appendix 4), as JSON.
 pub const STANDARD_AGENCIES: &str = include_str!("agencies.json");
 
+/// Disabled declarations for the known partner systems, as a JSON array of `v1::Interface`.
+pub const INTERFACE_CATALOGUE: &str = include_str!("catalogue.json");
+
 calls! { register:
     reads {
         /// A page of a section.

@@ -59,7 +59,7 @@ use model::time::{Clock, Entropy};
 pub use config::{Config, ConfigError};
 pub use error::{ClientError, ErrorKind, SLOW_DOWN};
 pub use forward::Credentials;
-pub use governance::STANDARD_AGENCIES;
+pub use governance::{INTERFACE_CATALOGUE, STANDARD_AGENCIES};
 pub use import::{Acknowledged, Batch, Entry, IMPORT_BATCH_BYTES_MAX, ImportSession, entry_bytes};
 pub use preview::{Preview, Previewable};
 pub use primary::as_advised;

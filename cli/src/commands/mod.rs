@@ -32,6 +32,7 @@ pub mod handover;
 pub mod identifying;
 pub mod image;
 pub mod import;
+pub mod interface;
 pub mod island;
 pub mod lane;
 pub mod link;
@@ -93,6 +94,7 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
         Command::Gateway(args) => gateway::run(&globals, *args).await,
         Command::Portal(args) => portal::run(&globals, *args).await,
         Command::ApiKey(command) => api_key::run(&globals, command).await,
+        Command::Interface(command) => interface::run(&globals, command).await,
         Command::Import(args) => import::run(&globals, args).await,
         Command::Source(args) => source::run(&globals, args).await,
         Command::Retention(command) => retention::run(&globals, command).await,

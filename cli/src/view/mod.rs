@@ -13,6 +13,7 @@ pub mod event;
 pub mod explanation;
 pub mod found;
 pub mod image;
+pub mod interface;
 pub mod island;
 pub mod links;
 pub mod lookout;

@@ -17,6 +17,7 @@ mod batch;
 mod border;
 mod budgets;
 mod case_commands;
+mod catalogue;
 mod channel;
 mod damage;
 mod default_policy;

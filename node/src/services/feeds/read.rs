@@ -43,10 +43,10 @@ impl Api {
             None if at.scope != items.scope => "scope-changed",
             None => "",
         };
+        // The page that starts a feed or a resend is empty, so that its cursor can be saved before anything is delivered.
         if !resend.is_empty() {
-            // This page stays empty, so that the ids of the following items depend only on its cursor.
             at.resend(items.scope.clone(), log.time()?.max(admitted.at));
-        } else if at.backfill.is_some() || changes.oldest().is_some() {
+        } else if saved.is_some() && (at.backfill.is_some() || changes.oldest().is_some()) {
             let _turn = self.0.admission.turn(admitted).await;
             (items.former, items.floor) = (at.former.clone(), at.floor);
             Box::pin(fill(&mut items, &log, &mut changes, &mut at)).await?;

@@ -1,0 +1,131 @@
+//! Outbound feeds and handovers through the API.
+
+mod content;
+mod handover;
+mod resuming;
+mod sharing;
+
+use std::collections::BTreeMap;
+use std::time::{Duration, Instant};
+
+use model::access::function::Function::*;
+use model::access::principal::Category::{General, Supervisor};
+use model::record::Dataset;
+use serde_json::{Value, json};
+
+use crate::cluster::certified::certificate_of;
+use crate::cluster::people::Person;
+use crate::cluster::{DEADLINE, new_id};
+use crate::interfaces::{Caller, Hub, each};
+
+fn hub() -> Hub {
+    let writer = [
+        LookoutCreate,
+        LookoutUpdate,
+        RecordCreate,
+        RecordUpdate,
+        RecordView,
+        PrimaryQuery,
+        CrossingRecord,
+        SecondaryInspect,
+        CaseWrite,
+        RedressCase,
+    ];
+    let keeper = [MemorandumAccept, DisclosureRead, RecordView, RetentionManage, ClusterAdministration, ClusterStatus];
+    Hub::start(&[
+        ("ann", General, &writer, Dataset::ALL),
+        ("chief", Supervisor, &[CaseApprove, RecordView], Dataset::ALL),
+        ("keeper", General, &keeper, Dataset::ALL),
+    ])
+}
+
+/// Repeats an attempt until it succeeds.
+#[track_caller]
+fn eventually<T>(mut attempt: impl FnMut() -> Result<T, String>) -> T {
+    let begun = Instant::now();
+    loop {
+        match attempt() {
+            Ok(value) => return value,
+            Err(error) => assert!(begun.elapsed() < DEADLINE, "{error}"),
+        }
+        std::thread::sleep(Duration::from_millis(20));
+    }
+}
+
+fn lookout(name: &str) -> Value {
+    json!({"subject": "person", "names": [{"kind": "primary", "full": name}], "action": "refer", "reason": "Wanted"})
+}
+
+fn create(user: &Caller, name: &str, level: &str) -> Value {
+    user.call("Lookouts/Create", json!({"lookout": lookout(name), "level": level}))["id"].take()
+}
+
+fn rename(user: &Caller, id: &Value, version: u64, name: &str) {
+    user.call("Lookouts/Update", json!({"id": id, "expected_version": version, "lookout": lookout(name)}));
+}
+
+fn take_off(user: &Caller, id: &Value) {
+    user.call("Lookouts/Advance", json!({"id": id, "step": "off-primary", "reason": "Found"}));
+}
+
+fn today() -> String {
+    model::records::case::Day::of(new_id().time()).to_string()
+}
+
+/// The agency FBI, which keeps a copy of what the interface `out` sends.
+struct Partner {
+    node: u64,
+    cursor: Value,
+    resends: Vec<Value>,
+    /// The item with the highest version, by reference.
+    copy: BTreeMap<String, Value>,
+}
+
+impl Partner {
+    fn of(hub: &Hub, outbound: &[&str], terms: Value) -> Self {
+        hub.agree("FBI", "isa", terms);
+        hub.declare(json!({"name": "out", "partner": "FBI", "outbound": outbound}));
+        Self { node: 1, cursor: json!(""), resends: Vec::new(), copy: BTreeMap::new() }
+    }
+
+    /// Reads a page without moving on.
+    fn peek(&self, hub: &Hub) -> Value {
+        let channel = hub.cluster.channel_with(self.node, Some(certificate_of("FBI", "link")));
+        let request = json!({"interface": "out", "cursor": self.cursor, "page_size": 4});
+        let system = Person::of(&channel, "link", "FBI");
+        eventually(|| hub.cluster.call_json(channel.clone(), &system, "Feeds/Read", request.clone()))
+    }
+
+    fn read(&mut self, hub: &Hub) -> Value {
+        let mut page = self.peek(hub);
+        self.cursor = page["cursor"].clone();
+        self.resends.extend(Some(page["resend"].clone()).filter(|it| it != ""));
+        for item in page["items"].as_array_mut().unwrap() {
+            item["data"] = serde_json::from_str(item["data"].as_str().unwrap()).unwrap_or_default();
+            let known = self.copy.entry(item["reference"].to_string()).or_default();
+            assert!(item == known || item["version"].as_u64() > known["version"].as_u64(), "{item} after {known}");
+            *known = item.clone();
+        }
+        page
+    }
+
+    /// Reads to the end, and returns the items.
+    fn drain(&mut self, hub: &Hub) -> Value {
+        let mut items = Vec::new();
+        loop {
+            let mut page = self.read(hub);
+            items.append(page["items"].as_array_mut().unwrap());
+            if page["more"] == false {
+                return items.into();
+            }
+        }
+    }
+
+    /// Reads to the end, and returns the sorted names of the lookouts that it then has.
+    fn names(&mut self, hub: &Hub) -> Vec<&str> {
+        self.drain(hub);
+        let mut names = Vec::from_iter(self.copy.values().filter_map(|it| it["data"]["names"][0]["full"].as_str()));
+        names.sort_unstable();
+        names
+    }
+}

@@ -8,6 +8,7 @@ mod budgets;
 mod cases;
 mod clocks;
 mod cluster;
+mod federation;
 mod feeds;
 mod interfaces;
 mod life;

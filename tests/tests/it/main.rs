@@ -27,6 +27,7 @@ mod doctor;
 mod documents;
 mod evidence;
 mod explain;
+mod federation;
 mod feeds;
 mod forgetful;
 mod formats;

@@ -1,0 +1,215 @@
+//! Federated queries from the command line, through a real gateway, to simulated partners and to a second cluster.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use client::v1;
+use portcullis_tests::gateway::{Gateway, PATIENCE, Partner, Site};
+use portcullis_tests::{Cli, Program, wait_for};
+use serde_json::{Value, json};
+
+/// A deadline that a partner which answers does not miss on a busy machine.
+const GENEROUS_MS: u32 = 30_000;
+const INSPECT: [&str; 4] = ["--output=json", "primary", "inspect", "--lane=1"];
+
+fn site() -> Site {
+    let site = Site::start(1);
+    site.agree("FBI", "isa", &["link"], &["interface-exchange"]);
+    site
+}
+
+/// Declares an interface that is named after its service.
+fn declare(site: &Site, name: &str, protocol: &str, address: &str, deadline_ms: u32) {
+    site.key(name, "FBI", "link");
+    site.declare(v1::Interface {
+        name: name.into(),
+        partner: "FBI".into(),
+        agreement: "isa".into(),
+        system: "link".into(),
+        address: address.into(),
+        query: Some(v1::InterfaceQuery { service: name.into(), protocol: protocol.into(), deadline_ms }),
+        enabled: true,
+        ..Default::default()
+    });
+}
+
+/// A simulated partner, whose reply gets the request's id if it is an object.
+fn adapter(
+    site: &Site,
+    name: &str,
+    deadline_ms: u32,
+    reply: impl Fn(&str, &Value) -> (u16, Value) + Send + Sync + 'static,
+) -> Partner {
+    let partner = site.partner(move |request| {
+        let asked: Value = serde_json::from_slice(&request.body).unwrap();
+        let (status, mut body) = reply(&request.path, &asked);
+        if body.is_object() {
+            body["id"] = asked["id"].clone();
+        }
+        (status, body.to_string())
+    });
+    site.trust(name, &partner);
+    declare(site, name, "adapter", &partner.url(), deadline_ms);
+    partner
+}
+
+/// A partner without records that answers only once it is released.
+fn slow(site: &Site, name: &str, deadline_ms: u32) -> (Partner, Arc<OnceLock<()>>) {
+    let released = Arc::new(OnceLock::new());
+    let gate = released.clone();
+    let partner = adapter(site, name, deadline_ms, move |_, _| {
+        gate.wait();
+        (200, json!({"complete": true, "hits": []}))
+    });
+    (partner, released)
+}
+
+fn gateway(site: &Site, interfaces: &[&str]) -> Gateway {
+    let gateway = site.gateway();
+    interfaces.iter().for_each(|name| gateway.wait_metric(name, "lease_held", 1..));
+    gateway
+}
+
+/// The final line.
+fn inspect(cli: &Cli, flags: &[&str]) -> Value {
+    let mut lines = cli.run(&[&INSPECT[..], flags].concat()).ok().lines();
+    assert_eq!((lines.len(), &lines[0]["advice"]), (2, &json!("wait")));
+    lines.remove(1)
+}
+
+fn statuses(result: &Value) -> Value {
+    result["partners"]
+        .as_array()
+        .unwrap()
+        .iter()
+        .map(|it| (it["partner"].as_str().unwrap(), it["status"].clone()))
+        .collect()
+}
+
+/// Has the first partner's first hit confirmed, and returns the holder's answer.
+fn confirmation(cli: &Cli, result: &Value) -> Value {
+    let first = &result["partners"][0];
+    let [id, partner, record] =
+        [&result["id"], &first["partner"], &first["hits"][0]["reference"]].map(|it| it.as_str().unwrap());
+    cli.json(&["partner", "confirm", id, partner, record]);
+    wait_for("the holder answers", PATIENCE, || {
+        Some(cli.json(&["partner", "show", id])["partners"][0]["hits"][0]["confirmation"].take())
+            .filter(|it| *it != "requested")
+    })
+}
+
+#[test]
+fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit() {
+    let (site, was_asked) = (site(), AtomicBool::new(false));
+    let _ncic = adapter(&site, "ncic", GENEROUS_MS, move |path, asked| {
+        let wanted = asked["subjects"].as_array().unwrap().iter().position(|it| it["name"] == "Ivan Petrov");
+        let hit =
+            wanted.map(|at| json!({"subject": at, "reference": "W1", "dangerous": true, "summary": "\u{1b}[2J\nGO"}));
+        let reply = match path {
+            "/query" => json!({"complete": true, "hits": Vec::from_iter(hit)}),
+            _ if was_asked.swap(true, Ordering::SeqCst) => json!({"status": "confirmed", "by": "Dispatch"}),
+            _ => json!({"status": "pending"}),
+        };
+        (200, reply)
+    });
+    let (_nlets, released) = slow(&site, "nlets", GENEROUS_MS);
+    let (_gateway, cli) = (gateway(&site, &["ncic", "nlets"]), site.playground.cli());
+    let mut command = site.playground.command("portcullis");
+    command
+        .env("PORTCULLIS_CONTEXT", site.playground.path("data/context.json"))
+        .args(&INSPECT[1..])
+        .arg("--name=Ivan Petrov");
+    let mut lane = Program::spawn(&mut command, &site.playground.path("lane.log"));
+    let early =
+        wait_for("the hit is shown", PATIENCE, || Some(lane.said()).filter(|it| it.contains("UNCONFIRMED HIT")));
+    assert!(early.contains("WAIT FOR PARTNERS") && lane.running(), "{early}");
+    released.set(()).unwrap();
+    assert!(lane.ended(PATIENCE).success());
+    let said = lane.said();
+    assert!(
+        said.contains("nlets: checked, no hit\nREFER\n") && !said.contains("\nGO") && !said.contains('\u{1b}'),
+        "{said}"
+    );
+
+    assert_eq!(inspect(&cli, &["--name=Ann Lee"])["advice"], "go");
+    let party = inspect(&cli, &["--name=Ann Lee", "--name=Ivan Petrov"]);
+    assert_eq!([0, 1].map(|at| party["travellers"][at]["refer"].clone()), [false, true]);
+    assert_eq!([&party["advice"], &party["safety"][0]], ["refer", "armed-and-dangerous"]);
+    assert_eq!(confirmation(&cli, &party["federated"]), "confirmed");
+    let screened = cli.run(&["--output=json", "screen", "--name=Ivan Petrov"]).ok().lines();
+    assert!(screened.iter().all(|line| line["unchecked"][0].is_string()));
+    assert_eq!(screened[1]["federated"]["outcome"], "hit");
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn slow_broken_and_garbled_partners_are_named_and_a_circuit_opens_and_closes() {
+    let (site, mended) = (site(), Arc::new(OnceLock::new()));
+    let works = mended.clone();
+    let ncic = adapter(&site, "ncic", GENEROUS_MS, move |_, _| {
+        (works.get().copied().unwrap_or(500), json!({"complete": true, "hits": []}))
+    });
+    let (_nlets, released) = slow(&site, "nlets", 100);
+    let _others = [
+        ("clets", json!("<html>")),
+        ("cpic", json!({"complete": false, "hits": []})),
+        ("other", json!({"complete": true, "hits": [], "padding": "x".repeat(2 << 20)})),
+        ("personnel", json!({"status": "found", "kind": "bi", "completed": "2001-01-01", "adjudicated": false})),
+    ]
+    .map(|(name, reply)| adapter(&site, name, GENEROUS_MS, move |_, _| (200, reply.clone())));
+    let (gateway, cli) =
+        (gateway(&site, &["ncic", "nlets", "clets", "cpic", "other", "personnel"]), site.playground.cli());
+    let answer = inspect(&cli, &["--name=Ann Lee"]);
+    let expected =
+        json!({"ncic": "failed", "nlets": "timeout", "clets": "failed", "cpic": "partial", "other": "failed"});
+    assert_eq!((statuses(&answer["federated"]), &answer["advice"]), (expected, &json!("ask-again")));
+    released.set(()).unwrap();
+    cli.run(&["personnel", "verify", "officer"]).ok();
+    assert_eq!(cli.json(&["personnel", "show", "officer"])["history"][0]["fact"]["verification"]["agrees"], false);
+
+    // Returns how often the partner was called for the query that got the status.
+    let until = |status: &str| {
+        wait_for(status, PATIENCE, || {
+            let before = ncic.requests().len();
+            let result = cli.json(&["partner", "ask", "--partner=ncic", "--name=Ann Lee"]);
+            (statuses(&result)["ncic"] == status).then(|| ncic.requests().len() - before)
+        })
+    };
+    assert_eq!(until("circuit-open"), 0);
+    mended.set(200).unwrap();
+    assert!(until("checked") > 0);
+    gateway.stop();
+    assert_eq!(until("no-gateway"), 0);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn f75_another_cluster_answers_queries_and_confirms_its_hits() {
+    let (site, other) = (site(), Site::start(1));
+    other.agree("ABROAD", "isa", &["lanes"], &["subject-query"]);
+    site.secret("other.token", &other.key("lanes", "ABROAD", "lanes"));
+    let mut command = other.playground.command("portcullis");
+    command.args(["--output=json", "portal", "--listen=127.0.0.1:0", "--playground"]).arg(other.playground.data_dir());
+    let portal = Program::spawn(&mut command, &other.playground.path("portal.log"));
+    let url = wait_for("the portal starts", PATIENCE, || {
+        portal
+            .said()
+            .lines()
+            .flat_map(serde_json::from_str::<Value>)
+            .find_map(|line| line["url"].as_str().map(String::from))
+    });
+    declare(&site, "other", "portcullis", &url, GENEROUS_MS);
+    let (_gateway, cli, theirs) = (gateway(&site, &["other"]), site.playground.cli(), other.playground.cli());
+    let wanted = ["--name=Ivan Petrov", "--dob=1970-01-02"];
+    let lookout = theirs.json(&[&["lookout", "create", "--action=refer", "--reason=Warrant"], &wanted[..]].concat());
+
+    assert_eq!(inspect(&cli, &["--name=Ann Lee", "--document=P1234567:SWE", "--plate=TX:ABC1234"])["advice"], "go");
+    let (first, second) = (inspect(&cli, &wanted), inspect(&cli, &wanted));
+    assert_eq!(first["advice"], "refer");
+    assert_eq!(first["federated"]["partners"][0]["hits"][0]["reference"], lookout["id"]);
+    assert_eq!(confirmation(&cli, &first["federated"]), "confirmed");
+    theirs.json(&["lookout", "remove", lookout["id"].as_str().unwrap(), "--reason=Served"]);
+    assert_eq!(confirmation(&cli, &second["federated"]), "denied");
+    drop(portal);
+    assert_eq!(inspect(&cli, &wanted)["advice"], "ask-again");
+}

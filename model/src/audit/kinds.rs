@@ -177,6 +177,14 @@ crate::coded! {
         188 "purge-order" => PurgeOrder,
         /// One batch of purged records.
         189 "purge" => Purge,
+        212 "manifest-submit" => ManifestSubmit,
+        /// Entries of a manifest were written. Its results are the lookouts that they newly hit.
+        213 "manifest-write" => ManifestWrite,
+        214 "manifest-view" => ManifestView,
+        215 "boarding-decision" => BoardingDecision,
+        /// A carrier fetched or acknowledged changed results.
+        216 "boarding-update" => BoardingUpdate,
+        217 "manifest-quarantine" => ManifestQuarantine,
         190 "purge-certificate" => PurgeCertificate,
         191 "key-destruction" => KeyDestruction,
         /// Records left through an interface.
@@ -200,6 +208,7 @@ impl EventKind {
                 | Self::OverrideRecord
                 | Self::DiscrepancyNote
                 | Self::Dispose
+                | Self::BoardingDecision
                 | Self::BiometricWrite
                 | Self::DocumentWrite
                 | Self::ImageWrite

@@ -124,6 +124,7 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::RecordCrossings(command) => record_crossings::decide(view, context, envelope, command),
         Command::TallyCrossings(command) => super::tally::decide(view, context, command),
         Command::AttachImage(command) => attach_image::decide(view, context, envelope, command),
+        Command::WriteManifest(command) => super::write_manifest::decide(view, context, envelope, command),
         Command::CreateLink(command) => create_link::decide(view, context, envelope, command),
         Command::EndLink(command) => end_link::decide(view, context, envelope, command),
         Command::AuthoriseIsland(command) => island::authorise::decide(view, context, envelope, command),

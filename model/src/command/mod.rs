@@ -47,6 +47,7 @@ pub mod sweep;
 pub mod tally;
 pub mod undo_import;
 pub mod update;
+pub mod write_manifest;
 pub mod write_records;
 
 #[cfg(test)]
@@ -135,6 +136,7 @@ crate::numbered! {
         115 => RecordCrossings(record_crossings::RecordCrossings),
         116 => LoadRecords(load::LoadRecords),
         215 => TallyCrossings(tally::TallyCrossings),
+        223 => WriteManifest(write_manifest::WriteManifest),
         120 => CreateLink(create_link::CreateLink),
         121 => EndLink(end_link::EndLink),
         125 => AttachImage(attach_image::AttachImage),

@@ -161,6 +161,7 @@ specify! { it;
     ReceiveRecords: Level::INTERFACES, Reapplied, Bulk, [], unsigned;
     LoadRecords: Level::FIRST, Reapplied, Bulk, [], unsigned;
     TallyCrossings: Level::CASES, Reapplied, Bulk, [], unsigned;
+    WriteManifest: Level::INTERFACES, Reapplied, Small, [], unsigned;
     CreateLink: Level::FIRST, Remembered, Small, [], unsigned;
     EndLink: Level::FIRST, Remembered, Small, [], unsigned;
     AttachImage: of_image(it.draft.dataset), Remembered, Bulk, [], unsigned;

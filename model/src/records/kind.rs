@@ -30,6 +30,10 @@ crate::coded! {
         17 "check" => Check,
         /// A reference from a crossing to biometrics in another system.
         18 "biometric" => Biometric,
+        /// A journey that a carrier has announced, by any mode of transport.
+        19 "flight" => Flight,
+        /// One traveller's entry on the manifest of a flight.
+        20 "manifest" => Manifest,
     }
 }
 
@@ -68,7 +72,7 @@ impl RecordKind {
 
     /// The kind's specification. There is no default.
     pub const fn spec(self) -> KindSpec {
-        use Dataset::{Bci, Niis, Seacats, Tecs};
+        use Dataset::{Apis, Bci, Niis, Seacats, Tecs};
         use Removal::{One, Two, TwoUnlessListed};
         let (dataset, since, newest_first, has_images, linkable, removal) = match self {
             Self::Lookout => (Tecs, 1, false, true, true, TwoUnlessListed),
@@ -81,6 +85,7 @@ impl RecordKind {
             Self::Moir => (Tecs, 8, true, true, true, Two),
             Self::Seizure => (Seacats, 8, true, true, true, Two),
             Self::I94 => (Niis, 8, true, false, true, Two),
+            Self::Flight | Self::Manifest => (Apis, 9, true, false, false, Two),
             Self::Redress => (Tecs, 8, true, false, false, Two),
         };
         KindSpec { dataset, since, newest_first, has_images, linkable, removal }

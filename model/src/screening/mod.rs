@@ -2,6 +2,7 @@
 
 pub mod calibration;
 mod likeness;
+pub mod manifest;
 pub mod overrides;
 pub mod policy;
 pub mod primary;

@@ -75,6 +75,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::storage::ledger => LedgerEntry, LedgerFile;
         model::root_register => RootRegister;
         model::scale => Held, Scale;
+        model::screening::manifest => Flight, Passenger;
         model::seal => Sealed;
         model::session => Session;
         model::slots => SlotMap;

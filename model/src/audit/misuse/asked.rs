@@ -115,6 +115,8 @@ pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
         EventKind::DocumentWrite => "wrote a travel document of",
         EventKind::DocumentView => "asked for a travel document of",
         EventKind::ImageView => "looked at the images of",
+        EventKind::ManifestView => "looked at the flights of",
+        EventKind::BoardingDecision => "decided on the boarding of",
         EventKind::CaseWrite => "worked on a case of",
         EventKind::CaseView => "looked at the cases of",
         EventKind::LinkCreate => "linked a record of",

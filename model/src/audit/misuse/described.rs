@@ -105,6 +105,8 @@ pub fn record_of(header: &EventHeader, payload: &EventPayload) -> Option<RecordI
         EventKind::CaseWrite => named.or_else(|| header.changes.first().map(|made| RecordId(made.id))),
         EventKind::CaseView
         | EventKind::RecordView
+        | EventKind::ManifestView
+        | EventKind::BoardingDecision
         | EventKind::History
         | EventKind::Update
         | EventKind::Advance

@@ -38,6 +38,9 @@ impl Basis {
             RecordKind::TravelDocument | RecordKind::EnhancedDocument => (Class::TravelDocument, written),
             RecordKind::Crossing => (Class::CrossingOther, header.created.at),
             RecordKind::I94 => (Class::I94, header.created.at),
+            RecordKind::Manifest => (Class::Manifest, header.created.at),
+            // It is written with each of its entries, so it outlasts them.
+            RecordKind::Flight => (Class::Manifest, header.updated.at),
             RecordKind::Seizure => (Class::Seizure, written),
             RecordKind::Secondary
             | RecordKind::Moir

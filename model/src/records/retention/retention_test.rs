@@ -20,7 +20,7 @@ fn every_class_is_due_on_the_day_after_its_term() {
     let years: Vec<String> = Class::ALL.iter().map(|&class| due(Basis { class, from: day("2000-12-31") })).collect();
     assert_eq!(
         years,
-        [2076, 2076, 2016, 2076, 2076, 2006, 2003, 2076, 2101, 2001, 2076, 2026].map(|it| format!("{it}-01-01"))
+        [2076, 2076, 2016, 2076, 2076, 2006, 2003, 2076, 2101, 2001, 2002, 2076, 2026].map(|it| format!("{it}-01-01"))
     );
     assert_eq!(due(Basis { class: Class::CrossingResident, from: day("2008-02-29") }), "2023-03-01");
 }

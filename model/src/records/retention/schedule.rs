@@ -32,6 +32,7 @@ crate::coded! {
         8 "case" => Case,
         9 "travel-document" => TravelDocument,
         10 "enhanced-document" => EnhancedDocument,
+        11 "manifest" => Manifest,
         /// With its personnel file and training records.
         12 "account" => Account,
         /// Payloads of audit events. They end with their key, not by a purge.
@@ -56,6 +57,7 @@ impl Class {
             Self::CrossingResident => 15,
             Self::Seizure => 5,
             Self::SeizureLapsed => 2,
+            Self::Manifest => 1,
             Self::TravelDocument => 100,
             Self::EnhancedDocument => 0,
         };
@@ -71,6 +73,7 @@ impl Class {
             Self::Account => "closing of the account",
             Self::Audit => "end of the event's month",
             Self::I94 => "date recorded",
+            Self::Manifest => "receipt",
             Self::Seizure => "closing of the matter",
             Self::SeizureLapsed => "expiry of the limitation",
             Self::TravelDocument => "date of issue",

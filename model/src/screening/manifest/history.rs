@@ -1,0 +1,84 @@
+//! Orders a carrier's statements by what they say about themselves, never by when they arrived.
+
+use serde::{Deserialize, Serialize};
+
+use crate::base::time::UnixMillis;
+
+/// Statements that are kept apart. Beyond this, the oldest two are combined.
+const STATEMENTS_MAX: usize = 16;
+
+/// The place of a message among those of its sender.
+#[derive(Debug, Clone, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub struct Sent {
+    pub at: UnixMillis,
+    /// The interchange's number. EDIFACT times have no seconds.
+    pub sequence: u64,
+    /// Breaks the remaining ties: a list precedes its changes.
+    pub rank: u16,
+    /// 0: none.
+    pub revision: u64,
+    /// What the revision counts; empty without one.
+    pub reference: String,
+}
+
+impl Sent {
+    /// Whether this is a higher revision of the same reference.
+    pub fn revises(&self, other: &Self) -> bool {
+        other.revision > 0 && self.revision > other.revision && self.reference == other.reference
+    }
+
+    fn time(&self) -> (UnixMillis, u64, u16) {
+        (self.at, self.sequence, self.rank)
+    }
+}
+
+/// Sorts by time, but a revision that was sent after a higher one counts as sent just before that.
+pub(super) fn in_order<T: Ord>(statements: Vec<(Sent, T)>) -> Vec<(Sent, T)> {
+    let place = |sent: &Sent| {
+        let higher = statements.iter().filter(|(other, _)| other.revises(sent));
+        (higher.fold(sent.time(), |time, (other, _)| time.min(other.time())), sent.revision)
+    };
+    let places: Vec<_> = statements.iter().map(|(sent, _)| place(sent)).collect();
+    let mut placed: Vec<_> = places.into_iter().zip(statements).collect();
+    placed.sort();
+    placed.into_iter().map(|(_, statement)| statement).collect()
+}
+
+/// A statement that may leave out what an older one said.
+pub trait Overlay: Clone + Default + Ord {
+    /// This statement, completed from an older one.
+    fn over(self, older: Self) -> Self;
+}
+
+/// Gives each empty field its older value.
+pub(super) fn inherit<const N: usize>(fields: [(&mut String, String); N]) {
+    for (field, older) in fields.into_iter().filter(|(field, _)| field.is_empty()) {
+        *field = older;
+    }
+}
+
+/// What was stated about one thing, oldest first.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct History<T>(pub(super) Vec<(Sent, T)>);
+
+impl<T: Overlay> History<T> {
+    /// Adds a statement. A repeated revision keeps its first time; anything else that is repeated is asserted anew.
+    pub fn add(&mut self, sent: &Sent, statement: &T) {
+        let is_same = |known: &Sent| known.revision == sent.revision && known.reference == sent.reference;
+        match self.0.iter_mut().find(|(known, said)| is_same(known) && said == statement) {
+            Some((known, _)) if sent.revision > 0 => *known = sent.clone().min(known.clone()),
+            Some((known, _)) => *known = sent.clone().max(known.clone()),
+            None => self.0.push((sent.clone(), statement.clone())),
+        }
+        self.0 = in_order(std::mem::take(&mut self.0));
+        if self.0.len() > STATEMENTS_MAX {
+            let (_, oldest) = self.0.remove(0);
+            self.0[0].1 = self.0[0].1.clone().over(oldest);
+        }
+    }
+
+    /// What holds now.
+    pub fn current(&self) -> T {
+        self.0.iter().map(|(_, said)| said.clone()).reduce(|older, newer| newer.over(older)).unwrap_or_default()
+    }
+}

@@ -1,0 +1,143 @@
+//! The record of one traveller on one journey, and the keys that manifests are listed by.
+
+use serde::{Deserialize, Serialize};
+
+use super::{Boarding, Count, Flight, History, Journey, Plan, Status, Traveller, Vetting};
+use crate::base::codec::Stored;
+use crate::base::ids::{AgencyId, RecordId};
+use crate::base::time::UnixMillis;
+use crate::records::case::{CaseKey, Day};
+use crate::records::crossing::Way;
+
+/// A list of flights or of their entries.
+pub enum Listing<'a> {
+    Flights,
+    Day(Day),
+    Watched,
+    Entries(RecordId),
+    Hits,
+    Updates(&'a AgencyId),
+    /// The entries of whomever this key finds among the cases.
+    Person(CaseKey),
+}
+
+impl Listing<'_> {
+    /// What its token is derived from.
+    pub fn key(self) -> CaseKey {
+        CaseKey(match self {
+            Self::Flights => "apis flights".into(),
+            Self::Day(day) => format!("apis day {day}"),
+            Self::Watched => "apis watched".into(),
+            Self::Entries(flight) => format!("apis entries {flight}"),
+            Self::Hits => "apis hits".into(),
+            Self::Updates(sender) => format!("apis updates {sender}"),
+            Self::Person(key) => format!("apis person {}", key.0),
+        })
+    }
+}
+
+/// It repeats the journey, so that it stays meaningful when it is shared, or held beyond its flight's term.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Passenger {
+    pub flight: RecordId,
+    pub sender: AgencyId,
+    /// The interface that it first came through, if any.
+    pub interface: String,
+    pub history: History<Traveller>,
+    /// This and the next two fields are derived by [`Self::settle`].
+    pub name: String,
+    pub journey: Journey,
+    pub status: Status,
+    pub vetting: Vetting,
+    /// The version of this record in which the carrier's data last changed.
+    pub stated_in: u64,
+    /// The version of the flight's record that this was written after.
+    pub written_after: u64,
+}
+
+impl Stored for Passenger {
+    const TAG: u16 = 236;
+    const VERSION: u8 = 1;
+}
+
+impl Passenger {
+    /// An entry before its first statement.
+    pub fn new(sender: &AgencyId, journey: &Journey) -> Self {
+        Self {
+            flight: journey.id(sender),
+            sender: sender.clone(),
+            interface: String::new(),
+            history: History::default(),
+            name: String::new(),
+            journey: journey.clone(),
+            status: Status::Expected,
+            vetting: Vetting::default(),
+            stated_in: 0,
+            written_after: 0,
+        }
+    }
+
+    /// The carrier's current data.
+    pub fn traveller(&self) -> Traveller {
+        Traveller { status: Some(self.status), ..self.history.current() }
+    }
+
+    fn status_on(&self, flight: &Flight, plan: &Plan) -> Status {
+        if plan.is_cancelled == Some(true) { Status::Cancelled } else { flight.status_of(&self.history) }
+    }
+
+    /// Whether it reflects what its flight says.
+    pub fn is_settled(&self, flight: &Flight, plan: &Plan) -> bool {
+        self.journey == plan.journey && self.status == self.status_on(flight, plan)
+    }
+
+    /// Brings the derived fields up to date.
+    pub fn settle(&mut self, flight: &Flight, plan: &Plan, now: UnixMillis) {
+        self.name = self.history.current().name();
+        (self.journey, self.status) = (plan.journey.clone(), self.status_on(flight, plan));
+        self.vetting.conclude(now);
+    }
+
+    /// The counts of its flight that include it.
+    pub fn counts(&self) -> Vec<Count> {
+        let (traveller, screening) = (self.history.current(), &self.vetting.screening);
+        let mut counts = vec![
+            (Count::Entries, true),
+            (Count::OpenHits, self.vetting.is_open()),
+            (Count::WithFindings, !screening.findings.is_empty()),
+        ];
+        let result = match self.vetting.result() {
+            Boarding::Board => Count::Board,
+            Boarding::DoNotBoard => Count::DoNotBoard,
+            Boarding::Review => Count::Review,
+            Boarding::Unchecked => Count::Unchecked,
+        };
+        match self.status {
+            Status::Booked => counts.push((Count::Booked, true)),
+            Status::NotOnBoard | Status::Cancelled | Status::Removed => counts.push((Count::NotTravelling, true)),
+            Status::Expected | Status::OnBoard => counts.extend([
+                (Count::Travellers, true),
+                (result, true),
+                (Count::Crew, traveller.is_crew()),
+                (Count::WithoutBirthDate, traveller.birth_date.is_empty()),
+                (Count::WithoutDocument, traveller.documents.is_empty()),
+                (Count::WithoutNationality, traveller.nationality.is_empty()),
+                (Count::Complete, screening.problems.is_empty() && !traveller.nationality.is_empty()),
+            ]),
+        }
+        counts.into_iter().filter_map(|(count, applies)| applies.then_some(count)).collect()
+    }
+
+    /// Every key that lists it.
+    pub fn keys(&self) -> Vec<CaseKey> {
+        let mut listings = vec![Listing::Entries(self.flight)];
+        listings.extend(self.vetting.is_open().then_some(Listing::Hits));
+        listings.extend(self.vetting.has_update().then_some(Listing::Updates(&self.sender)));
+        for person in self.history.current().people() {
+            let born = person.birth_date.map(|date| Way::Born(date.to_string()));
+            listings.extend(person.ways().iter().chain(&born).map(CaseKey::traveller).map(Listing::Person));
+            listings.extend(CaseKey::name(&person.name).map(Listing::Person));
+        }
+        listings.into_iter().map(Listing::key).collect()
+    }
+}

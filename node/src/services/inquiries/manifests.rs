@@ -1,0 +1,56 @@
+//! Manifest entries in a subject query. Candidates are found as cases are.
+
+use std::collections::BTreeSet;
+
+use model::ids::PortId;
+use model::limits::PASSAGES_MAX;
+use model::screening::manifest::{Listing, Passenger};
+use model::time::UnixMillis;
+use search::PreparedQuery;
+
+use super::cases::{keys, likeness};
+use super::{Alike, Findings, Kind, Row};
+use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
+use crate::runtime::topology::NO_PORT;
+use crate::screening::question::Question;
+use crate::services::Api;
+
+const OLDER_ENTRIES: &str = "older manifests: there are many; the traveller's timeline shows all";
+
+impl Api {
+    pub(super) async fn find_manifests(
+        &self,
+        admitted: &Admitted,
+        question: &Question,
+        (kinds, from): (&[Kind], UnixMillis),
+        findings: &mut Findings,
+    ) -> Result<(), ApiError> {
+        // The search for lookouts reports missing slots.
+        if !kinds.contains(&Kind::Manifest) || self.routing()?.whole().is_err() {
+            return Ok(());
+        }
+        let (query, _) = question.beside(None);
+        let (prepared, mut found) = (PreparedQuery::new(&query, &self.0.tables), BTreeSet::new());
+        let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.0.tables);
+        for key in keys(&question.query) {
+            let (mut walk, mut candidates) = (self.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
+            while let Some(row) = walk.next_row().await? {
+                let Some(entry) = self.seen_apis_record::<Passenger>(admitted, row.id).await? else { continue };
+                candidates += 1;
+                if candidates > PASSAGES_MAX {
+                    findings.unchecked.push(OLDER_ENTRIES);
+                    break;
+                }
+                let people = self.shown_traveller(&entry.body).await?.people();
+                let Some(alike) = people.into_iter().filter_map(alike).max_by_key(|it| it.score) else { continue };
+                if found.insert(row.id) {
+                    let port = PortId::new(&entry.body.journey.destination).or_else(|_| PortId::new(NO_PORT))?;
+                    // The version would show how often the result has changed.
+                    findings.rows.push(Row { kind: Kind::Manifest, id: row.id, version: 0, alike, stood: Some((row.at, port)) });
+                }
+            }
+        }
+        Ok(())
+    }
+}

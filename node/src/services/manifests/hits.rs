@@ -1,0 +1,187 @@
+//! What screening found, as officers see it, and their decisions.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use access::Act;
+use model::access::admit::{Hidden, Seen};
+use model::access::denial::Denial;
+use model::audit::beside::Beside;
+use model::audit::event::{ChangeKind, EventKind, EventPayload};
+use model::base::text::text;
+use model::command::Changed;
+use model::error::{Refusal, RefusalCode};
+use model::ids::RecordId;
+use model::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX, REASON_CHARS_MAX};
+use model::primary::priority;
+use model::record::Stamp;
+use model::screen::Hit;
+use model::screening::manifest::{Boarding, Decision, Listing, Passenger};
+use model::ssn;
+use prost::Message;
+use proto::convert::manifests::optional_code;
+use proto::v1;
+
+use super::Result;
+use super::amend::Amendment;
+use super::read::{Opened, sees_results};
+use crate::audit::{Released, Unreleased};
+use crate::gate::Admitted;
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::services::cases::Page;
+use crate::services::handlers::Reply;
+use crate::services::input::Freshness;
+use crate::services::screening::{hit_message, results};
+use crate::services::writing::present;
+use crate::services::{Api, request_id};
+
+/// Entries as one caller sees them.
+pub(super) struct PassengerPage<'a> {
+    api: &'a Api,
+    admitted: &'a Admitted,
+    /// The caller with the sight of a lane, if the caller may see hits.
+    pub officer: Option<Admitted>,
+    pub passengers: Page<v1::PassengerRecord>,
+    /// The entries and the lookouts that they name.
+    pub shown: Vec<RecordId>,
+}
+
+impl<'a> PassengerPage<'a> {
+    pub fn new(api: &'a Api, admitted: &'a Admitted, size: u32) -> Result<Self> {
+        Ok(Self { api, admitted, officer: api.as_lane_officer(admitted), passengers: Page::new(size)?, shown: Vec::new() })
+    }
+
+    pub fn is_full(&self) -> bool {
+        self.passengers.is_full() || self.shown.len() >= PAGE_MAX
+    }
+
+    pub async fn push(&mut self, entry: &Opened<Passenger>) -> Result<()> {
+        let (mut row, vetting) = (Box::pin(self.api.carrier_data(entry)).await?, &entry.body.vetting);
+        if sees_results(self.admitted, &entry.header.owner) {
+            (row.result, row.update_pending) = (vetting.result().to_string(), vetting.has_update());
+        }
+        if let Some(officer) = &self.officer {
+            (row.version, row.open) = (entry.header.version, vetting.is_open());
+            row.decision = vetting.decision.as_ref().map(decision_message);
+            for finding in &vetting.screening.findings {
+                if let Some(id) = finding.lookout {
+                    // A hidden lookout shows itself only while it is on primary.
+                    let Some(record) = self.api.0.store.get(DATASET, id).await?.map(Hidden::new) else { continue };
+                    let on_primary = record.presence(officer.at).on_primary;
+                    if matches!(officer.cut.show(record, on_primary), Seen::Nothing) {
+                        continue;
+                    }
+                    self.shown.push(id);
+                }
+                row.findings.push(v1::PassengerFinding {
+                    cause: finding.cause.to_string(),
+                    reason: finding.cause.rule().line.into(),
+                    lookout: finding.lookout.map(|id| id.to_string()).unwrap_or_default(),
+                });
+            }
+        }
+        self.shown.push(entry.header.id);
+        self.passengers.push(entry.header.clone(), row.encoded_len(), row);
+        Ok(())
+    }
+}
+
+fn decision_message(decision: &Decision) -> v1::BoardingDecision {
+    let result = if decision.may_board { Boarding::Board } else { Boarding::DoNotBoard };
+    v1::BoardingDecision {
+        result: result.to_string(),
+        reason: decision.reason.clone(),
+        by: decision.made.by.to_string(),
+        at: decision.made.at.rfc3339_seconds(),
+    }
+}
+
+impl Api {
+    pub(super) async fn list_flight_hits(&self, admitted: &Admitted, request: v1::FlightHitsRequest) -> Reply<v1::FlightHitsResponse> {
+        self.require_manifests(admitted, Act::Read).await?;
+        let mut page = PassengerPage::new(self, admitted, request.page_size)?;
+        page.officer.as_ref().ok_or(ApiError::denied(Denial::Function))?;
+        let mut walk = self.walk_listing(admitted, Listing::Hits);
+        walk.after = self.timed_place(&request.page_token)?;
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let next = loop {
+            let before = walk.after;
+            let Some(row) = walk.next_row().await? else { break None };
+            if page.is_full() || walk.taken > LIST_LOOKED_AT_MAX {
+                break before;
+            }
+            if let Some(entry) = self.seen_apis_record::<Passenger>(admitted, row.id).await? {
+                page.push(&entry).await?;
+            }
+        };
+        let body = v1::FlightHitsResponse { passengers: page.passengers.rows, next_page_token: self.timed_token(next)?, audit: None };
+        self.release_apis(admitted, EventKind::ManifestView, page.shown, body).await
+    }
+
+    pub(super) async fn read_passenger(&self, admitted: &Admitted, request: v1::GetPassengerRequest) -> Reply<v1::GetPassengerResponse> {
+        let entry = self.requested_apis_record::<Passenger>(admitted, &request.id).await?;
+        let (mut page, mut hits) = (PassengerPage::new(self, admitted, 1)?, Vec::<Hit>::new());
+        page.push(&entry).await?;
+        if let Some(officer) = &page.officer {
+            let lookups = self.lookups_for(&entry.body.traveller(), officer.at, &self.boarding_rules()?, &officer.cut);
+            hits = Box::pin(self.ask(officer, &Arc::new(lookups.questions), Freshness::Linearizable)).await?.hits.concat();
+            let mut seen = BTreeSet::new();
+            hits.sort_by_key(priority);
+            hits.retain(|hit| seen.insert(hit.id));
+        }
+        let mut history = Vec::new();
+        if sees_results(admitted, &entry.header.owner) {
+            for (at, result) in &entry.body.vetting.results {
+                history.push(v1::BoardingChange { result: result.to_string(), at: at.rfc3339_seconds() });
+            }
+        }
+        let payload = EventPayload { results: results(&hits), beside: Beside::of(page.shown, Vec::new()), ..admitted.payload() };
+        let hits = hits.into_iter().map(hit_message).collect();
+        let body = v1::GetPassengerResponse { passenger: page.passengers.rows.pop(), hits, history, audit: None };
+        self.release(admitted, Unreleased::new(body, None, admitted.event(EventKind::ManifestView), payload)).await
+    }
+
+    pub(super) async fn decide_boarding(&self, admitted: &Admitted, asked: v1::DecideBoardingRequest) -> Reply<v1::ChangeResponse> {
+        self.require_manifests(admitted, Act::Update).await?;
+        self.as_lane_officer(admitted).ok_or(ApiError::denied(Denial::Function))?;
+        let result = present("result", optional_code("result", &asked.result, &[Boarding::Board, Boarding::DoNotBoard])?)?;
+        text("reason", &asked.reason, REASON_CHARS_MAX, false)?;
+        let (request, version) = (request_id(&asked.request_id)?, asked.expected_version);
+        let Opened { header, body } = self.requested_apis_record::<Passenger>(admitted, &asked.id).await?;
+        let stale = ApiError::from(Refusal::new(RefusalCode::StaleVersion, "the entry has changed since that version; read it again"));
+        let seen = self.0.store.version(header.dataset, header.id, version).await?.ok_or_else(|| stale.clone())?;
+        let seen = self.0.records.open_as::<Passenger>(&seen)?.vetting;
+        let decision = Decision {
+            may_board: result == Boarding::Board,
+            reason: ssn::guarded_text(asked.reason.trim()),
+            made: Stamp { by: admitted.caller.user.clone(), at: admitted.at },
+            request,
+            findings: seen.screening.findings.clone(),
+            identity: seen.screening.identity,
+        };
+        let edit_entry = |_: RecordId, stored: Option<&Opened<Passenger>>| -> Result<Option<Passenger>> {
+            let mut entry = stored.ok_or(ApiError::NoRecord)?.body.clone();
+            let vetting = &mut entry.vetting;
+            if vetting.decision.as_ref().is_some_and(|it| (it.request, it.may_board) == (request, decision.may_board)) {
+                return Ok(Some(entry));
+            }
+            // A new seat or an acknowledgement does not affect what the officer judged.
+            if (&vetting.screening, &vetting.decision) != (&seen.screening, &seen.decision) {
+                return Err(stale.clone());
+            }
+            vetting.decision = Some(decision.clone());
+            Ok(Some(entry))
+        };
+        let kind = EventKind::BoardingDecision;
+        let amendment = Amendment { kind, edit_entry: &edit_entry, ..Amendment::of(body.flight, &header.owner) };
+        self.amend_flight(admitted, amendment, vec![header.id]).await?;
+        let now = self.requested_apis_record::<Passenger>(admitted, &asked.id).await?;
+        let mut warnings = Vec::new();
+        if now.body.vetting.result() == Boarding::Unchecked {
+            let text = "stays unchecked until the traveller's data and screening are complete".into();
+            warnings.push(v1::Warning { field: "result".into(), text });
+        }
+        Ok(Released::by_outbox(&Changed { id: header.id, version: now.header.version, change: Some(ChangeKind::Updated) }, warnings))
+    }
+}

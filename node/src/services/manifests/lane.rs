@@ -1,0 +1,103 @@
+//! Finds the manifest entry of a traveller at a lane, or of a crossing (F57).
+
+use model::crossing::{Crossing, DocumentUsed, Mode};
+use model::records::case::{CaseKey, Day, Person};
+use model::screening::manifest::{Listing, Passenger, Status};
+use model::time::UnixMillis;
+use proto::v1;
+use search::presented::Presented;
+
+use super::read::{Opened, sees_results};
+use super::{APIS, Result};
+use crate::gate::Admitted;
+use crate::services::Api;
+
+/// The newest entries of a person that are looked at.
+const LOOKED_AT_MAX: usize = 32;
+
+impl Api {
+    /// The tokens that find the entries that may be a person's.
+    pub(in crate::services) fn manifest_keys(person: &Person) -> Vec<CaseKey> {
+        person.ways().iter().map(|way| Listing::Person(CaseKey::traveller(way)).key()).collect()
+    }
+
+    /// The person's entry that best fits a time, a mode and a conveyance.
+    async fn entry_of(
+        &self,
+        admitted: &Admitted,
+        person: &Person,
+        (at, mode, conveyance): (UnixMillis, Mode, &str),
+    ) -> Result<Option<Opened<Passenger>>> {
+        // A manifest may arrive after its travellers.
+        let times = (None, Some(Day::of(at).plus(2).start()));
+        let (mut walk, mut found) = (self.walk_cases(admitted, &Self::manifest_keys(person), times), Vec::new());
+        while walk.taken < LOOKED_AT_MAX {
+            let Some(row) = walk.next_row().await? else { break };
+            found.extend(self.seen_apis_record::<Passenger>(admitted, row.id).await?.filter(|entry| {
+                entry.body.journey.is_current(row.at, at) && entry.body.traveller().people().iter().any(|it| person.is(it))
+            }));
+        }
+        Ok(found.into_iter().min_by_key(|Opened { header, body }| {
+            let fit = (!body.journey.fits(mode, conveyance), !body.status.is_listed(), body.status == Status::Booked);
+            (fit, body.journey.last_day().0.abs_diff(Day::of(at).0), header.created.at > at)
+        }))
+    }
+
+    /// Whether a traveller was announced. It reads only this node's replicas, and never fails.
+    pub(in crate::services) async fn manifest_at_the_lane(
+        &self,
+        admitted: &Admitted,
+        presented: &Presented,
+        (mode, conveyance): (Mode, &str),
+    ) -> Option<v1::ManifestMatch> {
+        let has_dataset = admitted.authorised.as_ref().is_none_or(|on| on.known.principal.datasets.contains(&APIS));
+        if !has_dataset || !self.has_manifests().unwrap_or(false) {
+            return None;
+        }
+        let query = &presented.main.query;
+        let person = Person {
+            name: query.name.clone().unwrap_or_default(),
+            birth_date: query.birth_date,
+            nationality: query.nationality.clone(),
+            document: presented.documents.first().map(|it| DocumentUsed { number: it.number.clone(), kind: None, country: it.country.clone() }),
+            address: String::new(),
+        };
+        let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
+        let bare = |state: &str| is_expected.then(|| v1::ManifestMatch { state: state.into(), ..Default::default() });
+        if admitted.on_island || person.ways().is_empty() {
+            return bare("unknown");
+        }
+        let Opened { header, body: entry } = match Box::pin(self.entry_of(admitted, &person, (admitted.at, mode, conveyance))).await {
+            Ok(Some(entry)) => entry,
+            Ok(None) => return bare("not-listed"),
+            Err(_) => return bare("unknown"),
+        };
+        let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
+            (true, true) => "listed",
+            (true, false) => "other-journey",
+            (false, _) => "not-listed",
+        };
+        Some(v1::ManifestMatch {
+            state: state.into(),
+            passenger: header.id.to_string(),
+            flight: entry.flight.to_string(),
+            number: entry.journey.number,
+            status: entry.status.to_string(),
+            result: if sees_results(admitted, &header.owner) { entry.vetting.result().to_string() } else { String::new() },
+        })
+    }
+
+    /// What the carrier supplied about the traveller of a crossing, if the caller may see it.
+    pub(in crate::services) async fn carrier_data_of(
+        &self,
+        admitted: &Admitted,
+        crossing: &Crossing,
+        at: UnixMillis,
+    ) -> Result<Option<v1::PassengerRecord>> {
+        let conveyance = crossing.conveyance.as_deref().unwrap_or_default();
+        match self.entry_of(admitted, &Person::of(crossing), (at, crossing.mode, conveyance)).await? {
+            Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => Ok(Some(self.carrier_data(&entry).await?)),
+            _ => Ok(None),
+        }
+    }
+}

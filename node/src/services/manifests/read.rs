@@ -1,0 +1,146 @@
+//! Reads flights and entries, and decides who sees how much of them.
+
+use access::{Act, Object};
+use model::access::admit::Hidden;
+use model::access::denial::Denial;
+use model::access::function::Function;
+use model::access::labels::Labels;
+use model::audit::beside::Beside;
+use model::audit::event::{EventKind, EventPayload};
+use model::crossing::is_enhanced;
+use model::error::{Refusal, RefusalCode};
+use model::ids::{AgencyId, GroupId, RecordId};
+use model::level::Level;
+use model::record::{AccessLevel, RecordHeader};
+use model::screening::manifest::{Listing, Passenger, Traveller};
+use proto::convert::manifests::traveller_to;
+use proto::v1;
+
+use super::{APIS, Result};
+use crate::audit::{Answer, Unreleased};
+use crate::gate::Admitted;
+use crate::records::RecordType;
+use crate::runtime::error::ApiError;
+use crate::services::Api;
+use crate::services::cases::CaseWalk;
+use crate::services::handlers::Reply;
+use crate::services::writing::record_id;
+
+/// A decrypted record.
+pub(in crate::services) struct Opened<T> {
+    pub header: RecordHeader,
+    pub body: T,
+}
+
+/// Whether the caller belongs to the operating agency. Without authentication, everybody does.
+pub(super) fn is_operator(admitted: &Admitted) -> bool {
+    admitted.authorised.as_ref().is_none_or(|on| on.known.agency.operator)
+}
+
+/// A result can betray a hidden lookout, so other agencies see only the carrier's data.
+pub(super) fn sees_results(admitted: &Admitted, sender: &AgencyId) -> bool {
+    is_operator(admitted) || admitted.caller.agency == *sender
+}
+
+impl Api {
+    pub(super) fn has_manifests(&self) -> Result<bool> {
+        Ok(self.0.groups.get(GroupId::Directory)?.read(|state| state.level())? >= Level::INTERFACES)
+    }
+
+    /// Refuses a caller without the dataset, and everybody below the feature level.
+    pub(super) async fn require_manifests(&self, admitted: &Admitted, act: Act) -> Result<()> {
+        if !self.has_manifests()? {
+            self.0.groups.get(GroupId::Directory)?.linearize(admitted.left()?).await?;
+        }
+        if !self.has_manifests()? {
+            let text = format!("manifests need feature level {}: finish the upgrade first", Level::INTERFACES);
+            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+        }
+        let (level, creator) = (AccessLevel::One, admitted.caller.user.clone());
+        let labels = Labels::new(APIS, &admitted.caller.agency, level, &[], &creator);
+        self.0.gate.may(admitted, act, Object { labels, level, creator, enhanced_document: false, owner_approves: false })
+    }
+
+    /// The caller as an officer at a lane, if the caller may see hits.
+    pub(super) fn as_lane_officer(&self, admitted: &Admitted) -> Option<Admitted> {
+        self.0.gate.also_as(admitted, Function::PrimaryQuery).filter(is_operator)
+    }
+
+    /// A flight or an entry, under no access rule.
+    pub(super) async fn apis_record<T: RecordType>(&self, id: RecordId) -> Result<Option<Opened<T>>> {
+        let record = self.0.store.get(APIS, id).await?.filter(|record| record.header.kind == T::KIND);
+        record.map(|record| Ok(Opened { body: self.0.records.open_as(&record)?, header: record.header })).transpose()
+    }
+
+    /// A flight or an entry, if the caller may see it.
+    pub(in crate::services) async fn seen_apis_record<T: RecordType>(
+        &self,
+        admitted: &Admitted,
+        id: RecordId,
+    ) -> Result<Option<Opened<T>>> {
+        let record = self.0.store.get(APIS, id).await?.filter(|record| record.header.kind == T::KIND);
+        let record = record.and_then(|record| admitted.cut.admit(Hidden::new(record)).ok()).map(|it| it.into_inner());
+        // Whatever else its agreement opens, an outside agency that submits manifests sees only its own.
+        let is_carrier = admitted.authorised.as_ref().is_some_and(|on| {
+            let agreed = on.known.principal.agreement.as_ref();
+            on.known.agency.external && agreed.is_some_and(|it| it.functions.contains(&Function::ManifestSubmit))
+        });
+        let record = record.filter(|record| !is_carrier || record.header.owner == admitted.caller.agency);
+        record.map(|record| Ok(Opened { body: self.0.records.open_as(&record)?, header: record.header })).transpose()
+    }
+
+    /// The same for an id in a request, with every acknowledged change.
+    pub(super) async fn requested_apis_record<T: RecordType>(&self, admitted: &Admitted, id: &str) -> Result<Opened<T>> {
+        self.require_manifests(admitted, Act::Read).await?;
+        let id = record_id(id.trim())?;
+        self.fresh(admitted, id).await?;
+        let seen: Opened<T> = self.seen_apis_record(admitted, id).await?.ok_or(ApiError::NoRecord)?;
+        match self.0.gate.would_open(admitted, Object::of(&seen.header)) {
+            true => Ok(seen),
+            false => Err(ApiError::Hidden(Denial::Closed)),
+        }
+    }
+
+    pub(super) fn walk_listing<'a>(&'a self, admitted: &'a Admitted, listing: Listing<'_>) -> CaseWalk<'a> {
+        self.walk_cases(admitted, &[listing.key()], (None, None))
+    }
+
+    /// All entries of a flight, under no access rule.
+    pub(super) async fn flight_entries(&self, admitted: &Admitted, flight: RecordId) -> Result<Vec<Opened<Passenger>>> {
+        let (mut walk, mut entries) = (self.walk_listing(admitted, Listing::Entries(flight)), Vec::new());
+        while let Some(row) = walk.next_row().await? {
+            entries.extend(self.apis_record::<Passenger>(row.id).await?);
+        }
+        Ok(entries)
+    }
+
+    /// The carrier's data without enhanced licences and tribal cards, whatever the carrier called them (F55).
+    pub(in crate::services) async fn shown_traveller(&self, passenger: &Passenger) -> Result<Traveller> {
+        let mut traveller = passenger.traveller();
+        for document in std::mem::take(&mut traveller.documents) {
+            if !is_enhanced(&document.kind) && !self.is_for_the_lane_alone(&document.number).await? {
+                traveller.documents.push(document);
+            }
+        }
+        Ok(traveller)
+    }
+
+    /// An entry without anything that screening found.
+    pub(in crate::services) async fn carrier_data(&self, entry: &Opened<Passenger>) -> Result<v1::PassengerRecord> {
+        let problems = entry.body.vetting.screening.problems.clone();
+        let traveller = Some(traveller_to(Traveller { problems, ..self.shown_traveller(&entry.body).await? }));
+        Ok(v1::PassengerRecord { traveller, ..entry.body.clone().message(&entry.header) })
+    }
+
+    /// Releases an answer that shows these records.
+    pub(super) async fn release_apis<T: Answer>(
+        &self,
+        admitted: &Admitted,
+        kind: EventKind,
+        shown: Vec<RecordId>,
+        body: T,
+    ) -> Reply<T> {
+        let payload = EventPayload { beside: Beside::of(shown, Vec::new()), ..admitted.payload() };
+        Box::pin(self.release(admitted, Unreleased::new(body, None, admitted.event(kind), payload))).await
+    }
+}

@@ -1,0 +1,163 @@
+//! Screens entries by the rules of a lane, against everything on primary. The sender's own sight plays no part.
+
+use std::sync::Arc;
+
+use model::access::function::Function;
+use model::access::grants::Grants;
+use model::date::PartialDate;
+use model::ids::Purpose;
+use model::limits::HITS_MAX;
+use model::primary::{Cause, of_document, of_hits};
+use model::screen::Hit;
+use model::screening::manifest::{Document, Finding, Passenger, Screening, Traveller};
+use model::time::UnixMillis;
+use model::travel_document::ShownDocument;
+use search::presented::{Input, Presented};
+use tokio::time::Instant;
+
+use super::Result;
+use crate::gate::cut::Cut;
+use crate::gate::{Admitted, PRIMARY};
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::screening::question::{Question, Rules};
+use crate::services::Api;
+use crate::services::input::{Asks, Freshness};
+
+/// Travellers in one search. Lanes get their turn between two searches.
+const TOGETHER: usize = 16;
+
+/// What is looked up for one traveller.
+pub(super) struct Lookups {
+    /// One for each name, and one for each further document.
+    pub questions: Vec<Question>,
+    pub documents: Vec<ShownDocument>,
+    problems: Vec<String>,
+}
+
+/// A screening with the hits behind its findings.
+pub(super) struct Screened {
+    pub screening: Screening,
+    pub hits: Vec<Hit>,
+}
+
+/// What every lane is shown, whoever its officer is.
+pub(super) fn any_lane(admitted: &Admitted) -> Cut {
+    let grants = Arc::new(Grants::none(admitted.caller.user.clone(), admitted.caller.agency.clone()));
+    Cut::Gated { grants, function: Function::PrimaryQuery, second: None }
+}
+
+fn input_of(document: &Document) -> Input<'_> {
+    Input { document: &document.number, document_kind: &document.kind, document_country: &document.country, ..Input::default() }
+}
+
+impl Api {
+    pub(super) fn boarding_rules(&self) -> Result<Rules> {
+        self.rules(Purpose::new(PRIMARY)?)
+    }
+
+    pub(super) fn lookups_for(&self, traveller: &Traveller, at: UnixMillis, rules: &Rules, cut: &Cut) -> Lookups {
+        let mut lookups = Lookups { questions: Vec::new(), documents: Vec::new(), problems: traveller.problems.clone() };
+        lookups.problems.extend(traveller.missing().iter().map(|field| format!("{field}: is missing")));
+        let (name, first) = (traveller.name(), traveller.documents.first().map(input_of).unwrap_or_default());
+        let first = Input { birth_date: &traveller.birth_date, nationality: &traveller.nationality, ..first };
+        let named = std::iter::once(&name).chain(&traveller.other_names).map(|name| Input { name, ..first });
+        for input in named.chain(traveller.documents.iter().skip(1).map(input_of)) {
+            let mut presented = match Presented::read(input, at, &self.0.tables) {
+                Ok(presented) => presented,
+                Err(error) => {
+                    lookups.problems.push(error.to_string());
+                    continue;
+                }
+            };
+            presented.expect_person();
+            presented.main.query.limit = HITS_MAX;
+            for problem in presented.checklist.unchecked().map(|part| part.to_string()) {
+                if !lookups.problems.contains(&problem) {
+                    lookups.problems.push(problem);
+                }
+            }
+            lookups.documents.append(&mut presented.documents);
+            lookups.documents.append(&mut presented.doubtful_documents);
+            if !presented.is_empty() {
+                lookups.questions.push(Asks::from(presented).question(at, rules, cut, &self.0.tables).on_primary());
+            }
+        }
+        lookups
+    }
+
+    /// Screens entries against every write that was acknowledged before. What fails, or is not reached by `until`, is
+    /// returned as incomplete.
+    pub(super) async fn screen_entries(
+        &self,
+        admitted: &Admitted,
+        entries: &[&Passenger],
+        until: Instant,
+    ) -> Result<Vec<Screened>> {
+        let left = || until.saturating_duration_since(Instant::now());
+        // A stale replica clears nobody, but what it finds counts.
+        let is_current = !entries.is_empty() && !left().is_zero() && self.0.store.catch_up(None, left() / 2).await.is_ok();
+        let (rules, cut, mut all) = (self.boarding_rules()?, any_lane(admitted), Vec::new());
+        for entries in entries.chunks(TOGETHER) {
+            let (mut questions, mut travellers) = (Vec::new(), Vec::new());
+            for entry in entries {
+                let traveller = entry.traveller();
+                let mut lookups = self.lookups_for(&traveller, admitted.at, &rules, &cut);
+                let count = lookups.questions.len();
+                questions.append(&mut lookups.questions);
+                travellers.push((traveller, lookups, count));
+            }
+            let answered = Box::pin(self.ask(&admitted.prolonged(left()), &Arc::new(questions), Freshness::Local)).await.ok();
+            let is_searched = is_current && answered.as_ref().is_some_and(|answered| !answered.partial);
+            let mut found = answered.map(|answered| answered.hits).unwrap_or_default().into_iter();
+            for (entry, (traveller, Lookups { documents, problems, .. }, count)) in entries.iter().zip(travellers) {
+                let screening = Screening { problems, identity: traveller.identity(), ..Screening::default() };
+                let mut screened = Screened { screening, hits: found.by_ref().take(count).flatten().collect() };
+                self.note_expiry(&mut screened.screening, entry, &traveller);
+                let noted = Box::pin(self.note_findings(&mut screened, &documents, &cut, admitted.at)).await;
+                screened.screening.is_complete = is_searched && noted.is_ok();
+                all.push(screened);
+            }
+            tokio::task::yield_now().await;
+        }
+        Ok(all)
+    }
+
+    fn document_finding(&self, cause: Cause, number: &str) -> Finding {
+        Finding { cause, lookout: None, content: self.0.records.keys().ring().content(number.as_bytes()) }
+    }
+
+    /// The stated expiry of the first document counts as that of a scanned one does at a lane.
+    fn note_expiry(&self, screening: &mut Screening, entry: &Passenger, traveller: &Traveller) {
+        let Some(document) = traveller.documents.first().filter(|it| !it.expires.is_empty()) else { return };
+        match document.expires.parse::<PartialDate>() {
+            Ok(expires) if entry.journey.first_day().start().day().is_some_and(|day| expires.is_over(day)) => {
+                screening.findings.insert(self.document_finding(Cause::DocumentExpired, &document.number));
+            }
+            Ok(_) => {}
+            Err(error) => screening.problems.push(format!("expires: {}", error.reason)),
+        }
+    }
+
+    async fn note_findings(&self, screened: &mut Screened, documents: &[ShownDocument], cut: &Cut, at: UnixMillis) -> Result<()> {
+        let findings = &mut screened.screening.findings;
+        for hit in &screened.hits {
+            let content = self.0.store.version(DATASET, hit.id, hit.version).await?.ok_or(ApiError::NoRecord)?.header.content;
+            for ground in of_hits(1, std::slice::from_ref(hit)) {
+                findings.insert(Finding { cause: ground.cause, lookout: ground.record, content });
+            }
+        }
+        let mut standings = Vec::new();
+        for shown in documents {
+            standings.push((shown.number.clone(), self.document_standing_now((cut, true), shown, at).await?));
+        }
+        for (number, standing) in &standings {
+            // It is enough that one of the traveller's names is the holder's.
+            let differs = standings.iter().all(|(other, standing)| other != number || standing.holder_differs);
+            for ground in of_document(1, &standing.state, differs) {
+                findings.insert(self.document_finding(ground.cause, number));
+            }
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,115 @@
+//! Changed boarding results. The queue is an index over the entries, so a result cannot change without being queued.
+
+use std::collections::BTreeMap;
+
+use access::Act;
+use model::access::interface::Direction;
+use model::audit::event::{EventKind, Term};
+use model::base::text::bounded;
+use model::error::Invalid;
+use model::ids::RecordId;
+use model::limits::PAGE_MAX;
+use model::screening::manifest::{Flight, Listing, Passenger};
+use prost::Message;
+use proto::convert::manifests::journey_to;
+use proto::v1;
+
+use super::amend::Amendment;
+use super::read::Opened;
+use super::submit::boarding_result;
+use super::{Result, translate};
+use crate::audit::Released;
+use crate::gate::Admitted;
+use crate::services::Api;
+use crate::services::cases::Page;
+use crate::services::handlers::Reply;
+
+fn update_of(Opened { header, body: entry }: &Opened<Passenger>) -> v1::BoardingUpdate {
+    let (id, result) = (format!("{}-{}", header.id, entry.vetting.sequence), boarding_result(header.id, entry));
+    let at = entry.vetting.results.last().map_or(header.created.at, |(at, _)| *at);
+    v1::BoardingUpdate {
+        cusres: translate::unsolicited(&id, entry, &result, at),
+        id,
+        flight: entry.flight.to_string(),
+        journey: Some(journey_to(entry.journey.clone())),
+        result: Some(result),
+        at: at.rfc3339_seconds(),
+    }
+}
+
+fn read_id(id: &str) -> Option<(RecordId, u32)> {
+    let (entry, sequence) = id.split_once('-')?;
+    entry.parse().ok().zip(sequence.parse().ok())
+}
+
+impl Api {
+    /// An entry of the caller's agency whose result is not acknowledged.
+    async fn updated_entry(&self, admitted: &Admitted, id: RecordId) -> Result<Option<Opened<Passenger>>> {
+        match self.apis_record::<Passenger>(id).await? {
+            Some(entry) if entry.header.owner == admitted.caller.agency && entry.body.vetting.has_update() => {
+                Ok(self.apis_record::<Flight>(entry.body.flight).await?.and(Some(entry)))
+            }
+            _ => Ok(None),
+        }
+    }
+
+    pub(super) async fn boarding_updates(
+        &self,
+        admitted: &Admitted,
+        request: v1::BoardingUpdatesRequest,
+    ) -> Reply<v1::BoardingUpdatesResponse> {
+        self.require_carrier(admitted, &request.interface, Direction::Outbound).await?;
+        // A stale replica could repeat a board that has since been withdrawn.
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let (mut walk, mut page) = (self.walk_listing(admitted, Listing::Updates(&admitted.caller.agency)), Page::new(request.page_size)?);
+        let more = loop {
+            let Some(row) = walk.next_row().await? else { break false };
+            let Some(entry) = self.updated_entry(admitted, row.id).await? else { continue };
+            if page.is_full() {
+                break true;
+            }
+            let update = update_of(&entry);
+            page.push(entry.header, update.encoded_len(), update);
+        };
+        if page.rows.is_empty() {
+            return Ok(Released::no_updates());
+        }
+        // Named as terms: returning a carrier's own data to it is no disclosure.
+        let mut admitted = admitted.clone();
+        admitted.terms.extend(page.headers.iter().map(|it| Term { field: "record".into(), value: it.id.to_string() }));
+        let body = v1::BoardingUpdatesResponse { updates: page.rows, more, audit: None };
+        self.release_apis(&admitted, EventKind::BoardingUpdate, Vec::new(), body).await
+    }
+
+    pub(super) async fn acknowledge_boarding(
+        &self,
+        admitted: &Admitted,
+        request: v1::AcknowledgeBoardingRequest,
+    ) -> Reply<v1::AcknowledgeBoardingResponse> {
+        self.require_manifests(admitted, Act::Create).await?;
+        bounded("ids", request.ids.len(), PAGE_MAX)?;
+        self.0.store.catch_up(None, admitted.left()?).await?;
+        let mut flights = BTreeMap::<RecordId, BTreeMap<RecordId, u32>>::new();
+        for (place, id) in request.ids.iter().enumerate() {
+            let Some((id, sequence)) = read_id(id) else {
+                return Err(Invalid::new(format!("ids[{place}]"), "is not the ID of an update".into()).into());
+            };
+            if let Some(entry) = self.updated_entry(admitted, id).await?.filter(|it| it.body.vetting.sequence == sequence) {
+                flights.entry(entry.body.flight).or_default().insert(id, sequence);
+            }
+        }
+        for (flight, delivered) in flights {
+            let edit_entry = |id: RecordId, stored: Option<&Opened<Passenger>>| -> Result<Option<Passenger>> {
+                Ok(stored.zip(delivered.get(&id)).map(|(stored, sequence)| {
+                    let mut entry = stored.body.clone();
+                    entry.vetting.acknowledged = entry.vetting.acknowledged.max(*sequence);
+                    entry
+                }))
+            };
+            let amendment = Amendment { edit_entry: &edit_entry, ..Amendment::of(flight, &admitted.caller.agency) };
+            let ids = Vec::from_iter(delivered.keys().copied());
+            self.amend_flight(admitted, amendment, ids).await?;
+        }
+        self.release_apis(admitted, EventKind::BoardingUpdate, Vec::new(), v1::AcknowledgeBoardingResponse::default()).await
+    }
+}

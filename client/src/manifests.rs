@@ -1,10 +1,17 @@
 //! Calls about passenger manifests. Those under `reads` that change something are safe to repeat.
 
+use std::time::Duration;
+
 use proto::{rpc, v1};
 
+use crate::call::Plan;
 use crate::lookouts::settle;
 use crate::people::calls;
 use crate::{Client, ClientError};
+
+/// A larger submission is a whole list, and gets a long attempt.
+const INTERACTIVE_BYTES_MAX: usize = 4 << 10;
+const LONG: Duration = Duration::from_millis(model::limits::DEADLINE_MAX_MS);
 
 calls! { manifests:
     reads {
@@ -32,8 +39,6 @@ calls! { flights:
         list_quarantine = QUARANTINE(ListQuarantineRequest) -> ListQuarantineResponse;
         /// One of them with its content.
         get_quarantined = GET_QUARANTINED(GetQuarantinedRequest) -> GetQuarantinedResponse;
-        /// Submits one for its sender.
-        resubmit_quarantined = RESUBMIT(ResubmitQuarantinedRequest) -> SubmitManifestResponse;
         /// Deletes one.
         dismiss_quarantined = DISMISS(DismissQuarantinedRequest) -> DismissQuarantinedResponse;
     }
@@ -44,12 +49,24 @@ calls! { flights:
 }
 
 impl Client {
+    /// Submits a quarantined message for its sender.
+    pub async fn resubmit_quarantined(
+        &self,
+        message: v1::ResubmitQuarantinedRequest,
+    ) -> Result<v1::SubmitManifestResponse, ClientError> {
+        self.unary(Plan { attempt: LONG, deadline: LONG, ..self.read() }, message, rpc::flights::RESUBMIT).await
+    }
+
     /// Stores and screens a manifest. An empty request id is filled in.
     pub async fn submit_manifest(
         &self,
         mut message: v1::SubmitManifestRequest,
     ) -> Result<v1::SubmitManifestResponse, ClientError> {
         let id = settle(self, &mut message.request_id)?;
-        self.unary(self.write(id), message, rpc::manifests::SUBMIT).await
+        let mut plan = self.write(id);
+        if prost::Message::encoded_len(&message) > INTERACTIVE_BYTES_MAX {
+            (plan.attempt, plan.deadline) = (plan.attempt.max(LONG), plan.deadline.max(LONG * 2));
+        }
+        self.unary(plan, message, rpc::manifests::SUBMIT).await
     }
 }

@@ -39,6 +39,7 @@ pub mod governance;
 pub mod governance_to;
 pub mod interfaces;
 pub mod links;
+pub mod manifests;
 pub mod people;
 #[cfg(test)]
 mod people_test;

@@ -36,7 +36,10 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     };
     let ids: BTreeSet<_> = records.iter().map(|(draft, _)| draft).filter(fits).map(|draft| draft.id).collect();
     if ids.len() != records.len() || !(1..=ENTRIES_MAX + 1).contains(&ids.len()) {
-        return Ok(Effects::refused(RefusalCode::Invalid, format!("expected a flight and up to {ENTRIES_MAX} entries")));
+        return Ok(Effects::refused(
+            RefusalCode::Invalid,
+            format!("expected a flight and up to {ENTRIES_MAX} entries"),
+        ));
     }
     let stamp = match misplaced(view, context, slot)?.map_or_else(|| stamp(context, envelope), Err) {
         Ok(stamp) => stamp,
@@ -46,7 +49,9 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope, command: &
     for (draft, replaces) in records {
         let before = view.record(draft.dataset, draft.id)?;
         let (after, kind) = match &before {
-            Some(before) if before.header.version == *replaces => (before.updated(draft, stamp.clone()), ChangeKind::Updated),
+            Some(before) if before.header.version == *replaces => {
+                (before.updated(draft, stamp.clone()), ChangeKind::Updated)
+            }
             None if *replaces == 0 => {
                 let mut record = StoredRecord::created(draft, stamp.clone());
                 record.header.version += TOMBSTONES.read(view, &Slotted(draft.id))?.map_or(0, |it| it.version);

@@ -210,6 +210,13 @@ impl Released<v1::FeedPage> {
     }
 }
 
+impl Released<v1::BoardingUpdatesResponse> {
+    /// The empty answer to a carrier's poll, which needs no event.
+    pub(crate) fn no_updates() -> Self {
+        Self(v1::BoardingUpdatesResponse::default())
+    }
+}
+
 impl Released<v1::ScreenResponse> {
     /// The same answer as a row of a batch.
     pub(crate) fn into_row(self, row: u64) -> Released<v1::BatchResponse> {

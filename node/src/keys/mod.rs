@@ -300,6 +300,9 @@ impl Keys {
     fn ahead(&self) -> Vec<Bucket> {
         let now = self.0.clock.now();
         let of_records = Dataset::in_use().map(|dataset| Bucket::of_record(dataset, now));
+        // The first manifest makes the first key of its dataset.
+        let of_records =
+            of_records.filter(|bucket| bucket.set != KeySet::Apis || self.ring().nearest(*bucket).is_some());
         let of_residents = expiry::bucket_of_crossing(Basis { class: Class::CrossingResident, from: Day::of(now) });
         let of_now = of_records.into_iter().chain([Bucket::of_event(now), of_residents]);
         of_now.flat_map(|bucket| [bucket, bucket.next()]).collect()

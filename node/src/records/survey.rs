@@ -13,6 +13,7 @@ use model::record::{Dataset, RecordHeader, RecordKind, RecordState, StoredRecord
 use model::records::biometric::Biometric;
 use model::records::case::{Case, CaseKey, Day};
 use model::records::retention::{Basis, Holds, Schedule, is_lookout_in_force};
+use model::screening::manifest::Passenger;
 use model::storage::tables::{LEGAL_HOLDS, LINKED, RECORDS, VERSIONS};
 use model::storage::{self, BodyRow, Slotted};
 use model::subject::Discrepancy;
@@ -142,6 +143,15 @@ impl Survey {
         Ok(self.read(header.id, |state| state.is_held(header))? && !planted(KnownBug::PurgeIgnoresHold))
     }
 
+    /// A hold on a flight keeps its whole manifest.
+    fn is_on_held_flight(&self, record: &StoredRecord) -> Result<bool> {
+        if record.header.kind != RecordKind::Manifest {
+            return Ok(false);
+        }
+        let flight = self.record(self.records.open_as::<Passenger>(record)?.flight)?;
+        flight.map_or(Ok(false), |flight| self.is_held(&flight.header))
+    }
+
     /// Assesses a record that has a term of its own. Only matters that `sees` accepts keep a crossing.
     pub fn assess(&self, record: &StoredRecord, sees: Sees<'_>) -> Result<Option<Assessment>> {
         let Some(basis) = Basis::of(&record.header) else { return Ok(None) };
@@ -180,7 +190,7 @@ impl Survey {
         let due = self.schedule.due(basis, &header.owner);
         let status = match encounter {
             _ if due > self.on => Status::WithinTerm,
-            _ if self.is_held(header)? => Status::Held,
+            _ if self.is_held(header)? || self.is_on_held_flight(record)? => Status::Held,
             _ if is_in_force => Status::InForce,
             Some(encounter) if self.has_active_matter(header.id, encounter, sees)? => Status::Linked,
             _ => Status::Due,

@@ -293,6 +293,7 @@ impl Node {
         });
         tasks.spawn(api.clone().keep_subscriptions().boxed());
         tasks.spawn(api.clone().keep_looking_back(written).boxed());
+        tasks.spawn(api.clone().keep_watching_flights(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_delivering(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_judging(node_caller).boxed());

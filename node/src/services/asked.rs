@@ -114,6 +114,7 @@ mod federation;
 mod feeds;
 mod governance;
 mod interfaces;
+mod manifests;
 mod people;
 mod portal;
 mod primary;

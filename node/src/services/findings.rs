@@ -22,6 +22,7 @@ use model::misuse::{Described, Event, Finding, Rules, Watch};
 use model::people::{Profile, Viewer};
 use model::record::RecordKind;
 use model::records::case::Case;
+use model::screening::manifest::Passenger;
 use model::subject::SubjectRecord;
 use model::time::UnixMillis;
 use model::travel_document::TravelDocument;
@@ -336,6 +337,9 @@ impl Look<'_> {
             RecordKind::Lookout => (records.open(&record)?, Vec::new()),
             RecordKind::TravelDocument => (records.open_as::<TravelDocument>(&record)?.likeness(), Vec::new()),
             RecordKind::Subject => records.open_as::<SubjectRecord>(&record).map(|it| (it.likeness(), it.addresses))?,
+            RecordKind::Manifest => {
+                return Ok(Some(Described::of_people(&records.open_as::<Passenger>(&record)?.traveller().people())));
+            }
             kind if kind.is_case() => return Ok(Some(Described::of_people(&records.open_as::<Case>(&record)?.people))),
             _ => return Ok(None),
         };

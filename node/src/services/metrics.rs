@@ -45,6 +45,7 @@ pub struct Metrics {
     pub hashing: Hashing,
     pub keys: KeyMetrics,
     pub retention: RetentionMetrics,
+    pub manifests: super::ManifestWork,
     pub vitals: Vitals,
     pub notices_lost: IntCounter,
     pub looks_back: IntGauge,
@@ -84,6 +85,7 @@ impl Metrics {
             hashing: Hashing::new(searches.div_ceil(2), &registry)?,
             keys: KeyMetrics::new(&registry)?,
             retention: RetentionMetrics::new(&registry)?,
+            manifests: super::ManifestWork::new(&registry)?,
             vitals: Vitals::new(&registry)?,
             notices_lost: notices::lost(&registry)?,
             sources: IntGaugeVec::new(

@@ -50,6 +50,7 @@ mod links;
 mod loads;
 mod logs;
 mod lookouts;
+mod manifests;
 mod matching;
 pub mod metrics;
 mod notices;
@@ -140,6 +141,7 @@ use crate::runtime::searches::Searches;
 use crate::services::metrics::Metrics;
 pub use federation::FederationState;
 pub use inquiries::{INQUIRIES_MAX, LooksBack};
+pub use manifests::ManifestWork;
 use model::access::id_token::TokenVerifier;
 
 /// Decisions made for one command at most.

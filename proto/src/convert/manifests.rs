@@ -53,7 +53,8 @@ pub fn journey_to(journey: Journey) -> v1::Journey {
 fn traveller_from(mut it: v1::ManifestTraveller) -> Traveller {
     let (role, status) = (optional_code("role", &it.role, Role::ALL), optional_code("status", &it.status, Status::ALL));
     it.problems.extend(role.as_ref().err().into_iter().chain(status.as_ref().err()).map(Invalid::to_string));
-    let document = |v1::ManifestDocument { kind, number, country, expires }| Document { kind, number, country, expires };
+    let document =
+        |v1::ManifestDocument { kind, number, country, expires }| Document { kind, number, country, expires };
     Traveller {
         surname: it.surname,
         given_names: it.given_names,
@@ -78,7 +79,8 @@ fn traveller_from(mut it: v1::ManifestTraveller) -> Traveller {
 
 /// A traveller as a message.
 pub fn traveller_to(it: Traveller) -> v1::ManifestTraveller {
-    let document = |Document { kind, number, country, expires }| v1::ManifestDocument { kind, number, country, expires };
+    let document =
+        |Document { kind, number, country, expires }| v1::ManifestDocument { kind, number, country, expires };
     v1::ManifestTraveller {
         surname: it.surname,
         given_names: it.given_names,

@@ -66,7 +66,11 @@ impl Overlay for Plan {
             (&mut self.journey.destination, older.journey.destination),
             (&mut self.journey.arrival, older.journey.arrival),
         ]);
-        Self { is_closed: self.is_closed || older.is_closed, is_cancelled: self.is_cancelled.or(older.is_cancelled), ..self }
+        Self {
+            is_closed: self.is_closed || older.is_closed,
+            is_cancelled: self.is_cancelled.or(older.is_cancelled),
+            ..self
+        }
     }
 }
 
@@ -126,7 +130,10 @@ impl Flight {
         let planned = if *action == Action::Reservations { Sent::default() } else { sent.clone() };
         self.plan.add(&planned, &Plan { journey: journey.clone(), is_closed, is_cancelled });
         if let Some(status) = mark {
-            self.marks.entry((sent.clone(), status)).or_default().extend(travellers.iter().filter_map(Traveller::selector));
+            self.marks
+                .entry((sent.clone(), status))
+                .or_default()
+                .extend(travellers.iter().filter_map(Traveller::selector));
         }
         if *action == Action::List && (part.is_some() || sent.revision > 1) {
             let Part { number, is_last } = part.unwrap_or(Part { number: 1, is_last: true });
@@ -180,7 +187,8 @@ impl Flight {
             }
         }
         in_order(events).into_iter().fold(Status::Expected, |status, (_, (is_implied, next))| {
-            let stays = (is_implied && status != Status::Expected) || (status, next) == (Status::OnBoard, Status::Expected);
+            let stays =
+                (is_implied && status != Status::Expected) || (status, next) == (Status::OnBoard, Status::Expected);
             if stays { status } else { next }
         })
     }

@@ -42,7 +42,8 @@ pub struct Journey {
 /// A local time to the minute. Seconds and a zone are ignored.
 fn local_time(field: &str, written: &str) -> Result<String, Invalid> {
     let time: String = written.trim().replace(' ', "T").chars().take("YYYY-MM-DDTHH:MM".len()).collect();
-    let is_valid = day_of(&time).is_some() && (time.len() == 10 || UnixMillis::read(field, &format!("{time}:00Z")).is_ok());
+    let is_valid =
+        day_of(&time).is_some() && (time.len() == 10 || UnixMillis::read(field, &format!("{time}:00Z")).is_ok());
     if is_valid { Ok(time) } else { Err(Invalid::new(field, "expected YYYY-MM-DD or YYYY-MM-DDTHH:MM".into())) }
 }
 
@@ -58,7 +59,9 @@ impl Journey {
     /// Checks and normalises the fields.
     pub fn checked(mut self) -> Result<Self, Invalid> {
         let Self { carrier, number, origin, destination, .. } = &mut self;
-        for (field, value) in [("carrier", carrier), ("number", number), ("origin", origin), ("destination", destination)] {
+        for (field, value) in
+            [("carrier", carrier), ("number", number), ("origin", origin), ("destination", destination)]
+        {
             *value = value.trim().to_uppercase();
             if !value.is_empty() || field == "number" {
                 text(field, value, CODE_CHARS_MAX, true)?;
@@ -75,7 +78,8 @@ impl Journey {
     pub fn id(&self, sender: &AgencyId) -> RecordId {
         // A flight number is used once a day, but a ferry or a bus makes several trips.
         let departure = if self.mode == Transport::Air { self.first_day().to_string() } else { self.departure.clone() };
-        let key = [sender.as_str(), self.mode.code(), &self.full_number(&self.number), &self.origin, &departure].join("\n");
+        let key =
+            [sender.as_str(), self.mode.code(), &self.full_number(&self.number), &self.origin, &departure].join("\n");
         RecordId::of_object("flight", &key)
     }
 

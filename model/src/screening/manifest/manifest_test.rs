@@ -54,7 +54,8 @@ fn lines(messages: &[Message]) -> Vec<String> {
 }
 
 fn any_message() -> impl Strategy<Value = Message> {
-    let one = ("[ABC]", "[12]", "[xy]?").prop_map(|(name, number, seat)| Traveller { seat, ..traveller(&name, &number) });
+    let one =
+        ("[ABC]", "[12]", "[xy]?").prop_map(|(name, number, seat)| Traveller { seat, ..traveller(&name, &number) });
     let part = proptest::option::of((1..3_u32, any::<bool>()).prop_map(|(number, is_last)| Part { number, is_last }));
     let action = prop_oneof![Just(Action::List), proptest::sample::select(Action::ALL)];
     (action, (0..4_u64, 0..4_u64), proptest::collection::vec(one, 0..3), part, "[TU]").prop_map(
@@ -114,7 +115,10 @@ fn partial_changes_keep_documents_and_problems_and_namesakes_stay_apart() {
     let faulty = Traveller { problems: vec!["unreadable".into()], ..traveller("A", "1") };
     let mut messages = vec![message(Action::List, (0, 1), vec![faulty.clone()])];
     messages.extend((2..40).map(|at| message(Action::Change, (at, at), vec![traveller("A", "")])));
-    assert_eq!(Vec::from_iter(merged(&messages).1.values().map(|it| it.history.current())), std::slice::from_ref(&faulty));
+    assert_eq!(
+        Vec::from_iter(merged(&messages).1.values().map(|it| it.history.current())),
+        std::slice::from_ref(&faulty)
+    );
     assert_eq!(traveller("A", "2").over(faulty.clone()), traveller("A", "2"));
     assert_eq!(traveller("B", "").bounded().over(faulty).missing(), ["document"]);
     let twins = message(Action::List, (0, 0), vec![traveller("A", "1"), traveller("A", "2")]);

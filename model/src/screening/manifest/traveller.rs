@@ -175,7 +175,8 @@ impl Traveller {
 
     /// A digest of everything that is screened.
     pub fn identity(&self) -> u64 {
-        let document = |it: &Document| format!("{} {} {} {}", it.kind, normalise_number(&it.number), it.country, it.expires);
+        let document =
+            |it: &Document| format!("{} {} {} {}", it.kind, normalise_number(&it.number), it.country, it.expires);
         let documents = Vec::from_iter(self.documents.iter().map(document)).join("\t");
         digest(&[&self.words(), &self.other_names.join("\t"), &self.birth_date, &self.nationality, &documents])
     }
@@ -220,7 +221,11 @@ impl Traveller {
             name,
             birth_date: self.birth_date.parse().ok(),
             nationality: given(&self.nationality),
-            document: document.map(|it| DocumentUsed { number: it.number.clone(), kind: given(&it.kind), country: given(&it.country) }),
+            document: document.map(|it| DocumentUsed {
+                number: it.number.clone(),
+                kind: given(&it.kind),
+                country: given(&it.country),
+            }),
             address: String::new(),
         };
         let names = std::iter::once(self.name()).chain(self.other_names.iter().cloned());

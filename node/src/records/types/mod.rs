@@ -4,6 +4,7 @@ mod biometric;
 mod case;
 mod document;
 mod image;
+mod manifest;
 mod subject;
 
 use model::codec::Stored;
@@ -14,6 +15,7 @@ use model::image::Image;
 use model::lookout::SubjectKind;
 use model::record::{Draft, RecordHeader, RecordKind, StoredRecord};
 use model::records::case::Case;
+use model::screening::manifest::Passenger;
 use model::subject::{Discrepancy, SubjectRecord};
 use model::travel_document::TravelDocument;
 
@@ -75,7 +77,8 @@ impl Records {
             | RecordKind::I94
             | RecordKind::Redress
             | RecordKind::Check => self.name_in::<Case>(record),
-            RecordKind::Link | RecordKind::Biometric => Ok(String::new()),
+            RecordKind::Manifest => self.name_in::<Passenger>(record),
+            RecordKind::Link | RecordKind::Biometric | RecordKind::Flight => Ok(String::new()),
         }
     }
 

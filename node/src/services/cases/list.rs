@@ -17,7 +17,7 @@ use crate::services::writing::codes;
 use crate::services::{Api, page_size};
 
 /// A page that is being filled.
-pub(super) struct Page<T> {
+pub(in crate::services) struct Page<T> {
     size: usize,
     bytes: usize,
     pub headers: Vec<RecordHeader>,

@@ -17,6 +17,7 @@ use model::access::function::Function;
 use model::audit::event::EventKind;
 
 pub(super) use self::departures::missing_term;
+pub(super) use self::list::Page;
 pub(super) use self::sight::SeenCase;
 pub(super) use self::walk::CaseWalk;
 use super::{Api, Call};

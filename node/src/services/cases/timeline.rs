@@ -1,10 +1,11 @@
-//! A traveller's crossings and cases in one order, each under the access rule of its own dataset (F1).
+//! A traveller's manifest entries, crossings and cases in one order, each under the access rule of its own dataset (F1).
 
 use model::access::function::Function;
 use model::error::Invalid;
 use model::limits::LIST_LOOKED_AT_MAX;
 use model::record::Dataset;
 use model::records::case::{CaseKey, Person};
+use model::screening::manifest::Passenger;
 use prost::Message;
 use proto::convert::cases::document_from;
 use proto::convert::date_from;
@@ -47,13 +48,16 @@ impl Api {
         request: message::TimelineRequest,
     ) -> Reply<message::TimelineResponse> {
         let (person, mut page) = (person_of(&request)?, Page::new(request.page_size)?);
-        let [history, viewer] =
-            [Function::QueryHistory, Function::RecordView].map(|it| self.0.gate.also_as(admitted, it));
+        let [history, viewer, advance] = [Function::QueryHistory, Function::RecordView, Function::ManifestView]
+            .map(|it| self.0.gate.also_as(admitted, it));
         let mut walk = viewer
             .as_ref()
             .map_or_else(|| self.walk_cases(admitted, &[], (None, None)), |viewer| self.walk_person(viewer, &person));
         if history.is_some() {
             walk = self.with_crossings(walk, &person);
+        }
+        if advance.is_some() {
+            walk.tokens.extend(Self::manifest_keys(&person).iter().map(|key| self.0.records.case_token(key)));
         }
         walk.after = self.timed_place(&request.page_token)?;
         self.0.store.catch_up(None, admitted.left()?).await?;
@@ -66,7 +70,17 @@ impl Api {
             let (header, entry) = if let Some(reader) = history.as_ref().filter(|_| row.dataset == CROSSINGS) {
                 let seen = self.seen_crossing(reader, row.id, false).await?;
                 let Some(seen) = seen.filter(|seen| person.may_be(&Person::of(&seen.crossing))) else { continue };
-                (seen.header.clone(), message::TimelineEntry { crossing: Some(crossing_message(seen)), case: None })
+                (
+                    seen.header.clone(),
+                    message::TimelineEntry { crossing: Some(crossing_message(seen)), ..Default::default() },
+                )
+            } else if let Some(reader) = advance.as_ref().filter(|_| row.dataset == Dataset::Apis) {
+                let Some(entry) = self.seen_apis_record::<Passenger>(reader, row.id).await? else { continue };
+                if !self.shown_traveller(&entry.body).await?.people().iter().any(|other| person.may_be(other)) {
+                    continue;
+                }
+                let passenger = Some(Box::pin(self.carrier_data(&entry)).await?);
+                (entry.header, message::TimelineEntry { passenger, ..Default::default() })
             } else {
                 let Some(seen) = walk.open(row).await? else { continue };
                 if !self.shown_people(&seen.case).await?.iter().any(|other| person.may_be(other)) {
@@ -74,7 +88,7 @@ impl Api {
                 }
                 let seen = self.with_departure(admitted, seen).await?;
                 let case = Some(self.case_summary(admitted, &seen).await?);
-                (seen.header, message::TimelineEntry { crossing: None, case })
+                (seen.header, message::TimelineEntry { case, ..Default::default() })
             };
             if page.is_full() {
                 break before;
@@ -84,10 +98,16 @@ impl Api {
         let is_closed =
             |it: &Dataset| admitted.authorised.as_ref().is_some_and(|on| !on.known.principal.datasets.contains(it));
         let mut unchecked = Vec::from_iter(
-            Dataset::in_use().filter(is_closed).map(|it| format!("dataset {it}: your account does not include it")),
+            Dataset::in_use()
+                .filter(|it| *it != Dataset::Apis)
+                .filter(is_closed)
+                .map(|it| format!("dataset {it}: your account does not include it")),
         );
         unchecked.extend(history.is_none().then(|| "crossings: they need the function query-history".into()));
         unchecked.extend(viewer.is_none().then(|| "cases: they need the function record-view".into()));
+        if (advance.is_none() || is_closed(&Dataset::Apis)) && self.has_flights().await? {
+            unchecked.push("manifests: they need the function manifest-view and the dataset apis".into());
+        }
         let next_page_token = self.timed_token(next)?;
         let body = message::TimelineResponse { entries: page.rows, next_page_token, unchecked, audit: None };
         self.release_cases(admitted, (&page.headers, Vec::new()), body).await

@@ -54,13 +54,13 @@ impl Api {
     }
 
     /// The page token of a position; empty for none.
-    pub(super) fn timed_token(&self, place: Option<Timed>) -> Result<String, ApiError> {
+    pub(in crate::services) fn timed_token(&self, place: Option<Timed>) -> Result<String, ApiError> {
         let Some(Timed { at, dataset, id }) = place else { return Ok(String::new()) };
         self.0.records.place_token(&[&at.0.to_be_bytes()[..], &dataset.number().to_be_bytes(), &id.0].concat())
     }
 
     /// The position in a page token.
-    pub(super) fn timed_place(&self, token: &str) -> Result<Option<Timed>, Invalid> {
+    pub(in crate::services) fn timed_place(&self, token: &str) -> Result<Option<Timed>, Invalid> {
         let place = self.0.records.place_of(token).and_then(|bytes| {
             let (at, rest) = bytes.split_first_chunk()?;
             let (dataset, id) = rest.split_first_chunk()?;

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use model::crossing::Way;
 use model::limits::PASSAGES_MAX;
+use model::lookout::Lookout;
 use model::records::case::{CaseKey, CaseState, Person};
 use model::screen::Query;
 use model::time::UnixMillis;
@@ -32,19 +33,7 @@ impl Api {
         }
         let (query, _) = question.beside(None);
         let prepared = PreparedQuery::new(&query, &self.0.tables);
-        let alike = |Person { name, birth_date, nationality, document, .. }| {
-            let (name, document) = (Some(name).filter(|name| !name.is_empty()), document.map(|it| it.number));
-            let who = Query {
-                name,
-                birth_date,
-                nationality,
-                document,
-                plate: None,
-                registration: None,
-                ..question.query.clone()
-            };
-            Alike::of((&query, &prepared), &who.likeness(), &self.0.tables)
-        };
+        let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.0.tables);
         let mut found = BTreeSet::new();
         for key in keys(&question.query) {
             let (mut walk, mut candidates) = (self.walk_cases(admitted, &[key], (Some(from), None)), 0);
@@ -72,7 +61,12 @@ impl Api {
     }
 }
 
-fn keys(query: &Query) -> Vec<CaseKey> {
+pub(super) fn likeness(Person { name, birth_date, nationality, document, .. }: Person) -> Lookout {
+    let (name, document) = (Some(name).filter(|name| !name.is_empty()), document.map(|it| it.number));
+    Query { name, birth_date, nationality, document, ..Query::default() }.likeness()
+}
+
+pub(super) fn keys(query: &Query) -> Vec<CaseKey> {
     let (name, born) = (query.name.as_deref(), query.birth_date);
     let mut ways = Vec::from_iter(query.document.iter().flat_map(|it| Way::document(model::written::number_in(it))));
     ways.extend(name.zip(born).and_then(|(name, born)| Way::person(name, born)));

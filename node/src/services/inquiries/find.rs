@@ -91,6 +91,7 @@ impl Api {
                     api.find_records(&admitted, question, &kinds, &mut findings).await?;
                 }
                 api.find_passages(&admitted, question, (&kinds, from), &mut findings).await?;
+                api.find_manifests(&admitted, question, (&kinds, from), &mut findings).await?;
                 api.find_cases(&admitted, question, (&kinds, from), &mut findings).await?;
             }
             Ok(findings)

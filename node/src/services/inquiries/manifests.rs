@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use model::access::function::Function;
 use model::ids::PortId;
 use model::limits::PASSAGES_MAX;
 use model::screening::manifest::{Listing, Passenger};
@@ -16,6 +17,7 @@ use crate::runtime::topology::NO_PORT;
 use crate::screening::question::Question;
 use crate::services::Api;
 
+const NO_FUNCTION: &str = "manifests: they need the function manifest-view";
 const OLDER_ENTRIES: &str = "older manifests: there are many; the traveller's timeline shows all";
 
 impl Api {
@@ -30,13 +32,19 @@ impl Api {
         if !kinds.contains(&Kind::Manifest) || self.routing()?.whole().is_err() {
             return Ok(());
         }
+        let Some(reader) = self.0.gate.also_as(admitted, Function::ManifestView) else {
+            // Unless they were asked for by kind, they are left out as a closed dataset is.
+            findings.unchecked.extend((kinds != Kind::ALL).then_some(NO_FUNCTION));
+            return Ok(());
+        };
         let (query, _) = question.beside(None);
         let (prepared, mut found) = (PreparedQuery::new(&query, &self.0.tables), BTreeSet::new());
         let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.0.tables);
         for key in keys(&question.query) {
-            let (mut walk, mut candidates) = (self.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
+            let (mut walk, mut candidates) =
+                (self.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
             while let Some(row) = walk.next_row().await? {
-                let Some(entry) = self.seen_apis_record::<Passenger>(admitted, row.id).await? else { continue };
+                let Some(entry) = self.seen_apis_record::<Passenger>(&reader, row.id).await? else { continue };
                 candidates += 1;
                 if candidates > PASSAGES_MAX {
                     findings.unchecked.push(OLDER_ENTRIES);
@@ -47,7 +55,13 @@ impl Api {
                 if found.insert(row.id) {
                     let port = PortId::new(&entry.body.journey.destination).or_else(|_| PortId::new(NO_PORT))?;
                     // The version would show how often the result has changed.
-                    findings.rows.push(Row { kind: Kind::Manifest, id: row.id, version: 0, alike, stood: Some((row.at, port)) });
+                    findings.rows.push(Row {
+                        kind: Kind::Manifest,
+                        id: row.id,
+                        version: 0,
+                        alike,
+                        stood: Some((row.at, port)),
+                    });
                 }
             }
         }

@@ -4,6 +4,7 @@
 mod cases;
 mod find;
 mod look_back;
+mod manifests;
 
 use std::cmp::Reverse;
 
@@ -35,6 +36,7 @@ model::coded! {
         3 "travel-document" => TravelDocument,
         4 "crossing" => Crossing,
         5 "query" => Query,
+        6 "manifest" => Manifest,
         10 "secondary" => Secondary,
         11 "moir" => Moir,
         12 "cmir" => Cmir,

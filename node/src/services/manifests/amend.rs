@@ -187,9 +187,11 @@ impl Api {
             }
             let mut commit = self.settle_edits(admitted, (&mut flight, version), edits).await?;
             let draft = self.0.records.encrypt(Heading::new(id, &flight, amendment.sender.clone()), &flight)?;
-            let is_full = draft.sealed.ciphertext.len() > FLIGHT_BYTES_MAX || flight.counts.get(Count::Entries) > FLIGHT_ENTRIES_MAX;
+            let is_full = draft.sealed.ciphertext.len() > FLIGHT_BYTES_MAX
+                || flight.counts.get(Count::Entries) > FLIGHT_ENTRIES_MAX;
             if is_full && matches!(amendment.screen, Screen::Until(_)) {
-                let reason = format!("has over {FLIGHT_ENTRIES_MAX} travellers, or too many cancellations and revisions");
+                let reason =
+                    format!("has over {FLIGHT_ENTRIES_MAX} travellers, or too many cancellations and revisions");
                 return Err(Invalid::new("journey", reason).into());
             }
             let is_unchanged = commit.records.is_empty() && flight == before;
@@ -205,7 +207,12 @@ impl Api {
         }
     }
 
-    async fn settle_edits(&self, admitted: &Admitted, (flight, version): (&mut Flight, u64), edits: &[Edit]) -> Result<Commit> {
+    async fn settle_edits(
+        &self,
+        admitted: &Admitted,
+        (flight, version): (&mut Flight, u64),
+        edits: &[Edit],
+    ) -> Result<Commit> {
         let (plan, mut commit, mut bytes) = (flight.plan(), Commit::default(), 0);
         for edit in edits {
             let (replaces, before) = (version_of(&edit.before), edit.before.as_ref().map(|it| &it.body));
@@ -219,7 +226,9 @@ impl Api {
             let mut after = edit.after.clone();
             after.settle(flight, &plan, admitted.at);
             if before != Some(&after) {
-                if before.is_none_or(|before| before.journey != after.journey || before.traveller() != after.traveller()) {
+                if before
+                    .is_none_or(|before| before.journey != after.journey || before.traveller() != after.traveller())
+                {
                     (after.stated_in, commit.restated) = (replaces + 1, true);
                 }
                 after.written_after = version;
@@ -237,7 +246,12 @@ impl Api {
     }
 
     /// Returns false if another writer came first.
-    async fn propose_entries(&self, admitted: &Admitted, amendment: &Amendment<'_>, commit: &mut Commit) -> Result<bool> {
+    async fn propose_entries(
+        &self,
+        admitted: &Admitted,
+        amendment: &Amendment<'_>,
+        commit: &mut Commit,
+    ) -> Result<bool> {
         let payload = EventPayload { results: results(&commit.hits), ..admitted.payload() };
         let event = self.0.pipeline.draft(admitted.event(amendment.kind), &payload)?;
         let command = Command::WriteManifest(WriteManifest { records: std::mem::take(&mut commit.records), event });

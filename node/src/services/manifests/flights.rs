@@ -58,7 +58,11 @@ fn is_wanted(request: &v1::ListFlightsRequest, journey: &Journey) -> bool {
 }
 
 impl Api {
-    pub(super) async fn list_flights(&self, admitted: &Admitted, request: v1::ListFlightsRequest) -> Reply<v1::ListFlightsResponse> {
+    pub(super) async fn list_flights(
+        &self,
+        admitted: &Admitted,
+        request: v1::ListFlightsRequest,
+    ) -> Reply<v1::ListFlightsResponse> {
         self.require_manifests(admitted, Act::Read).await?;
         let day = given(&request.day).map(|day| Day::read("day", day)).transpose()?;
         let mut walk = self.walk_listing(admitted, day.map_or(Listing::Flights, Listing::Day));
@@ -80,18 +84,24 @@ impl Api {
             page.push(header, row.encoded_len(), row);
         };
         let shown = page.headers.iter().map(|header| header.id).collect();
-        let body = v1::ListFlightsResponse { flights: page.rows, next_page_token: self.timed_token(next)?, audit: None };
+        let body =
+            v1::ListFlightsResponse { flights: page.rows, next_page_token: self.timed_token(next)?, audit: None };
         self.release_apis(admitted, EventKind::ManifestView, shown, body).await
     }
 
-    pub(super) async fn read_flight(&self, admitted: &Admitted, request: v1::GetFlightRequest) -> Reply<v1::GetFlightResponse> {
+    pub(super) async fn read_flight(
+        &self,
+        admitted: &Admitted,
+        request: v1::GetFlightRequest,
+    ) -> Reply<v1::GetFlightResponse> {
         let flight = self.requested_apis_record::<Flight>(admitted, &request.id).await?;
         let result = optional_code("result", &request.result, Boarding::ALL)?;
         if result.is_some() && !sees_results(admitted, &flight.header.owner) {
             return Err(Invalid::new("result", "is known only to the operating agency and the sender".into()).into());
         }
         let mut entries = self.flight_entries(admitted, flight.header.id).await?;
-        entries.sort_by_cached_key(|it| (it.body.traveller().surname.to_uppercase(), it.body.name.clone(), it.header.id));
+        entries
+            .sort_by_cached_key(|it| (it.body.traveller().surname.to_uppercase(), it.body.name.clone(), it.header.id));
         if let Some(token) = given(&request.page_token) {
             let first = entries.iter().position(|entry| entry.header.id.to_string() == token);
             entries.drain(..first.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?);
@@ -111,7 +121,11 @@ impl Api {
         self.release_apis(admitted, EventKind::ManifestView, page.shown, body).await
     }
 
-    pub(super) async fn carrier_quality(&self, admitted: &Admitted, request: v1::CarrierQualityRequest) -> Reply<v1::CarrierQualityResponse> {
+    pub(super) async fn carrier_quality(
+        &self,
+        admitted: &Admitted,
+        request: v1::CarrierQualityRequest,
+    ) -> Reply<v1::CarrierQualityResponse> {
         self.require_manifests(admitted, Act::Read).await?;
         let to = time("to", &request.to)?;
         let from = time("from", &request.from)?.unwrap_or(to.unwrap_or(admitted.at).before(WEEK_MS));
@@ -123,7 +137,9 @@ impl Api {
             if walk.taken > QUALITY_FLIGHTS_MAX || rows.len() >= QUALITY_CARRIERS_MAX {
                 break true;
             }
-            let Some(Opened { header, body: flight }) = self.seen_apis_record::<Flight>(admitted, row.id).await? else { continue };
+            let Some(Opened { header, body: flight }) = self.seen_apis_record::<Flight>(admitted, row.id).await? else {
+                continue;
+            };
             let plan = flight.plan();
             let (row, counts) = rows.entry((header.owner, plan.journey.carrier)).or_default();
             row.flights += 1;

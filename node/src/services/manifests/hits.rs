@@ -49,7 +49,13 @@ pub(super) struct PassengerPage<'a> {
 
 impl<'a> PassengerPage<'a> {
     pub fn new(api: &'a Api, admitted: &'a Admitted, size: u32) -> Result<Self> {
-        Ok(Self { api, admitted, officer: api.as_lane_officer(admitted), passengers: Page::new(size)?, shown: Vec::new() })
+        Ok(Self {
+            api,
+            admitted,
+            officer: api.as_lane_officer(admitted),
+            passengers: Page::new(size)?,
+            shown: Vec::new(),
+        })
     }
 
     pub fn is_full(&self) -> bool {
@@ -98,7 +104,11 @@ fn decision_message(decision: &Decision) -> v1::BoardingDecision {
 }
 
 impl Api {
-    pub(super) async fn list_flight_hits(&self, admitted: &Admitted, request: v1::FlightHitsRequest) -> Reply<v1::FlightHitsResponse> {
+    pub(super) async fn list_flight_hits(
+        &self,
+        admitted: &Admitted,
+        request: v1::FlightHitsRequest,
+    ) -> Reply<v1::FlightHitsResponse> {
         self.require_manifests(admitted, Act::Read).await?;
         let mut page = PassengerPage::new(self, admitted, request.page_size)?;
         page.officer.as_ref().ok_or(ApiError::denied(Denial::Function))?;
@@ -115,17 +125,26 @@ impl Api {
                 page.push(&entry).await?;
             }
         };
-        let body = v1::FlightHitsResponse { passengers: page.passengers.rows, next_page_token: self.timed_token(next)?, audit: None };
+        let body = v1::FlightHitsResponse {
+            passengers: page.passengers.rows,
+            next_page_token: self.timed_token(next)?,
+            audit: None,
+        };
         self.release_apis(admitted, EventKind::ManifestView, page.shown, body).await
     }
 
-    pub(super) async fn read_passenger(&self, admitted: &Admitted, request: v1::GetPassengerRequest) -> Reply<v1::GetPassengerResponse> {
+    pub(super) async fn read_passenger(
+        &self,
+        admitted: &Admitted,
+        request: v1::GetPassengerRequest,
+    ) -> Reply<v1::GetPassengerResponse> {
         let entry = self.requested_apis_record::<Passenger>(admitted, &request.id).await?;
         let (mut page, mut hits) = (PassengerPage::new(self, admitted, 1)?, Vec::<Hit>::new());
         page.push(&entry).await?;
         if let Some(officer) = &page.officer {
             let lookups = self.lookups_for(&entry.body.traveller(), officer.at, &self.boarding_rules()?, &officer.cut);
-            hits = Box::pin(self.ask(officer, &Arc::new(lookups.questions), Freshness::Linearizable)).await?.hits.concat();
+            hits =
+                Box::pin(self.ask(officer, &Arc::new(lookups.questions), Freshness::Linearizable)).await?.hits.concat();
             let mut seen = BTreeSet::new();
             hits.sort_by_key(priority);
             hits.retain(|hit| seen.insert(hit.id));
@@ -136,20 +155,29 @@ impl Api {
                 history.push(v1::BoardingChange { result: result.to_string(), at: at.rfc3339_seconds() });
             }
         }
-        let payload = EventPayload { results: results(&hits), beside: Beside::of(page.shown, Vec::new()), ..admitted.payload() };
+        let payload =
+            EventPayload { results: results(&hits), beside: Beside::of(page.shown, Vec::new()), ..admitted.payload() };
         let hits = hits.into_iter().map(hit_message).collect();
         let body = v1::GetPassengerResponse { passenger: page.passengers.rows.pop(), hits, history, audit: None };
         self.release(admitted, Unreleased::new(body, None, admitted.event(EventKind::ManifestView), payload)).await
     }
 
-    pub(super) async fn decide_boarding(&self, admitted: &Admitted, asked: v1::DecideBoardingRequest) -> Reply<v1::ChangeResponse> {
+    pub(super) async fn decide_boarding(
+        &self,
+        admitted: &Admitted,
+        asked: v1::DecideBoardingRequest,
+    ) -> Reply<v1::ChangeResponse> {
         self.require_manifests(admitted, Act::Update).await?;
         self.as_lane_officer(admitted).ok_or(ApiError::denied(Denial::Function))?;
-        let result = present("result", optional_code("result", &asked.result, &[Boarding::Board, Boarding::DoNotBoard])?)?;
+        let result =
+            present("result", optional_code("result", &asked.result, &[Boarding::Board, Boarding::DoNotBoard])?)?;
         text("reason", &asked.reason, REASON_CHARS_MAX, false)?;
         let (request, version) = (request_id(&asked.request_id)?, asked.expected_version);
         let Opened { header, body } = self.requested_apis_record::<Passenger>(admitted, &asked.id).await?;
-        let stale = ApiError::from(Refusal::new(RefusalCode::StaleVersion, "the entry has changed since that version; read it again"));
+        let stale = ApiError::from(Refusal::new(
+            RefusalCode::StaleVersion,
+            "the entry has changed since that version; read it again",
+        ));
         let seen = self.0.store.version(header.dataset, header.id, version).await?.ok_or_else(|| stale.clone())?;
         let seen = self.0.records.open_as::<Passenger>(&seen)?.vetting;
         let decision = Decision {
@@ -182,6 +210,9 @@ impl Api {
             let text = "stays unchecked until the traveller's data and screening are complete".into();
             warnings.push(v1::Warning { field: "result".into(), text });
         }
-        Ok(Released::by_outbox(&Changed { id: header.id, version: now.header.version, change: Some(ChangeKind::Updated) }, warnings))
+        Ok(Released::by_outbox(
+            &Changed { id: header.id, version: now.header.version, change: Some(ChangeKind::Updated) },
+            warnings,
+        ))
     }
 }

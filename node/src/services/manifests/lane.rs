@@ -1,5 +1,6 @@
 //! Finds the manifest entry of a traveller at a lane, or of a crossing (F57).
 
+use model::access::function::Function;
 use model::crossing::{Crossing, DocumentUsed, Mode};
 use model::records::case::{CaseKey, Day, Person};
 use model::screening::manifest::{Listing, Passenger, Status};
@@ -16,7 +17,7 @@ use crate::services::Api;
 const LOOKED_AT_MAX: usize = 32;
 
 impl Api {
-    /// The tokens that find the entries that may be a person's.
+    /// The keys that find the entries that may be a person's.
     pub(in crate::services) fn manifest_keys(person: &Person) -> Vec<CaseKey> {
         person.ways().iter().map(|way| Listing::Person(CaseKey::traveller(way)).key()).collect()
     }
@@ -34,7 +35,8 @@ impl Api {
         while walk.taken < LOOKED_AT_MAX {
             let Some(row) = walk.next_row().await? else { break };
             found.extend(self.seen_apis_record::<Passenger>(admitted, row.id).await?.filter(|entry| {
-                entry.body.journey.is_current(row.at, at) && entry.body.traveller().people().iter().any(|it| person.is(it))
+                entry.body.journey.is_current(row.at, at)
+                    && entry.body.traveller().people().iter().any(|it| person.is(it))
             }));
         }
         Ok(found.into_iter().min_by_key(|Opened { header, body }| {
@@ -59,7 +61,11 @@ impl Api {
             name: query.name.clone().unwrap_or_default(),
             birth_date: query.birth_date,
             nationality: query.nationality.clone(),
-            document: presented.documents.first().map(|it| DocumentUsed { number: it.number.clone(), kind: None, country: it.country.clone() }),
+            document: presented.documents.first().map(|it| DocumentUsed {
+                number: it.number.clone(),
+                kind: None,
+                country: it.country.clone(),
+            }),
             address: String::new(),
         };
         let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
@@ -67,11 +73,12 @@ impl Api {
         if admitted.on_island || person.ways().is_empty() {
             return bare("unknown");
         }
-        let Opened { header, body: entry } = match Box::pin(self.entry_of(admitted, &person, (admitted.at, mode, conveyance))).await {
-            Ok(Some(entry)) => entry,
-            Ok(None) => return bare("not-listed"),
-            Err(_) => return bare("unknown"),
-        };
+        let Opened { header, body: entry } =
+            match Box::pin(self.entry_of(admitted, &person, (admitted.at, mode, conveyance))).await {
+                Ok(Some(entry)) => entry,
+                Ok(None) => return bare("not-listed"),
+                Err(_) => return bare("unknown"),
+            };
         let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
             (true, true) => "listed",
             (true, false) => "other-journey",
@@ -83,7 +90,11 @@ impl Api {
             flight: entry.flight.to_string(),
             number: entry.journey.number,
             status: entry.status.to_string(),
-            result: if sees_results(admitted, &header.owner) { entry.vetting.result().to_string() } else { String::new() },
+            result: if sees_results(admitted, &header.owner) {
+                entry.vetting.result().to_string()
+            } else {
+                String::new()
+            },
         })
     }
 
@@ -95,8 +106,11 @@ impl Api {
         at: UnixMillis,
     ) -> Result<Option<v1::PassengerRecord>> {
         let conveyance = crossing.conveyance.as_deref().unwrap_or_default();
-        match self.entry_of(admitted, &Person::of(crossing), (at, crossing.mode, conveyance)).await? {
-            Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => Ok(Some(self.carrier_data(&entry).await?)),
+        let Some(reader) = self.0.gate.also_as(admitted, Function::ManifestView) else { return Ok(None) };
+        match self.entry_of(&reader, &Person::of(crossing), (at, crossing.mode, conveyance)).await? {
+            Some(entry) if entry.body.journey.fits(crossing.mode, conveyance) => {
+                Ok(Some(self.carrier_data(&entry).await?))
+            }
             _ => Ok(None),
         }
     }

@@ -46,7 +46,8 @@ impl ManifestWork {
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let quarantined =
             IntCounter::new("portcullis_manifests_quarantined_total", "Carriers' messages that could not be read.")?;
-        let help = "On the directory's leader, the time since all expected travellers were known to be screened up to date.";
+        let help =
+            "On the directory's leader, the time since all expected travellers were known to be screened up to date.";
         let lag = IntGauge::new("portcullis_manifests_lag_seconds", help)?;
         registry.register(Box::new(quarantined.clone()))?;
         registry.register(Box::new(lag.clone()))?;

@@ -20,7 +20,11 @@ pub(in crate::services) fn is_carrier(declaration: &Declaration) -> bool {
 
 impl Api {
     /// Merges and screens an inbound item. A deletion is the sender's purge, which does not shorten the term here.
-    pub(in crate::services) async fn receive_manifest_item(&self, link: &Link, item: &v1::InterfaceItem) -> Result<v1::ItemResult> {
+    pub(in crate::services) async fn receive_manifest_item(
+        &self,
+        link: &Link,
+        item: &v1::InterfaceItem,
+    ) -> Result<v1::ItemResult> {
         let admitted = &link.admitted;
         self.require_manifests(admitted, Act::Create).await?;
         if item.operation == "delete" {
@@ -45,7 +49,11 @@ impl Api {
     }
 
     /// As [`Self::manifest_of_record`], unless the entry came through this interface or the partner is a carrier.
-    pub(in crate::services) async fn manifest_for_partner(&self, link: &Link, record: &StoredRecord) -> Result<Option<(v1::Manifest, u64)>> {
+    pub(in crate::services) async fn manifest_for_partner(
+        &self,
+        link: &Link,
+        record: &StoredRecord,
+    ) -> Result<Option<(v1::Manifest, u64)>> {
         let is_withheld = record.header.kind != RecordKind::Manifest
             || is_carrier(&link.declaration)
             || self.0.records.open_as::<Passenger>(record)?.interface == link.declaration.name;
@@ -53,7 +61,10 @@ impl Api {
     }
 
     /// An entry without its results, and the version in which that data last changed. The caller has checked access.
-    pub(in crate::services) async fn manifest_of_record(&self, record: &StoredRecord) -> Result<Option<(v1::Manifest, u64)>> {
+    pub(in crate::services) async fn manifest_of_record(
+        &self,
+        record: &StoredRecord,
+    ) -> Result<Option<(v1::Manifest, u64)>> {
         if record.header.kind != RecordKind::Manifest {
             return Ok(None);
         }

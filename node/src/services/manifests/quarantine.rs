@@ -115,31 +115,55 @@ impl Api {
         self.write_entries_audited(admitted, KIND, (admitted.request, message.id.as_bytes()), batch).await.map(drop)
     }
 
-    pub(super) async fn list_quarantine(&self, admitted: &Admitted, request: v1::ListQuarantineRequest) -> Reply<v1::ListQuarantineResponse> {
+    pub(super) async fn list_quarantine(
+        &self,
+        admitted: &Admitted,
+        request: v1::ListQuarantineRequest,
+    ) -> Reply<v1::ListQuarantineResponse> {
         self.open_quarantine(admitted, false).await?;
         let (size, mut all) = (page_size(request.page_size)?, self.all_quarantined()?);
         if !request.page_token.is_empty() {
-            let first = request.page_token.split_once('-').and_then(|(at, id)| Some((Reverse(at.parse::<u64>().ok()?), id)));
+            let first =
+                request.page_token.split_once('-').and_then(|(at, id)| Some((Reverse(at.parse::<u64>().ok()?), id)));
             let first = first.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?;
             all.retain(|(at, message)| (Reverse(at.0), message.id.as_str()) >= first);
         }
         let next_page_token = all.get(size).map(|(at, message)| format!("{}-{}", at.0, message.id)).unwrap_or_default();
         let messages = all.into_iter().take(size).map(|(_, message)| message).collect();
-        self.release_apis(admitted, KIND, Vec::new(), v1::ListQuarantineResponse { messages, next_page_token, audit: None }).await
+        self.release_apis(
+            admitted,
+            KIND,
+            Vec::new(),
+            v1::ListQuarantineResponse { messages, next_page_token, audit: None },
+        )
+        .await
     }
 
-    pub(super) async fn read_quarantined(&self, admitted: &Admitted, request: v1::GetQuarantinedRequest) -> Reply<v1::GetQuarantinedResponse> {
+    pub(super) async fn read_quarantined(
+        &self,
+        admitted: &Admitted,
+        request: v1::GetQuarantinedRequest,
+    ) -> Reply<v1::GetQuarantinedResponse> {
         self.open_quarantine(admitted, false).await?;
         let message = self.quarantined(&request.id)?;
-        let body = v1::GetQuarantinedResponse { edifact: self.quarantined_input(&message)?, message: Some(message), audit: None };
+        let body = v1::GetQuarantinedResponse {
+            edifact: self.quarantined_input(&message)?,
+            message: Some(message),
+            audit: None,
+        };
         self.release_apis(admitted, KIND, Vec::new(), body).await
     }
 
-    pub(super) async fn resubmit_quarantined(&self, admitted: &Admitted, request: v1::ResubmitQuarantinedRequest) -> Reply<v1::SubmitManifestResponse> {
+    pub(super) async fn resubmit_quarantined(
+        &self,
+        admitted: &Admitted,
+        request: v1::ResubmitQuarantinedRequest,
+    ) -> Reply<v1::SubmitManifestResponse> {
         self.open_quarantine(admitted, true).await?;
         let message = self.quarantined(&request.id)?;
         let input = if request.edifact.is_empty() { self.quarantined_input(&message)? } else { request.edifact };
-        let (sender, received) = (AgencyId::new(&message.sender)?, UnixMillis::read("received_at", &message.received_at)?);
+        let (sender, received) =
+            (AgencyId::new(&message.sender)?, UnixMillis::read("received_at", &message.received_at)?);
         let origin = Origin { sender: &sender, interface: "", received, is_absent: true };
         let response = self.take_edifact(admitted, &origin, &input).await?;
         if !response.error.is_empty() {
@@ -150,7 +174,11 @@ impl Api {
         self.release_apis(admitted, KIND, flights, fitted(response)).await
     }
 
-    pub(super) async fn dismiss_quarantined(&self, admitted: &Admitted, request: v1::DismissQuarantinedRequest) -> Reply<v1::DismissQuarantinedResponse> {
+    pub(super) async fn dismiss_quarantined(
+        &self,
+        admitted: &Admitted,
+        request: v1::DismissQuarantinedRequest,
+    ) -> Reply<v1::DismissQuarantinedResponse> {
         self.open_quarantine(admitted, true).await?;
         text("reason", &request.reason, REASON_CHARS_MAX, false)?;
         self.delete_quarantined(admitted, &self.quarantined(&request.id)?).await?;

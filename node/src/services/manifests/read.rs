@@ -47,6 +47,11 @@ impl Api {
         Ok(self.0.groups.get(GroupId::Directory)?.read(|state| state.level())? >= Level::INTERFACES)
     }
 
+    /// Whether any manifest is stored.
+    pub(in crate::services) async fn has_flights(&self) -> Result<bool> {
+        Ok(!self.0.store.timeline(&[self.0.records.case_token(&Listing::Flights.key())], None, 1).await?.is_empty())
+    }
+
     /// Refuses a caller without the dataset, and everybody below the feature level.
     pub(super) async fn require_manifests(&self, admitted: &Admitted, act: Act) -> Result<()> {
         if !self.has_manifests()? {
@@ -58,7 +63,11 @@ impl Api {
         }
         let (level, creator) = (AccessLevel::One, admitted.caller.user.clone());
         let labels = Labels::new(APIS, &admitted.caller.agency, level, &[], &creator);
-        self.0.gate.may(admitted, act, Object { labels, level, creator, enhanced_document: false, owner_approves: false })
+        self.0.gate.may(
+            admitted,
+            act,
+            Object { labels, level, creator, enhanced_document: false, owner_approves: false },
+        )
     }
 
     /// The caller as an officer at a lane, if the caller may see hits.
@@ -90,7 +99,11 @@ impl Api {
     }
 
     /// The same for an id in a request, with every acknowledged change.
-    pub(super) async fn requested_apis_record<T: RecordType>(&self, admitted: &Admitted, id: &str) -> Result<Opened<T>> {
+    pub(super) async fn requested_apis_record<T: RecordType>(
+        &self,
+        admitted: &Admitted,
+        id: &str,
+    ) -> Result<Opened<T>> {
         self.require_manifests(admitted, Act::Read).await?;
         let id = record_id(id.trim())?;
         self.fresh(admitted, id).await?;

@@ -48,7 +48,12 @@ pub(super) fn any_lane(admitted: &Admitted) -> Cut {
 }
 
 fn input_of(document: &Document) -> Input<'_> {
-    Input { document: &document.number, document_kind: &document.kind, document_country: &document.country, ..Input::default() }
+    Input {
+        document: &document.number,
+        document_kind: &document.kind,
+        document_country: &document.country,
+        ..Input::default()
+    }
 }
 
 impl Api {
@@ -57,7 +62,8 @@ impl Api {
     }
 
     pub(super) fn lookups_for(&self, traveller: &Traveller, at: UnixMillis, rules: &Rules, cut: &Cut) -> Lookups {
-        let mut lookups = Lookups { questions: Vec::new(), documents: Vec::new(), problems: traveller.problems.clone() };
+        let mut lookups =
+            Lookups { questions: Vec::new(), documents: Vec::new(), problems: traveller.problems.clone() };
         lookups.problems.extend(traveller.missing().iter().map(|field| format!("{field}: is missing")));
         let (name, first) = (traveller.name(), traveller.documents.first().map(input_of).unwrap_or_default());
         let first = Input { birth_date: &traveller.birth_date, nationality: &traveller.nationality, ..first };
@@ -96,7 +102,8 @@ impl Api {
     ) -> Result<Vec<Screened>> {
         let left = || until.saturating_duration_since(Instant::now());
         // A stale replica clears nobody, but what it finds counts.
-        let is_current = !entries.is_empty() && !left().is_zero() && self.0.store.catch_up(None, left() / 2).await.is_ok();
+        let is_current =
+            !entries.is_empty() && !left().is_zero() && self.0.store.catch_up(None, left() / 2).await.is_ok();
         let (rules, cut, mut all) = (self.boarding_rules()?, any_lane(admitted), Vec::new());
         for entries in entries.chunks(TOGETHER) {
             let (mut questions, mut travellers) = (Vec::new(), Vec::new());
@@ -107,7 +114,8 @@ impl Api {
                 questions.append(&mut lookups.questions);
                 travellers.push((traveller, lookups, count));
             }
-            let answered = Box::pin(self.ask(&admitted.prolonged(left()), &Arc::new(questions), Freshness::Local)).await.ok();
+            let answered =
+                Box::pin(self.ask(&admitted.prolonged(left()), &Arc::new(questions), Freshness::Local)).await.ok();
             let is_searched = is_current && answered.as_ref().is_some_and(|answered| !answered.partial);
             let mut found = answered.map(|answered| answered.hits).unwrap_or_default().into_iter();
             for (entry, (traveller, Lookups { documents, problems, .. }, count)) in entries.iter().zip(travellers) {
@@ -139,10 +147,17 @@ impl Api {
         }
     }
 
-    async fn note_findings(&self, screened: &mut Screened, documents: &[ShownDocument], cut: &Cut, at: UnixMillis) -> Result<()> {
+    async fn note_findings(
+        &self,
+        screened: &mut Screened,
+        documents: &[ShownDocument],
+        cut: &Cut,
+        at: UnixMillis,
+    ) -> Result<()> {
         let findings = &mut screened.screening.findings;
         for hit in &screened.hits {
-            let content = self.0.store.version(DATASET, hit.id, hit.version).await?.ok_or(ApiError::NoRecord)?.header.content;
+            let content =
+                self.0.store.version(DATASET, hit.id, hit.version).await?.ok_or(ApiError::NoRecord)?.header.content;
             for ground in of_hits(1, std::slice::from_ref(hit)) {
                 findings.insert(Finding { cause: ground.cause, lookout: ground.record, content });
             }

@@ -77,7 +77,12 @@ pub(super) fn fitted(mut response: v1::SubmitManifestResponse) -> v1::SubmitMani
 
 impl Api {
     /// Checks the caller of the service Manifests, and the interface if a gateway names one.
-    pub(super) async fn require_carrier(&self, admitted: &Admitted, interface: &str, direction: Direction) -> Result<()> {
+    pub(super) async fn require_carrier(
+        &self,
+        admitted: &Admitted,
+        interface: &str,
+        direction: Direction,
+    ) -> Result<()> {
         self.require_manifests(admitted, Act::Create).await?;
         if !interface.is_empty() {
             Box::pin(self.interface_link(admitted, interface)).await?.allow(direction, DataType::Apis)?;
@@ -92,7 +97,8 @@ impl Api {
     ) -> Reply<v1::SubmitManifestResponse> {
         let received = request_id(&request.request_id)?.time().min(admitted.at);
         self.require_carrier(admitted, &request.interface, Direction::Inbound).await?;
-        let origin = Origin { sender: &admitted.caller.agency, interface: &request.interface, received, is_absent: false };
+        let origin =
+            Origin { sender: &admitted.caller.agency, interface: &request.interface, received, is_absent: false };
         let mut response = v1::SubmitManifestResponse::default();
         match (request.manifest, request.edifact.is_empty()) {
             (Some(manifest), true) => {
@@ -103,7 +109,8 @@ impl Api {
             _ => return Err(Invalid::new("manifest", "give either this or `edifact`".into()).into()),
         }
         if !response.error.is_empty() {
-            response.quarantined = Box::pin(self.put_in_quarantine(admitted, &request.edifact, &response.error)).await?;
+            response.quarantined =
+                Box::pin(self.put_in_quarantine(admitted, &request.edifact, &response.error)).await?;
         }
         let flights = response.receipts.iter().filter_map(|receipt| receipt.flight.parse().ok()).collect();
         self.release_apis(admitted, EventKind::ManifestSubmit, flights, fitted(response)).await
@@ -120,9 +127,12 @@ impl Api {
             return Err(Invalid::new("edifact", format!("has more than {BYTES_MAX} bytes; send it in parts")).into());
         }
         let input = input.to_vec();
-        let (manifests, mut errors) = self.0.work.run(move || translate::read(&input)).await.unwrap_or_else(|| {
-            (Vec::new(), vec!["the reader failed on this input".to_string()])
-        });
+        let (manifests, mut errors) = self
+            .0
+            .work
+            .run(move || translate::read(&input))
+            .await
+            .unwrap_or_else(|| (Vec::new(), vec!["the reader failed on this input".to_string()]));
         let mut response = v1::SubmitManifestResponse::default();
         for (place, manifest) in manifests.iter().enumerate() {
             response.warnings.extend(manifest.warnings.iter().map(ToString::to_string));
@@ -166,7 +176,8 @@ impl Api {
                 stated.push((id, traveller));
                 by_entry.entry(id).or_default().push(traveller);
             }
-            let mut blank = Passenger { interface: origin.interface.into(), ..Passenger::new(origin.sender, &message.journey) };
+            let mut blank =
+                Passenger { interface: origin.interface.into(), ..Passenger::new(origin.sender, &message.journey) };
             // The response carries the first result.
             blank.vetting.acknowledged = 1;
             let edit_entry = |id: RecordId, stored: Option<&Opened<Passenger>>| -> Result<Option<Passenger>> {
@@ -181,15 +192,21 @@ impl Api {
             };
             let edit_flight = |flight: &mut Flight| flight.merge(message, admitted.at);
             let screen = Screen::Until(Instant::now() + admitted.left()? * 2 / 3);
-            let amendment =
-                Amendment { screen, edit_flight: &edit_flight, edit_entry: &edit_entry, ..Amendment::of(flight, origin.sender) };
+            let amendment = Amendment {
+                screen,
+                edit_flight: &edit_flight,
+                edit_entry: &edit_entry,
+                ..Amendment::of(flight, origin.sender)
+            };
             let ids = Vec::from_iter(by_entry.keys().copied());
             let done = self.amend_flight(admitted, amendment, ids).await?;
             let mut changed = done.restated || done.replanned;
-            if done.replanned || message.refers_back() || (message.action == Action::List && message.sent.revision > 1) {
+            if done.replanned || message.refers_back() || (message.action == Action::List && message.sent.revision > 1)
+            {
                 changed |= self.settle_flight(admitted, (flight, origin.sender), &done.flight).await?;
             }
-            let results = stated.iter().filter_map(|(id, stated)| Some(answer_to(stated, *id, done.entries.get(id)?))).collect();
+            let results =
+                stated.iter().filter_map(|(id, stated)| Some(answer_to(stated, *id, done.entries.get(id)?))).collect();
             let journey = Some(journey_to(done.flight.plan().journey));
             Ok(v1::ManifestReceipt { flight: flight.to_string(), journey, results, changed })
         })
@@ -218,10 +235,16 @@ impl Api {
     }
 
     /// Rewrites the entries whose status or journey a message changed without stating them. Returns whether there were any.
-    async fn settle_flight(&self, admitted: &Admitted, (id, sender): (RecordId, &AgencyId), flight: &Flight) -> Result<bool> {
+    async fn settle_flight(
+        &self,
+        admitted: &Admitted,
+        (id, sender): (RecordId, &AgencyId),
+        flight: &Flight,
+    ) -> Result<bool> {
         self.fresh(admitted, id).await?;
         let (entries, plan) = (self.flight_entries(admitted, id).await?, flight.plan());
-        let behind: Vec<RecordId> = entries.iter().filter(|it| !it.body.is_settled(flight, &plan)).map(|it| it.header.id).collect();
+        let behind: Vec<RecordId> =
+            entries.iter().filter(|it| !it.body.is_settled(flight, &plan)).map(|it| it.header.id).collect();
         let changed = !behind.is_empty();
         if changed {
             self.amend_flight(admitted, Amendment::of(id, sender), behind).await?;

@@ -5,7 +5,9 @@ use model::base::text::text;
 use model::error::Invalid;
 use model::ids::{RecordId, RequestId, to_hex};
 use model::records::case::Day;
-use model::screening::manifest::{Action, Boarding, Document, Journey, Message, Part, Passenger, Role, Sent, Transport, Traveller};
+use model::screening::manifest::{
+    Action, Boarding, Document, Journey, Message, Part, Passenger, Role, Sent, Transport, Traveller,
+};
 use model::time::UnixMillis;
 use proto::v1;
 
@@ -56,7 +58,9 @@ fn journey_of(manifest: &Manifest, sent: Day) -> Result<Journey, Invalid> {
         // These belong to no flight, so each day's list stands in for one.
         (ListKind::MasterCrew, _) => ("MASTER CREW LIST".to_string(), sent.to_string()),
         (ListKind::GatePass, _) => ("GATE PASSES".to_string(), sent.to_string()),
-        (_, Some(departure)) if !leg.number.is_empty() => (format!("{}{}", leg.carrier, leg.number), departure.to_string()),
+        (_, Some(departure)) if !leg.number.is_empty() => {
+            (format!("{}{}", leg.carrier, leg.number), departure.to_string())
+        }
         _ => return Err(Invalid::new("flight", "needs a number and a date of departure".into())),
     };
     let Leg { carrier, from: origin, to: destination, arrival, .. } = leg;
@@ -65,9 +69,10 @@ fn journey_of(manifest: &Manifest, sent: Day) -> Result<Journey, Invalid> {
 
 fn action_of(manifest: &Manifest) -> Action {
     use edifact::Action as Code;
-    let is_excerpt = manifest.part.is_none() && manifest.total.is_some_and(|total| total as usize > manifest.travellers.len());
-    let is_no_manifest =
-        manifest.message_type == MessageType::Pnrgov || matches!(manifest.list, ListKind::MasterCrew | ListKind::GatePass);
+    let is_excerpt =
+        manifest.part.is_none() && manifest.total.is_some_and(|total| total as usize > manifest.travellers.len());
+    let is_no_manifest = manifest.message_type == MessageType::Pnrgov
+        || matches!(manifest.list, ListKind::MasterCrew | ListKind::GatePass);
     match manifest.action {
         Code::Add | Code::Change if is_no_manifest => Action::Reservations,
         // Nothing may follow from somebody's absence in these.
@@ -128,7 +133,8 @@ fn result_of(result: &v1::BoardingResult) -> TravellerResult {
         Some(Boarding::Review) => (edifact::Boarding::Advisory, "DO NOT BOARD UNTIL CLEARED"),
         Some(Boarding::Unchecked) | None => (edifact::Boarding::InsufficientData, "NOT CHECKED, DO NOT BOARD"),
     };
-    let mut text = words.to_string();
+    // An answer and an update can overtake each other.
+    let mut text = format!("{words} - SEQUENCE {}", result.sequence);
     // Without a reference, only the name tells the carrier who is meant.
     if result.reference.is_empty() {
         text.extend(format!(" - {}/{}", result.surname, result.given_names).chars().take(NAME_CHARS_MAX));

@@ -61,7 +61,8 @@ impl Api {
         self.require_carrier(admitted, &request.interface, Direction::Outbound).await?;
         // A stale replica could repeat a board that has since been withdrawn.
         self.0.store.catch_up(None, admitted.left()?).await?;
-        let (mut walk, mut page) = (self.walk_listing(admitted, Listing::Updates(&admitted.caller.agency)), Page::new(request.page_size)?);
+        let (mut walk, mut page) =
+            (self.walk_listing(admitted, Listing::Updates(&admitted.caller.agency)), Page::new(request.page_size)?);
         let more = loop {
             let Some(row) = walk.next_row().await? else { break false };
             let Some(entry) = self.updated_entry(admitted, row.id).await? else { continue };
@@ -94,7 +95,9 @@ impl Api {
             let Some((id, sequence)) = read_id(id) else {
                 return Err(Invalid::new(format!("ids[{place}]"), "is not the ID of an update".into()).into());
             };
-            if let Some(entry) = self.updated_entry(admitted, id).await?.filter(|it| it.body.vetting.sequence == sequence) {
+            if let Some(entry) =
+                self.updated_entry(admitted, id).await?.filter(|it| it.body.vetting.sequence == sequence)
+            {
                 flights.entry(entry.body.flight).or_default().insert(id, sequence);
             }
         }
@@ -110,6 +113,7 @@ impl Api {
             let ids = Vec::from_iter(delivered.keys().copied());
             self.amend_flight(admitted, amendment, ids).await?;
         }
-        self.release_apis(admitted, EventKind::BoardingUpdate, Vec::new(), v1::AcknowledgeBoardingResponse::default()).await
+        self.release_apis(admitted, EventKind::BoardingUpdate, Vec::new(), v1::AcknowledgeBoardingResponse::default())
+            .await
     }
 }

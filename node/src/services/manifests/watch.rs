@@ -9,15 +9,11 @@ use std::time::Duration;
 
 use model::command::write_manifest::ENTRIES_MAX;
 use model::envelope::Caller;
-use model::ids::{GroupId, RecordId, SourceList, Token};
+use model::ids::{GroupId, RecordId};
 use model::limits::{DEADLINE_MAX_MS, PAGE_MAX};
-use model::lookout::Lookout;
 use model::record::RecordKind;
 use model::screening::manifest::{Count, Flight, Listing, Passenger};
-use model::travel_document::key_of;
 use proto::metadata;
-use search::PreparedRecord;
-use search::grade::Grade;
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
 
@@ -28,6 +24,7 @@ use super::{APIS, Result};
 use crate::gate::Admitted;
 use crate::records::changes::{ChangeCursor, ChangeLog};
 use crate::runtime::error::ApiError;
+use crate::screening::changed::ChangedRecords;
 use crate::services::Api;
 
 const PAUSE: Duration = Duration::from_millis(500);
@@ -36,7 +33,7 @@ const BARRIER: Duration = Duration::from_secs(5);
 const REVIEW: Duration = Duration::from_secs(60);
 /// With more changes than these in one pass, everybody is screened through the index.
 const LOOKOUTS_MAX: usize = 32;
-const PAGES_MAX: usize = 100;
+const PAGES_MAX: usize = 32;
 
 /// What the leader knows between two passes.
 struct Watch {
@@ -52,14 +49,13 @@ struct Watch {
 /// What has changed since the last pass.
 #[derive(Default)]
 struct News {
-    lookouts: Vec<(Option<SourceList>, Lookout, PreparedRecord)>,
-    documents: BTreeSet<Token>,
+    pages: Vec<ChangedRecords>,
     is_review: bool,
 }
 
 impl News {
     fn has_records(&self) -> bool {
-        !self.lookouts.is_empty() || !self.documents.is_empty()
+        !self.pages.is_empty()
     }
 }
 
@@ -86,8 +82,11 @@ impl Api {
     fn watch_step(&self, node: &Caller) -> Result<Admitted> {
         let mut headers = MetadataMap::new();
         let values = [node.user.as_str(), node.agency.as_str(), node.port.as_str(), node.purpose.as_str()];
-        for (key, value) in [metadata::USER, metadata::AGENCY, metadata::PORT, metadata::PURPOSE].into_iter().zip(values) {
-            headers.insert(key, value.parse().map_err(|_| ApiError::Internal(format!("the node's {key} is not ASCII")))?);
+        for (key, value) in
+            [metadata::USER, metadata::AGENCY, metadata::PORT, metadata::PURPOSE].into_iter().zip(values)
+        {
+            headers
+                .insert(key, value.parse().map_err(|_| ApiError::Internal(format!("the node's {key} is not ASCII")))?);
         }
         Ok(self.0.gate.admit(&headers, None)?.prolonged(Duration::from_millis(DEADLINE_MAX_MS)))
     }
@@ -109,7 +108,8 @@ impl Api {
         self.0.store.catch_up(None, BARRIER).await?;
         // An error from here on forgets everything, since the cursor has moved.
         let (screened, failed) = Default::default();
-        let mut watch = state.take().unwrap_or(Watch { cursor: head, policies, screened, failed, reviewed: Instant::now() });
+        let mut watch =
+            state.take().unwrap_or(Watch { cursor: head, policies, screened, failed, reviewed: Instant::now() });
         let news = Arc::new(self.read_news(&mut watch).await?);
         let (screened, failed) = (std::mem::take(&mut watch.screened), std::mem::take(&mut watch.failed));
         for id in self.watched_flights(node).await? {
@@ -151,21 +151,15 @@ impl Api {
         if news.is_review {
             watch.reviewed = Instant::now();
         }
-        'pages: for _ in 0..PAGES_MAX {
+        let mut lookouts = 0;
+        for _ in 0..PAGES_MAX {
             let page = ChangeLog(&self.0.groups).watched(&watch.cursor, PAGE_MAX)?;
-            if page.gap {
+            lookouts += page.records.iter().filter(|record| record.header.kind == RecordKind::Lookout).count();
+            if page.gap || lookouts > LOOKOUTS_MAX {
                 break;
             }
-            for record in page.records {
-                if record.header.kind != RecordKind::Lookout {
-                    news.documents.extend(record.header.tokens);
-                } else if news.lookouts.len() < LOOKOUTS_MAX {
-                    let lookout = self.0.records.open(&record)?;
-                    let prepared = PreparedRecord::new(&lookout, &self.0.tables);
-                    news.lookouts.push((record.header.source.map(|source| source.list), lookout, prepared));
-                } else {
-                    break 'pages;
-                }
+            if !page.records.is_empty() {
+                news.pages.push(ChangedRecords::new(&page.records, &self.0.records, &self.0.tables)?);
             }
             watch.cursor = page.cursor;
             if !page.more {
@@ -179,7 +173,13 @@ impl Api {
     }
 
     /// Brings one flight up to date, given the version that was screened before the news. Returns the version that now is.
-    async fn watch_flight(&self, node: &Caller, (id, screened): (RecordId, u64), news: &Arc<News>, together: usize) -> Result<u64> {
+    async fn watch_flight(
+        &self,
+        node: &Caller,
+        (id, screened): (RecordId, u64),
+        news: &Arc<News>,
+        together: usize,
+    ) -> Result<u64> {
         let Some(record) = self.0.store.get(APIS, id).await? else { return Ok(0) };
         let (version, sender) = (record.header.version, &record.header.owner);
         let is_quiet = version == screened && !news.has_records();
@@ -192,7 +192,8 @@ impl Api {
             let (api, news, entries) = (self.clone(), news.clone(), self.flight_entries(&admitted, id).await?);
             let due = self.0.work.run(move || api.entries_due(&admitted, (&flight, screened), &entries, &news)).await;
             let (unchecked, others) = due.unwrap_or_else(|| Err(ApiError::Internal("a comparison panicked".into())))?;
-            let batches = Vec::from_iter(unchecked.chunks(together).chain(others.chunks(ENTRIES_MAX)).map(<[RecordId]>::to_vec));
+            let batches =
+                Vec::from_iter(unchecked.chunks(together).chain(others.chunks(ENTRIES_MAX)).map(<[RecordId]>::to_vec));
             let mut incomplete = false;
             for batch in batches {
                 self.0.store.catch_up(None, BARRIER).await?;
@@ -230,7 +231,8 @@ impl Api {
             } else if entry.written_after >= screened
                 || !entry.is_settled(flight, &plan)
                 || (!screening.findings.is_empty() && (news.is_review || news.has_records()))
-                || (news.has_records() && self.is_in_the_news(&self.lookups_for(&entry.traveller(), admitted.at, &rules, &cut), news))
+                || (news.has_records()
+                    && self.is_in_the_news(&self.lookups_for(&entry.traveller(), admitted.at, &rules, &cut), news))
             {
                 others.push(header.id);
             }
@@ -239,15 +241,9 @@ impl Api {
     }
 
     fn is_in_the_news(&self, lookups: &Lookups, news: &News) -> bool {
-        let (ring, tables) = (self.0.records.keys().ring(), &self.0.tables);
-        let mut numbers = lookups.documents.iter().filter_map(|shown| key_of(&shown.number).ok());
-        let mut searches = lookups.questions.iter().flat_map(|question| question.searches.iter().map(move |it| (question, it)));
-        numbers.any(|key| news.documents.contains(&ring.token(&key)))
-            || searches.any(|(question, asked)| {
-                news.lookouts.iter().any(|(list, lookout, prepared)| {
-                    let scored = search::score(&asked.query, &asked.prepared, lookout, prepared, tables);
-                    question.grade(asked, list.as_ref(), (lookout, prepared), &scored, tables) != Grade::Nothing
-                })
-            })
+        let may_match = |changed: &ChangedRecords, question| {
+            changed.may_match(question, &lookups.documents, &self.0.records, &self.0.tables)
+        };
+        news.pages.iter().any(|changed| lookups.questions.iter().any(|question| may_match(changed, question)))
     }
 }

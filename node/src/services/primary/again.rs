@@ -25,8 +25,17 @@ use crate::services::input::Asks;
 use crate::services::people::result_of;
 
 impl LookedUp {
-    /// As its event keeps it.
-    pub(super) fn kept(&self) -> Inspected {
+    /// A party as its event keeps it. Manifest matches, if there are any, follow as a second row each.
+    pub(super) fn all_kept(party: &[Self]) -> Vec<Inspected> {
+        let mut kept = Vec::from_iter(party.iter().map(Self::kept));
+        if party.iter().any(|found| found.manifest.is_some()) {
+            let matches = party.iter().map(|found| found.manifest.as_ref().map(Message::encode_to_vec));
+            kept.extend(matches.map(|standing| Inspected { hits: 0, standing, crossings: Vec::new() }));
+        }
+        kept
+    }
+
+    fn kept(&self) -> Inspected {
         Inspected {
             hits: self.hits.len(),
             standing: self.standing.as_ref().map(Message::encode_to_vec),
@@ -69,6 +78,17 @@ impl Api {
             };
             of_one.crossings.take_if(|_| lacked_history(payload, party.whom(query)));
             looked_up.push(of_one);
+        }
+        let matches = kept.iter().skip(looked_up.len());
+        for (found, kept) in looked_up.iter_mut().zip(matches) {
+            found.manifest = kept.standing.as_deref().and_then(|bytes| message::ManifestMatch::decode(bytes).ok());
+            // The answer outlasts the entry by many years.
+            if let Some(id) = found.manifest.as_ref().and_then(|it| it.passenger.parse().ok())
+                && !Sights::new(self, reader).sees(id).await?
+                && !self.0.store.was_purged(id).await?
+            {
+                return Ok(Built::nothing(NOT_THERE));
+            }
         }
         let told = looked_up.iter().flat_map(LookedUp::told).map(|id| result_of(id, 0));
         let results = payload.results.iter().cloned().chain(told).collect();
@@ -159,7 +179,12 @@ impl Api {
                 self.seen_crossing(reader, *id, with_enhanced).await?.zip(self.seen_crossing(reader, *id, true).await?);
             crossings.extend(both.filter(|(seen, whole)| seen.crossing == whole.crossing).map(|(seen, _)| seen));
         }
-        Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp { hits, standing, crossings: Some(crossings) }))
+        Ok((is_seen && crossings.len() == ids.len()).then_some(LookedUp {
+            hits,
+            standing,
+            crossings: Some(crossings),
+            manifest: None,
+        }))
     }
 }
 

@@ -23,13 +23,15 @@ pub(super) struct LookedUp {
     pub standing: Option<message::DocumentStanding>,
     /// None where the history could not be read.
     pub crossings: Option<Vec<Seen>>,
+    pub manifest: Option<message::ManifestMatch>,
 }
 
 impl LookedUp {
-    /// The document and the crossings that it tells of.
+    /// The document, the manifest entry and the crossings that it tells of.
     pub fn told(&self) -> impl Iterator<Item = RecordId> {
         let document = self.standing.iter().filter_map(|standing| standing.id.parse().ok());
-        document.chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
+        let entry = self.manifest.iter().filter_map(|found| found.passenger.parse().ok());
+        document.chain(entry).chain(self.crossings.iter().flatten().map(|seen| seen.header.id))
     }
 }
 
@@ -103,7 +105,7 @@ impl Findings {
     fn add(
         &mut self,
         (whom, presented): (u16, &Presented),
-        LookedUp { hits, standing, crossings }: LookedUp,
+        LookedUp { hits, standing, crossings, manifest }: LookedUp,
         more: (bool, bool),
         is_partial: bool,
     ) -> message::TravellerAnswer {
@@ -138,6 +140,7 @@ impl Findings {
             possible,
             more_possible,
             document: standing,
+            manifest,
             document_checks: presented.document_checks.iter().cloned().map(check_message).collect(),
             warnings: warnings_to(presented.warnings.clone()),
             crossings: crossings.into_iter().flatten().map(crossing_message).collect(),
@@ -158,7 +161,7 @@ mod tests {
         let party = Party::read(&request, UnixMillis(0), &search::Tables::unlearned()).expect("valid");
         for (state, advice) in [("stolen", "refer"), ("valid", "ask-again")] {
             let standing = Some(message::DocumentStanding { state: state.into(), ..Default::default() });
-            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: None }];
+            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: None, manifest: None }];
             let (answer, terms) = answer_of(RequestId::default(), (&party, found), false, &EventPayload::default());
             assert_eq!(answer.advice, advice);
             assert!(lacked_history(&EventPayload { terms, ..EventPayload::default() }, 1));

@@ -2,7 +2,8 @@
 
 use access::Act;
 use model::access::function::Function;
-use model::audit::event::EventKind;
+use model::audit::beside::Beside;
+use model::audit::event::{EventKind, EventPayload};
 use model::error::Invalid;
 use model::ids::RecordId;
 use model::image::Image;
@@ -12,11 +13,13 @@ use model::ssn;
 use proto::v1 as message;
 
 use super::crossings::crossing_message;
+use crate::audit::Unreleased;
 use crate::gate::{Admitted, Need};
 use crate::records::{CROSSINGS, Heading};
 use crate::runtime::error::ApiError;
 use crate::services::handlers::Reply;
 use crate::services::images::id_of;
+use crate::services::reading::result_of;
 use crate::services::{Api, Call, request_id};
 
 pub(super) const CROSSING_GET: Call =
@@ -34,13 +37,18 @@ impl Api {
         let record = self.read_record(admitted, RecordKind::Crossing, &request.id, 0).await?;
         let id = record.get().header.id;
         let seen = self.seen_crossing(admitted, id, self.sees_enhanced_documents(admitted)).await?;
+        let seen = seen.ok_or(ApiError::NoRecord)?;
+        let carrier_data = Box::pin(self.carrier_data_of(admitted, &seen.crossing, seen.header.created.at)).await?;
+        let beside = Beside::of(carrier_data.iter().filter_map(|entry| entry.id.parse().ok()).collect(), Vec::new());
         let body = message::GetCrossingResponse {
-            crossing: Some(crossing_message(seen.ok_or(ApiError::NoRecord)?)),
+            crossing: Some(crossing_message(seen)),
+            carrier_data,
             images: self.attachments::<Image>(id).await?,
             biometrics: self.attachments::<Biometric>(id).await?,
             audit: None,
         };
-        self.release_showing(admitted, CROSSING_GET, &[record], body).await
+        let payload = EventPayload { results: vec![result_of(&record)], beside, ..admitted.payload() };
+        self.release(admitted, Unreleased::new(body, None, admitted.event(CROSSING_GET.kind), payload)).await
     }
 
     pub(super) async fn record_biometric(

@@ -36,7 +36,7 @@ impl Api {
         admitted: &Admitted,
         request: message::InspectRequest,
     ) -> Result<Released<message::InspectResponse>, ApiError> {
-        Lane::read(&request.lane, &request.direction, &request.mode)?;
+        let lane = Lane::read(&request.lane, &request.direction, &request.mode)?;
         check_device(&request.device)?;
         check_count(request.travellers.len())?;
         let party = Party::read(&request, admitted.at, &self.0.tables)?;
@@ -55,8 +55,12 @@ impl Api {
         for (asks, hits) in party.all().zip(hits) {
             looked_up.push(self.look_up(admitted, &asks.presented, hits).await);
         }
+        for (asks, found) in party.travellers.iter().zip(&mut looked_up) {
+            found.manifest =
+                self.manifest_at_the_lane(admitted, &asks.presented, (lane.mode, &request.conveyance)).await;
+        }
         let beside = Beside::of(looked_up.iter().flat_map(LookedUp::told).collect(), Vec::new());
-        let inspected = Some(looked_up.iter().map(LookedUp::kept).collect());
+        let inspected = Some(LookedUp::all_kept(&looked_up));
         let mut payload = EventPayload {
             results,
             as_of: positions,
@@ -106,7 +110,7 @@ impl Api {
         };
         let crossings =
             self.newest_crossings(admitted, &wanted, CROSSINGS_AT_THE_LANE_MAX).await.inspect_err(failed).ok();
-        LookedUp { hits, standing, crossings }
+        LookedUp { hits, standing, crossings, manifest: None }
     }
 
     /// None if no document was presented, or if a reader error may conceal one that is reported.

@@ -2,13 +2,13 @@
 # Arguments: $cluster, $day on which investigations and courses were passed, and $keys, the public signing keys by user.
 # A restore must be signed by two: here the operator and the auditor.
 def founder($user; $category): {
-  user: $user, category: $category, roles: [$category], stations: ["2404"], datasets: ["tecs", "niis", "bci", "seacats"],
+  user: $user, category: $category, roles: [$category], stations: ["2404"], datasets: ["tecs", "apis", "niis", "bci", "seacats"],
   certificates: ["portcullis://cluster/\($cluster)/user/\($user)"], control_officer: "control-1", signing_key: $keys[$user],
   investigation: "bi", investigation_completed: $day, course_passed: $day
 };
 ["primary-query", "subject-query", "record-view", "record-list", "lookout-create", "lookout-update", "crossing-record",
-  "secondary-inspect", "case-write", "case-approve", "management-report", "legal-hold"] as $work
-| ($work + ["redress-case", "retention-manage"]) as $assigned
+  "secondary-inspect", "case-write", "case-approve", "management-report", "legal-hold", "manifest-view"] as $work
+| ($work + ["redress-case", "retention-manage", "manifest-submit", "interface-manage"]) as $assigned
 | {
   agency: {id: "CBP", name: "U.S. Customs and Border Protection", national_control_officers: ["control-1", "control-2"]},
   roles: [

@@ -1,10 +1,16 @@
 //! Calls about partner interfaces.
 
+use std::time::Duration;
+
 use proto::v1;
 
+use crate::call::Plan;
 use crate::lookouts::settle;
 use crate::people::calls;
 use crate::{Client, ClientError};
+
+/// A batch can wait for the search index and for its turn.
+const RECEIVE_ATTEMPT: Duration = Duration::from_secs(20);
 
 calls! { interfaces:
     reads {
@@ -32,8 +38,6 @@ calls! { exchange:
         lease_interface = LEASE(InterfaceLeaseRequest) -> InterfaceLease;
         /// Saves a cursor under the lease.
         save_cursor = SAVE_CURSOR(SaveCursorRequest) -> ExchangeResponse;
-        /// Stores inbound items.
-        receive_items = RECEIVE(ReceiveRequest) -> ReceiveResponse;
         /// Stores a dead letter.
         put_dead_letter = PUT_DEAD_LETTER(PutDeadLetterRequest) -> ExchangeResponse;
         /// The next dead letters to replay.
@@ -45,6 +49,12 @@ calls! { exchange:
 }
 
 impl Client {
+    /// Stores inbound items. After an error some may be stored: send all of them again.
+    pub async fn receive_items(&self, message: v1::ReceiveRequest) -> Result<v1::ReceiveResponse, ClientError> {
+        let plan = Plan { attempt: RECEIVE_ATTEMPT, deadline: RECEIVE_ATTEMPT * 2, ..self.read() };
+        self.unary(plan, message, proto::rpc::exchange::RECEIVE).await
+    }
+
     /// Marks dead letters for replay, or discards them.
     pub async fn resolve_dead_letters(
         &self,

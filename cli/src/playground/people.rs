@@ -60,7 +60,11 @@ const REDRESS: &[&[Function]] = &[
     &[OverrideRecord, OverrideList, LookoutUpdate, RecordUpdate, ManagementReport, Print],
 ];
 const RETENTION: &[&[Function]] = &[&[RetentionManage, LegalHold, RecordView, RecordList]];
-const OTHERS: &[Function] = &[LookoutApprove, Print, RedressCase, RetentionManage];
+const OTHERS: &[Function] = &[LookoutApprove, Print, RedressCase, RetentionManage, ManifestSubmit, ManifestView];
+
+/// A role of its own, because anyone who holds `ncic-query` without a certification loses all access.
+const NCIC_ROLE: &str = "ncic";
+const NCIC_USERS: [&str; 2] = ["officer", "supervisor"];
 
 /// What control officers of a playground may assign, and so must hold (R21).
 const ASSIGNED: &[&[Function]] = &[ASKING, WRITING, RECORDING, IMPORTING, CASE_WORK, CASE_REVIEW, OTHERS];
@@ -74,14 +78,22 @@ pub const PEOPLE: [Person; 10] = [
         description: "Works the lane; as an analyst, searches, enters records and vets files",
         category: "general",
         purpose: "primary",
-        duties: &[ASKING, WRITING, RECORDING, IMPORTING, DISCLOSING, CASE_WORK, &[Print]],
+        duties: &[ASKING, WRITING, RECORDING, IMPORTING, DISCLOSING, CASE_WORK, &[Print, ManifestView]],
     },
     Person {
         user: "supervisor",
         description: "Approves lookouts and works the queues",
         category: "supervisor",
         purpose: "primary",
-        duties: &[ASKING, WRITING, RECORDING, APPROVING, CASE_WORK, CASE_REVIEW, &[Print]],
+        duties: &[
+            ASKING,
+            WRITING,
+            RECORDING,
+            APPROVING,
+            CASE_WORK,
+            CASE_REVIEW,
+            &[Print, ManifestView, ManifestSubmit],
+        ],
     },
     Person {
         user: "administrator",
@@ -116,7 +128,10 @@ pub const PEOPLE: [Person; 10] = [
         description: "Approves accounts and drafts agreements",
         category: "general",
         purpose: "administration",
-        duties: &[&[UserApprove, StandingRecord, AgencyAdministration, AgreementDraft, ReferenceTables, UserView]],
+        duties: &[
+            &[UserApprove, StandingRecord, AgencyAdministration, AgreementDraft, ReferenceTables, UserView],
+            &[InterfaceManage],
+        ],
     },
     Person {
         user: "privacy-officer",
@@ -130,7 +145,7 @@ pub const PEOPLE: [Person; 10] = [
         description: "Approves agreements and issues API keys",
         category: "general",
         purpose: "administration",
-        duties: &[&[AgreementApprove, MemorandumAccept, AccessPolicies, UserView]],
+        duties: &[&[AgreementApprove, MemorandumAccept, AccessPolicies, UserView, InterfaceManage]],
     },
     Person {
         user: "policy-officer",
@@ -200,13 +215,14 @@ pub fn founding(
         let control = person.category == officer;
         let above = if person.user == officer { "control-officer-2" } else { officer };
         let supervisor = (person.user != "supervisor" && !control).then(|| "supervisor".to_string());
+        let ncic = NCIC_USERS.contains(&person.user).then_some(NCIC_ROLE);
         Ok(Founder {
             user: person.user.to_string(),
             name: format!("Playground {}", person.user),
             category: person.category.to_string(),
-            roles: vec![person.user.to_string()],
+            roles: [person.user].into_iter().chain(ncic).map(String::from).collect(),
             stations: vec![STATION.to_string()],
-            datasets: ["tecs", "niis", "bci", "seacats"].map(String::from).into(),
+            datasets: ["tecs", "apis", "niis", "bci", "seacats"].map(String::from).into(),
             certificates: vec![CertificateName::user(cluster, UserId::new(person.user)?).to_string()],
             signing_key: key(person.user)?,
             control_officer: above.to_string(),
@@ -215,6 +231,7 @@ pub fn founding(
             investigation: "bi".to_string(),
             investigation_completed: day.clone(),
             course_passed: day.clone(),
+            ncic_passed: ncic.map(|_| day.clone()).unwrap_or_default(),
             ..Founder::default()
         })
     };
@@ -225,7 +242,7 @@ pub fn founding(
             name: "U.S. Customs and Border Protection (playground)".to_string(),
             national_control_officers: vec![officer.to_string(), "control-officer-2".to_string()],
         },
-        roles: everyone().map(role).collect(),
+        roles: everyone().map(role).chain([Role { id: NCIC_ROLE.into(), functions: vec![NcicQuery] }]).collect(),
         founders: everyone().map(founder).collect::<Result<_, _>>()?,
     })
 }

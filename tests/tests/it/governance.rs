@@ -84,6 +84,16 @@ fn a_released_cluster_with_its_own_policies_gets_the_functions_and_datasets_of_l
     ok(cli, "personnel remove-datasets officer seacats");
     run(cli, seize).fails(7, &["R30"]);
     assert_audited(cli, "personnel-write", "confirm the extension");
+
+    let put = "role put level-9 --function manifest-view --function interface-manage";
+    run(cli, put).fails(7, &["feature level 9"]);
+    ok(cli, "upgrade raise 9");
+    ok(cli, put);
+    let extend = "personnel extend control-officer --role level-9 --dataset apis";
+    ok(cli, &format!("--as control-officer-2 {extend}"));
+    ok(cli, &format!("{extend} --confirm"));
+    ok(cli, "user grant custodian --role level-9");
+    assert!(ok(cli, "--as custodian whoami")["functions"].to_string().contains("interface-manage"));
 }
 
 #[test]

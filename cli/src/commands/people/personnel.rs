@@ -87,7 +87,7 @@ pub enum Command {
         #[arg(long, value_parser = ["passed", "failed"])]
         result: String,
     },
-    /// Add datasets to an account, or level 8's functions to a control officer; takes two people.
+    /// Add datasets to an account, or functions of levels 8 and 9 to a control officer; takes two people.
     #[command(after_help = EXTEND_HELP)]
     Extend {
         #[command(flatten)]
@@ -95,7 +95,7 @@ pub enum Command {
         /// A dataset to add (repeatable).
         #[arg(long, value_name = "D")]
         dataset: Vec<String>,
-        /// For a control officer: a role of level 8's functions, to hold and to assign.
+        /// For a control officer: a role of functions of levels 8 and 9, to hold and to assign.
         #[arg(long)]
         role: Option<String>,
         /// Confirm another person's identical proposal.

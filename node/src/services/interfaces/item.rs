@@ -97,6 +97,23 @@ impl Api {
         Ok(Item { id, kind, source, received: Received { version: item.version, content }, body })
     }
 
+    fn inbound_crossing(
+        &self,
+        admitted: &Admitted,
+        id: RecordId,
+        mut message: v1::CrossingRecord,
+        codes: &mut Codes<'_>,
+    ) -> Result<Body> {
+        // A plate reader names no traveller, which the rules of the lane require.
+        let is_vehicle = message.name.is_empty() && message.document.is_empty() && !message.plate.is_empty();
+        if is_vehicle {
+            message.name = "Unnamed Driver".into();
+        }
+        let (at, mut crossing) = self.past_crossing(admitted, id, &past(message), codes)?;
+        crossing.name.take_if(|_| is_vehicle);
+        Ok(Body::Crossing(Box::new(crossing), at))
+    }
+
     /// The digest is that of the message, so it does not depend on the format that carried it.
     fn read_item_data(
         &self,
@@ -120,9 +137,7 @@ impl Api {
             }
             ItemKind::Crossing => {
                 let message: v1::CrossingRecord = json::read(kind.message(), data)?;
-                let (digest, read) =
-                    (self.request_digest(&message), self.past_crossing(admitted, id, &past(message), codes));
-                (digest, read.map(|(at, crossing)| Body::Crossing(Box::new(crossing), at)))
+                (self.request_digest(&message), self.inbound_crossing(admitted, id, message, codes))
             }
             ItemKind::Secondary | ItemKind::Cmir | ItemKind::I94 => {
                 let message = super::cases::stated(json::read(kind.message(), data)?);

@@ -10,7 +10,7 @@ use model::date::BirthDate;
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, RequestId, Token};
 use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::record::{RecordHeader, RecordKind, Stamp};
+use model::record::{RecordHeader, RecordKind, RecordState, Stamp};
 use model::ssn;
 use model::time::UnixMillis;
 use model::view::Timed;
@@ -196,7 +196,7 @@ impl Api {
         id: RecordId,
         with_enhanced: bool,
     ) -> Result<Option<Seen>, ApiError> {
-        let record = self.0.store.get(CROSSINGS, id).await?;
+        let record = self.0.store.get(CROSSINGS, id).await?.filter(|it| it.header.state == RecordState::Active);
         let Ok(record) = sighted_as(&admitted.cut, RecordKind::Crossing, record) else { return Ok(None) };
         let record = record.into_inner();
         let mut crossing = self.0.records.open_as::<Crossing>(&record)?;

@@ -1,5 +1,10 @@
 //! Partner interfaces through the API, and a gated cluster with partners for other tests.
 
+mod declarations;
+mod exchange;
+mod inbound;
+mod print;
+
 use std::time::Duration;
 
 use model::access::function::Function::{self, *};
@@ -129,4 +134,10 @@ impl Hub {
         }
         self.settle();
     }
+}
+
+#[track_caller]
+fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
+    let pause = || std::thread::sleep(Duration::from_millis(50));
+    std::iter::repeat_with(pause).take(1_200).find_map(|()| look()).expect("it happens within a minute")
 }

@@ -37,6 +37,7 @@ Phases run in this order, whatever the order of the flag:
   people        a directory of many accounts: memory of each node, and screens beside them
   idle          processor use of nodes that have six groups and nothing to do
   lane          a border loaded in bulk, then whole primary inspections at fixed rates; only where it is asked for
+  manifest      PAXLST messages of 400 travellers and of one, against the list; only where it is asked for
   slots         all records of the list move to a new group, beside screens and writes; only where it is asked for
   purge         expired crossings are purged, beside inspections at the first of --rates; only where it is asked for
   etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
@@ -63,6 +64,7 @@ pub enum Phase {
     People,
     Idle,
     Lane,
+    Manifest,
     Slots,
     Purge,
     Etcd,
@@ -83,7 +85,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, slots, purge, etcd and day if left out.
+    /// What to measure; everything but lane, manifest, slots, purge, etcd and day if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -159,7 +161,8 @@ pub struct Args {
 impl Args {
     /// Whether a phase was asked for.
     pub fn wants(&self, phase: Phase) -> bool {
-        (self.phase.is_empty() && ![Phase::Lane, Phase::Slots, Phase::Purge, Phase::Etcd, Phase::Day].contains(&phase))
+        (self.phase.is_empty()
+            && ![Phase::Lane, Phase::Manifest, Phase::Slots, Phase::Purge, Phase::Etcd, Phase::Day].contains(&phase))
             || self.phase.contains(&phase)
     }
 }

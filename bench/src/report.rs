@@ -41,6 +41,7 @@ pub struct Report {
     pub people: Option<People>,
     pub idle: Vec<Idle>,
     pub lane: Option<Lane>,
+    pub manifest: Vec<crate::phases::manifest::Submissions>,
     pub slots: Vec<Span>,
     pub purge: Vec<crate::phases::purge::Span>,
     pub etcd: Vec<Beside>,
@@ -68,6 +69,7 @@ impl Report {
             people: None,
             idle,
             lane: None,
+            manifest: Vec::new(),
             slots: Vec::new(),
             purge: Vec::new(),
             etcd: Vec::new(),
@@ -93,6 +95,7 @@ impl Report {
             + slots
             + self.purge.iter().map(|span| span.errors).sum::<u64>()
             + load
+            + self.manifest.iter().map(|load| load.errors).sum::<u64>()
             + rejected
             + overload
             + flood

@@ -15,8 +15,8 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, day, etcd, failover, flood, gate, idle, import, lane, memory, overload, people, purge, sign_on, slots,
-    timing,
+    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, overload, people, purge, sign_on,
+    slots, timing,
 };
 use crate::report::Report;
 use crate::sample::Sample;
@@ -87,6 +87,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Lane) {
         run.lane().await?;
+    }
+    if args.wants(Phase::Manifest) {
+        run.manifest(&config).await?;
     }
     if args.wants(Phase::Slots) {
         run.slots(&config).await?;
@@ -251,6 +254,14 @@ impl Run<'_> {
         self.output.text(&day::to_text(&measured))?;
         self.report.day = Some(measured);
         Ok(())
+    }
+
+    async fn manifest(&mut self, config: &Config) -> Result<(), BenchError> {
+        let cluster = self.cluster("manifests", RECORDS_GROUPS).await?;
+        import::import(&cluster, "csv", &self.list(config)?).await?;
+        settle(&cluster).await?;
+        self.report.manifest = manifest::measure(&cluster, config).await?;
+        self.output.text(&manifest::to_text(&self.report.manifest))
     }
 
     async fn slots(&mut self, config: &Config) -> Result<(), BenchError> {

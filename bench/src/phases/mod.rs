@@ -9,6 +9,7 @@ pub mod gate;
 pub mod idle;
 pub mod import;
 pub mod lane;
+pub mod manifest;
 pub mod memory;
 pub mod overload;
 pub mod people;

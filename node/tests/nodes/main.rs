@@ -12,6 +12,7 @@ mod federation;
 mod feeds;
 mod interfaces;
 mod life;
+mod manifests;
 mod misuse;
 mod people;
 mod power_loss;

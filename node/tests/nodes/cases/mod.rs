@@ -5,7 +5,7 @@ mod entries;
 mod follow_ups;
 mod offline;
 mod redress;
-mod retention;
+pub mod retention;
 mod secondary;
 mod subscriptions;
 

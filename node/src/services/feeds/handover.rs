@@ -127,7 +127,7 @@ impl Api {
         } else {
             body.cursor = cursor::seal(&self.0.records, &at)?;
         }
-        self.release_page(&admitted, EventKind::Handover, page, body).await
+        self.release_outbound(&admitted, EventKind::Handover, page, body).await
     }
 
     /// Adds the versions of a record that fit the page. Returns whether none is left.

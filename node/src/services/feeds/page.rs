@@ -96,7 +96,7 @@ impl Api {
     }
 
     /// Unlike [`Api::release`], this accounts for the records as they were sent, under the one agreement.
-    pub(super) async fn release_page<T: Answer>(
+    pub(super) async fn release_outbound<T: Answer>(
         &self,
         admitted: &Admitted,
         kind: EventKind,

@@ -71,7 +71,7 @@ impl Api {
         if items.is_empty() {
             return Ok(Released::without_items(body));
         }
-        self.release_page(admitted, EventKind::FeedRead, page, v1::FeedPage { items, ..body }).await
+        self.release_outbound(admitted, EventKind::FeedRead, page, v1::FeedPage { items, ..body }).await
     }
 }
 

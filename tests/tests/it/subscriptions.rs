@@ -42,8 +42,7 @@ fn a_subscription_follows_its_owners_access_and_its_hits_are_accounted() {
     control.json(&["user", "revoke", "officer", "--function", "batch-vetting"]);
     let lookout = create(&writer, CREW[0], &[]);
     wait_for("the node stops checking for the officer", WITHIN, || {
-        let logs =
-            files_below(&playground.path("")).into_iter().filter(|file| file.extension() == Some("log".as_ref()));
+        let logs = files_below(&playground.path("")).into_iter().filter(|file| file.ends_with("log"));
         logs.flat_map(std::fs::read_to_string).find(|log| log.contains("vetting is interrupted") && log.contains(&own))
     });
     assert_eq!(officer.json(&["notice", "list"])["notices"], serde_json::json!([]));

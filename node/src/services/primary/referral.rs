@@ -56,7 +56,7 @@ impl Api {
                     matches.push(Match { vehicle: whom == VEHICLE, hit: shown, ..Match::linked(hit.id, hit.version) });
                 }
             }
-            looked_up.push(LookedUp { hits, standing, crossings: Some(Vec::new()) });
+            looked_up.push(LookedUp { manifest: None, hits, standing, crossings: Some(Vec::new()) });
         }
         let (answer, _) = answer_of(lane.request, (&party, looked_up), partial, &EventPayload::default());
         referral.screening_incomplete = !answer.unchecked.is_empty() || shortened.is_some();

@@ -157,6 +157,10 @@ impl Api {
             if record.header.updated.at > at.as_of || !at.rights.cover(&record.header) {
                 continue;
             }
+            // A version that changed only a screening result would tell a carrier of a hit.
+            if self.manifest_of_record(&record).await?.is_some_and(|(_, stated_in)| stated_in != version) {
+                continue;
+            }
             let line = self.handover_line(admitted, &record).await?;
             if at.sent.replace((header.id, version)).is_none_or(|(id, _)| id != header.id) {
                 *totals.records.entry(header.kind.to_string()).or_default() += 1;

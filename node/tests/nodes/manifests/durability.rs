@@ -158,7 +158,6 @@ fn manifests_and_the_quarantine_go_after_twelve_months_unless_the_flight_is_held
     assert_eq!(ask("Retention/Preview", json!({}))["counts"], json!([]));
     assert_eq!(each(&ask("Flights/Quarantine", json!({}))["messages"], "size"), json!([4]));
     travel_to(&cluster, "2101-06-16");
-    ask("Retention/StartPurge", json!({"on": "2101-06-16", "schedule_version": 1, "reason": "Disposal"}));
     eventually(|| {
         (ask("Retention/ListCertificates", json!({}))["certificates"][0]["state"] == "complete").then_some(())
     });

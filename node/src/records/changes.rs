@@ -61,9 +61,8 @@ impl ChangeCursor {
 
 /// The lookouts and travel documents that changed after a cursor.
 pub struct Watched {
-    /// The newest version of each, which may be removed or off primary.
+    /// The newest version of each, which may be removed or off primary. Purged ones are left out.
     pub records: Vec<StoredRecord>,
-    pub purged: Vec<RecordId>,
     /// Save it once the records are dealt with.
     pub cursor: ChangeCursor,
     pub more: bool,
@@ -118,23 +117,20 @@ impl ChangeLog<'_> {
     pub fn watched(&self, cursor: &ChangeCursor, limit: usize) -> Result<Watched> {
         use RecordKind::{EnhancedDocument, Lookout, TravelDocument};
         let mut changes = self.after(cursor.clone())?;
-        let (mut records, mut purged, mut seen) = (Vec::new(), Vec::new(), BTreeSet::new());
+        let (mut records, mut seen) = (Vec::new(), BTreeSet::new());
         if changes.gap.is_some() {
-            return Ok(Watched { records, purged, cursor: changes.head, more: false, gap: true });
+            return Ok(Watched { records, cursor: changes.head, more: false, gap: true });
         }
         for _ in 0..LIST_LOOKED_AT_MAX {
             let Some(LoggedChange { dataset, id, kind, .. }) = changes.pop()? else { break };
             if matches!(kind, Lookout | TravelDocument | EnhancedDocument) && seen.insert(id) {
-                match changes.routing.holder(id.slot())?.read(|state| state.record(dataset, id))? {
-                    Some(record) => records.push(record),
-                    None => purged.push(id),
-                }
+                records.extend(changes.routing.holder(id.slot())?.read(|state| state.record(dataset, id))?);
             }
             if seen.len() >= limit {
                 break;
             }
         }
-        Ok(Watched { records, purged, more: changes.oldest().is_some(), cursor: changes.cursor, gap: false })
+        Ok(Watched { records, more: changes.oldest().is_some(), cursor: changes.cursor, gap: false })
     }
 
     /// The next existing records of a dataset, by slot and id: an order that slot moves do not affect.

@@ -44,11 +44,12 @@ impl FeedCursor {
 
     /// Starts sending everything again.
     pub fn resend(&mut self, scope: Scope, now: UnixMillis) {
-        let before = std::mem::replace(&mut self.scope, scope);
+        let mut before = std::mem::replace(&mut self.scope, scope);
         if before.rights.agency != self.scope.rights.agency {
             self.former.clear();
         } else if before != self.scope {
-            self.former.push(Scope { until: Some(now), ..before });
+            before.until = Some(now);
+            self.former.push(before);
         }
         if self.former.len() > FORMER_MAX {
             let second = self.former.remove(1);

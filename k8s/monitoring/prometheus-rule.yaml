@@ -181,6 +181,18 @@ spec:
             runbook: docs/runbooks.md#portcullisbackupfails
     - name: portcullis-sources
       rules:
+        - alert: PortcullisManifestsBehind
+          expr: max by (job) (portcullis_manifests_lag_seconds) > 600
+          labels: {severity: warning}
+          annotations:
+            summary: "New lookouts are not reaching expected travellers."
+            runbook: docs/runbooks.md#portcullismanifestsbehind
+        - alert: PortcullisManifestQuarantined
+          expr: sum by (job) (increase(portcullis_manifests_quarantined_total[15m])) > 0
+          labels: {severity: warning}
+          annotations:
+            summary: "A carrier's message could not be read."
+            runbook: docs/runbooks.md#portcullismanifestquarantined
         - alert: PortcullisSourceStale
           expr: max by (job) (portcullis_sources{state="stale"}) > 0
           labels: {severity: warning}

@@ -63,6 +63,9 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::ChangeLegalHold(command) => retention::hold::decide(view, context, envelope, command),
         Command::PurgeAccounts(command) => retention::account::decide(view, context, command),
         Command::ChangeAccountHold(command) => retention::hold::of_account(view, context, envelope, command),
+        Command::StartManifestPurge(command) => {
+            retention::order::start_manifest_purge(view, context, envelope, command)
+        }
         Command::PurgeRecords(command) => retention::purge::decide(view, context, envelope, command),
         Command::RaiseFence(more) => fence::raise(view, more),
         Command::Deliver(command) => deliver::decide(view, context, command),

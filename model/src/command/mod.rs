@@ -177,6 +177,7 @@ crate::numbered! {
         182 => ChangeLegalHold(retention::hold::ChangeLegalHold),
         220 => PurgeAccounts(retention::account::PurgeAccounts),
         221 => ChangeAccountHold(retention::hold::ChangeAccountHold),
+        222 => StartManifestPurge(retention::order::StartManifestPurge),
         183 => PurgeRecords(retention::purge::PurgeRecords),
         184 => RaiseFence(crate::records::retention::Fence),
     }

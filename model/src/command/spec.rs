@@ -199,6 +199,7 @@ specify! { it;
     ChangeLegalHold: Level::CASES, Remembered, Small, [], unsigned;
     PurgeAccounts: Level::CASES, Reapplied, Small, [], unsigned;
     ChangeAccountHold: Level::CASES, Remembered, Small, [], unsigned;
+    StartManifestPurge: Level::INTERFACES, Reapplied, Small, [], unsigned;
     PurgeRecords: Level::CASES, Reapplied, Small, [], unsigned;
     RaiseFence: Level::CASES, Reapplied, Small, [], unsigned;
     WriteRecords: Level::CASES, Remembered, Small, [], unsigned;

@@ -8,7 +8,7 @@ use crate::access::function::Function;
 use crate::access::standing;
 use crate::audit::event::{EventDraft, Verdict};
 use crate::base::error::{Invalid, RefusalCode};
-use crate::base::ids::RecordId;
+use crate::base::ids::{RecordId, UserId};
 use crate::base::text::bounded;
 use crate::base::time::UnixMillis;
 use crate::cluster::outbox::Message;
@@ -21,7 +21,7 @@ use crate::keys::retired::RetiredKey;
 use crate::records::case::Day;
 use crate::records::change::ChangeKind;
 use crate::records::record::Stamp;
-use crate::records::retention::{Fence, ProposedTerm, Purge, PurgeScope, Rule};
+use crate::records::retention::{Class, Fence, ProposedTerm, Purge, PurgeScope, Rule};
 use crate::storage::ledger::{self, Fact};
 use crate::storage::tables::{DATA_KEYS, PROPOSED_TERM, PURGE_TALLIES, PURGES, RETIRED_KEYS};
 use crate::storage::view::{Effects, Read, View, Write, unreadable};
@@ -47,6 +47,15 @@ crate::numbered! {
         /// Withdraws a request to destroy it.
         5 => KeepKey(u32),
     }
+}
+
+/// The cluster's own daily order to purge manifests.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct StartManifestPurge {
+    pub on: Day,
+    /// The name under which the node acts.
+    pub by: UserId,
+    pub event: EventDraft,
 }
 
 /// The cluster's report that it has carried out an order.
@@ -164,6 +173,32 @@ fn start_purge(view: &dyn View, envelope: &Envelope, schedule: u64, scope: &Purg
     let (number, scope, request) = (finished_purges(view)? + 1, scope.clone(), envelope.request);
     let purge = Purge { number, scope, schedule, request, ordered, stopped: false, finished: None, incomplete: false };
     Ok((ledger::record(view, vec![Fact::Purge(purge)])?, number, ChangeKind::Created))
+}
+
+/// Starts the daily purge of manifests, unless the last purge covered them for that day, even if it was stopped.
+pub fn start_manifest_purge(
+    view: &dyn View,
+    context: Context,
+    envelope: &Envelope,
+    command: &StartManifestPurge,
+) -> Read<Effects> {
+    let StartManifestPurge { on, by, event } = command;
+    let last = view.state().last_purge().map_err(unreadable)?;
+    if last.is_some_and(|last| last.scope.on >= *on && last.scope.includes(Class::Manifest)) {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+    }
+    let schedule = view.state().schedule().map_err(unreadable)?.version;
+    let scope = PurgeScope { on: *on, classes: [Class::Manifest].into() };
+    let mut writes = match start_purge(view, envelope, schedule, &scope, Stamp { by: by.clone(), at: context.time }) {
+        Ok((writes, ..)) => writes,
+        Err(Stop::Refused(refusal, _)) => {
+            return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
+        }
+        Err(Stop::View(error)) => return Err(error),
+    };
+    let event = Message::Audit(told(event, Verdict::Changed, None, Vec::new()));
+    writes.extend(post_here(view, context, object().slot(), vec![(AUDIT, event)])?);
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
 fn stop_purge(view: &dyn View, number: u64) -> Ordered {

@@ -1,6 +1,7 @@
 //! Carries out retention orders on the directory's leader. Every step can be repeated, so a new leader just starts over.
 
 mod destroy;
+mod manifests;
 mod purge;
 
 use std::sync::Arc;
@@ -12,6 +13,7 @@ use model::command::{Command, Outcome};
 use model::data_key::Month;
 use model::envelope::Caller;
 use model::ids::RequestId;
+use model::records::case::Day;
 use model::records::retention::Fence;
 use model::time::Entropy;
 use prometheus::{IntCounter, IntGauge};
@@ -19,7 +21,7 @@ use raft::group::Group;
 use raft::groups::Groups;
 use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
-use tokio::time::{Instant, sleep};
+use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::audit::Pipeline;
@@ -28,6 +30,8 @@ use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
 const DEADLINE: Duration = Duration::from_secs(5);
+/// How often an idle worker looks at the date.
+const IDLE: Duration = Duration::from_secs(3);
 const RETRY: Duration = Duration::from_millis(500);
 /// After each step the worker rests this many times as long as the step took, so that it yields to a busy cluster.
 const REST_FACTOR: u32 = 1;
@@ -77,12 +81,14 @@ impl RetentionWorker {
     pub async fn keep(self, stopping: CancellationToken) {
         let work = async {
             let (mut applied, mut progress) = (self.directory.machine().progress(), purge::Progress::default());
+            let mut checked = None;
             loop {
                 let powers = applied.borrow_and_update().powers;
-                match self.step(&mut progress).await {
+                match self.step(&mut progress, &mut checked).await {
                     Ok(true) => {}
                     Ok(false) => {
-                        if applied.wait_for(|now| now.powers != powers).await.is_err() {
+                        if timeout(IDLE, applied.wait_for(|now| now.powers != powers)).await.is_ok_and(|it| it.is_err())
+                        {
                             return;
                         }
                     }
@@ -98,13 +104,13 @@ impl RetentionWorker {
     }
 
     /// Returns whether any order is pending.
-    async fn step(&self, progress: &mut purge::Progress) -> Result<bool> {
+    async fn step(&self, progress: &mut purge::Progress, checked: &mut Option<Day>) -> Result<bool> {
         let (purge, mut keys) = self.directory.read(|state| Ok((state.last_purge()?, state.retired_keys()?)))?;
         let purge = purge.filter(|purge| purge.finished.is_none());
         keys.retain(|key| key.is_pending());
         self.metrics.pending.set(keys.len() as i64 + i64::from(purge.is_some()));
         match purge {
-            None if keys.is_empty() => return Ok(false),
+            None if keys.is_empty() => return self.order_manifest_purge(checked).await.map(|()| false),
             _ if !self.directory.leads() => sleep(RETRY).await,
             Some(purge) => self.purge(purge, progress).await?,
             None => self.destroy(&keys).await?,

@@ -11,12 +11,12 @@ use model::command::retention::purge::{Candidate, Cause, PurgeRecords};
 use model::data_key::{Bucket, KeySet, Month};
 use model::ids::{GroupId, RecordId};
 use model::limits::PAGE_BYTES_MAX;
-use model::record::StoredRecord;
+use model::record::{Dataset, StoredRecord};
 use model::records::retention::{Class, Fence, Purge, PurgeScope};
 use model::storage::tables::PROFILES;
 use raft::machine::BodyRow;
 
-use super::{DEADLINE, Result, RetentionWorker, paced, propose};
+use super::{DEADLINE, Result, RetentionWorker, manifests, paced, propose};
 use crate::records::CROSSINGS;
 use crate::records::survey::{Cursor, START, Status, Survey};
 use crate::runtime::error::ApiError;
@@ -135,8 +135,14 @@ impl RetentionWorker {
     /// Takes a purge one page further.
     pub(super) async fn purge(&self, purge: Purge, progress: &mut Progress) -> Result<()> {
         let number = purge.number;
+        // Manifests have no attachments or links, so the daily purge reads nothing else.
+        let only_manifests = purge.scope.classes == [Class::Manifest].into();
         if progress.number != number {
-            *progress = Progress { number, pass: Pass::Records(START), incomplete: false };
+            let pass = Pass::Records(if only_manifests { manifests::FIRST } else { START });
+            *progress = Progress { number, pass, incomplete: false };
+        }
+        if only_manifests && (purge.stopped || !matches!(progress.pass, Pass::Records((Dataset::Apis, _)))) {
+            progress.pass = Pass::Done;
         }
         let pass = match progress.pass {
             Pass::Done => {

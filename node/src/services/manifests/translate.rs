@@ -41,13 +41,16 @@ pub(super) fn message_of(manifest: &Manifest, received: UnixMillis) -> Result<Me
     if !sent.reference.is_empty() {
         text("transaction", &sent.reference, edifact::MAX_VALUE_CHARS, true)?;
     }
+    // The quarantined input may end inside a line, and what is left of that could mean somebody else.
+    let is_cut = manifest.truncated && action_of(manifest) == Action::Cancel;
+    let lines = manifest.travellers.iter().take(manifest.travellers.len().saturating_sub(usize::from(is_cut)));
     let message = Message {
         journey: journey_of(manifest, Day::of(sent.at))?.checked().map_err(|error| error.within("flight"))?,
         action: action_of(manifest),
         sent,
         part: manifest.part.map(|part| Part { number: part.number, is_last: part.last }),
         is_crew_list: manifest.list == ListKind::Crew,
-        travellers: manifest.travellers.iter().cloned().map(traveller_of).collect(),
+        travellers: lines.cloned().map(traveller_of).collect(),
     };
     Ok(message.normalised())
 }
@@ -135,10 +138,8 @@ fn result_of(result: &v1::BoardingResult) -> TravellerResult {
     };
     // An answer and an update can overtake each other.
     let mut text = format!("{words} - SEQUENCE {}", result.sequence);
-    // Without a reference, only the name tells the carrier who is meant.
-    if result.reference.is_empty() {
-        text.extend(format!(" - {}/{}", result.surname, result.given_names).chars().take(NAME_CHARS_MAX));
-    }
+    // A reference may be missing, or shared by mistake.
+    text.extend(format!(" - {}/{}", result.surname, result.given_names).chars().take(NAME_CHARS_MAX));
     TravellerResult { locator: result.locator.clone(), reference: result.reference.clone(), boarding, text }
 }
 

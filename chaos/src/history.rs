@@ -53,7 +53,7 @@ pub enum Answer {
     /// An override was recorded or ended.
     Overridden(v1::ChangeResponse),
     Record(Box<v1::LookoutRecord>),
-    Screened(v1::ScreenResponse),
+    Screened(Box<v1::ScreenResponse>),
     Inspected(Box<v1::InspectResponse>),
     /// Crossings were recorded.
     Disposed(v1::DisposeResponse),

@@ -49,7 +49,7 @@ async fn vet(desk: &mut Desk) {
     let mut rows = questions.iter().map(begin).collect::<Vec<_>>().into_iter();
     let batch = desk.client.batch(questions, |answer| {
         if let Some(row) = rows.next() {
-            history.end(row, answer.map(Answer::Screened));
+            history.end(row, answer.map(Box::new).map(Answer::Screened));
         }
     });
     if let Err(error) = batch.await {
@@ -60,7 +60,7 @@ async fn vet(desk: &mut Desk) {
 /// Whether it was refused.
 pub(super) async fn ask(desk: &Desk, message: v1::ScreenRequest) -> bool {
     let number = desk.office.history.begin(&desk.user, deadline(), Call::Screen { message: message.clone() });
-    let told = desk.client.screen(message).await.map(Answer::Screened);
+    let told = desk.client.screen(message).await.map(Box::new).map(Answer::Screened);
     let refused = told.is_err();
     desk.office.history.end(number, told);
     refused

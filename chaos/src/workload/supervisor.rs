@@ -98,6 +98,6 @@ async fn ask(desk: &mut Desk, known: Known) {
     if told.as_ref().is_ok_and(|answer| answer.hits.iter().any(|hit| hit.overridden.is_some())) {
         desk.office.trace.mark("a hit is overridden");
     }
-    let told = told.map(Answer::Screened);
+    let told = told.map(Box::new).map(Answer::Screened);
     desk.office.history.end(number, told);
 }

@@ -8,7 +8,7 @@ import { expect, test } from "./harness.js";
 /** @type {(days: number) => string} */
 const inDays = (days) => new Date(Date.now() + days * 86_400_000).toISOString().slice(0, 10);
 
-test("a subscribed file reports only the hits that its batch did not", async ({ page, signIn, check, cluster }) => {
+test("a subscribed file reports only the hits that its batch did not", { tag: "@full" }, async ({ page, signIn, check, cluster }) => {
   /** @type {(name: string) => Promise<void>} */
   const press = (name) => page.getByRole("button", { name, exact: true }).click();
   /** @type {(name: string, dob: string) => Promise<unknown>} */
@@ -50,6 +50,7 @@ test("a subscribed file reports only the hits that its batch did not", async ({ 
   await page.getByText("Cancel this subscription").click();
   await press("Cancel and delete");
   await expect(page.getByRole("table", { name: "Your subscriptions" }).getByRole("link")).toHaveText(["from the command line"]);
+  await check("batch-subscriptions");
 
   const listed = async () => (await cluster.cli("subscription", "list")).subscriptions;
   await expect.poll(listed, { timeout: 60_000 }).toMatchObject([{ id, state: "active", unread: 1 }]);

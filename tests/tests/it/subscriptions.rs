@@ -35,27 +35,40 @@ fn new_rows(cli: &Cli, id: &str) -> Vec<Value> {
 fn a_subscription_follows_its_owners_access_and_its_hits_are_accounted() {
     let playground = Playground::start_with(PlaygroundOptions { nodes: 1, ..Default::default() });
     let agent = partner_who(&playground, "batch-vetting");
-    let [officer, writer, control, privacy] =
-        ["officer", "supervisor", "control-officer", "privacy-officer"].map(|user| playground.cli_as(user));
-    let [own, partners] = [&officer, &agent].map(|cli| subscribe(&playground, cli));
-    wait_for_hits(&officer, 0);
-    control.json(&["user", "revoke", "officer", "--function", "batch-vetting"]);
-    let lookout = create(&writer, CREW[0], &[]);
-    wait_for("the node stops checking for the officer", WITHIN, || {
-        let logs = files_below(&playground.path("")).into_iter().filter(|file| file.ends_with("log"));
-        logs.flat_map(std::fs::read_to_string).find(|log| log.contains("vetting is interrupted") && log.contains(&own))
-    });
-    assert_eq!(officer.json(&["notice", "list"])["notices"], serde_json::json!([]));
-    control.json(&["user", "grant", "officer", "--function", "batch-vetting"]);
-    wait_for_hits(&officer, 1);
-    assert_eq!(new_rows(&officer, &own), [2]);
-
+    let [officer, registrar, privacy, custodian] =
+        ["officer", "registrar", "privacy-officer", "custodian"].map(|user| playground.cli_as(user));
+    let agree = |name: &str, dataset: &str| {
+        let (from, to) = (days_from_now(-1), days_from_now(9));
+        let draft = format!(
+            "agreement draft PARTNER {name} --kind moa --function batch-vetting --dataset {dataset} --level 1 \
+             --authority statute --effective {from} --expires {to}"
+        );
+        registrar.json(&Vec::from_iter(draft.split(' ')));
+        privacy.json(&["agreement", "review", "PARTNER", name]);
+        custodian.json(&["agreement", "approve", "PARTNER", name]);
+    };
+    let (id, lookout) = (subscribe(&playground, &agent), create(&officer, CREW[0], &[]));
     wait_for_hits(&agent, 1);
+    custodian.json(&["agreement", "end", "PARTNER", "moa-1"]);
+    create(&officer, CREW[1], &[]);
+    wait_for("the node stops checking", WITHIN, || {
+        let logs = files_below(&playground.path("")).into_iter().filter(|file| file.ends_with("log"));
+        logs.flat_map(std::fs::read_to_string).find(|log| log.contains("vetting is interrupted"))
+    });
+
+    // This agreement does not cover lookouts.
+    agree("moa-2", "bci");
+    wait_for_hits(&agent, 1);
+    let withheld = agent.run(&["subscription", "hits", &id]).ok();
+    assert!(withheld.lines().is_empty() && withheld.stderr.contains("hits withheld"));
     assert!(entries(&privacy, &lookout).is_empty());
-    assert_eq!(new_rows(&agent, &partners), [2]);
-    assert!(new_rows(&agent, &partners).is_empty());
-    let accounted = entries(&privacy, &lookout);
-    assert_eq!((accounted.len(), accounted[0]["reference"].as_str()), (1, Some("moa-1")));
+
+    agree("moa-3", "tecs");
+    create(&officer, CREW[2], &[]);
+    wait_for_hits(&agent, 4);
+    assert_eq!(new_rows(&agent, &id), [2, 3, 4]);
+    assert!(new_rows(&agent, &id).is_empty());
+    assert_eq!(entries(&privacy, &lookout).len(), 1);
 }
 
 #[test]

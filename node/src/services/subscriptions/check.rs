@@ -8,7 +8,7 @@ use prost::Message;
 use proto::v1::{AddSubscriptionRowsRequest, KnownMatch, ScreenRequest, SubscriptionHit, SubscriptionRow};
 
 use super::novelty::{repeats, was_known};
-use super::state::{Address, Edit, HITS_MAX, hit_key, part_key};
+use super::state::{Address, Edit, HITS_MAX, hit_key, part_key, reported_key};
 use super::worker::{DEADLINE, Scope};
 use crate::gate::Admitted;
 use crate::records::entries::Expect;
@@ -26,11 +26,6 @@ struct Prepared {
     query: ScreenRequest,
     question: Question,
     documents: Vec<ShownDocument>,
-}
-
-/// The key under which the reported matches of a row with a record are kept.
-fn reported_key(row: u32, found: &KnownMatch) -> String {
-    format!("reported/{row}/{}", found.record)
 }
 
 impl Api {
@@ -117,7 +112,7 @@ impl Api {
                         ..Default::default()
                     };
                     batch.put(address.results(), &hit_key(hit.number), Expect::Absent, hit.encode_to_vec(), None);
-                    batch.put(address.results(), &reported_key(row.row, found), Expect::Any, reported, None);
+                    batch.put(address.results(), &reported_key(row.row, &found.record), Expect::Any, reported, None);
                 }
                 Ok(())
             };
@@ -160,7 +155,7 @@ impl Api {
 
     /// What was reported of a row and a record, with this match added. None: it has been reported.
     fn with_reported(&self, address: Address, row: u32, found: &KnownMatch) -> Result<Option<Vec<u8>>, ApiError> {
-        let entry = self.0.entries.get(address.results(), &reported_key(row, found))?;
+        let entry = self.0.entries.get(address.results(), &reported_key(row, &found.record))?;
         let mut reported: SubscriptionRow = entry.map(|entry| entry.message()).transpose()?.unwrap_or_default();
         if reported.known.iter().any(|earlier| repeats(found, earlier)) {
             return Ok(None);

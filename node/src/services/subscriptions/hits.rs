@@ -1,21 +1,24 @@
 //! Delivers hits and their notices. A stored hit only names its record, which is read under the owner's current access.
 
+use std::collections::BTreeSet;
+
 use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::ids::RecordId;
 use model::limits::PAGE_BYTES_MAX;
 use model::record::{RecordKind, RecordState, StoredRecord};
 use model::screening::subscription::NOTICE_KIND;
-use model::travel_document::TravelDocument;
+use model::travel_document::{DocumentStatus, TravelDocument};
 use prost::Message;
 use proto::v1 as message;
 use search::PreparedRecord;
+use search::grade::Grade;
 
 use super::HITS;
-use super::state::{Address, Edit, Progress, hit_key};
+use super::state::{Address, Edit, Progress, hit_key, reported_key};
 use crate::gate::Admitted;
 use crate::records::DATASET;
-use crate::records::entries::Span;
+use crate::records::entries::{Batch, Expect, Span};
 use crate::runtime::error::ApiError;
 use crate::services::handlers::Reply;
 use crate::services::input::Asks;
@@ -44,7 +47,7 @@ impl Api {
         let page = self.0.entries.list(address.results(), Span { after: Some(&after), ..Span::new("hit/", size) })?;
         let subscription = Some(head.message(admitted.at));
         let mut body = message::SubscriptionHitsResponse { subscription, last, ..Default::default() };
-        let (mut shown, mut bytes) = (Vec::new(), 0);
+        let (mut shown, mut bytes, mut undelivered) = (Vec::new(), 0, BTreeSet::new());
         for entry in page.rows {
             let mut hit: message::SubscriptionHit = entry.message()?;
             body.last = hit.number;
@@ -52,9 +55,11 @@ impl Api {
             let record = record.filter(|record| record.header.kind != RecordKind::EnhancedDocument);
             let Some(record) = record.and_then(|record| admitted.cut.admit(Hidden::new(record)).ok()) else {
                 body.withheld += 1;
+                undelivered.insert(reported_key(hit.row, &hit.record));
                 continue;
             };
             self.describe_subscription_hit(admitted, &mut hit, record.get())?;
+            undelivered.extend(hit.withdrawn.then(|| reported_key(hit.row, &hit.record)));
             bytes += hit.encoded_len();
             body.hits.push(hit);
             shown.push(record);
@@ -63,11 +68,21 @@ impl Api {
             }
             tokio::task::yield_now().await;
         }
+        // A match that the owner did not get is new again if it returns.
+        let mut forget = Batch::default();
+        for key in undelivered {
+            if self.0.entries.get(address.results(), &key)?.is_some() {
+                forget.delete(address.results(), &key, Expect::Any);
+            }
+        }
+        if !forget.is_empty() {
+            self.0.entries.write(forget, None, admitted.left()?).await?;
+        }
         body.more = body.last < head.progress.hits;
         self.release_showing(admitted, HITS, &shown, body).await
     }
 
-    /// Adds what the record says now. Of a removed one nothing is shown.
+    /// Adds what the record says now. Of one that no longer matches, nothing is shown.
     fn describe_subscription_hit(
         &self,
         admitted: &Admitted,
@@ -80,14 +95,22 @@ impl Api {
             return Ok(());
         }
         if header.kind != RecordKind::Lookout {
-            hit.withdrawn = self.0.records.open_as::<TravelDocument>(record)?.status.to_string() != hit.document_state;
+            hit.withdrawn = self.0.records.open_as::<TravelDocument>(record)?.status == DocumentStatus::Valid;
             return Ok(());
         }
         let (lookout, source) = (self.0.records.open(record)?, header.source.as_ref());
         let asks = Asks::read(&hit.query.clone().unwrap_or_default(), admitted.at, tables)?;
         let question = asks.question(admitted.at, &self.rules(admitted.caller.purpose.clone())?, &admitted.cut, tables);
         let prepared = PreparedRecord::new(&lookout, tables);
-        let (_, explained) = question.with_possible().explain(source.map(|it| &it.list), (&lookout, &prepared), tables);
+        let (question, list) = (question.with_possible(), source.map(|it| &it.list));
+        hit.withdrawn = question.searches.iter().filter(|it| question.is_judged_by(it, list)).all(|it| {
+            let scored = search::score(&it.query, &it.prepared, &lookout, &prepared, tables);
+            question.grade(it, list, (&lookout, &prepared), &scored, tables) == Grade::Nothing
+        });
+        if hit.withdrawn {
+            return Ok(());
+        }
+        let (_, explained) = question.explain(list, (&lookout, &prepared), tables);
         let presence = header.life.presence(admitted.at);
         hit.lookout = Some(message::Hit {
             id: hit.record.clone(),

@@ -41,6 +41,11 @@ pub fn hit_key(number: u32) -> String {
     format!("hit/{number:010}")
 }
 
+/// The key, among the results, of the reported matches of a row with a record.
+pub fn reported_key(row: u32, record: &str) -> String {
+    format!("reported/{row}/{record}")
+}
+
 /// Where a subscription is stored.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Address {

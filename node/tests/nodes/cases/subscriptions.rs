@@ -101,6 +101,13 @@ fn a_subscriber_receives_each_new_visible_hit_once() {
         let log = bob.call("Audit/Read", json!({"limit": 1000})).to_string();
         ["subscription-rows", "subscription-check", CREW[3]].iter().all(|it| log.contains(it)).then_some(())
     });
+    bob.call("Lookouts/Update", json!({"id": known, "expected_version": 2, "lookout": wanted("Mia Solano", "refer")}));
+    let page = unread(&ann, &id, 4);
+    let corrected = page["hits"].as_array().unwrap().iter().find(|hit| hit["row"] == 1).unwrap();
+    assert!(corrected["withdrawn"] == true && corrected["lookout"].is_null(), "{corrected}");
+    let again = wanted(CREW[0], "armed-and-dangerous");
+    bob.call("Lookouts/Update", json!({"id": known, "expected_version": 3, "lookout": again}));
+    assert_eq!(unread(&ann, &id, 5)["hits"][3]["record"], known);
     ann.call("Subscriptions/Cancel", json!({"subscription": id}));
     assert_eq!(notices(), json!([]));
     eventually(|| stored(&cluster).is_empty().then_some(()));

@@ -100,6 +100,9 @@ cases:
   no node has a directory for backups:
     series: {portcullis_backup_timestamp_seconds: _, portcullis_backup_base_timestamp_seconds: _}
     fires: {20: [], 35: [NoBackup critical]}
+  manifests need attention:
+    series: {portcullis_manifests_lag_seconds: 0x4 700x3 0x30, portcullis_manifests_quarantined_total: 0x9 1x30}
+    fires: {3: [], 6: [ManifestsBehind warning], 11: [ManifestQuarantined warning], 30: []}
   sources need attention:
     series:
       portcullis_sources{state="stale"}: 0x4 1x20

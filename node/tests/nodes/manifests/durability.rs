@@ -64,7 +64,6 @@ async fn send(person: &Person, manifest: v1::Manifest) -> v1::ManifestReceipt {
 
 fn draft(id: RecordId, kind: RecordKind, body: &impl Stored, keys: &[CaseKey]) -> (Draft, u64) {
     let (ring, plain, dataset) = (keyring(), codec::encode(body).unwrap(), Dataset::Apis);
-    eprintln!("FIXTURE {kind} {}", model::ids::to_hex(&plain));
     let draft = Draft {
         id,
         kind,
@@ -98,7 +97,6 @@ fn store_late(cluster: &Cluster, name: &'static str, is_complete: bool) {
     ];
     let command = Command::WriteManifest(WriteManifest { records, event: event(request, &caller, request.time()) });
     let envelope = Envelope { request, caller: Some(caller), ..raft::outbox::of_the_cluster(command) };
-    eprintln!("FIXTURE envelope {}", model::ids::to_hex(&codec::encode(&envelope).unwrap()));
     let routing = cluster.node(1).groups().routing().unwrap();
     let group = routing.holder(entry.flight.slot()).unwrap().group();
     let [_, repeated] = [(); 2].map(|()| cluster.run(1, async |_| group.propose(&envelope, DEADLINE).await).unwrap());

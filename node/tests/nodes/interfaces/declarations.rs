@@ -42,9 +42,9 @@ fn two_people_start_or_redirect_an_interface_and_one_person_or_the_end_of_its_ag
     approver.call("Interfaces/Put", put(7, json!({})));
 
     // Neither another agency's system nor a user of the same name can use an interface.
-    let own = hub.agree("CBP", "isa", json!({}));
+    let own = hub.agree("DEA", "isa", json!({}));
     let folder =
-        json!({"name": "own", "partner": "CBP", "inbound": ["lookout"], "transport": "folder", "address": "own"});
+        json!({"name": "own", "partner": "DEA", "inbound": ["lookout"], "transport": "folder", "address": "own"});
     hub.declare(folder);
     manager.fails("Interfaces/Put", put(8, json!({"transport": "folder", "address": "own"})), "in use");
     own.fails("Exchange/Lease", lease("atf"), "unknown-object");

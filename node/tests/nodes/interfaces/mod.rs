@@ -3,15 +3,16 @@
 mod declarations;
 mod exchange;
 mod inbound;
-mod print;
 
+use std::collections::BTreeMap;
+use std::sync::Mutex;
 use std::time::Duration;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{self, General};
 use model::ids::GroupId;
 use model::record::Dataset;
-use model::time::Clock;
+use model::time::{Clock, UnixMillis};
 use serde_json::{Value, json};
 
 use crate::cluster::certified::certificate_of;
@@ -22,6 +23,8 @@ use crate::cluster::{Cluster, until};
 /// make agreements.
 pub struct Hub {
     pub cluster: Cluster,
+    /// Each user's session and its start. They are reused, because further sessions end the first.
+    sessions: Mutex<BTreeMap<String, (String, UnixMillis)>>,
 }
 
 /// A user or system that calls node 1.
@@ -70,7 +73,7 @@ impl Hub {
             ("isa-reviewer", General, &[AgreementReview], Dataset::ALL),
             ("isa-approver", General, &[AgreementApprove, UserView], Dataset::ALL),
         ];
-        Self { cluster: Cluster::staffed_by(&[&own[..], staff].concat()) }
+        Self { cluster: Cluster::staffed_by(&[&own[..], staff].concat()), sessions: Mutex::default() }
     }
 
     /// Waits until node 1, whose gate reads its own replica, has every change of the directory.
@@ -80,9 +83,11 @@ impl Hub {
         self.cluster.run(1, async |_| until("the directory is current", is_current).await);
     }
 
-    /// A user of CBP in a new session.
+    /// A user of CBP in a session that is at most four minutes old.
     pub fn user(&self, user: &str) -> Caller<'_> {
-        let session = self.cluster.signed_on(user);
+        let (mut sessions, now) = (self.sessions.lock().unwrap(), self.cluster.clock(1).now());
+        sessions.retain(|_, (_, begun)| now.since(*begun) < 240_000);
+        let session = sessions.entry(user.into()).or_insert_with(|| (self.cluster.signed_on(user), now)).0.clone();
         self.settle();
         Caller(&self.cluster, Person::new(&self.cluster.channel_with(1, None), user).in_session(&session, "test"))
     }

@@ -16,7 +16,7 @@ function paxlst(flight, travellers) {
   return [...segments, `UNT+${segments.length + 1}+1`, ""].join("'\n");
 }
 
-test("a flight is vetted, a hit is decided, and the lane knows who was announced", async ({ page, cluster, signIn, check }) => {
+test("a flight is vetted, a hit is decided, and the lane knows who was announced @full", async ({ page, cluster, signIn, check }) => {
   const main = page.locator("main");
   const row = (text) => page.getByRole("row").filter({ hasText: text });
   const press = (name) => page.getByRole("button", { name, exact: true }).click();
@@ -95,5 +95,14 @@ test("a flight is vetted, a hit is decided, and the lane knows who was announced
     await press("Show timeline");
     await expect(page.getByRole("link", { name: "Manifest of QZ481" })).toBeVisible();
     await check("flights-timeline");
+  });
+
+  await test.step("a crossing shows the carrier's data", async () => {
+    const traveller = ["--lane=4", "--mode=air", "--conveyance=QZ481", "--name=Signhild Yxkull", "--dob=1991-02-03", "--document=FQ4810002"];
+    const { encounter, travellers } = await cluster.cli("primary", "inspect", ...traveller);
+    expect(travellers[0].manifest).toMatchObject({ state: "listed", number: "QZ481" });
+    const { crossings } = await cluster.cli("primary", "dispose", encounter, ...traveller, "--disposition=admitted", "--class=B2");
+    await open(`/crossings/${crossings[0]}`, /Manifest entry[^]*QZ481, ARN to JFK/);
+    expect((await cluster.cli("crossing", "get", crossings[0])).carrier_data.journey.number).toBe("QZ481");
   });
 });

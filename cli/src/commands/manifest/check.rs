@@ -107,9 +107,15 @@ impl Report {
         let missing: Vec<&str> =
             required.iter().filter(|(_, absent)| *absent && needs_data).map(|(field, _)| *field).collect();
         let unchecked = !traveller.problems.is_empty();
+        let unknown_country =
+            !traveller.nationality.is_empty() && model::country::code_of(&traveller.nationality).is_none();
+        if unknown_country {
+            self.warnings.push(format!("{unit} {place}: nationality: is not a known country; use an ISO 3166-1 code"));
+        }
         let state = match (unchecked, missing.is_empty()) {
             (true, _) => "UNCHECKED".to_string(),
             (false, false) => format!("no {}", missing.join(", no ").replace('_', " ")),
+            (false, true) if unknown_country => "unknown nationality".to_string(),
             (false, true) => "complete".to_string(),
         };
         self.rows.push([&[place.to_string()][..], &identity(traveller), &[state]].concat());

@@ -105,6 +105,9 @@ fn traveller(row: &Row, warnings: &mut Vec<String>) -> v1::ManifestTraveller {
         list.push(problem.to_string());
     }
     let (surname, given_names) = name(row);
+    if surname.is_empty() && !given_names.is_empty() {
+        problems.push("family_name: is missing; if the traveller has only one name, put it there".into());
+    }
     v1::ManifestTraveller {
         surname,
         given_names,
@@ -129,6 +132,9 @@ fn traveller(row: &Row, warnings: &mut Vec<String>) -> v1::ManifestTraveller {
 /// The surname and given names. A name that the table does not split is all surname.
 fn name(row: &Row) -> (String, String) {
     let (whole, family) = (first(row, "name"), row.values("family_name").join(" "));
+    if family.is_empty() && whole == [row.values("given_name"), row.values("middle_name")].concat().join(" ") {
+        return (family, whole);
+    }
     match whole.strip_suffix(&format!(" {family}")) {
         Some(given) if !family.is_empty() => (family, given.to_string()),
         _ => (whole, String::new()),

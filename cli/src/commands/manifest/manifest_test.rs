@@ -40,6 +40,14 @@ fn faulty_rows_of_a_list_stay_in_it_unchecked() {
 }
 
 #[test]
+fn a_given_name_alone_is_unchecked_and_an_unknown_country_is_reported() {
+    let report = check("surname,first name,nationality\nLee,Ann,Atlantis\n,Bo,CAN\nSukarno,,IDN\n");
+    assert_eq!(column(&report, "surname"), json!(["Lee", "", "Sukarno"]));
+    assert_eq!(column(&report, "unchecked"), json!([false, true, false]));
+    assert!(report["warnings"].to_string().contains("row 2: nationality: is not a known country"));
+}
+
+#[test]
 fn a_list_whose_travellers_could_be_hidden_is_refused() {
     let error = Report::read("file", b"name\nAl\n\"Bo\nCy\nDi\n", &Default::default()).expect_err("refused");
     assert!(error.to_string().contains("row 3: a quote is not closed"), "{error}");

@@ -221,7 +221,7 @@ fn f17_the_personnel_systems_answer_goes_into_the_history() {
     clerk.fails("Personnel/Record", json!({"user": "bob", "fact": {"verification": {"agrees": true}}}), "output only");
 }
 
-fn pass_minutes(Hub { cluster }: &Hub, minutes: u64) {
+fn pass_minutes(Hub { cluster, .. }: &Hub, minutes: u64) {
     cluster.pass(Duration::from_secs(minutes * 60));
     let tick = raft::outbox::of_the_cluster(model::command::Command::Tick(()));
     cluster.run(1, async |_| {

@@ -41,7 +41,7 @@ fn two_people_start_or_redirect_an_interface_and_one_person_or_the_end_of_its_ag
     system.fails("Exchange/Lease", lease("atf"), "is disabled");
     approver.call("Interfaces/Put", put(7, json!({})));
 
-    // Neither another agency's system nor a user of the same name can use an interface.
+    // Neither a system nor a user with the same name at another agency can use an interface.
     let own = hub.agree("DEA", "isa", json!({}));
     let folder =
         json!({"name": "own", "partner": "DEA", "inbound": ["lookout"], "transport": "folder", "address": "own"});

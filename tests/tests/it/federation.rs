@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 /// A deadline that a partner which answers does not miss on a busy machine.
 const GENEROUS_MS: u32 = 30_000;
-const INSPECT: [&str; 4] = ["--output=json", "primary", "inspect", "--lane=1"];
+const INSPECT: [&str; 3] = ["primary", "inspect", "--lane=1"];
 
 fn site() -> Site {
     let site = Site::start(1);
@@ -117,7 +117,7 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
     let mut command = site.playground.command("portcullis");
     command
         .env("PORTCULLIS_CONTEXT", site.playground.path("data/context.json"))
-        .args(&INSPECT[1..])
+        .args(INSPECT)
         .arg("--name=Ivan Petrov");
     let mut lane = Program::spawn(&mut command, &site.playground.path("lane.log"));
     let early =
@@ -136,7 +136,7 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
     assert_eq!([0, 1].map(|at| party["travellers"][at]["refer"].clone()), [false, true]);
     assert_eq!([&party["advice"], &party["safety"][0]], ["refer", "armed-and-dangerous"]);
     assert_eq!(confirmation(&cli, &party["federated"]), "confirmed");
-    let screened = cli.run(&["--output=json", "screen", "--name=Ivan Petrov"]).ok().lines();
+    let screened = cli.run(&["screen", "--name=Ivan Petrov"]).ok().lines();
     assert!(screened.iter().all(|line| line["unchecked"][0].is_string()));
     assert_eq!(screened[1]["federated"]["outcome"], "hit");
 }

@@ -2,17 +2,21 @@
 
 import { renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { test, expect, startPlayground } from "./harness.js";
+import { test as base, expect, startPlayground } from "./harness.js";
 
-let site;
-test.beforeAll(async () => {
-  test.setTimeout(180_000);
-  site = await startPlayground(["--nodes", "1", "--gateway"]);
+const test = base.extend({
+  site: [
+    async ({}, use) => {
+      const site = await startPlayground(["--nodes", "1", "--gateway"]);
+      await use(site);
+      await site.stop();
+    },
+    { timeout: 180_000 },
+  ],
+  baseURL: ({ site }, use) => use(site.ready.portal),
 });
-test.afterAll(() => site?.stop());
-test.use({ baseURL: ({}, use) => use(site.ready.portal) });
 
-test("an interface is declared, changed by two people, and its dead letters are resolved @full", async ({ page, signIn, check }) => {
+test("an interface is declared, changed by two people, and its dead letters are resolved @full", async ({ page, signIn, check, site }) => {
   test.slow();
   const main = page.locator("main");
   const button = (name) => main.getByRole("button", { name, exact: true });

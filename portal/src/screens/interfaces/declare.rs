@@ -62,6 +62,7 @@ fn filled(declaration: &Value, version: &Value) -> Value {
     let fields: Vec<_> = declaration["fields"].as_array().into_iter().flatten().filter_map(Value::as_str).collect();
     form["fields"] = fields.join(", ").into();
     form["version"] = version.clone();
+    form["enabled"] = declaration["enabled"].to_string().into();
     values["form"] = form;
     values["form_lists"] = declaration.clone();
     values

@@ -32,6 +32,17 @@ fn run(site: &Site, command: &str) -> Ran {
     site.playground.cli().run(&command.split(' ').collect::<Vec<_>>())
 }
 
+/// `Site::agree` would look each agency up first, and five misses suspend the registrar.
+fn register_agencies(site: &Site, entries: &[Entry]) {
+    let registrar = site.client("registrar");
+    for code in entries.iter().map(|it| &it.partner).collect::<BTreeSet<_>>() {
+        let (id, name, external) = (code.clone(), code.clone(), !code.starts_with("CBP-"));
+        let agency = v1::Agency { id, name, external, accepts_level_one: true, active: true, ..Default::default() };
+        let request = v1::PutAgencyRequest { agency: Some(agency), ..Default::default() };
+        site.runtime.block_on(registrar.put_agency(request)).expect(code);
+    }
+}
+
 /// Returns a client of the interface's system.
 fn enable(site: &Site, entry: &Entry) -> Client {
     let (name, file) = (entry.name.as_str(), site.playground.text_path("declaration.json"));
@@ -120,9 +131,11 @@ fn exchange(site: &Site, whole: bool) -> Gateway {
     // Entries without data types only answer federated queries.
     entries.retain(|it| it.inbound.len() + it.outbound.len() > 0 && (whole || quick.contains(&it.name)));
     assert_eq!(entries.len(), if whole { 62 } else { quick.len() });
+    entries.extend(interfaces);
+    register_agencies(site, &entries);
 
     let (mut partners, mut failures, mut numbers) = (Vec::new(), Vec::new(), 1..);
-    for entry in entries.into_iter().chain(interfaces) {
+    for entry in entries {
         let samples = samples.iter().zip(&mut numbers).map(|(it, number)| Sample::new(it, number)).collect();
         let partner = Partner { entry, samples };
         failures.extend(partner.send(site, &enable(site, &partner.entry), &paxlst).err());

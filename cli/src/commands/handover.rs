@@ -30,16 +30,19 @@ pub struct Args {
     /// The dataset.
     #[arg(value_parser = PossibleValuesParser::new(Dataset::ALL.iter().map(|it| it.code())))]
     pub dataset: String,
-    /// The owner's interconnection agreement. It must name the dataset, interface-exchange and export.
+    /// Your agency's interconnection agreement. It must name the dataset, interface-exchange and export.
     #[arg(long, value_name = "ID")]
     pub agreement: String,
+    /// The operating agency, to take its records instead of your own; only inside the department.
+    #[arg(long, value_name = "AGENCY")]
+    pub owner: Option<String>,
     /// The directory for records.ndjson and handover.json. The files are not encrypted.
     #[arg(long, value_name = "DIR")]
     pub out: PathBuf,
 }
 
 const HELP: &str = r#"Example, with the context of a system that the agreement names:
-  portcullis handover seacats --agreement isa-archive --out seacats
+  portcullis handover seacats --agreement isa-archive --owner CBP --out seacats
 Run it again to continue after an interruption, or to verify a finished handover. It deletes nothing in the cluster.
 JSON: {"owner","as_of","records":{KIND:N},"versions","left_out":{REASON:N},"notes","digest"}."#;
 
@@ -48,6 +51,7 @@ JSON: {"owner","as_of","records":{KIND:N},"versions","left_out":{REASON:N},"note
 struct State {
     dataset: String,
     agreement: String,
+    owner: Option<String>,
     cursor: String,
     /// The length of the records file at the cursor.
     bytes: u64,
@@ -76,7 +80,7 @@ impl From<v1::HandoverSummary> for Summary {
 }
 
 /// Runs it.
-pub async fn run(globals: &Globals, Args { dataset, agreement, out }: Args) -> Result<(), CliError> {
+pub async fn run(globals: &Globals, Args { dataset, agreement, owner, out }: Args) -> Result<(), CliError> {
     let (records, saved) = (out.join(RECORDS), out.join(STATE));
     let failed = |error| CliError::path(&records, error);
     let save = |state: &State| replace_secret(&saved, json(state)?.as_bytes());
@@ -85,11 +89,11 @@ pub async fn run(globals: &Globals, Args { dataset, agreement, out }: Args) -> R
     file.try_lock().map_err(|error| CliError::flag("--out", format!("may be in use by another handover: {error}")))?;
     let length = file.metadata().map_err(failed)?.len();
     let mut state: State = if saved.exists() { read_json(&saved)? } else { State::default() };
-    if (&state.dataset, &state.agreement) != (&dataset, &agreement) {
+    if (&state.dataset, &state.agreement, &state.owner) != (&dataset, &agreement, &owner) {
         if length > 0 {
             return Err(CliError::flag("--out", "holds other records; choose another directory"));
         }
-        state = State { dataset, agreement, ..State::default() };
+        state = State { dataset, agreement, owner, ..State::default() };
         save(&state)?;
     }
     if length < state.bytes {
@@ -103,8 +107,13 @@ pub async fn run(globals: &Globals, Args { dataset, agreement, out }: Args) -> R
             let (client, mut progress) = (globals.client()?, Progress::new("handover", 0));
             loop {
                 let (dataset, agreement) = (state.dataset.clone(), state.agreement.clone());
-                let request =
-                    v1::HandoverRequest { dataset, agreement, cursor: state.cursor, page_size: PAGE_MAX as u32 };
+                let request = v1::HandoverRequest {
+                    dataset,
+                    agreement,
+                    owner: state.owner.clone().unwrap_or_default(),
+                    cursor: state.cursor,
+                    page_size: PAGE_MAX as u32,
+                };
                 let page = client.hand_over(request).await?;
                 let text = String::from_iter(page.lines.iter().flat_map(|line| [line.as_str(), "\n"]));
                 file.write_all(text.as_bytes()).and_then(|()| file.sync_data()).map_err(failed)?;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Instant;
 
-use client::{Client, v1};
+use client::{Client, Credentials, v1};
 use portcullis_tests::gateway::{PATIENCE, Partner, Site};
-use portcullis_tests::{Context, Playground, PlaygroundOptions, client_as, memory};
+use portcullis_tests::{Context, Playground, PlaygroundOptions, client_of, memory};
 use serde_json::{Value, json};
 
 use crate::backup::{restored, wait_for_backup};
@@ -24,14 +24,18 @@ fn lookouts_to(partner: &str, address: String) -> v1::Interface {
     }
 }
 
-/// The context of a system of CBP that may read feeds and take datasets.
+/// The context of a system inside the department that may read feeds and take datasets.
 fn own_system(site: &Site) -> Context {
-    site.agree("CBP", "isa-feed", &["link"], &["interface-exchange", "export"]);
+    let agency = Some(v1::Agency { id: "ARCHIVE".into(), name: "Archive".into(), active: true, ..Default::default() });
+    site.runtime
+        .block_on(site.client("registrar").put_agency(v1::PutAgencyRequest { agency, ..Default::default() }))
+        .unwrap();
+    site.agree("ARCHIVE", "isa-feed", &["link"], &["interface-exchange", "export"]);
     let pki = site.playground.text_path("data/pki");
-    site.playground.cli().run(&["pki", "issue", &pki, "service", "CBP", "link"]).ok();
+    site.playground.cli().run(&["pki", "issue", &pki, "service", "ARCHIVE", "link"]).ok();
     let [ca, certificate, key] =
-        ["ca.pem", "service-CBP-link.pem", "service-CBP-link.key"].map(|it| format!("{pki}/{it}"));
-    let value = json!({"endpoints": site.playground.context().endpoints(), "user": "link", "agency": "CBP", "port": "2404", "purpose": "archive"});
+        ["ca.pem", "service-ARCHIVE-link.pem", "service-ARCHIVE-link.key"].map(|it| format!("{pki}/{it}"));
+    let value = json!({"endpoints": site.playground.context().endpoints(), "user": "link", "agency": "ARCHIVE", "port": "2404", "purpose": "archive"});
     Context { value, ..site.playground.context() }.with(
         "link",
         "tls",
@@ -39,9 +43,15 @@ fn own_system(site: &Site) -> Context {
     )
 }
 
-fn client(site: &Site, system: &Context, endpoints: Vec<String>) -> Client {
+/// A client that acts as that system.
+fn client(site: &Site, key: &str, endpoints: Vec<String>) -> Client {
     let _runtime = site.runtime.enter();
-    client_as(("link", "archive"), endpoints, system.files(), PATIENCE)
+    let [certificate, private, authorities] =
+        ["portal-gateway.pem", "portal-gateway.key", "ca.pem"].map(|it| site.playground.path("data/pki").join(it));
+    let files = channel::Files { certificate, key: private, authorities, revoked: Vec::new() };
+    client_of(endpoints, files, PATIENCE)
+        .acting_for(Credentials::ApiKey { key, purpose: None }, [127, 0, 0, 1].into())
+        .unwrap()
 }
 
 #[test]
@@ -51,17 +61,22 @@ fn f9_a_handover_resumes_after_an_interruption_and_detects_a_changed_file() {
     let (created, system) = (import(&site.playground, "1500")["created"].take(), own_system(&site));
     let (cli, out) = (site.playground.cli_with(&system.path), site.playground.text_path("out"));
     let (records, state) = (format!("{out}/records.ndjson"), format!("{out}/handover.json"));
-    let command = |dataset| ["handover", dataset, "--agreement", "isa-feed", "--out", &out];
+    let command = |dataset| ["handover", dataset, "--agreement", "isa-feed", "--owner", "CBP", "--out", &out];
     site.playground.cli().run(&command("tecs")).fails(7, &[]);
     let whole = cli.json(&command("tecs"));
     assert_eq!(whole["records"], json!({"lookout": created}));
     cli.run(&command("bci")).fails(2, &["--out"]);
 
     // What a crash in the middle of the second page leaves behind.
-    let request = v1::HandoverRequest { dataset: "tecs".into(), agreement: "isa-feed".into(), ..Default::default() };
-    let page = site.runtime.block_on(client(&site, &system, system.endpoints()).hand_over(request)).unwrap();
+    let request = v1::HandoverRequest {
+        dataset: "tecs".into(),
+        agreement: "isa-feed".into(),
+        owner: "CBP".into(),
+        ..Default::default()
+    };
+    let page = site.runtime.block_on(site.system(&site.key("out", "ARCHIVE", "link")).hand_over(request)).unwrap();
     let first = page.lines.join("\n") + "\n";
-    let saved = json!({"dataset": "tecs", "agreement": "isa-feed", "cursor": page.cursor, "bytes": first.len()});
+    let saved = json!({"dataset": "tecs", "agreement": "isa-feed", "owner": "CBP", "cursor": page.cursor, "bytes": first.len()});
     std::fs::write(&state, saved.to_string()).unwrap();
     std::fs::write(&records, first + "{\"id\":").unwrap();
     assert_eq!(cli.json(&command("tecs"))["digest"], whole["digest"]);
@@ -75,10 +90,11 @@ fn f9_a_handover_resumes_after_an_interruption_and_detects_a_changed_file() {
 fn a_cursor_from_before_a_restore_leads_to_a_resend() {
     let site = Site::on(Playground::start_with(PlaygroundOptions { nodes: 1, backups: true, ..Default::default() }));
     let (id, system) = (create(&site.playground.cli(), "Ada Lindqvist", &[]), own_system(&site));
-    site.declare(lookouts_to("CBP", "https://partner.example".into()));
+    site.declare(lookouts_to("ARCHIVE", "https://partner.example".into()));
+    let key = site.key("out", "ARCHIVE", "link");
     let read = |endpoints: Vec<String>, cursor: &str| {
         let request = v1::ReadFeedRequest { interface: "out".into(), cursor: cursor.into(), page_size: 0 };
-        site.runtime.block_on(client(&site, &system, endpoints).read_feed(request)).unwrap()
+        site.runtime.block_on(client(&site, &key, endpoints).read_feed(request)).unwrap()
     };
     let before = read(system.endpoints(), &read(system.endpoints(), "").cursor);
     wait_for_backup(&site.playground);

@@ -8,5 +8,5 @@ use super::{Asked, stated};
 asked! {
     ReadFeedRequest(it) => ["interface" = it.interface.clone()],
     ConfirmSarRequest(it) => ["interface" = it.interface.clone(), "id" = it.reference.clone()],
-    HandoverRequest(it) => ["dataset" = it.dataset.clone(), "agreement" = it.agreement.clone()],
+    HandoverRequest(it) => ["dataset" = it.dataset.clone(), "agreement" = it.agreement.clone(), "owner" = it.owner.clone()],
 }

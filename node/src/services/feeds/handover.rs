@@ -6,8 +6,8 @@ use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::event::{EventKind, Term};
 use model::codec::Stored;
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::{AgreementId, Epoch, GroupId, RecordId, to_hex};
+use model::error::Invalid;
+use model::ids::{AgencyId, AgreementId, Epoch, GroupId, RecordId, to_hex};
 use model::people::Agreement;
 use model::record::{Dataset, StoredRecord};
 use model::time::UnixMillis;
@@ -30,6 +30,7 @@ use crate::services::handlers::Reply;
 struct Progress {
     epoch: Epoch,
     dataset: Dataset,
+    owner: AgencyId,
     rights: Rights,
     as_of: UnixMillis,
     /// The last record that is finished.
@@ -59,7 +60,7 @@ impl Progress {
         };
         v1::HandoverSummary {
             dataset: self.dataset.to_string(),
-            owner: self.rights.agency.to_string(),
+            owner: self.owner.to_string(),
             as_of: self.as_of.rfc3339(),
             records: counts(self.totals.records),
             versions: self.totals.versions,
@@ -81,18 +82,22 @@ impl Api {
         let agreement = self.handover_agreement(admitted, &request.agreement, dataset).await?;
         self.0.store.catch_up(None, admitted.left()?).await?;
         let (log, epoch) = (ChangeLog(&self.0.groups), self.0.groups.router().epoch());
+        let owner = self.handover_owner(&agreement, &request.owner)?;
         let rights = self.rights_under(admitted, &agreement)?;
         let mut at = match request.cursor.as_str() {
             "" => Progress {
                 epoch,
                 dataset,
+                owner,
                 rights,
                 as_of: log.time()?,
                 after: None,
                 sent: None,
                 totals: Totals::default(),
             },
-            token => match cursor::open::<Progress>(&self.0.records, token).filter(|it| it.dataset == dataset) {
+            token => match cursor::open::<Progress>(&self.0.records, token)
+                .filter(|it| it.dataset == dataset && it.owner == owner)
+            {
                 Some(at) if (at.epoch, &at.rights) == (epoch, &rights) => at,
                 Some(_) => {
                     let reason = "is from before a restore or a change of rights; start the handover again";
@@ -140,7 +145,7 @@ impl Api {
         lines: &mut Vec<String>,
     ) -> Result<bool, ApiError> {
         let (header, totals) = (&newest.header, &mut at.totals);
-        if header.owner != at.rights.agency || header.created.at > at.as_of {
+        if header.owner != at.owner || header.created.at > at.as_of {
             return Ok(true);
         }
         if let Some(reason) = self.why_left_out(&at.rights, newest).await? {
@@ -174,6 +179,18 @@ impl Api {
         Ok(true)
     }
 
+    /// Whose records are taken. The operating agency consents by approving the agreement.
+    fn handover_owner(&self, agreement: &Agreement, named: &str) -> Result<AgencyId, ApiError> {
+        let id = if named.is_empty() { agreement.agency.clone() } else { AgencyId::new(named)? };
+        let directory = self.0.groups.get(GroupId::Directory)?;
+        let agencies = directory.read(|state| Ok(state.agency(&id)?.zip(state.agency(&agreement.agency)?)))?;
+        if agencies.is_some_and(|(owner, taker)| owner.id == taker.id || (owner.operator && !taker.external)) {
+            return Ok(id);
+        }
+        let reason = "must be your agency, or the operating agency if yours is inside the department";
+        Err(Invalid::new("owner", reason.into()).into())
+    }
+
     /// The agreement, if it lets the calling system take this dataset now.
     async fn handover_agreement(&self, admitted: &Admitted, id: &str, dataset: Dataset) -> Result<Agreement, ApiError> {
         let (caller, directory, code) =
@@ -191,7 +208,7 @@ impl Api {
                  interface-exchange and export",
                 caller.agency, caller.user
             );
-            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+            return Err(Invalid::new("agreement", text).into());
         };
         // The gate has matched the certificate to these agreements.
         let is_proven = admitted.authorised.as_ref().is_none_or(|on| {

@@ -177,7 +177,9 @@ impl Cluster {
             datasets: datasets.iter().copied().collect(),
             ..founder(id, *category, functions, now)
         });
-        cluster.found(founders(now).into_iter().chain(staff).collect());
+        // The last of the usual founders make room for a large staff.
+        let room = model::limits::FOUNDERS_MAX - staff.len();
+        cluster.found(founders(now).into_iter().take(room).chain(staff).collect());
         cluster
     }
 

@@ -22,11 +22,14 @@ fn f9_an_owner_gets_every_version_and_is_told_what_is_left_out() {
     let moir = ann.call("Cases/Create", json!({"details": moir}))["id"].take();
     ann.call("Cases/Change", json!({"id": moir, "expected_version": 1, "steps": [{"note": "Seen twice"}]}));
 
-    let (owner, other) = (hub.agree("CBP", "isa", terms.clone()), hub.agree("FBI", "isa", terms));
-    let request = |cursor: &Value| json!({"dataset": "tecs", "agreement": "isa", "cursor": cursor, "page_size": 1});
+    let archive = json!({"id": "ARCHIVE", "name": "Archive", "active": true});
+    hub.user("isa-drafter").call("Agencies/Put", json!({"agency": archive}));
+    let (owner, other) = (hub.agree("ARCHIVE", "isa", terms.clone()), hub.agree("FBI", "isa", terms));
+    let request = |cursor: &Value| json!({"dataset": "tecs", "agreement": "isa", "owner": "CBP", "cursor": cursor, "page_size": 1});
     let mut page = owner.call("Feeds/HandOver", request(&json!("")));
-    other.fails("Feeds/HandOver", request(&page["cursor"]), "cursor");
-    hub.agree("CBP", "plain", json!({}));
+    other.fails("Feeds/HandOver", request(&page["cursor"]), "owner: must be");
+    other.fails("Feeds/HandOver", json!({"dataset": "tecs", "agreement": "isa", "cursor": page["cursor"]}), "cursor");
+    hub.agree("ARCHIVE", "plain", json!({}));
     for (dataset, agreement) in [("bci", "isa"), ("tecs", "plain")] {
         owner.fails("Feeds/HandOver", json!({"dataset": dataset, "agreement": agreement}), "has no agreement");
     }

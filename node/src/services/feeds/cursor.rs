@@ -43,12 +43,12 @@ impl FeedCursor {
     }
 
     /// Starts sending everything again.
-    pub fn resend(&mut self, scope: Scope, now: UnixMillis) {
+    pub fn resend(&mut self, scope: Scope, narrowed: UnixMillis, now: UnixMillis) {
         let mut before = std::mem::replace(&mut self.scope, scope);
         if before.rights.agency != self.scope.rights.agency {
             self.former.clear();
         } else if before != self.scope {
-            before.until = Some(now);
+            before.until = Some(narrowed.min(now));
             self.former.push(before);
         }
         if self.former.len() > FORMER_MAX {

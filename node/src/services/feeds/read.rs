@@ -45,7 +45,7 @@ impl Api {
         };
         // The page that starts a feed or a resend is empty, so that its cursor can be saved before anything is delivered.
         if !resend.is_empty() {
-            at.resend(items.scope.clone(), log.time()?.max(admitted.at));
+            at.resend(items.scope.clone(), self.last_narrowed(&link)?, log.time()?.max(admitted.at));
         } else if saved.is_some() && (at.backfill.is_some() || changes.oldest().is_some()) {
             let _turn = self.0.admission.turn(admitted).await;
             (items.former, items.floor) = (at.former.clone(), at.floor);

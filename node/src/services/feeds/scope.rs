@@ -7,10 +7,12 @@ use model::access::grants::{Grants, visible};
 use model::access::interface::{DataType, Declaration, ItemKind, interface_of};
 use model::access::principal::{AgreementScope, ClassId, Principal};
 use model::ids::{AgencyId, GroupId, SourceList, UserId};
+use model::limits::DEADLINE_MAX_MS;
 use model::people::{Agreement, Memorandum};
 use model::record::{AccessLevel, Dataset, RecordHeader, RecordKind};
 use model::records::change_log::Purged;
 use model::records::labels::Labels;
+use model::storage::tables::INTERFACES;
 use model::time::UnixMillis;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
@@ -37,6 +39,18 @@ impl Api {
         let (mut reader, rights) = (link.admitted.clone(), self.rights_under(&link.admitted, &link.agreement)?);
         reader.cut = Cut::Gated { grants: rights.grants().into(), function: Function::InterfaceExchange, second: None };
         Ok(reader)
+    }
+
+    /// The last moment at which a page can have been read under a wider scope than today's.
+    pub(super) fn last_narrowed(&self, Link { declaration, admitted, .. }: &Link) -> Result<UnixMillis, ApiError> {
+        let (interface, memoranda) = self.0.groups.get(GroupId::Directory)?.read(|state| {
+            let memoranda = state.memoranda_for(&admitted.caller.user, &declaration.partner)?;
+            Ok((INTERFACES.get(state.0, &declaration.name)?, memoranda))
+        })?;
+        let ended =
+            |it: Memorandum| it.until().filter(|until| *until <= admitted.at).or(it.ended.map(|stamp| stamp.at));
+        let changes = memoranda.into_iter().filter_map(ended).chain(interface.map(|it| it.updated.at));
+        Ok(changes.max().unwrap_or(admitted.at).after(DEADLINE_MAX_MS))
     }
 
     /// The caller's rights under an agreement, with the memoranda that name its agency and interface-exchange.

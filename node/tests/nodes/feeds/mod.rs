@@ -31,7 +31,7 @@ fn hub() -> Hub {
         CaseWrite,
         RedressCase,
     ];
-    let keeper = [MemorandumAccept, DisclosureRead, RecordView, RetentionManage, ClusterAdministration, ClusterStatus];
+    let keeper = [DisclosureRead, RecordView, RetentionManage, ClusterAdministration, ClusterStatus];
     Hub::start(&[
         ("ann", General, &writer, Dataset::ALL),
         ("chief", Supervisor, &[CaseApprove, RecordView], Dataset::ALL),

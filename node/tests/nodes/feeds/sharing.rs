@@ -1,8 +1,43 @@
 //! A feed follows its records, its declaration and its agreement.
 
-use model::time::Clock;
+use model::command::Command;
+use model::ids::GroupId;
+use model::level::Level;
+use model::limits::DEADLINE_MAX_MS;
+use model::storage::{MemoryRows, Overlay};
+use model::view::Write;
+use raft::storage::Engine;
 
 use super::*;
+
+/// Moves every clock on, and waits until each group takes writes again.
+fn pass(hub: &Hub, time: Duration) {
+    hub.cluster.pass(time);
+    let tick = raft::outbox::of_the_cluster(Command::Tick(()));
+    for group in hub.cluster.node(1).groups().iter() {
+        eventually(|| {
+            hub.cluster
+                .run(1, async |_| group.propose(&tick, Duration::from_secs(2)).await)
+                .map_err(|it| it.to_string())
+        });
+    }
+}
+
+/// Puts an accepted memorandum of CBP on every disk. Accepting one takes a third agency's user, and the hub has none.
+fn store_memorandum(hub: &Hub, id: &str) {
+    let now = new_id().time();
+    let terms = json!({"owner": "CBP", "subject": [1, "agency:CBP"], "grantee": [1, "FBI"], "verbs": [InterfaceExchange],
+        "from": now.before(60_000), "to": now.years_later(1)});
+    let stamp = json!({"by": "custodian", "at": now});
+    let memorandum =
+        json!({"id": id, "terms": terms, "stage": "accepted", "drafted": stamp, "accepted": stamp, "version": 2});
+    let mut rows = Overlay::new(MemoryRows::EMPTY);
+    rows.write((0, Level::NEWEST), vec![Write::PutMemorandum(serde_json::from_value(memorandum).unwrap())]).unwrap();
+    let batch = rows.into_batch();
+    for node in 1..=3 {
+        hub.cluster.disk(node).state(GroupId::Directory).unwrap().write(batch.clone()).unwrap();
+    }
+}
 
 #[test]
 fn a_feed_sends_existing_records_then_changes_within_its_agreement() {
@@ -32,16 +67,12 @@ fn a_feed_sends_existing_records_then_changes_within_its_agreement() {
     assert_eq!(each(&partner.drain(&hub), "data"), json!([lookout("Ada Right")]));
 
     // A memorandum opens level 3, and its end withdraws only what it had opened.
-    let (owner, now) = (hub.user("isa-drafter"), hub.cluster.clock(1).now());
-    let terms = json!({"owner": "CBP", "class": "agency:CBP", "to_agency": "FBI", "verbs": ["interface-exchange"],
-        "from": now.before(60_000).rfc3339_seconds(), "to": now.years_later(1).rfc3339_seconds()});
     for memorandum in ["m-1", "m-2"] {
-        let step =
-            |step: &str, version: u64| json!({"memorandum": memorandum, "step": step, "expected_version": version});
-        owner.call("Memoranda/Draft", json!({"memorandum": memorandum, "terms": terms}));
-        keeper.call("Memoranda/Advance", step("accept", 1));
+        store_memorandum(&hub, memorandum);
         assert_eq!(partner.names(&hub), ["Ada Right", "Cy Three"]);
-        owner.call("Memoranda/Advance", step("end", 2));
+        hub.user("isa-drafter")
+            .call("Memoranda/Advance", json!({"memorandum": memorandum, "step": "end", "expected_version": 2}));
+        pass(&hub, Duration::from_millis(DEADLINE_MAX_MS + 1));
         let later = create(&ann, "Eve Later", "3");
         assert_eq!(partner.names(&hub), ["Ada Right"]);
         assert!(!partner.copy.contains_key(&later.to_string()) && !partner.copy.contains_key(&secret.to_string()));
@@ -55,7 +86,7 @@ fn a_feed_sends_existing_records_then_changes_within_its_agreement() {
     assert_eq!(partner.copy[&open.to_string()]["data"], json!({"names": [{"full": "Ada Right"}]}));
 
     // Nobody approves the lookout, so it expires.
-    hub.cluster.pass(Duration::from_secs(25 * 60 * 60));
+    pass(&hub, Duration::from_secs(25 * 60 * 60));
     eventually(|| if partner.names(&hub).is_empty() { Ok(()) } else { Err("it has not expired".into()) });
 }
 

@@ -95,6 +95,8 @@ test("a flight is vetted, a hit is decided, and the lane knows who was announced
     await press("Show timeline");
     await expect(page.getByRole("link", { name: "Manifest of QZ481" })).toBeVisible();
     await check("flights-timeline");
+    await page.goto("/search");
+    await expect(page.locator("[name=kinds][value=manifest]")).toBeAttached();
   });
 
   await test.step("a crossing shows the carrier's data", async () => {

@@ -47,6 +47,13 @@ fn wrappers_separators_and_encodings_do_not_change_the_result() {
 }
 
 #[test]
+fn values_that_end_in_a_tag_are_not_taken_for_segments() {
+    let text = edited(&edited(PAXLST, "ZZ123/300314", "INTERCOM"), "1 QUAY ST+ALBANY", "WAYANAD+MEDOC");
+    let manifest = one(text.replace("EXAMPLE AIR+", "LATIF+").replace("BORDER+", "NEPTUNE+"));
+    assert_eq!((unchecked(&manifest), manifest.part, manifest.warnings), (vec![false; 3], one(PAXLST).part, vec![]));
+}
+
+#[test]
 fn lines_may_be_folded_anywhere() {
     for text in [PAXLST, PNRGOV] {
         let chars: Vec<char> = text.replace('\n', "").chars().collect();

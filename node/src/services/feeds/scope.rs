@@ -42,7 +42,10 @@ impl Api {
     }
 
     /// The last moment at which a page can have been read under a wider scope than today's.
-    pub(super) fn last_narrowed(&self, Link { declaration, admitted, .. }: &Link) -> Result<UnixMillis, ApiError> {
+    pub(super) fn last_narrowed(
+        &self,
+        Link { declaration, agreement, admitted, .. }: &Link,
+    ) -> Result<UnixMillis, ApiError> {
         let (interface, memoranda) = self.0.groups.get(GroupId::Directory)?.read(|state| {
             let memoranda = state.memoranda_for(&admitted.caller.user, &declaration.partner)?;
             Ok((INTERFACES.get(state.0, &declaration.name)?, memoranda))
@@ -50,7 +53,7 @@ impl Api {
         let ended =
             |it: Memorandum| it.until().filter(|until| *until <= admitted.at).or(it.ended.map(|stamp| stamp.at));
         let changes = memoranda.into_iter().filter_map(ended).chain(interface.map(|it| it.updated.at));
-        Ok(changes.max().unwrap_or(admitted.at).after(DEADLINE_MAX_MS))
+        Ok(changes.fold(agreement.drafted.at, UnixMillis::max).after(DEADLINE_MAX_MS))
     }
 
     /// The caller's rights under an agreement, with the memoranda that name its agency and interface-exchange.

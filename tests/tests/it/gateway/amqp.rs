@@ -39,10 +39,11 @@ fn killing_the_broker_and_the_gateway_in_mid_flow_loses_nothing_and_applies_noth
     first.wait_metric("reader", "sent_total", 1..);
     first.stop();
 
-    broker.publish("sender-in", &messages);
+    broker.publish("sender-in", &messages[..TOTAL / 2]);
     let second = site.gateway_with_lease(6);
     second.wait_metric("sender", "received_total", 20..);
     drop(second);
+    broker.publish("sender-in", &messages[TOTAL / 2..]);
     let third = site.gateway_with_lease(6);
     third.wait_metric("sender", "received_total", 20..);
     broker.kill();

@@ -100,7 +100,9 @@ fn a_feed_outlasts_a_failing_partner_replays_what_it_rejected_and_follows_its_de
     gateway.wait_metric("police", "failing", ..1);
     assert_eq!(gateway.post_once("police", &inbound_token("police"), b"").0, 503);
     let removal = v1::RemoveLookoutRequest { id: first.clone(), reason: "test".into(), ..Default::default() };
-    site.runtime.block_on(site.client("officer").remove_lookout(removal)).unwrap();
+    for user in ["officer", "supervisor"] {
+        site.runtime.block_on(site.client(user).remove_lookout(removal.clone())).unwrap();
+    }
     site.declare(declaration);
     until("the deletion arrives", || {
         items(&accepted.lock().unwrap()).iter().any(|item| item["reference"] == first && item["operation"] == "delete")

@@ -45,7 +45,8 @@ fn carrier(base: v1::Interface) -> v1::Interface {
 
 /// A partner's message with a lookout for each number.
 fn message(numbers: Range<usize>) -> String {
-    let data = json!({"subject": "person", "names": [{"full": "Quill Marlowe"}], "action": "refer", "reason": "test"});
+    let names = json!([{"kind": "primary", "full": "Quill Marlowe"}]);
+    let data = json!({"subject": "person", "names": names, "action": "refer", "reason": "test"});
     json!({"items": Vec::from_iter(numbers.map(|it| json!({"reference": format!("R{it}"), "data": data})))}).to_string()
 }
 

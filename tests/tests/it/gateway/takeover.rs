@@ -26,8 +26,8 @@ fn a_stopped_gateway_hands_over_its_lease_and_cursor() {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn killing_gateways_and_leaders_in_mid_flow_loses_nothing_and_applies_nothing_twice() {
-    const FILE: usize = 20;
-    const ROUND: usize = 15 * FILE;
+    const FILE: usize = 5;
+    const ROUND: usize = 60 * FILE;
     let site = Site::start(3);
     // While this is locked, the partner keeps requests waiting and then forgets them.
     let (gate, accepted) = (Arc::new(std::sync::RwLock::new(())), Arc::new(Mutex::new(Vec::new())));
@@ -44,14 +44,21 @@ fn killing_gateways_and_leaders_in_mid_flow_loses_nothing_and_applies_nothing_tw
     site.declare(lookouts(&site, "reader", "https", &partner.url()));
     site.trust("reader", &partner);
 
-    let groups = ["records-0", "records-1", "directory"];
-    for (round, group) in groups.into_iter().enumerate() {
-        let (leader, closed, asked) = (site.playground.leader_of(group), gate.write(), partner.requests().len());
+    let in_mid_flow = |round: usize| {
         for first in (round * ROUND..(round + 1) * ROUND).step_by(FILE) {
             site.drop_file("sender", &format!("{first}.json"), message(first..first + FILE));
         }
-        let doomed = site.gateway_with_lease(6);
-        doomed.wait_metric("sender", "received_total", 1..);
+        let gateway = site.gateway_with_lease(6);
+        gateway.wait_metric("sender", "received_total", 1..);
+        gateway
+    };
+    drop(in_mid_flow(0));
+    println!("files in progress when the first gateway died: {}", site.files("sender/work").len());
+
+    let groups = ["records-0", "records-1", "directory"];
+    for (round, group) in groups.into_iter().enumerate() {
+        let (leader, closed, asked) = (site.playground.leader_of(group), gate.write(), partner.requests().len());
+        let doomed = in_mid_flow(round + 1);
         site.playground.kill(leader);
         until("a page is on its way", || partner.requests().len() > asked);
         drop((doomed, closed));
@@ -59,7 +66,7 @@ fn killing_gateways_and_leaders_in_mid_flow_loses_nothing_and_applies_nothing_tw
         site.playground.wait_ready(leader);
     }
 
-    let (total, gateway) = (groups.len() * ROUND, site.gateway());
+    let (total, gateway) = ((groups.len() + 1) * ROUND, site.gateway());
     until("the feed is complete", || references(&accepted.lock().unwrap()).len() >= total);
     site.drop_file("sender", "again.json", message(0..total));
     until("the repeat is processed", || site.files("sender/done").contains(&message(0..total).into_bytes()));

@@ -111,9 +111,9 @@ impl Partner {
         if files.is_empty() != outbound.is_empty() || files.iter().any(|it| !it.contains(self.entry.signature())) {
             return Err(format!("{name}: was sent {files:?}"));
         }
-        let due: Vec<_> = stored.iter().filter(|(sender, it)| sender != name && self.entry.gets(it)).collect();
+        let due: Vec<_> = stored.iter().filter(|(sender, it)| self.entry.gets(sender, it)).collect();
         let is_tested = |data_type| due.iter().any(|(_, it)| it.sent_as.contains(data_type));
-        assert!(self.entry.is_carrier() || outbound.iter().all(is_tested), "{name} lacks a sample");
+        assert!(outbound.iter().all(is_tested), "{name} lacks a sample");
         let mut missing: BTreeMap<_, _> = due.iter().map(|(from, it)| (it.mark.as_str(), (from, &it.kind))).collect();
         let mut leaked: BTreeSet<&str> = files.iter().flat_map(|it| marks_in(it)).collect();
         leaked.retain(|mark| missing.remove(mark).is_none());

@@ -67,8 +67,11 @@ impl Entry {
         self.inbound.contains(&sample.data_type) && self.has_kind(sample)
     }
 
-    pub fn gets(&self, sample: &Sample) -> bool {
-        !self.is_carrier() && sample.sent_as.iter().any(|it| self.outbound.contains(it)) && self.has_kind(sample)
+    /// A carrier hears only of its own travellers, and any other partner only of the records of others.
+    pub fn gets(&self, sender: &str, sample: &Sample) -> bool {
+        (sender == self.name) == self.is_carrier()
+            && sample.sent_as.iter().any(|it| self.outbound.contains(it))
+            && self.has_kind(sample)
     }
 
     /// A text that every message to this partner contains.

@@ -20,6 +20,7 @@ function advise(check, { outcome, dangerous, encounter, clear }) {
   for (const [decision, kind] of [["admit", "go"], ["refer", "refer"]]) {
     check.querySelector(`button[value=${decision}]`)?.classList.toggle("usa-button--outline", !check.querySelector(`.verdict--${kind}`));
   }
+  if (check.querySelector(".verdict--go")) check.querySelector("[data-problem]")?.replaceChildren();
   speak(document.querySelector("#announcement"), [...check.querySelectorAll("[data-announce]")].map((it) => it.textContent).join(". "));
 }
 

@@ -136,6 +136,17 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
     assert_eq!([0, 1].map(|at| party["travellers"][at]["refer"].clone()), [false, true]);
     assert_eq!([&party["advice"], &party["safety"][0]], ["refer", "armed-and-dangerous"]);
     assert_eq!(confirmation(&cli, &party["federated"]), "confirmed");
+    let encounter = party["encounter"].as_str().unwrap();
+    cli.json(&[
+        "primary",
+        "dispose",
+        encounter,
+        "--lane=1",
+        "--name=Ivan Petrov",
+        "--disposition=referred",
+        "--referral=other",
+    ]);
+    assert!(cli.json(&["primary", "referrals"]).to_string().contains("Ask partners again"));
     let screened = cli.run(&["screen", "--name=Ivan Petrov"]).ok().lines();
     assert!(screened.iter().all(|line| line["unchecked"][0].is_string()));
     assert_eq!(screened[1]["federated"]["outcome"], "hit");
@@ -180,6 +191,10 @@ fn slow_broken_and_garbled_partners_are_named_and_a_circuit_opens_and_closes() {
     assert!(until("checked") > 0);
     gateway.stop();
     assert_eq!(until("no-gateway"), 0);
+
+    cli.json(&["user", "revoke", "officer", "--role=ncic"]);
+    let answer = inspect(&cli, &["--name=Ann Lee"]);
+    assert_eq!([&statuses(&answer["federated"])["ncic"], &answer["advice"]], ["not-certified", "ask-again"]);
 }
 
 #[test]

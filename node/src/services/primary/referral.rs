@@ -21,6 +21,8 @@ use crate::services::input::Freshness;
 use crate::services::screening::Answered;
 
 const DISCRETION: &str = "Referred at the officer's discretion";
+/// Partners' answers are only for their asker, so the case cannot hold them.
+const PARTNERS: &str = "No local reason. Ask partners again: their hits and safety warnings are not shown here";
 
 impl Api {
     /// Fills in what screening finds, and returns the hits that refer. After an error the referral is unchanged, and so
@@ -60,7 +62,9 @@ impl Api {
         }
         let (answer, _) = answer_of(lane.request, (&party, looked_up), partial, &EventPayload::default());
         referral.screening_incomplete = !answer.unchecked.is_empty() || shortened.is_some();
-        referral.reason = if answer.refer || !answer.safety.is_empty() { answer.reason } else { DISCRETION.into() };
+        let has_partners = self.partner_coverage(admitted).is_some_and(|it| !it.names.is_empty());
+        let otherwise = if has_partners { PARTNERS } else { DISCRETION };
+        referral.reason = if answer.refer || !answer.safety.is_empty() { answer.reason } else { otherwise.into() };
         referral.safety = answer.safety;
         Ok(matches)
     }

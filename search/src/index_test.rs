@@ -529,11 +529,10 @@ proptest! {
 fn expunging_leaves_no_deleted_name_in_any_file() {
     let (dir, tables) = (tempfile::tempdir().expect("a directory"), tables());
     let index = Index::open(Place::Directory(dir.path().into()), tables.clone()).expect("opens");
+    // A term's document frequency includes deleted documents.
     let is_on_disk = || {
-        std::fs::read_dir(dir.path()).expect("lists").any(|file| {
-            let bytes = std::fs::read(file.expect("a file").path()).expect("reads");
-            bytes.windows(7).any(|part| part.eq_ignore_ascii_case(b"ndrabel") || part.eq_ignore_ascii_case(b"lebardn"))
-        })
+        let frequency = |word| index.view().searcher.doc_freq(&index.fields.word_term(word)).expect("reads");
+        frequency("zondrabelo") + frequency("ZONDRABELO") > 0
     };
     let names = (0..40).map(|n| put(n, if n == 7 { "Zondrabelo Wu" } else { "Ann Lee" }, &tables));
     index.write(&names.collect::<Vec<_>>(), 1).expect("writes");
@@ -542,5 +541,8 @@ fn expunging_leaves_no_deleted_name_in_any_file() {
     assert!(is_on_disk());
     index.expunge(1).expect("expunges");
     assert!(!is_on_disk());
+    let files = std::fs::read_dir(dir.path()).expect("lists").map(|file| file.expect("a file").path());
+    let dictionaries = files.filter(|path| path.extension().is_some_and(|it| it == "term"));
+    assert_eq!(dictionaries.count(), index.view().segments(), "no old segment's file is left");
     assert_eq!((index.view().records(), index.covered()), (40, 3));
 }

@@ -141,7 +141,7 @@ fn receipt(audit: &Option<v1::AuditRef>) -> v1::AuditRef {
 fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
     match answer {
         Answer::Screened(it) => {
-            let body = v1::ScreenResponse { as_of: None, audit: None, ..it.clone() };
+            let body = v1::ScreenResponse { as_of: None, audit: None, ..(**it).clone() };
             vec![(receipt(&it.audit), body.encode_to_vec())]
         }
         Answer::Inspected(it) => {

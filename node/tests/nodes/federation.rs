@@ -18,7 +18,7 @@ fn hub() -> Hub {
         ("ann", General, &[PrimaryQuery, SubjectQuery, NcicQuery], Dataset::ALL),
         ("bob", General, &[NcicQuery], Dataset::ALL),
         ("novice", General, &[PrimaryQuery], Dataset::ALL),
-        ("clerk", General, &[StandingRecord, UserView, DocumentFeed, RecordCreate, AuditRead], Dataset::ALL),
+        ("clerk", General, &[StandingRecord, UserView, AuditRead], Dataset::ALL),
     ])
 }
 
@@ -115,7 +115,7 @@ fn f42_f53_certified_users_query_partners_and_every_gap_is_named() {
     hub.end_agreement("FBI", "isa");
     let refusal = bob.try_call(ASK, json!({"plate": "ABC123"})).unwrap_err();
     assert!(refusal.contains("R10") || refusal.contains("session-needed"), "{refusal}");
-    system.fails("FederationRelay/Take", json!({"interface": "ncic", "queries": 1}), "R29");
+    system.fails("FederationRelay/Take", json!({"interface": "ncic", "queries": 1}), "R11");
     assert_eq!(standing(&ann, &ask(&ann, json!({}))), json!(["incomplete", ["agreement-ended", "agreement-ended"]]));
 }
 
@@ -168,7 +168,10 @@ fn f55_numbers_of_enhanced_documents_never_reach_a_partner() {
     let (ncic, ann) = (Relay::declared(&hub, "ncic").leased(), hub.user("ann"));
     let licence =
         json!({"kind": "enhanced-licence", "number": "D23145890", "country": "USA", "names": ["Anna Eriksson"]});
-    hub.user("clerk").call("Documents/Create", json!({"document": licence}));
+    hub.declare(json!({"name": "issuer", "partner": "FBI", "inbound": ["travel-document"]}));
+    let item = json!({"type": "travel-document", "reference": "d", "version": 1, "data": licence.to_string()});
+    let received = ncic.0.call("Exchange/Receive", json!({"interface": "issuer", "items": [item]}));
+    assert!(received.to_string().contains("created"), "{received}");
     let scan = "I<USAD231458907<<<<<<<<<<<<<<<\n7408122F1204159USA<<<<<<<<<<<6\nERIKSSON<<ANNA<MARIA<<<<<<<<<<";
     for (traveller, outcome) in [
         (json!({"mrz": scan}), "clear"),
@@ -232,6 +235,7 @@ fn pass_minutes(Hub { cluster, .. }: &Hub, minutes: u64) {
 }
 
 #[test]
+#[ignore = "long: scripts/test --full"]
 fn queries_time_out_confirmations_fall_due_and_answers_expire() {
     let hub = hub();
     hub.agree("FBI", "isa", json!({}));

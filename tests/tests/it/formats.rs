@@ -70,7 +70,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::policy => Policies;
         model::record => StoredRecord;
         model::reference => Table;
-        model::records::retention => Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
+        model::records::retention => AccountRetention, Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
         model::keys::retired => RetiredKey;
         model::storage::ledger => LedgerEntry, LedgerFile;
         model::root_register => RootRegister;

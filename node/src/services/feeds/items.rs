@@ -1,9 +1,11 @@
 //! Decides which item, if any, a change or an existing record becomes.
 
+use model::access::function::Function;
 use model::access::interface::{DataType, ItemKind};
 use model::audit::event::ResultRef;
+use model::error::{Refusal, RefusalCode};
 use model::ids::{AgencyId, RecordId};
-use model::record::{RecordHeader, RecordState, StoredRecord};
+use model::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use model::records::case::{Case, CaseState, StepKind};
 use model::records::change_log::LoggedChange;
 use model::time::UnixMillis;
@@ -55,6 +57,11 @@ pub struct Items<'a> {
 impl<'a> Items<'a> {
     pub fn new(api: &'a Api, link: &'a Link, size: u32) -> Result<Self, ApiError> {
         let scope = Scope::new(&link.declaration, api.rights_under(&link.admitted, &link.agreement)?);
+        // Otherwise a carrier that is declared with the wrong format would receive its competitors' travellers.
+        if scope.concerns(RecordKind::Manifest) && !link.agreement.terms.functions.contains(&Function::ManifestView) {
+            let text = "outbound apis sends all carriers' travellers, so the agreement must name manifest-view";
+            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+        }
         let page = api.begin_page(&link.admitted, &link.agreement, size)?;
         Ok(Self { api, link, scope, former: Vec::new(), floor: UnixMillis(0), page, items: Vec::new() })
     }

@@ -202,7 +202,10 @@ fn unreadable_messages_wait_for_an_officer(hub: &Hub, zz: &Caller, ann: &Caller)
 fn a_partner_can_take_in_what_another_is_sent(hub: &Hub, zz: &Caller, ann: &Caller) {
     let card = json!({"documents": [{"kind": "tribal-card", "number": "TC7770123"}]});
     submit(zz, manifest("ZZ9", json!([with(traveller("Yazzie", "1"), card)])));
-    let partner = hub.agree("ATS", "isa", json!({}));
+    let coach = hub.agree("COACH", "isa", json!({}));
+    hub.declare(json!({"name": "coach", "partner": "COACH", "inbound": ["apis"], "outbound": ["apis"]}));
+    coach.fails("Feeds/Read", json!({"interface": "coach"}), "must name manifest-view");
+    let partner = hub.agree("ATS", "isa", json!({"functions": ["interface-exchange", ManifestSubmit, ManifestView]}));
     hub.declare(json!({"name": "ats", "partner": "ATS", "inbound": ["apis"], "outbound": ["apis"]}));
     let (mut items, mut cursor) = (Vec::<Value>::new(), json!(""));
     eventually(|| {

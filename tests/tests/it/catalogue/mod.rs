@@ -46,7 +46,7 @@ fn register_agencies(site: &Site, entries: &[Entry]) {
 /// Returns a client of the interface's system.
 fn enable(site: &Site, entry: &Entry) -> Client {
     let (name, file) = (entry.name.as_str(), site.playground.text_path("declaration.json"));
-    site.agree(&entry.partner, name, &[name], &["interface-exchange", "manifest-submit"]);
+    site.agree(&entry.partner, name, &[name], &["interface-exchange", "manifest-submit", "manifest-view"]);
     std::fs::write(&file, json!(entry).to_string()).unwrap();
     let flags = format!("--agreement {name} --system {name} --transport folder --address {name} --enable");
     run(site, &format!("--as custodian interface declare {name} --file {file} {flags}")).ok();

@@ -1,10 +1,10 @@
 //! Feeds and handovers with real processes: the command, a restore, and the volume that `bench/feed` measures.
 
 use std::collections::BTreeSet;
-use std::time::Instant;
+use std::time::{Duration, Instant};
 
 use client::{Client, Credentials, v1};
-use portcullis_tests::gateway::{PATIENCE, Partner, Site};
+use portcullis_tests::gateway::{Partner, Site};
 use portcullis_tests::{Context, Playground, PlaygroundOptions, client_of, memory};
 use serde_json::{Value, json};
 
@@ -49,7 +49,7 @@ fn client(site: &Site, key: &str, endpoints: Vec<String>) -> Client {
     let [certificate, private, authorities] =
         ["portal-gateway.pem", "portal-gateway.key", "ca.pem"].map(|it| site.playground.path("data/pki").join(it));
     let files = channel::Files { certificate, key: private, authorities, revoked: Vec::new() };
-    client_of(endpoints, files, PATIENCE)
+    client_of(endpoints, files, Duration::from_secs(60))
         .acting_for(Credentials::ApiKey { key, purpose: None }, [127, 0, 0, 1].into())
         .unwrap()
 }

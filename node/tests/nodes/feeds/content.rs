@@ -19,12 +19,8 @@ fn f55_f58_a_feed_withholds_enhanced_documents_and_delivers_results_sars_and_pur
 
 fn enhanced_documents_and_inspections(hub: &Hub, partner: &mut Partner) {
     let (ann, chief) = (hub.user("ann"), hub.user("chief"));
-    for (kind, number) in [("tribal-card", "TC7770123"), ("passport", "P1234567")] {
-        ann.call(
-            "Documents/Create",
-            json!({"document": {"kind": kind, "number": number, "country": "USA", "names": ["Mia Solano"]}}),
-        );
-    }
+    issue(hub, "tribal-card", "TC7770123");
+    issue(hub, "passport", "P1234567");
     assert_eq!(each(&each(&partner.drain(hub), "data"), "number"), json!(["P1234567"]));
     // The officer knows what one card is, and only its issuer what the other is.
     for (kind, number) in [("enhanced-licence", "WA5550123"), ("", "TC7770123")] {

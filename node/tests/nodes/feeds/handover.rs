@@ -14,10 +14,7 @@ fn f9_an_owner_gets_every_version_and_is_told_what_is_left_out() {
     rename(&ann, &id, 1, "Ada Second");
     create(&ann, "Di Four", "4");
     ann.call("Images/Attach", json!({"record": id, "caption": "Face", "content": PNG}));
-    ann.call(
-        "Documents/Create",
-        json!({"document": {"kind": "tribal-card", "number": "TC7770123", "country": "USA", "names": ["Mia Solano"]}}),
-    );
+    issue(&hub, "tribal-card", "TC7770123");
     let moir = json!({"moir": {"category": "security", "occurred": today(), "narrative": "Filmed the lanes."}});
     let moir = ann.call("Cases/Create", json!({"details": moir}))["id"].take();
     ann.call("Cases/Change", json!({"id": moir, "expected_version": 1, "steps": [{"note": "Seen twice"}]}));

@@ -11,6 +11,7 @@ use std::time::{Duration, Instant};
 use model::access::function::Function::*;
 use model::access::principal::Category::{General, Supervisor};
 use model::record::Dataset;
+use proto::v1::{self, feed_request::Step};
 use serde_json::{Value, json};
 
 use crate::cluster::certified::certificate_of;
@@ -30,6 +31,7 @@ fn hub() -> Hub {
         SecondaryInspect,
         CaseWrite,
         RedressCase,
+        DocumentFeed,
     ];
     let keeper = [DisclosureRead, RecordView, RetentionManage, ClusterAdministration, ClusterStatus];
     Hub::start(&[
@@ -66,6 +68,29 @@ fn rename(user: &Caller, id: &Value, version: u64, name: &str) {
 
 fn take_off(user: &Caller, id: &Value) {
     user.call("Lookouts/Advance", json!({"id": id, "step": "off-primary", "reason": "Found"}));
+}
+
+/// Adds a document through an issuer's feed, the only way for an enhanced one.
+fn issue(hub: &Hub, kind: &str, number: &str) {
+    let (ann, names) = (hub.user("ann").1, vec!["Mia Solano".into()]);
+    let document = v1::TravelDocument {
+        kind: kind.into(),
+        number: number.into(),
+        country: "USA".into(),
+        names,
+        ..Default::default()
+    };
+    let entries = vec![v1::DocumentEntry { row: 1, source_ref: "1".into(), document: Some(document) }];
+    let begin = v1::FeedBegin { source: kind.into(), import_id: new_id().to_string(), partial: true };
+    let steps = [Step::Begin(begin), Step::Batch(v1::FeedBatch { entries, kept: Vec::new() })];
+    hub.cluster.run(1, async |channel| {
+        let steps = futures_util::stream::iter(steps.map(|step| v1::FeedRequest { step: Some(step) }));
+        let mut answers =
+            v1::documents_client::DocumentsClient::new(channel).feed(ann.asked(steps)).await.unwrap().into_inner();
+        answers.message().await.unwrap();
+        let progress = answers.message().await.unwrap().unwrap();
+        assert_eq!(progress.created, 1, "{progress:?}");
+    });
 }
 
 fn today() -> String {

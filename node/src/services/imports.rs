@@ -18,6 +18,7 @@ use model::ids::{GroupId, ImportId, RecordId, SourceList};
 use model::limits::DEADLINE_MAX_MS;
 use model::record::{AccessLevel, Dataset, Draft};
 use model::slots::SlotSet;
+use model::storage::tables::INTERFACES;
 use model::travel_document::{feed_of, source_of};
 use proto::v1 as message;
 use proto::v1::{feed_request, import_request};
@@ -165,12 +166,6 @@ impl Begin {
             let reason = "is the name of a feed of travel documents; give the list another one".into();
             return Err(Invalid::new("source", reason));
         }
-        if interface_of(&source).is_some() {
-            return Err(Invalid::new(
-                "source",
-                "names that begin with `interface:` are reserved for interfaces".into(),
-            ));
-        }
         Ok(Running { call, source, import, brings: self.brings, tally: RunTally::default() })
     }
 }
@@ -190,7 +185,15 @@ impl Api {
         };
         let progress = match step {
             None => return Err(Invalid::new("step", "is missing".into()).into()),
-            Some(Step::Begin(begin)) => self.begin(admitted, &begin.running(call)?).await,
+            Some(Step::Begin(begin)) => {
+                let running = begin.running(call)?;
+                if let Some(name) = interface_of(&running.source)
+                    && self.directory(admitted, |state| INTERFACES.get(state.0, &name.to_string())).await?.is_some()
+                {
+                    return Err(Invalid::new("source", format!("is reserved for the interface {name}")).into());
+                }
+                self.begin(admitted, &running).await
+            }
             Some(Step::Batch { entries, kept }) => self.batch(admitted, begun()?, (entries, kept)).await,
             Some(Step::Load(entries)) => self.load(admitted, &begun()?.source, entries).await,
             Some(Step::Finish) => self.finish(admitted, begun()?).await,

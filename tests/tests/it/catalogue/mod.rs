@@ -195,4 +195,11 @@ fn an_entry_of_each_format_moves_its_data_and_is_managed_from_the_command_line()
     prints("interface list", "disabled");
     prints("interface declare zz --from air-carrier", "declared and disabled");
     run(&site, "interface declare zz --enable").fails(2, &["agreement", "is needed"]);
+
+    // Only a declared interface reserves a source name.
+    let list = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&list, "ref,name,action,reason\n1,Ivo Brandt,refer,Warrant\n").unwrap();
+    let import = |name| run(&site, &format!("import --format csv --source interface:{name} {}", list.path().display()));
+    import("zz").fails(2, &["reserved for the interface zz"]);
+    import("older").ok();
 }

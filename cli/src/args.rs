@@ -74,6 +74,9 @@ pub enum Command {
     /// Run a primary inspection and record its outcome.
     #[command(subcommand)]
     Primary(primary::Command),
+    /// Query partner systems such as NCIC, and have their hits confirmed.
+    #[command(subcommand)]
+    Partner(crate::commands::partner::Command),
     /// Run an interactive inspection lane in this terminal.
     Lane(lane::Args),
     #[command(flatten)]
@@ -81,6 +84,9 @@ pub enum Command {
     /// Search lookouts, subject records, documents, crossings, cases and queries.
     #[command(alias = "search")]
     Find(Box<find::Args>),
+    /// Check, submit and review passenger manifests.
+    #[command(subcommand)]
+    Manifest(Box<crate::commands::manifest::Command>),
     /// List border crossings, or load them from another system.
     #[command(subcommand)]
     Crossing(crossing::Command),
@@ -89,6 +95,8 @@ pub enum Command {
     Query(query::Command),
     /// Show or save a management report by port and period.
     Report(crate::commands::report::Args),
+    /// Save all records of a dataset for the agency that owns them.
+    Handover(crate::commands::handover::Args),
     /// Explain why a lookout does or does not match a query.
     #[command(after_help = explain::HELP)]
     Explain(explain::Args),
@@ -100,6 +108,9 @@ pub enum Command {
     /// Read notices about lookouts that you or your staff created.
     #[command(subcommand)]
     Notice(notice::Command),
+    /// Keep screening a file of travellers, and read its new hits.
+    #[command(subcommand)]
+    Subscription(crate::commands::subscription::Command),
     /// Record a false match so that a lookout does not stop the traveller again.
     #[command(subcommand)]
     Override(overrides::Command),
@@ -224,9 +235,14 @@ pub enum Command {
     Completion(completion::Args),
     /// Serve the web portal and the yente-compatible API.
     Portal(Box<crate::commands::portal::Args>),
+    /// Run partner interfaces over HTTPS, drop folders and AMQP.
+    Gateway(Box<crate::commands::gateway::Args>),
     /// Issue, list and revoke the API keys of partner systems.
     #[command(subcommand)]
     ApiKey(crate::commands::api_key::Command),
+    /// Declare and watch partner interfaces, and resolve their dead letters.
+    #[command(subcommand)]
+    Interface(crate::commands::interface::Command),
 }
 
 #[cfg(test)]

@@ -11,11 +11,11 @@ use crate::args::{Cli, Command};
 const GROUPS: &[(&str, &[&str])] = &[
     ("Getting started", &["playground", "vet", "generate", "replay", "completion"]),
     ("Your account", &["login", "logout", "whoami", "session", "password", "signing-key"]),
-    ("Officers", &["screen", "primary", "lane", "document", "crossing", "override"]),
+    ("Officers", &["screen", "primary", "lane", "manifest", "partner", "document", "crossing", "override"]),
     ("Cases", &["secondary", "moir", "cmir", "seizure", "warning", "i94", "record-check", "redress", "timeline"]),
-    ("Analysts", &["find", "explain", "batch", "lookout", "subject", "link", "image", "notice"]),
+    ("Analysts", &["find", "explain", "batch", "subscription", "lookout", "subject", "link", "image", "notice"]),
     ("Supervisors", &["query", "report", "island"]),
-    ("Data managers", &["import", "source", "matcher", "table", "retention"]),
+    ("Data managers", &["import", "source", "matcher", "table", "retention", "handover"]),
     (
         "Access administrators",
         &[
@@ -27,6 +27,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "agency",
             "agreement",
             "api-key",
+            "interface",
             "memorandum",
             "policy",
             "register",
@@ -43,6 +44,7 @@ const GROUPS: &[(&str, &[&str])] = &[
             "events",
             "cluster",
             "portal",
+            "gateway",
             "placement",
             "slots",
             "backup",

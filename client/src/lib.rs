@@ -17,15 +17,19 @@ mod error;
 mod failover_test;
 #[cfg(test)]
 mod fake;
+pub mod federation;
+mod feeds;
 mod forward;
 mod governance;
 mod growth;
 mod images;
 mod import;
 mod inquiries;
+mod interfaces;
 mod islands;
 mod links;
 mod lookouts;
+mod manifests;
 mod matching;
 mod notices;
 mod overrides;
@@ -44,6 +48,7 @@ mod signing;
 mod sources;
 mod stream;
 mod subjects;
+mod subscriptions;
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,7 +59,7 @@ use model::time::{Clock, Entropy};
 pub use config::{Config, ConfigError};
 pub use error::{ClientError, ErrorKind, SLOW_DOWN};
 pub use forward::Credentials;
-pub use governance::STANDARD_AGENCIES;
+pub use governance::{INTERFACE_CATALOGUE, STANDARD_AGENCIES};
 pub use import::{Acknowledged, Batch, Entry, IMPORT_BATCH_BYTES_MAX, ImportSession, entry_bytes};
 pub use preview::{Preview, Previewable};
 pub use primary::as_advised;
@@ -64,6 +69,7 @@ pub use receipt::{Receipt, Receipts};
 pub use session::{InMemory, SessionStore};
 pub use session_file::SessionFile;
 pub use signing::act_of;
+pub use subscriptions::known_matches;
 
 use endpoints::Endpoints;
 

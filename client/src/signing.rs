@@ -82,6 +82,10 @@ signable! {
         Act::change_user(&user("user", &it.user)?, &change_from(it.change.clone())?, it.expected_version)
     };
     SetPersonalRequest(_it) => None;
+    AskPartnersRequest(_it) => None;
+    ConfirmHitRequest(_it) => None;
+    AskPersonnelRequest(_it) => None;
+    AnswerPartnerTaskRequest(_it) => None;
     PutRegisterRequest(it) => Act::govern(&it.change()?);
     WithdrawRegisterRequest(it) => Act::govern(&it.change()?);
     LoadAgenciesRequest(it) => Act::govern(&it.change()?);
@@ -123,6 +127,10 @@ signable! {
         Some(Act::put_budgets(&budgets, it.expected_version))
     };
     IssueApiKeyRequest(it) => Some(Act::issue_api_key(&proto::convert::api_keys::terms_from(it)?));
+    PutInterfaceRequest(it) => {
+        Some(Act::put_interface(&proto::convert::interfaces::declaration_put(it)?, it.expected_version))
+    };
+    DisableInterfaceRequest(_it) => None;
     RevokeApiKeyRequest(_it) => None;
     SetTermRequest(it) => Act::retention(&term_order(it)?);
     StartPurgeRequest(it) => Act::retention(&purge_order(it)?);
@@ -131,6 +139,11 @@ signable! {
     ChangeLegalHoldRequest(_it) => None;
     PutJobPartRequest(_it) => None;
     DeleteJobRequest(_it) => None;
+    CreateSubscriptionRequest(_it) => None;
+    AddSubscriptionRowsRequest(_it) => None;
+    ExtendSubscriptionRequest(_it) => None;
+    CancelSubscriptionRequest(_it) => None;
+    AcknowledgeSubscriptionRequest(_it) => None;
     CreateSubjectRequest(_it) => None;
     UpdateSubjectRequest(_it) => None;
     RemoveSubjectRequest(_it) => None;
@@ -138,6 +151,7 @@ signable! {
     SettleDiscrepancyRequest(_it) => None;
     AttachImageRequest(_it) => None;
     DetachImageRequest(_it) => None;
+    DecideBoardingRequest(_it) => None;
     AddBiometricRequest(_it) => None;
     RemoveBiometricRequest(_it) => None;
     RecordDisclosureRequest(_it) => None;

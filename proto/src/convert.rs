@@ -37,7 +37,9 @@ pub mod documents;
 pub mod founding;
 pub mod governance;
 pub mod governance_to;
+pub mod interfaces;
 pub mod links;
+pub mod manifests;
 pub mod people;
 #[cfg(test)]
 mod people_test;

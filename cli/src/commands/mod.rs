@@ -26,10 +26,13 @@ pub mod explain;
 pub mod factors;
 pub mod find;
 pub mod founding;
+pub mod gateway;
 pub mod generate;
+pub mod handover;
 pub mod identifying;
 pub mod image;
 pub mod import;
+pub mod interface;
 pub mod island;
 pub mod lane;
 pub mod link;
@@ -40,10 +43,13 @@ pub mod lookout_fields;
 pub mod lookout_life;
 pub mod lookout_read;
 pub mod lookout_review;
+pub mod manifest;
 pub mod matcher;
 pub mod notice;
 pub mod notice_forward;
 pub mod overrides;
+pub mod partner;
+mod partner_answers;
 pub mod people;
 pub mod pki;
 pub mod placement;
@@ -66,6 +72,7 @@ pub mod subject_change;
 pub mod subject_fields;
 pub mod subject_notes;
 pub mod subject_read;
+pub mod subscription;
 pub mod table;
 pub mod table_file;
 pub mod upgrade;
@@ -84,23 +91,29 @@ pub async fn run(cli: Cli) -> Result<(), CliError> {
     let globals = Globals { context: cli.context, identity: cli.identity, output: Output::new(cli.output) };
     match cli.command {
         Command::Playground(args) => playground::run(&globals, args).await,
+        Command::Gateway(args) => gateway::run(&globals, *args).await,
         Command::Portal(args) => portal::run(&globals, *args).await,
         Command::ApiKey(command) => api_key::run(&globals, command).await,
+        Command::Interface(command) => interface::run(&globals, command).await,
         Command::Import(args) => import::run(&globals, args).await,
         Command::Source(args) => source::run(&globals, args).await,
         Command::Retention(command) => retention::run(&globals, command).await,
         Command::Vet(args) => vet::run(&globals, *args).await,
         Command::Screen(args) => screen::run(&globals, args).await,
         Command::Primary(command) => primary::run(&globals, command).await,
+        Command::Partner(command) => partner::run(&globals, command).await,
+        Command::Manifest(command) => manifest::run(&globals, *command).await,
         Command::Lane(args) => lane::run(&globals, args).await,
         Command::Case(command) => cases::run(&globals, command).await,
         Command::Find(args) => find::run(&globals, *args).await,
         Command::Crossing(command) => crossing::run(&globals, command).await,
         Command::Query(command) => query::run(&globals, command).await,
         Command::Report(args) => report::run(&globals, args).await,
+        Command::Handover(args) => handover::run(&globals, args).await,
         Command::Explain(args) => explain::run(&globals, args).await,
         Command::Batch(args) => batch::run(&globals, args).await,
         Command::Lookout(command) => lookout::run(&globals, command).await,
+        Command::Subscription(command) => subscription::run(&globals, command).await,
         Command::Notice(command) => notice::run(&globals, command).await,
         Command::Override(command) => overrides::run(&globals, command).await,
         Command::Subject(command) => subject::run(&globals, command).await,

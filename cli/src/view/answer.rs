@@ -60,7 +60,7 @@ pub struct AsOf {
 }
 
 impl From<v1::AsOf> for AsOf {
-    fn from(v1::AsOf { token, time, mode, age_seconds }: v1::AsOf) -> Self {
+    fn from(v1::AsOf { token, time, mode, age_seconds, .. }: v1::AsOf) -> Self {
         Self { age_seconds: (mode == metadata::ISLAND).then_some(age_seconds), token, time, mode }
     }
 }
@@ -278,7 +278,7 @@ impl Answer {
 }
 
 impl Hit {
-    fn write(&self, text: &mut String) {
+    pub(super) fn write(&self, text: &mut String) {
         if let Some(state) = &self.document_state {
             let _ = writeln!(text, "DOCUMENT REPORTED {}", state.to_uppercase());
         }
@@ -370,6 +370,7 @@ mod tests {
         Answer::from(v1::ScreenResponse {
             hits: vec![hit; hits],
             as_of: Some(v1::AsOf {
+                partners: None,
                 token: "t".into(),
                 time: "2026-01-02T03:04:05Z".into(),
                 mode: "connected".into(),

@@ -142,8 +142,28 @@ crate::coded! {
         171 "api-key-revoke" => ApiKeyRevoke,
         172 "job-write" => JobWrite,
         173 "job-view" => JobView,
+        219 "subscription-write" => SubscriptionWrite,
+        220 "subscription-view" => SubscriptionView,
+        /// Rows were subscribed. The terms are their queries.
+        221 "subscription-rows" => SubscriptionRows,
+        /// All rows of a subscription were screened for its owner.
+        222 "subscription-check" => SubscriptionCheck,
         174 "print" => Print,
         175 "download" => Download,
+        224 "interface-change" => InterfaceChange,
+        225 "interface-view" => InterfaceView,
+        226 "interface-receive" => InterfaceReceive,
+        /// A refused or failed call about a lease or cursor.
+        227 "interface-lease" => InterfaceLease,
+        /// A dead letter was stored, read, replayed or discarded.
+        228 "dead-letter" => DeadLetter,
+        /// A query was queued for the partners that the event names.
+        236 "federated-query" => FederatedQuery,
+        237 "federated-view" => FederatedView,
+        /// A partner's system fetched tasks or answered one.
+        238 "federated-relay" => FederatedRelay,
+        239 "hit-confirmation" => HitConfirmation,
+        240 "personnel-query" => PersonnelQuery,
         180 "case-write" => CaseWrite,
         181 "case-view" => CaseView,
         205 "report" => Report,
@@ -157,8 +177,19 @@ crate::coded! {
         188 "purge-order" => PurgeOrder,
         /// One batch of purged records.
         189 "purge" => Purge,
+        212 "manifest-submit" => ManifestSubmit,
+        /// Entries of a manifest were written. Its results are the lookouts that they newly hit.
+        213 "manifest-write" => ManifestWrite,
+        214 "manifest-view" => ManifestView,
+        215 "boarding-decision" => BoardingDecision,
+        /// A carrier fetched or acknowledged changed results.
+        216 "boarding-update" => BoardingUpdate,
+        217 "manifest-quarantine" => ManifestQuarantine,
         190 "purge-certificate" => PurgeCertificate,
         191 "key-destruction" => KeyDestruction,
+        /// Records left through an interface.
+        231 "feed-read" => FeedRead,
+        232 "handover" => Handover,
     }
 }
 
@@ -177,6 +208,7 @@ impl EventKind {
                 | Self::OverrideRecord
                 | Self::DiscrepancyNote
                 | Self::Dispose
+                | Self::BoardingDecision
                 | Self::BiometricWrite
                 | Self::DocumentWrite
                 | Self::ImageWrite

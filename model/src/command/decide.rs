@@ -7,6 +7,7 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::base::limits::DECISION_VALID_MS;
 use crate::base::time::UnixMillis;
 use crate::command::envelope::Envelope;
+use crate::command::interface::{declare, receive};
 use crate::command::retention::{self, fence};
 use crate::command::spec::Retry;
 use crate::command::{
@@ -38,7 +39,8 @@ pub fn decide(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Ef
     {
         return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) });
     }
-    fence::guard(view, dispatch(view, context, envelope)?)
+    let effects = fence::guard(view, dispatch(view, context, envelope)?)?;
+    super::log_changes::append(view, context, &envelope.command, effects)
 }
 
 fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effects> {
@@ -61,6 +63,9 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::ChangeLegalHold(command) => retention::hold::decide(view, context, envelope, command),
         Command::PurgeAccounts(command) => retention::account::decide(view, context, command),
         Command::ChangeAccountHold(command) => retention::hold::of_account(view, context, envelope, command),
+        Command::StartManifestPurge(command) => {
+            retention::order::start_manifest_purge(view, context, envelope, command)
+        }
         Command::PurgeRecords(command) => retention::purge::decide(view, context, envelope, command),
         Command::RaiseFence(more) => fence::raise(view, more),
         Command::Deliver(command) => deliver::decide(view, context, command),
@@ -115,10 +120,14 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::TellOwners(command) => notices::tell(view, command),
         Command::ReadNotices(command) => notices::read(view, command),
         Command::PutTable(command) => put_table::decide(view, context, envelope, command),
+        Command::PutInterface(command) => declare::put(view, context, envelope, command),
+        Command::DisableInterface(command) => declare::disable(view, context, envelope, command),
+        Command::ReceiveRecords(command) => receive::decide(view, context, envelope, command),
         Command::LoadRecords(command) => load::decide(view, context, envelope, command),
         Command::RecordCrossings(command) => record_crossings::decide(view, context, envelope, command),
         Command::TallyCrossings(command) => super::tally::decide(view, context, command),
         Command::AttachImage(command) => attach_image::decide(view, context, envelope, command),
+        Command::WriteManifest(command) => super::write_manifest::decide(view, context, envelope, command),
         Command::CreateLink(command) => create_link::decide(view, context, envelope, command),
         Command::EndLink(command) => end_link::decide(view, context, envelope, command),
         Command::AuthoriseIsland(command) => island::authorise::decide(view, context, envelope, command),
@@ -140,6 +149,8 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::IssueApiKey(command) => people::api_key::issue(view, context, envelope, command),
         Command::RevokeApiKey(command) => people::api_key::revoke(view, context, envelope, command),
         Command::PutJobPart(command) => job::put(view, context, envelope, command),
+        Command::WriteEntries(command) => super::entries::write(view, context, envelope, command),
+        Command::ExpireEntries(ids) => super::entries::expire(view, context, ids),
         Command::DeleteJob(command) => job::delete(view, context, envelope, command),
         Command::WriteRecords(command) => write_records::decide(view, context, envelope, command),
         Command::MoveSlots(command) => move_slots::decide(view, context, command),

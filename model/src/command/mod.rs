@@ -12,14 +12,17 @@ pub mod deliver;
 pub mod disclosure;
 pub mod end_link;
 pub mod end_override;
+pub mod entries;
 pub mod envelope;
 mod envelope_v1;
 pub mod governance;
 pub mod hold;
 pub mod import;
+pub mod interface;
 pub mod island;
 pub mod job;
 pub mod load;
+mod log_changes;
 pub mod make_key;
 pub mod matching;
 pub mod move_slots;
@@ -44,8 +47,11 @@ pub mod sweep;
 pub mod tally;
 pub mod undo_import;
 pub mod update;
+pub mod write_manifest;
 pub mod write_records;
 
+#[cfg(test)]
+mod entries_test;
 #[cfg(test)]
 mod links_test;
 #[cfg(test)]
@@ -130,6 +136,7 @@ crate::numbered! {
         115 => RecordCrossings(record_crossings::RecordCrossings),
         116 => LoadRecords(load::LoadRecords),
         215 => TallyCrossings(tally::TallyCrossings),
+        223 => WriteManifest(write_manifest::WriteManifest),
         120 => CreateLink(create_link::CreateLink),
         121 => EndLink(end_link::EndLink),
         125 => AttachImage(attach_image::AttachImage),
@@ -159,12 +166,18 @@ crate::numbered! {
         173 => RevokeApiKey(people::api_key::RevokeApiKey),
         174 => PutJobPart(job::PutJobPart),
         175 => DeleteJob(job::DeleteJob),
+        228 => WriteEntries(entries::WriteEntries),
+        229 => ExpireEntries(Vec<crate::records::entry::EntryId>),
+        232 => PutInterface(interface::declare::PutInterface),
+        233 => DisableInterface(interface::declare::DisableInterface),
+        234 => ReceiveRecords(interface::receive::ReceiveRecords),
         176 => WriteRecords(write_records::WriteRecords),
         180 => OrderRetention(retention::order::OrderRetention),
         181 => FinishRetention(retention::order::FinishRetention),
         182 => ChangeLegalHold(retention::hold::ChangeLegalHold),
         220 => PurgeAccounts(retention::account::PurgeAccounts),
         221 => ChangeAccountHold(retention::hold::ChangeAccountHold),
+        222 => StartManifestPurge(retention::order::StartManifestPurge),
         183 => PurgeRecords(retention::purge::PurgeRecords),
         184 => RaiseFence(crate::records::retention::Fence),
     }

@@ -3,7 +3,9 @@
 pub mod biometric;
 pub mod case;
 pub mod change;
+pub mod change_log;
 pub mod crossing;
+pub mod entry;
 pub mod feed;
 pub mod image;
 pub mod job;

@@ -2,7 +2,9 @@
 
 pub mod calibration;
 mod likeness;
+pub mod manifest;
 pub mod overrides;
 pub mod policy;
 pub mod primary;
 pub mod screen;
+pub mod subscription;

@@ -10,6 +10,7 @@ use super::{Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
 use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::access::governance;
+use crate::access::interface::{Interface, Received};
 use crate::access::people::{
     Agency, Agreement, Ceremony, CertificateKey, Credential, Memorandum, Party, Profile, Role, Scores, Signatures,
     SigningKey,
@@ -44,6 +45,8 @@ use crate::keys::body::Body;
 use crate::keys::data_key::DataKey;
 use crate::keys::retired::RetiredKey;
 use crate::keys::root_register::RootRegister;
+use crate::records::change_log::LoggedChange;
+use crate::records::entry::{EntryId, StoredEntry, Usage};
 use crate::records::feed::Change;
 use crate::records::image::StoredImage;
 use crate::records::job::{Job, JobPart, PartId};
@@ -91,6 +94,11 @@ declare! {
     /// Outcomes of recent requests, for retries.
     [0x14] REQUESTS: (SlotId, RequestId) => Remembered, Leading, Plain, Pruned;
     [0x15] REQUESTS_BY_TIME: (SlotId, UnixMillis, RequestId) => (), Leading, Plain, Pruned;
+
+    // The change log. From feature level 9.
+    /// The sequence number of a slot's newest change.
+    [0xb8] CHANGE_HEADS: SlotId => u64, Leading, Plain, Always;
+    [0xb9] CHANGES: (SlotId, u16) => LoggedChange, Leading, Plain, Pruned;
 
     // Sources and search.
     [0x17] IMPORTS: SourceList => ImportState, Group, Plain, Always;
@@ -198,6 +206,11 @@ declare! {
     /// By the version of the account that the entry made.
     [0x92] PERSONNEL_HISTORY: (UserId, u64) => governance::FileEntry, Group, Plain, Always;
 
+    // Partner interfaces.
+    [0xb2] INTERFACES: String => Interface, Group, Plain, Always;
+    [0xb3] INTERFACE_VERSIONS: (String, u64) => Interface, Group, Plain, Always;
+    [0xb4] RECEIVED: Slotted => Received, Leading, Plain, Always;
+
     // Retention.
     [0x84] LEGAL_HOLDS: Slotted => Holds, Leading, Plain, Always;
     [0x85] TOMBSTONES: Slotted => Tombstone, Leading, Plain, Always;
@@ -209,6 +222,13 @@ declare! {
     [0x8a] RETIRED_KEYS: u32 => RetiredKey, Group, Plain, Always;
     [0x8b] FENCE: () => Fence, Group, Plain, UntilRestore;
     [0x8c] LEDGER: u64 => LedgerEntry, Group, Plain, Always;
+
+    // Working state.
+    [0xac] ENTRIES: EntryId => StoredEntry, Leading, Rotated(|it| vec![(Body::Entry(it.id), it.sealed)]), Pruned;
+    [0xad] COLLECTIONS: Slotted => Usage, Leading, Plain, Pruned;
+    [0xae] ENTRY_EXPIRIES: (SlotId, UnixMillis, EntryId) => (), Leading, Plain, Pruned;
+    /// The last version that was given to an entry of the slot.
+    [0xaf] ENTRY_VERSIONS: SlotId => u64, Leading, Plain, Always;
 
     // Batch jobs, by owner and job.
     [0x82] JOBS: (Slotted, RecordId) => Job, Leading, Plain, Pruned;

@@ -115,6 +115,8 @@ impl NoRecordDataHere for v1::BannerResponse {}
 impl NoRecordDataHere for v1::ListTablesResponse {}
 impl NoRecordDataHere for v1::ReferenceTable {}
 impl NoRecordDataHere for v1::IslandStatusResponse {}
+impl NoRecordDataHere for v1::InterfaceLease {}
+impl NoRecordDataHere for v1::ExchangeResponse {}
 impl NoRecordDataHere for v1::Drill {}
 impl NoRecordDataHere for v1::PlacementResponse {}
 impl NoRecordDataHere for v1::AddAuditGroupResponse {}
@@ -156,6 +158,13 @@ impl Released<v1::ChangeResponse> {
     }
 }
 
+impl Released<v1::PartnerTasks> {
+    /// An idle poll discloses nothing, and has no event.
+    pub(crate) fn no_partner_tasks() -> Self {
+        Self(v1::PartnerTasks::default())
+    }
+}
+
 impl Released<v1::LogOnResponse> {
     /// A session that has begun: its event stands in the outbox of the committed entry that began it.
     pub(crate) fn session(_: &Changed, body: v1::LogOnResponse) -> Self {
@@ -191,6 +200,20 @@ impl Released<v1::DisposeResponse> {
     /// A decision that an island has stored, with its event, in the spools.
     pub(crate) fn pending(body: v1::DisposeResponse) -> Self {
         Self(v1::DisposeResponse { pending: true, ..body })
+    }
+}
+
+impl Released<v1::FeedPage> {
+    /// A page of a feed without its items, which holds no record data.
+    pub(crate) fn without_items(body: v1::FeedPage) -> Self {
+        Self(v1::FeedPage { items: Vec::new(), ..body })
+    }
+}
+
+impl Released<v1::BoardingUpdatesResponse> {
+    /// The empty answer to a carrier's poll, which needs no event.
+    pub(crate) fn no_updates() -> Self {
+        Self(v1::BoardingUpdatesResponse::default())
     }
 }
 

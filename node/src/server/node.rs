@@ -30,6 +30,7 @@ use crate::keys::Keys;
 use crate::keys::passwords::Passwords;
 use crate::records::Records;
 use crate::records::deadlines::Sweeper;
+use crate::records::entries::Entries;
 use crate::records::local::LocalStore;
 use crate::records::near::Colleagues;
 use crate::records::notices::Notices;
@@ -133,6 +134,8 @@ impl Node {
         tasks.spawn(keys.clone().keep_resealed(directory.clone(), stopping.clone()).boxed());
         tasks.spawn(keys.clone().keep(stopping.clone()).boxed());
         tasks.spawn(records.clone().keep_tallied(groups.clone(), stopping.clone()).boxed());
+        let entries = Entries::new(groups.clone(), keys.clone(), env.entropy.clone());
+        tasks.spawn(entries.clone().keep_expiring(stopping.clone()).boxed());
         let (seen, (denials, told)) = (metrics.seen.clone(), Denials::new(metrics.denials.clone()));
         let authority = match config.gated {
             false => None,
@@ -273,6 +276,7 @@ impl Node {
             records,
             id_tokens,
             store: Box::new(LocalStore(groups.clone())),
+            entries,
             metrics: metrics.clone(),
             tables,
             policies: env.policies.clone(),
@@ -280,13 +284,16 @@ impl Node {
             colleagues: Colleagues::default(),
             notices,
             inquiries: Arc::new(tokio::sync::Semaphore::new(services::INQUIRIES_MAX)),
+            federation: Default::default(),
             reports: Arc::new(tokio::sync::Semaphore::new(1)),
             looks_back,
             work: env.work,
             stopping: stopping.clone(),
             keepers: keepers.clone(),
         });
+        tasks.spawn(api.clone().keep_subscriptions().boxed());
         tasks.spawn(api.clone().keep_looking_back(written).boxed());
+        tasks.spawn(api.clone().keep_watching_flights(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_calibrated(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_delivering(node_caller.clone()).boxed());
         tasks.spawn(api.clone().keep_judging(node_caller).boxed());
@@ -333,6 +340,11 @@ impl Node {
     /// The node's replicas, for whoever watches them.
     pub fn groups(&self) -> &Groups {
         &self.groups
+    }
+
+    /// The node's store for working state.
+    pub fn entries(&self) -> &Entries {
+        &self.api.0.entries
     }
 
     /// The node's metrics, as `/metrics` gives them.

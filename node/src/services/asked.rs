@@ -110,7 +110,11 @@ macro_rules! asked {
 mod cases;
 mod disclosure;
 mod documents;
+mod federation;
+mod feeds;
 mod governance;
+mod interfaces;
+mod manifests;
 mod people;
 mod portal;
 mod primary;
@@ -118,6 +122,7 @@ mod reports;
 mod retention;
 mod sources;
 mod subjects;
+mod subscriptions;
 
 asked! {
     ScreenRequest(it) => [

@@ -8,6 +8,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
+use model::access::interface::interface_of;
 use model::audit::event::{EventKind, Term, Verdict};
 use model::command::import::{ImportBatch, ImportSweep, Seen};
 use model::command::source::ImportStep;
@@ -17,6 +18,7 @@ use model::ids::{GroupId, ImportId, RecordId, SourceList};
 use model::limits::DEADLINE_MAX_MS;
 use model::record::{AccessLevel, Dataset, Draft};
 use model::slots::SlotSet;
+use model::storage::tables::INTERFACES;
 use model::travel_document::{feed_of, source_of};
 use proto::v1 as message;
 use proto::v1::{feed_request, import_request};
@@ -183,7 +185,15 @@ impl Api {
         };
         let progress = match step {
             None => return Err(Invalid::new("step", "is missing".into()).into()),
-            Some(Step::Begin(begin)) => self.begin(admitted, &begin.running(call)?).await,
+            Some(Step::Begin(begin)) => {
+                let running = begin.running(call)?;
+                if let Some(name) = interface_of(&running.source)
+                    && self.directory(admitted, |state| INTERFACES.get(state.0, &name.to_string())).await?.is_some()
+                {
+                    return Err(Invalid::new("source", format!("is reserved for the interface {name}")).into());
+                }
+                self.begin(admitted, &running).await
+            }
             Some(Step::Batch { entries, kept }) => self.batch(admitted, begun()?, (entries, kept)).await,
             Some(Step::Load(entries)) => self.load(admitted, &begun()?.source, entries).await,
             Some(Step::Finish) => self.finish(admitted, begun()?).await,

@@ -31,7 +31,10 @@ mod cluster;
 mod disclosed;
 mod document_status;
 mod documents;
+mod entries;
 mod explain;
+mod federation;
+mod feeds;
 mod findings;
 mod founding;
 mod handlers;
@@ -40,12 +43,14 @@ mod images;
 mod imports;
 mod input;
 mod inquiries;
+mod interfaces;
 mod islands;
 mod life;
 mod links;
 mod loads;
 mod logs;
 mod lookouts;
+mod manifests;
 mod matching;
 pub mod metrics;
 mod notices;
@@ -67,6 +72,7 @@ mod shown;
 mod slots;
 mod sources;
 mod subjects;
+mod subscriptions;
 mod upgrades;
 mod watch;
 pub mod wire;
@@ -124,6 +130,7 @@ use crate::cluster::scale::Replicas;
 use crate::gate::{Admission, Admitted, Denials, Gate, Need, OpenStream, Spending, counts_as};
 use crate::keys::passwords::Passwords;
 use crate::records::Records;
+use crate::records::entries::Entries;
 use crate::records::near::Colleagues;
 use crate::records::notices::Notices;
 use crate::records::store::RecordStore;
@@ -132,7 +139,9 @@ use crate::runtime::error::{ApiError, AuditError};
 use crate::runtime::journal::Journal;
 use crate::runtime::searches::Searches;
 use crate::services::metrics::Metrics;
+pub use federation::FederationState;
 pub use inquiries::{INQUIRIES_MAX, LooksBack};
+pub use manifests::ManifestWork;
 use model::access::id_token::TokenVerifier;
 
 /// Decisions made for one command at most.
@@ -177,6 +186,7 @@ pub struct Parts {
     pub journal: Journal,
     pub records: Records,
     pub store: Box<dyn RecordStore>,
+    pub entries: Entries,
     pub passwords: Passwords,
     /// None: single sign-on is not configured.
     pub id_tokens: Option<Arc<dyn TokenVerifier>>,
@@ -189,6 +199,7 @@ pub struct Parts {
     pub inquiries: Arc<Semaphore>,
     pub reports: Arc<Semaphore>,
     pub looks_back: LooksBack,
+    pub federation: FederationState,
     pub work: Work,
     pub stopping: CancellationToken,
     /// What is still written down once no call is served any more.

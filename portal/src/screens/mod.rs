@@ -8,10 +8,13 @@ mod batch;
 mod cases;
 mod cluster;
 mod crossings;
+mod flights;
 mod home;
+mod interfaces;
 mod lane;
 mod lists;
 mod manual;
+mod partners;
 mod print;
 mod records;
 mod reports;
@@ -26,8 +29,10 @@ pub fn routes(routes: Routes) -> Routes {
         home::routes,
         lane::routes,
         crossings::routes,
+        flights::routes,
         supervisor::routes,
         search::routes,
+        partners::routes,
         records::routes,
         cases::routes,
         print::routes,
@@ -36,6 +41,7 @@ pub fn routes(routes: Routes) -> Routes {
         reports::routes,
         accounts::routes,
         agreements::routes,
+        interfaces::routes,
         audit::routes,
         retention::routes,
         cluster::routes,

@@ -31,9 +31,11 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
     }
     reads! {
         model::access::policy_bundle => PolicyBundle, ProposedBundle;
+        model::access::interface => Interface, Received;
         model::access::api_key => ApiKey;
         model::access::governance => Entry, FileEntry, PersonnelFile;
         model::records::case => Case;
+        model::records::entry => StoredEntry, Usage;
         model::records::job => Job, JobPart;
         model::audit::event => EventDraft;
         model::audit::groups => AuditGroups;
@@ -52,6 +54,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::disclosure::rule => Accounting;
         model::envelope => Envelope;
         model::feed => Change;
+        model::records::change_log => LoggedChange;
         model::image => Image, StoredImage;
         model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged, LaneDecision;
         model::records::biometric => Biometric;
@@ -67,11 +70,12 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::policy => Policies;
         model::record => StoredRecord;
         model::reference => Table;
-        model::records::retention => Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
+        model::records::retention => AccountRetention, Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
         model::keys::retired => RetiredKey;
         model::storage::ledger => LedgerEntry, LedgerFile;
         model::root_register => RootRegister;
         model::scale => Held, Scale;
+        model::screening::manifest => Flight, Passenger;
         model::seal => Sealed;
         model::session => Session;
         model::slots => SlotMap;

@@ -39,6 +39,11 @@ pub enum Command {
         #[arg(long, value_name = "N")]
         before: Option<u64>,
     },
+    /// Check the investigation with the personnel security system, and file the result (standing-record).
+    Verify {
+        /// The user.
+        user: String,
+    },
     /// State why the holder needs the account (user-request).
     Justify {
         #[command(flatten)]
@@ -82,7 +87,7 @@ pub enum Command {
         #[arg(long, value_parser = ["passed", "failed"])]
         result: String,
     },
-    /// Add datasets to an account, or level 8's functions to a control officer; takes two people.
+    /// Add datasets to an account, or functions of levels 8 and 9 to a control officer; takes two people.
     #[command(after_help = EXTEND_HELP)]
     Extend {
         #[command(flatten)]
@@ -90,7 +95,7 @@ pub enum Command {
         /// A dataset to add (repeatable).
         #[arg(long, value_name = "D")]
         dataset: Vec<String>,
-        /// For a control officer: a role of level 8's functions, to hold and to assign.
+        /// For a control officer: a role of functions of levels 8 and 9, to hold and to assign.
         #[arg(long)]
         role: Option<String>,
         /// Confirm another person's identical proposal.
@@ -115,6 +120,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
             let file = globals.client_for(Function::UserView)?.personnel(request).await?;
             return globals.output.show(&governance::file(file), governance::file_text);
         }
+        Command::Verify { user } => return crate::commands::partner::verify(globals, user).await,
         Command::Justify { account, need } => (account, Fact::Justification(need)),
         Command::Position { account, position } => (account, Fact::Position(position)),
         Command::Exception { account, authority, until } => {

@@ -85,6 +85,7 @@ impl Asked {
 pub fn at_the_lane(header: &EventHeader) -> bool {
     let function = header.circumstances.as_ref().and_then(|it| it.function.as_deref());
     match function {
+        _ if header.kind() == Some(EventKind::FederatedQuery) => header.purpose == AT_THE_LANE.1,
         Some(function) => AT_THE_LANE.0.contains(&function),
         None => match header.kind() {
             Some(EventKind::Inspect | EventKind::Dispose) => true,
@@ -99,8 +100,9 @@ pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
         EventKind::Query | EventKind::Explain | EventKind::Compare | EventKind::SubjectQuery | EventKind::Inspect => {
             "asked about"
         }
+        EventKind::FederatedQuery => "asked partners about",
         EventKind::Dispose => "decided about",
-        EventKind::BatchRow => "had a row of a file about",
+        EventKind::BatchRow | EventKind::SubscriptionRows => "had a row of a file about",
         EventKind::Create => "made a record of",
         EventKind::Update | EventKind::Advance | EventKind::ImageWrite => "changed a record of",
         EventKind::DiscrepancyNote => "noted what differs from a record of",
@@ -113,6 +115,8 @@ pub fn deed(kind: Option<EventKind>) -> Option<&'static str> {
         EventKind::DocumentWrite => "wrote a travel document of",
         EventKind::DocumentView => "asked for a travel document of",
         EventKind::ImageView => "looked at the images of",
+        EventKind::ManifestView => "looked at the flights of",
+        EventKind::BoardingDecision => "decided on the boarding of",
         EventKind::CaseWrite => "worked on a case of",
         EventKind::CaseView => "looked at the cases of",
         EventKind::LinkCreate => "linked a record of",

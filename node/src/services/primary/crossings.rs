@@ -10,7 +10,7 @@ use model::date::BirthDate;
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, RequestId, Token};
 use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::record::{RecordHeader, RecordKind, Stamp};
+use model::record::{RecordHeader, RecordKind, RecordState, Stamp};
 use model::ssn;
 use model::time::UnixMillis;
 use model::view::Timed;
@@ -196,7 +196,7 @@ impl Api {
         id: RecordId,
         with_enhanced: bool,
     ) -> Result<Option<Seen>, ApiError> {
-        let record = self.0.store.get(CROSSINGS, id).await?;
+        let record = self.0.store.get(CROSSINGS, id).await?.filter(|it| it.header.state == RecordState::Active);
         let Ok(record) = sighted_as(&admitted.cut, RecordKind::Crossing, record) else { return Ok(None) };
         let record = record.into_inner();
         let mut crossing = self.0.records.open_as::<Crossing>(&record)?;
@@ -219,7 +219,11 @@ pub(in crate::services) fn crossing_message(Seen { header, crossing, .. }: Seen)
 }
 
 /// The same of one that may not be stored yet.
-pub(super) fn crossing_record(id: RecordId, created: &Stamp, crossing: Crossing) -> message::CrossingRecord {
+pub(in crate::services) fn crossing_record(
+    id: RecordId,
+    created: &Stamp,
+    crossing: Crossing,
+) -> message::CrossingRecord {
     // Without `..`: a new field must be decided on here.
     let Crossing {
         encounter,

@@ -89,7 +89,7 @@ fn founder(id: &str, category: Category, functions: &[Function], now: UnixMillis
             background: Some(Background { kind: BackgroundKind::Full, completed: before, adjudicated: true }),
             opr_hold: false,
             course_passed: Some(before),
-            ncic_passed: None,
+            ncic_passed: functions.contains(&NcicQuery).then_some(before),
             certified_at: Some(before),
             national: true,
             foreign_service_national: false,
@@ -177,7 +177,9 @@ impl Cluster {
             datasets: datasets.iter().copied().collect(),
             ..founder(id, *category, functions, now)
         });
-        cluster.found(founders(now).into_iter().chain(staff).collect());
+        // The last of the usual founders make room for a large staff.
+        let room = model::limits::FOUNDERS_MAX - staff.len();
+        cluster.found(founders(now).into_iter().take(room).chain(staff).collect());
         cluster
     }
 

@@ -1,8 +1,9 @@
 //! The lane: check a party, read the verdict, record the decision.
 
 mod check;
-mod compare;
+pub(super) mod compare;
 mod decide;
+mod partners;
 mod party;
 mod photograph;
 mod referrals;

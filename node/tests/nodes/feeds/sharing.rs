@@ -1,0 +1,111 @@
+//! A feed follows its records, its declaration and its agreement.
+
+use model::command::Command;
+use model::ids::GroupId;
+use model::level::Level;
+use model::limits::DEADLINE_MAX_MS;
+use model::storage::{MemoryRows, Overlay};
+use model::view::Write;
+use raft::storage::Engine;
+
+use super::*;
+
+/// Moves every clock on, and waits until each group takes writes again.
+fn pass(hub: &Hub, time: Duration) {
+    hub.cluster.pass(time);
+    let tick = raft::outbox::of_the_cluster(Command::Tick(()));
+    for group in hub.cluster.node(1).groups().iter() {
+        eventually(|| {
+            hub.cluster
+                .run(1, async |_| group.propose(&tick, Duration::from_secs(2)).await)
+                .map_err(|it| it.to_string())
+        });
+    }
+}
+
+/// Puts an accepted memorandum of CBP on every disk. Accepting one takes a third agency's user, and the hub has none.
+fn store_memorandum(hub: &Hub, id: &str) {
+    let now = new_id().time();
+    let terms = json!({"owner": "CBP", "subject": [1, "agency:CBP"], "grantee": [1, "FBI"], "verbs": [InterfaceExchange],
+        "from": now.before(60_000), "to": now.years_later(1)});
+    let stamp = json!({"by": "custodian", "at": now});
+    let memorandum =
+        json!({"id": id, "terms": terms, "stage": "accepted", "drafted": stamp, "accepted": stamp, "version": 2});
+    let mut rows = Overlay::new(MemoryRows::EMPTY);
+    rows.write((0, Level::NEWEST), vec![Write::PutMemorandum(serde_json::from_value(memorandum).unwrap())]).unwrap();
+    let batch = rows.into_batch();
+    for node in 1..=3 {
+        hub.cluster.disk(node).state(GroupId::Directory).unwrap().write(batch.clone()).unwrap();
+    }
+}
+
+#[test]
+fn a_feed_sends_existing_records_then_changes_within_its_agreement() {
+    let hub = hub();
+    let (ann, keeper) = (hub.user("ann"), hub.user("keeper"));
+    let [open, gone, restricted, secret] = [("Ada Open", "1"), ("Bo Gone", "1"), ("Cy Three", "3"), ("Di Four", "4")]
+        .map(|(name, level)| create(&ann, name, level));
+    take_off(&ann, &gone);
+    let mut partner = Partner::of(&hub, &["lookout"], json!({"levels": ["1", "3", "4"]}));
+    assert_eq!(each(&partner.drain(&hub), "reference"), json!([open]));
+    let disclosures = |id: &Value| keeper.call("Disclosures/List", json!({"record": id}))["entries"].take();
+    let entry = &disclosures(&open)[0];
+    assert_eq!(json!([entry["subject"], entry["to"]["agency"], entry["reference"]]), json!(["Ada Open", "FBI", "isa"]));
+
+    // A hidden change leaves no trace, and an idle read no event.
+    take_off(&ann, &secret);
+    rename(&ann, &gone, 2, "Bo Still Gone");
+    let idle = partner.peek(&hub);
+    assert_eq!(
+        json!([idle["items"], idle["cursor"], idle["lag_ms"], idle["audit"]]),
+        json!([[], partner.cursor, 0, null])
+    );
+
+    rename(&ann, &open, 1, "Ada Mistake");
+    rename(&ann, &open, 2, "Ada Right");
+    assert_eq!(partner.peek(&hub)["items"], partner.peek(&hub)["items"]);
+    assert_eq!(each(&partner.drain(&hub), "data"), json!([lookout("Ada Right")]));
+
+    // A memorandum opens level 3, and its end withdraws only what it had opened.
+    for memorandum in ["m-1", "m-2"] {
+        store_memorandum(&hub, memorandum);
+        assert_eq!(partner.names(&hub), ["Ada Right", "Cy Three"]);
+        hub.user("isa-drafter")
+            .call("Memoranda/Advance", json!({"memorandum": memorandum, "step": "end", "expected_version": 2}));
+        pass(&hub, Duration::from_millis(DEADLINE_MAX_MS + 1));
+        let later = create(&ann, "Eve Later", "3");
+        assert_eq!(partner.names(&hub), ["Ada Right"]);
+        assert!(!partner.copy.contains_key(&later.to_string()) && !partner.copy.contains_key(&secret.to_string()));
+        take_off(&ann, &later);
+    }
+    assert_eq!(partner.resends, ["scope-changed"; 4]);
+    assert_eq!(disclosures(&restricted)[0]["subject"], "Cy Three");
+
+    hub.declare(json!({"name": "out", "partner": "FBI", "outbound": ["lookout"], "fields": ["names.full"]}));
+    partner.drain(&hub);
+    assert_eq!(partner.copy[&open.to_string()]["data"], json!({"names": [{"full": "Ada Right"}]}));
+
+    // Nobody approves the lookout, so it expires.
+    pass(&hub, Duration::from_secs(25 * 60 * 60));
+    eventually(|| if partner.names(&hub).is_empty() { Ok(()) } else { Err("it has not expired".into()) });
+}
+
+#[test]
+fn a_feed_is_refused_to_others_and_stops_with_its_agreement() {
+    let hub = hub();
+    let ann = hub.user("ann");
+    create(&ann, "Ada Open", "1");
+    let mut partner = Partner::of(&hub, &["lookout"], json!({"levels": ["3"]}));
+    let system = hub.agree("FBI", "wider", json!({}));
+    assert_eq!(partner.drain(&hub), json!([]), "another agreement of the system opens nothing");
+    hub.declare(json!({"name": "other", "partner": "FBI", "agreement": "wider", "outbound": ["lookout"]}));
+    for cursor in [partner.cursor, json!("é"), json!("0".repeat(80))] {
+        system.fails("Feeds/Read", json!({"interface": "other", "cursor": cursor}), "cursor: is not");
+    }
+    let first = system.call("Feeds/Read", json!({"interface": "other"}));
+    let read = || json!({"interface": "other", "cursor": first["cursor"]});
+    ann.fails("Feeds/Read", read(), "FUNC");
+    assert_eq!(each(&system.call("Feeds/Read", read())["items"], "type"), json!(["lookout"]));
+    hub.end_agreement("FBI", "wider");
+    system.fails("Feeds/Read", read(), "not in force");
+}

@@ -209,7 +209,13 @@ impl Authority {
             Proof::Person { .. } if need == Need::Status && self.is_unfounded()? => return Ok(None),
             Proof::Person { .. } if need == Need::Status => (self.person((&caller.agency, &caller.user), now)?, None),
             Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
-                let session = self.session(caller, handle, (on_island, left)).await?;
+                let mut session = self.session(caller, handle, (on_island, left)).await?;
+                let is_locked = matches!(session.check(now, *certificate, session.epoch), Err(SessionFault::Locked));
+                // The user may have just re-authenticated, and this replica not applied it yet.
+                if !on_island && (is_locked || stepped_up(function, Some(&session), now).is_err()) {
+                    self.directory.linearize(left).await?;
+                    session = self.session(caller, handle, (on_island, left)).await?;
+                }
                 let known = self.person((&caller.agency, &caller.user), now)?;
                 self.good(&session, &known, *certificate, now)?;
                 if session.station != caller.port {

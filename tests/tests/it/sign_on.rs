@@ -266,3 +266,19 @@ async fn a_system_does_not_get_the_rights_of_an_account_with_its_name() {
         assert_eq!(system.who_am_i().await.unwrap_err().code, "ISA");
     }
 }
+
+#[test]
+fn a_follower_accepts_the_first_request_after_an_unlock() {
+    let playground = Playground::start();
+    tokio::runtime::Runtime::new().unwrap().block_on(async {
+        for node in 1..=3 {
+            let client = playground.client_of(node);
+            client.who_am_i().await.unwrap();
+            for _ in 0..25 {
+                client.lock_session().await.unwrap();
+                client.prove(None).await.unwrap();
+                client.who_am_i().await.unwrap();
+            }
+        }
+    });
+}

@@ -15,6 +15,7 @@ use crate::view::retention::{Certificate, Preview};
 /// Each poll is an audit event, so polls slow down as the purge goes on.
 const POLL_MIN: Duration = Duration::from_millis(200);
 const POLL_MAX: Duration = Duration::from_secs(10);
+const BUSY_MAX: Duration = Duration::from_secs(300);
 
 #[derive(Debug, clap::Args)]
 pub struct Scope {
@@ -48,7 +49,7 @@ pub async fn preview(client: &Client, scope: &Scope, list: usize) -> Result<Prev
         let page_size = list.saturating_sub(all.records.len()).min(PAGE_MAX) as u32;
         let (on, classes) = (all.on.clone(), scope.classes.clone());
         let request = v1::PreviewPurgeRequest { on, classes, counts_only: page_size == 0, page_size, page_token };
-        let page = client.preview_purge(request).await?;
+        let page = preview_page(client, request).await?;
         if ![0, page.schedule_version].contains(&all.schedule_version) {
             return Err(CliError::Failed("the schedule changed during the preview; try again".into()));
         }
@@ -57,6 +58,18 @@ pub async fn preview(client: &Client, scope: &Scope, list: usize) -> Result<Prev
         if page_token.is_empty() {
             return Ok(all);
         }
+    }
+}
+
+/// Busy lanes make a node refuse this work for a while, which must not cost the pages already counted.
+async fn preview_page(client: &Client, request: v1::PreviewPurgeRequest) -> Result<v1::PreviewPurgeResponse, CliError> {
+    let begun = Instant::now();
+    loop {
+        match client.preview_purge(request.clone()).await {
+            Err(error) if error.code == "busy" && begun.elapsed() < BUSY_MAX => note("the cluster is busy; retrying"),
+            page => return Ok(page?),
+        }
+        tokio::time::sleep(POLL_MIN).await;
     }
 }
 

@@ -155,8 +155,8 @@ fn f53_a_slow_partner_delays_neither_the_local_result_nor_another_partners_hit()
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn slow_broken_and_garbled_partners_are_named_and_a_circuit_opens_and_closes() {
-    let (site, mended) = (site(), Arc::new(OnceLock::new()));
-    let works = mended.clone();
+    let (site, repaired) = (site(), Arc::new(OnceLock::new()));
+    let works = repaired.clone();
     let ncic = adapter(&site, "ncic", GENEROUS_MS, move |_, _| {
         (works.get().copied().unwrap_or(500), json!({"complete": true, "hits": []}))
     });
@@ -187,7 +187,7 @@ fn slow_broken_and_garbled_partners_are_named_and_a_circuit_opens_and_closes() {
         })
     };
     assert_eq!(until("circuit-open"), 0);
-    mended.set(200).unwrap();
+    repaired.set(200).unwrap();
     assert!(until("checked") > 0);
     gateway.stop();
     assert_eq!(until("no-gateway"), 0);

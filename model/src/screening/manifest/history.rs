@@ -62,7 +62,7 @@ pub(super) fn inherit<const N: usize>(fields: [(&mut String, String); N]) {
 pub struct History<T>(pub(super) Vec<(Sent, T)>);
 
 impl<T: Overlay> History<T> {
-    /// Adds a statement. A repeated revision keeps its first time; anything else that is repeated is asserted anew.
+    /// Adds a statement. A repeated revision keeps its first time; any other repeat counts as new.
     pub fn add(&mut self, sent: &Sent, statement: &T) {
         let is_same = |known: &Sent| known.revision == sent.revision && known.reference == sent.reference;
         match self.0.iter_mut().find(|(known, said)| is_same(known) && said == statement) {

@@ -28,7 +28,7 @@ const KEPT_MS: u64 = 4 * 60 * 60 * 1_000;
 const RELAY_MS: u64 = 3_000;
 const REASON_CHARS_MAX: usize = 200;
 
-/// A task that names who asks.
+/// A task that identifies its requester.
 pub fn task_of(admitted: &Admitted, kind: &str, id: TaskId) -> message::PartnerTask {
     let caller = &admitted.caller;
     let (user, agency, port) = (caller.user.to_string(), caller.agency.to_string(), caller.port.to_string());

@@ -25,6 +25,7 @@ mod audit_search;
 mod audit_shown;
 mod backups;
 mod bands;
+mod batch;
 mod calibration;
 mod cases;
 mod cluster;

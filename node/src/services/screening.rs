@@ -1,17 +1,14 @@
 //! Screening: asks every records group, merges, audits, answers.
 
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
 use model::audit::beside::{Beside, Inspected};
 use model::audit::denied::Denied;
 use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
 use model::known_bugs::{KnownBug, planted};
-use model::limits::DEADLINE_DEFAULT_MS;
 use model::mrz::DocumentCheck;
 use model::overrides::{Mark, MarkTold};
 use model::primary::shorten_both;
@@ -27,11 +24,10 @@ use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 use tracing::{Instrument, debug_span};
 
-use super::asked::Asked;
 use super::bands::{Bands, more, only_possible};
 use super::explain::EXPLAIN;
 use super::input::{Asks, Freshness};
-use super::{Api, Call, DENIED_TICK, tick_after, until_idle};
+use super::{Api, Call, DENIED_TICK, tick_after};
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
 use crate::records::notices;
@@ -39,8 +35,6 @@ use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
 use crate::screening::replica::GroupHits;
 
-/// Rows of a batch stream that are asked at a time.
-const BATCH_CONCURRENCY: usize = 8;
 /// A replica that has heard nothing of its group for longer gives no local answer: it may have been removed. An island
 /// has its own limit.
 pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
@@ -48,7 +42,6 @@ pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
 
 const SCREEN: Call = Call { name: "screen", kind: EventKind::Query, need: Need::Question };
-const BATCH: Call = Call { name: "batch", kind: EventKind::BatchRow, need: Need::Function(Function::BatchVetting) };
 
 /// What all groups together answer.
 pub(super) struct Answered {
@@ -68,7 +61,7 @@ pub(super) struct Answered {
 }
 
 impl Api {
-    async fn screen(
+    pub(super) async fn screen(
         &self,
         kind: EventKind,
         admitted: &Admitted,
@@ -350,45 +343,12 @@ serve! {
             .await
     }
 
-    type BatchStream = Pin<Box<dyn Stream<Item = Result<Released<message::BatchResponse>, Status>> + Send>>;
+    type BatchStream = super::batch::Answers;
 
     async fn batch(
         &self,
         request: Request<Streaming<message::BatchRequest>>,
     ) -> Result<Response<Self::BatchStream>, Status> {
-        let (admitted, open) = self.admit_stream(BATCH, &request).await?;
-        let open = Arc::new(open);
-        let api = self.clone();
-        let rows = until_idle(request.into_inner()).map(move |row| {
-            let (api, admitted, open) = (api.clone(), admitted.clone(), open.clone());
-            async move {
-                let _open = open;
-                let message::BatchRequest { row, question } = row?;
-                let question = question.unwrap_or_default();
-                let result = loop {
-                    let place = api.0.admission.turn(&admitted).await;
-                    // Each row is a question of its own: its own event, evaluation time and deadline, from when it has a place.
-                    let mut admitted = admitted.renewed(Duration::from_millis(DEADLINE_DEFAULT_MS));
-                    admitted.request = api.0.gate.request_id();
-                    admitted.at = api.0.gate.now();
-                    admitted.terms = question.terms();
-                    let asked =
-                        async |admitted: &Admitted, question| Api::screen(&api, BATCH.kind, admitted, question).await;
-                    let result = api.run(BATCH, admitted, question.clone(), asked).await;
-                    drop(place);
-                    // Too much to do slows a batch and does not break it off.
-                    match result.as_ref().err().and_then(ApiError::again) {
-                        Some(again) => tokio::time::sleep(again).await,
-                        None => break result,
-                    }
-                };
-                match result {
-                    Ok(answer) => Ok(answer.into_row(row)),
-                    Err(error) if error.is_refusal() => Ok(Released::row_refused(row, &error)),
-                    Err(error) => Err(Status::from(error)),
-                }
-            }
-        });
-        Ok(Response::new(Box::pin(rows.buffered(BATCH_CONCURRENCY))))
+        self.screen_batch(request).await
     }
 }

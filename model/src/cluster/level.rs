@@ -39,8 +39,10 @@ impl Level {
     pub const CASES: Self = Self(8);
     /// Manifests, partner interfaces and the change feed.
     pub const INTERFACES: Self = Self(9);
+    /// Storage layouts and messages that make queries and writes cheaper.
+    pub const LEAN: Self = Self(10);
     /// This program's.
-    pub const NEWEST: Self = Self::INTERFACES;
+    pub const NEWEST: Self = Self::LEAN;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {

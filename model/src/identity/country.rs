@@ -82,6 +82,10 @@ pub fn all() -> impl Iterator<Item = (&'static str, &'static str)> {
 /// The words of a text without accents, case and filling words, sorted: `Congo, Democratic Republic of the` and
 /// `Democratic Republic of the Congo` fold alike.
 fn fold(text: &str) -> String {
+    // Nearly every text is a code.
+    if text.bytes().all(|byte| byte.is_ascii_alphabetic()) {
+        return text.to_ascii_lowercase();
+    }
     let plain: String = text
         .nfkd()
         .filter(|c| !is_combining_mark(*c) && !matches!(c, '\'' | '\u{2019}' | '\u{2018}' | '`' | '.'))

@@ -6,3 +6,4 @@ pub mod retired;
 pub mod root_key;
 pub mod root_register;
 pub mod seal;
+mod token_keys;

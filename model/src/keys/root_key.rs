@@ -235,10 +235,14 @@ impl RootKeys {
     }
 }
 
+/// HMAC-SHA-256 that has absorbed its key.
+pub(super) fn keyed_mac(key: &[u8; 32]) -> Hmac<Sha256> {
+    <Hmac<Sha256> as KeyInit>::new_from_slice(key).unwrap_or_else(|_| unreachable!("HMAC takes any key"))
+}
+
 /// HMAC-SHA-256.
 pub(crate) fn mac(key: &[u8; 32], value: &[u8]) -> [u8; 32] {
-    // HMAC takes keys of any length, so this cannot fail.
-    let mut mac = <Hmac<Sha256> as KeyInit>::new_from_slice(key).unwrap_or_else(|_| unreachable!("HMAC takes any key"));
+    let mut mac = keyed_mac(key);
     mac.update(value);
     mac.finalize().into_bytes().into()
 }

@@ -8,6 +8,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::sync::Arc;
 
 use aes_gcm::aead::{Aead, KeyInit, Payload};
 use aes_gcm::{Aes256Gcm, Key, Nonce};
@@ -26,6 +27,7 @@ use crate::keys::data_key::{Bucket, DATA_KEY_FIRST, DataKey, KeySet};
 use crate::keys::retired::RetiredKey;
 use crate::keys::root_key::{ROOT_KEY_FIRST, RootKeys, SEALED_EVENT, Secret, mac};
 use crate::keys::root_register::RootMark;
+use crate::keys::token_keys::TokenKeys;
 use crate::records::crossing;
 use crate::records::record::Dataset;
 use crate::records::report::tally;
@@ -122,6 +124,7 @@ pub enum SealError {
 #[derive(Clone)]
 pub struct Keyring {
     roots: RootKeys,
+    tokens: Arc<TokenKeys>,
     /// The root key that seals.
     in_force: u32,
     data: BTreeMap<u32, (Bucket, Secret)>,
@@ -147,6 +150,7 @@ impl Keyring {
     pub fn of(roots: RootKeys) -> Self {
         Self {
             roots,
+            tokens: Arc::default(),
             in_force: ROOT_KEY_FIRST,
             data: BTreeMap::new(),
             newest: BTreeMap::new(),
@@ -390,10 +394,7 @@ impl Keyring {
     }
 
     fn keyed(&self, purpose: &str, value: &[u8]) -> Token {
-        // Tokens are compared with those of before.
-        let mut token = [0; 16];
-        token.copy_from_slice(&mac(&self.roots.lasting(purpose), value)[..16]);
-        Token(token)
+        self.tokens.token(&self.roots, purpose, value)
     }
 
     /// The cipher of a body under a key, and what its ciphertext is bound to.

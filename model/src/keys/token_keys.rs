@@ -1,0 +1,66 @@
+//! The HMAC states of token keys. Deriving a key and absorbing it costs up to three times as much as the token itself, so
+//! it is done once per purpose.
+
+use std::collections::BTreeMap;
+use std::sync::{PoisonError, RwLock};
+
+use hmac::{Hmac, Mac};
+use sha2::Sha256;
+
+use crate::base::ids::Token;
+use crate::keys::root_key::{RootKeys, keyed_mac};
+
+/// Purposes are constants of the program, and fewer than this. Any further one would be derived on each use.
+const PURPOSES_MAX: usize = 256;
+
+/// A cache for one set of root keys.
+#[derive(Default)]
+pub(super) struct TokenKeys(RwLock<BTreeMap<String, Box<Prepared>>>);
+
+/// As secret as its key, so it is boxed against moves and overwritten when dropped.
+struct Prepared(Hmac<Sha256>);
+
+impl Drop for Prepared {
+    fn drop(&mut self) {
+        self.0 = keyed_mac(&[0; 32]);
+        std::hint::black_box(&self.0);
+    }
+}
+
+impl TokenKeys {
+    /// The first half of the value's HMAC under the lasting key of a purpose.
+    pub fn token(&self, roots: &RootKeys, purpose: &str, value: &[u8]) -> Token {
+        let cached = self.0.read().unwrap_or_else(PoisonError::into_inner).get(purpose).map(|key| key.0.clone());
+        let mut mac = cached.unwrap_or_else(|| self.prepare(roots, purpose));
+        mac.update(value);
+        let digest: [u8; 32] = mac.finalize().into_bytes().into();
+        Token(std::array::from_fn(|at| digest[at]))
+    }
+
+    fn prepare(&self, roots: &RootKeys, purpose: &str) -> Hmac<Sha256> {
+        let mac = keyed_mac(&roots.lasting(purpose));
+        let mut keys = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        if keys.len() < PURPOSES_MAX {
+            keys.insert(purpose.to_owned(), Box::new(Prepared(mac.clone())));
+        }
+        mac
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::keys::root_key::mac;
+
+    #[test]
+    fn cached_and_derived_keys_give_the_same_tokens_and_the_cache_is_bounded() {
+        let (roots, keys) = (RootKeys::first([3; 32]), TokenKeys::default());
+        for number in 0..PURPOSES_MAX + 2 {
+            let purpose = format!("portcullis/token/{number}");
+            for value in [vec![1; number], vec![2; number]] {
+                assert_eq!(keys.token(&roots, &purpose, &value).0[..], mac(&roots.lasting(&purpose), &value)[..16]);
+            }
+        }
+        assert_eq!(keys.0.read().expect("not poisoned").len(), PURPOSES_MAX);
+    }
+}

@@ -195,7 +195,7 @@ impl Api {
                 findings.unchecked.extend(lacks_crossing_key(&whom).then_some(NO_CROSSING_KEY));
                 self.crossings_like(reader, &whom, from).await?
             } else {
-                self.queries_like(reader, &whom, from).await?
+                self.queries_like(reader, &whom, &self.period_from(from)?).await?
             };
             findings.unchecked.extend(passages.is_cut.then_some(OLDER_PASSAGES));
             findings.rows.extend(passages.all.iter().filter_map(|passage| Row::of_passage(passage, alike)));

@@ -3,6 +3,7 @@
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
+use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::function::Function;
@@ -21,6 +22,7 @@ use proto::v1 as message;
 use search::PreparedRecord;
 use search::grade::Grade;
 use tokio::sync::mpsc;
+use tokio::time::Instant;
 
 use super::{Alike, Findings, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Page, Row, lacks_crossing_key};
 use crate::audit::Released;
@@ -29,6 +31,7 @@ use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
 use crate::services::lookouts::sighted;
+use crate::services::primary::Period;
 use crate::services::{Api, Call};
 
 pub(super) const LOOK_BACK: Call =
@@ -41,9 +44,20 @@ const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
 const LINGER: Duration = Duration::from_millis(500);
 /// Of catching up, and of each look.
 const DEADLINE: Duration = Duration::from_secs(10);
+/// Look-backs that share a permit and a thread at most, and the time after which they let other inquiries in.
+const TURN_MAX: usize = 128;
+const TURN: Duration = Duration::from_millis(50);
 
 /// A lookout that was written, and by whom.
 pub struct Written(RecordId, Admitted);
+
+/// What a look-back has to tell the writer.
+struct Missed {
+    reader: Admitted,
+    version: u64,
+    encounters: Vec<(RequestId, Row)>,
+    is_shortened: bool,
+}
 
 /// The lookouts that are still to look back.
 pub struct LooksBack {
@@ -78,7 +92,10 @@ impl Api {
         let lookout = self.0.records.open(&record)?;
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_cut) = self
-            .aside(admitted, move |api, admitted| async move { api.missed(&admitted, &record, days).await })
+            .aside(admitted, move |api, admitted| async move {
+                let period = api.period_from(admitted.at.before(u64::from(days) * DAY_MS))?;
+                api.missed(&admitted, &record, &period).await
+            })
             .await?;
         let rows = missed.into_iter().map(|(_, row)| row).collect();
         let unchecked = [
@@ -92,15 +109,21 @@ impl Api {
         self.release_page((LOOK_BACK, admitted), findings, page).await
     }
 
-    /// The encounters of so many days that a lookout would have hit and did not, each by its crossing where there is
+    /// The encounters of a period that a lookout would have hit and did not, each by its crossing where there is
     /// one; and whether there were more than were looked at.
     async fn missed(
         &self,
         reader: &Admitted,
         record: &StoredRecord,
-        days: u32,
+        period: &Period,
     ) -> Result<(Vec<(RequestId, Row)>, bool), ApiError> {
-        let (lookout, from) = (self.0.records.open(record)?, reader.at.before(u64::from(days) * DAY_MS));
+        let lookout = self.0.records.open(record)?;
+        let crossings = self.crossings_like(reader, &lookout, period.from).await?;
+        let queries = self.queries_like(reader, &lookout, period).await?;
+        let is_cut = crossings.is_cut || queries.is_cut;
+        if crossings.all.is_empty() && queries.all.is_empty() {
+            return Ok((Vec::new(), is_cut));
+        }
         let list = record.header.source.as_ref().map(|source| &source.list);
         let (rules, tables) = (self.rules(Purpose::new(PRIMARY)?)?, &*self.0.tables);
         let prepared = PreparedRecord::new(&lookout, tables);
@@ -118,13 +141,11 @@ impl Api {
             let best = answers.max_by_key(|alike| alike.score)?;
             Some(Alike { name: who.likeness().display_name().to_string(), ..best })
         };
-        let crossings = self.crossings_like(reader, &lookout, from).await?;
-        let queries = self.queries_like(reader, &lookout, from).await?;
         let hit = queries.all.iter().filter(|query| query.hits.contains(&record.header.id));
         let mut known: BTreeSet<RequestId> = hit.map(|query| query.encounter).collect();
         let all = crossings.all.iter().chain(&queries.all);
         let rows = all.filter_map(|passage| Some((passage.encounter, Row::of_passage(passage, alike)?)));
-        Ok((rows.filter(|(encounter, _)| known.insert(*encounter)).collect(), crossings.is_cut || queries.is_cut))
+        Ok((rows.filter(|(encounter, _)| known.insert(*encounter)).collect(), is_cut))
     }
 
     /// Has a lookout that was just written look back. What finds no place is counted as a lost notice.
@@ -139,7 +160,7 @@ impl Api {
         }
     }
 
-    /// Looks back for what is written, one lookout at a time, until the node stops.
+    /// Looks back for what is written, in batches, until the node stops.
     pub async fn keep_looking_back(self, mut written: mpsc::Receiver<Written>) {
         let work = async {
             let mut batch = Vec::new();
@@ -149,37 +170,66 @@ impl Api {
                 if !self.catch_up(&batch[0].1.renewed(DEADLINE)).await.is_ok_and(|logs| logs.behind.is_empty()) {
                     self.0.notices.lose();
                 }
-                for Written(id, writer) in batch.drain(..) {
-                    self.0.looks_back.waiting.dec();
-                    if let Err(error) = self.tell_missed(&writer.renewed(DEADLINE), id).await {
-                        tracing::info!(code = error.code(), "a new lookout could not look back");
-                        self.0.notices.lose();
-                    }
-                }
+                self.look_back_for(std::mem::take(&mut batch).into()).await;
             }
         };
         self.0.stopping.run_until_cancelled(work).await;
     }
 
-    /// Notices go to who created a lookout, so they are of what he himself may read, and of what he wrote himself.
-    async fn tell_missed(&self, writer: &Admitted, id: RecordId) -> Result<(), ApiError> {
-        let Some(mut reader) = self.0.gate.also_as(writer, Function::QueryHistory) else { return Ok(()) };
-        let record = self.0.store.get(DATASET, id).await?;
-        let record = sighted(&writer.cut, record)?.into_inner();
+    async fn look_back_for(&self, batch: Arc<[Written]>) {
+        let mut next = 0;
+        while let Some(Written(_, first)) = batch.get(next) {
+            let (all, from) = (batch.clone(), first.at.before(u64::from(LOOK_BACK_DAYS) * DAY_MS));
+            let turn = move |api: Self, _: Admitted| async move {
+                let (period, begun, mut looks) = (api.period_from(from)?, Instant::now(), Vec::new());
+                for written in all[next..].iter().take(TURN_MAX) {
+                    looks.push(api.find_missed(written, &period).await);
+                    if begun.elapsed() >= TURN {
+                        break;
+                    }
+                }
+                Ok(looks)
+            };
+            // A turn that fails counts against its first lookout only.
+            let looks = self.aside(&first.renewed(DEADLINE), turn).await.unwrap_or_else(|error| vec![Err(error)]);
+            for look in looks {
+                let told = match look {
+                    Ok(Some(missed)) => self.tell_missed(&batch[next], missed).await,
+                    other => other.map(drop),
+                };
+                if let Err(error) = told {
+                    tracing::info!(code = error.code(), "a new lookout could not look back");
+                    self.0.notices.lose();
+                }
+                self.0.looks_back.waiting.dec();
+                next += 1;
+            }
+        }
+    }
+
+    /// Notices go to a lookout's creator, so they cover only that user's own writes and what that user may read.
+    async fn find_missed(&self, Written(id, writer): &Written, period: &Period) -> Result<Option<Missed>, ApiError> {
+        let Some(reader) = self.0.gate.also_as(&writer.renewed(DEADLINE), Function::QueryHistory) else {
+            return Ok(None);
+        };
+        let record = sighted(&writer.cut, self.0.store.get(DATASET, *id).await?)?.into_inner();
         let header = &record.header;
         if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {
-            return Ok(());
+            return Ok(None);
         }
-        let version = header.version;
-        let (mut missed, is_cut) = self
-            .aside(&reader, move |api, reader| async move { api.missed(&reader, &record, LOOK_BACK_DAYS).await })
-            .await?;
-        if missed.is_empty() && !is_cut {
-            return Ok(());
+        let (mut encounters, is_cut) = self.missed(&reader, &record, period).await?;
+        if encounters.is_empty() && !is_cut {
+            return Ok(None);
         }
-        missed.sort_by_cached_key(|(_, row)| Reverse(row.place()));
-        let is_shortened = is_cut || missed.len() > LOOK_BACK_NOTICES_MAX;
-        missed.truncate(LOOK_BACK_NOTICES_MAX);
+        encounters.sort_by_cached_key(|(_, row)| Reverse(row.place()));
+        let is_shortened = is_cut || encounters.len() > LOOK_BACK_NOTICES_MAX;
+        encounters.truncate(LOOK_BACK_NOTICES_MAX);
+        Ok(Some(Missed { reader, version: header.version, encounters, is_shortened }))
+    }
+
+    async fn tell_missed(&self, Written(id, writer): &Written, missed: Missed) -> Result<(), ApiError> {
+        let Missed { reader, version, encounters: missed, is_shortened } = missed;
+        let (id, mut reader) = (*id, reader.prolonged(DEADLINE));
         let met = missed.iter().filter_map(|(question, row)| {
             let (at, port) = row.stood.clone()?;
             Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *question })

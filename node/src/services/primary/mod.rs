@@ -27,7 +27,7 @@ use dispose::DISPOSE;
 use inspect::INSPECT;
 pub(super) use lane::within;
 use open_referrals::REFERRALS;
-pub(super) use passages::Passage;
+pub(super) use passages::{Passage, Period};
 use queries::QUERY_HISTORY;
 
 impl Api {

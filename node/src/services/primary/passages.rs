@@ -2,6 +2,7 @@
 //! birth or a whole name with him. Whether it is he is for the matcher to say.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use model::audit::found_by::FoundBy;
 use model::audit::subject::Subject;
@@ -20,7 +21,7 @@ use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::audit_cut::Sights;
-use crate::services::logs::{Met, Order};
+use crate::services::logs::{Logs, Met, Order};
 
 /// A crossing or a primary query, as the caller sees it.
 pub struct Passage {
@@ -42,7 +43,20 @@ pub struct Passages {
     pub is_cut: bool,
 }
 
+/// The leaves of each audit log from a time on. Finding them takes a binary search, so searches share it.
+pub(in crate::services) struct Period {
+    pub from: UnixMillis,
+    logs: Logs,
+    leaves: Vec<Range<u64>>,
+}
+
 impl Api {
+    /// The period from a time until now.
+    pub(in crate::services) fn period_from(&self, from: UnixMillis) -> Result<Period, ApiError> {
+        let logs = self.logs();
+        Ok(Period { from, leaves: logs.within(Some(from), None)?, logs })
+    }
+
     /// The crossings from a time on that may be somebody's.
     pub(in crate::services) async fn crossings_like(
         &self,
@@ -82,20 +96,19 @@ impl Api {
         Ok(passages)
     }
 
-    /// The primary queries from a time on that may have been about somebody.
+    /// The primary queries of a period that may have been about somebody.
     pub(in crate::services) async fn queries_like(
         &self,
         admitted: &Admitted,
         whom: &Lookout,
-        from: UnixMillis,
+        period: &Period,
     ) -> Result<Passages, ApiError> {
-        let (mut passages, mut leaves, logs) = (Passages::default(), BTreeSet::new(), self.logs());
-        let among = logs.within(Some(from), None)?;
+        let (mut passages, mut leaves) = (Passages::default(), BTreeSet::new());
         let mut sights = Sights::new(self, admitted);
         let mut encounters = BTreeSet::new();
         for key in keys(whom) {
             let way = [FoundBy::Token(self.0.records.keys().ring().asked(&key))];
-            let (mut reading, mut queries) = (logs.read(&way, among.clone(), Order::NewestFirst), 0);
+            let (mut reading, mut queries) = (period.logs.read(&way, period.leaves.clone(), Order::NewestFirst), 0);
             // Events of other kinds are found by the same tokens and do not count: they may be about hidden records.
             while queries < PASSAGES_MAX
                 && let Some(Met { group, index, stored, .. }) = reading.next()?

@@ -1,37 +1,34 @@
 //! Imports: begin in every records group, batches split by slot, a sweep at the end. Lists of lookouts and feeds of
 //! travel documents come in alike, and differ in what is made of an entry.
 
-use std::collections::{BTreeMap, BTreeSet};
+mod batch;
+mod sweep;
+
 use std::pin::Pin;
 use std::time::Duration;
 
-use futures_util::future::join_all;
 use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
 use model::access::interface::interface_of;
 use model::audit::event::{EventKind, Term, Verdict};
-use model::command::import::{ImportBatch, ImportSweep, Seen};
 use model::command::source::ImportStep;
-use model::command::{Command, Imported, Outcome};
-use model::error::{Invalid, RefusalCode};
-use model::ids::{GroupId, ImportId, RecordId, SourceList};
+use model::command::{Imported, Outcome};
+use model::error::Invalid;
+use model::ids::{ImportId, SourceList};
 use model::limits::DEADLINE_MAX_MS;
-use model::record::{AccessLevel, Dataset, Draft};
-use model::slots::SlotSet;
+use model::record::{AccessLevel, Draft};
 use model::storage::tables::INTERFACES;
 use model::travel_document::{feed_of, source_of};
 use proto::v1 as message;
 use proto::v1::{feed_request, import_request};
-use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::asked::Asked;
-use super::sources::{Compared, RunTally, Tally};
+use super::sources::RunTally;
 use super::v1::imports_server::Imports;
 use super::{Api, Call, until_idle};
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
-use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 
 const IMPORT: Call = Call { name: "import", kind: EventKind::Import, need: Need::Function(Function::ListImport) };
@@ -39,16 +36,8 @@ const IMPORT: Call = Call { name: "import", kind: EventKind::Import, need: Need:
 pub(super) const LEVEL: AccessLevel = AccessLevel::One;
 /// Batches of a stream that are under way at a time.
 const PIPELINE: usize = 4;
-/// Attempts at a batch whose entries change under it.
-const ATTEMPTS: usize = 3;
 /// Sealed bytes of the drafts of one command.
 const DRAFT_BYTES_MAX: usize = 384 * 1024;
-
-/// A batch waits while a search index is so many log entries behind: what is not indexed makes every question slower.
-const INDEX_BEHIND_MAX: u64 = 256;
-/// How long it waits at most; an index that does not get on must not stop the lists.
-const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
-const INDEX_LOOK: Duration = Duration::from_millis(20);
 
 /// The answers to the steps of a stream.
 pub(super) type Progress = Pin<Box<dyn Stream<Item = Result<Released<message::ImportProgress>, Status>> + Send>>;
@@ -105,6 +94,8 @@ pub(super) struct Running {
     pub import: ImportId,
     pub brings: Brings,
     pub tally: RunTally,
+    /// Whether the last import had the same id, so that it pays to look for entries that have its mark.
+    pub is_repeat: bool,
 }
 
 impl Content {
@@ -166,7 +157,7 @@ impl Begin {
             let reason = "is the name of a feed of travel documents; give the list another one".into();
             return Err(Invalid::new("source", reason));
         }
-        Ok(Running { call, source, import, brings: self.brings, tally: RunTally::default() })
+        Ok(Running { call, source, import, brings: self.brings, tally: RunTally::default(), is_repeat: false })
     }
 }
 
@@ -194,7 +185,7 @@ impl Api {
                 }
                 self.begin(admitted, &running).await
             }
-            Some(Step::Batch { entries, kept }) => self.batch(admitted, begun()?, (entries, kept)).await,
+            Some(Step::Batch { entries, kept }) => self.import_batch(admitted, begun()?, (entries, kept)).await,
             Some(Step::Load(entries)) => self.load(admitted, &begun()?.source, entries).await,
             Some(Step::Finish) => self.finish(admitted, begun()?).await,
         }?;
@@ -214,99 +205,10 @@ impl Api {
         Ok(message::ImportProgress::default())
     }
 
-    async fn batch(
-        &self,
-        admitted: &Admitted,
-        running: &Running,
-        batch: (Vec<Entry>, Vec<String>),
-    ) -> Result<message::ImportProgress, ApiError> {
-        self.let_the_index_catch_up().await;
-        let mut tally = Tally::default();
-        let Compared { drafts, kept, rejected, .. } =
-            self.compare_batch(admitted, &running.source, batch, &mut tally).await?;
-        self.count_batch(admitted, running, &tally.change).await?;
-        let mut progress = message::ImportProgress { rejected, ..message::ImportProgress::default() };
-        let slots: Vec<_> = drafts.iter().map(|draft| &draft.id).chain(&kept).map(|id| id.slot()).collect();
-        let (routing, mut shares) = (self.writable(admitted, &slots).await?, BTreeMap::<GroupId, Share>::new());
-        for draft in drafts {
-            shares.entry(routing.holder(draft.id.slot())?.id()).or_default().drafts.push(draft);
-        }
-        for id in kept {
-            shares.entry(routing.holder(id.slot())?.id()).or_default().kept.push((DATASET, id));
-        }
-        let sent = shares.into_iter().map(|(group, share)| self.batch_of(admitted, running, group, share));
-        for imported in join_all(sent).await {
-            add(&mut progress, &imported?);
-        }
-        Ok(progress)
-    }
-
-    pub(super) async fn let_the_index_catch_up(&self) {
-        let begun = Instant::now();
-        let behind = || self.0.replicas.all().iter().any(|replica| replica.behind() > INDEX_BEHIND_MAX);
-        while behind() && begun.elapsed() < INDEX_WAIT_MAX {
-            tokio::time::sleep(INDEX_LOOK).await;
-        }
-    }
-
-    /// One group's share of a batch: what is unchanged goes as a mark, the rest in commands of bounded size.
-    async fn batch_of(
-        &self,
-        admitted: &Admitted,
-        running: &Running,
-        group: GroupId,
-        Share { drafts, mut kept }: Share,
-    ) -> Result<Imported, ApiError> {
-        let mut total = Imported::default();
-        let mut rest = drafts.as_slice();
-        while !rest.is_empty() || !kept.is_empty() {
-            let (share, others) = rest.split_at(fitting(rest.iter()));
-            rest = others;
-            let imported = self.share_of(admitted, running, group, share, std::mem::take(&mut kept)).await?;
-            total.created += imported.created;
-            total.updated += imported.updated;
-            total.unchanged += imported.unchanged;
-        }
-        Ok(total)
-    }
-
-    async fn share_of(
-        &self,
-        admitted: &Admitted,
-        running: &Running,
-        group: GroupId,
-        share: &[Draft],
-        kept: Vec<(Dataset, RecordId)>,
-    ) -> Result<Imported, ApiError> {
-        for attempt in 0..ATTEMPTS {
-            let (mut fresh, mut seen) = (Vec::new(), Vec::new());
-            for draft in share {
-                // A record that cannot be read now, because its slot is moving, is sent whole.
-                let known = self.0.store.get(DATASET, draft.id).await.unwrap_or_default();
-                let same = known.is_some_and(|record| record.header.is_as_listed(draft.content));
-                // After a clash everything goes whole: the log decides what is unchanged.
-                if same && attempt == 0 {
-                    seen.push(Seen { dataset: DATASET, id: draft.id, content: draft.content });
-                } else {
-                    fresh.push(draft.clone());
-                }
-            }
-            let command = ImportBatch {
-                source: running.source.clone(),
-                import: running.import,
-                drafts: fresh,
-                seen,
-                kept: kept.clone(),
-                event: self.import_event(admitted, running)?,
-            };
-            let request = self.0.gate.request_id();
-            match self.propose(group, admitted, request, Command::ImportBatch(command)).await? {
-                Outcome::Imported(imported) => return Ok(imported),
-                Outcome::Refused(refusal) if refusal.code == RefusalCode::StaleVersion => {}
-                other => return Err(unexpected(other)),
-            }
-        }
-        Err(ApiError::Internal("the entries of a batch keep changing under it".into()))
+    /// Only a hint, so a stale replica will do.
+    fn repeats_last_import(&self, running: &Running) -> bool {
+        let mut last = self.0.groups.records().map(|group| group.read(|state| state.import(&running.source)));
+        last.any(|state| matches!(state, Ok(Some(state)) if state.import == running.import))
     }
 
     async fn finish(&self, admitted: &Admitted, running: &Running) -> Result<message::ImportProgress, ApiError> {
@@ -318,73 +220,6 @@ impl Api {
         let change = *running.tally.lock().await;
         self.track(admitted, running, ImportStep::Progress { change, ended: true }).await?;
         Ok(progress)
-    }
-
-    async fn remove_unnamed(
-        &self,
-        admitted: &Admitted,
-        running: &Running,
-    ) -> Result<message::ImportProgress, ApiError> {
-        let mut progress = message::ImportProgress::default();
-        if self.named(admitted, running).await? == 0 {
-            let text = "the list names none: nothing is removed; an empty list is taken for a broken one";
-            return Err(Invalid::new("entries", text.into()).into());
-        }
-        self.count_sweep(admitted, running).await?;
-        // A sweep passes over what is on its way to another group: a slot is swept once it has stood still through one.
-        let (mut left, renewed) = (SlotSet::all(), || admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS)));
-        while let Some(first) = left.iter().next() {
-            let before = self.writable(&renewed(), &[first]).await?;
-            for group in left.iter().filter_map(|slot| before.taker(slot)).collect::<BTreeSet<_>>() {
-                self.sweep(admitted, running, group, &mut progress).await?;
-            }
-            let after = self.current(&renewed()).await?;
-            let stood = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
-            left = left.iter().filter(|slot| !before.taker(*slot).is_some_and(|group| stood(*slot, group))).collect();
-        }
-        Ok(progress)
-    }
-
-    /// Removes what the import did not name of the records of one group.
-    async fn sweep(
-        &self,
-        admitted: &Admitted,
-        running: &Running,
-        group: GroupId,
-        progress: &mut message::ImportProgress,
-    ) -> Result<(), ApiError> {
-        let mut after = None;
-        loop {
-            let admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
-            let command = ImportSweep {
-                source: running.source.clone(),
-                import: running.import,
-                dataset: DATASET,
-                after,
-                event: self.import_event(&admitted, running)?,
-            };
-            let request = self.0.gate.request_id();
-            match self.propose(group, &admitted, request, Command::ImportSweep(command)).await? {
-                Outcome::Imported(imported) => {
-                    add(progress, &imported);
-                    after = imported.next;
-                }
-                other => return Err(unexpected(other)),
-            }
-            if after.is_none() {
-                return Ok(());
-            }
-        }
-    }
-
-    /// How many entries the import has named in all groups.
-    async fn named(&self, admitted: &Admitted, running: &Running) -> Result<u64, ApiError> {
-        let mut named = 0;
-        for share in self.current(admitted).await?.shares() {
-            let state = share.read(|state| state.import(&running.source))?;
-            named += state.filter(|state| state.import == running.import).map_or(0, |state| state.named);
-        }
-        Ok(named)
     }
 
     pub(super) fn import_event(
@@ -407,13 +242,6 @@ pub(super) fn fitting<'a>(drafts: impl Iterator<Item = &'a Draft>) -> usize {
         *at == 0 || bytes <= DRAFT_BYTES_MAX
     });
     fit.count()
-}
-
-/// One group's part of a batch.
-#[derive(Default)]
-struct Share {
-    drafts: Vec<Draft>,
-    kept: Vec<(Dataset, RecordId)>,
 }
 
 /// What a step did, for its event.
@@ -485,7 +313,8 @@ impl Api {
                         }
                         if let Some(Step::Begin(begin)) = &step {
                             // What is wrong with it is said, and recorded, by the step itself.
-                            running = begin.running(call).ok();
+                            let begun = begin.running(call).ok();
+                            running = begun.map(|it| Running { is_repeat: api.repeats_last_import(&it), ..it });
                         }
                         under_way.push_back(one_step(call, api.clone(), admitted.clone(), running.clone(), step));
                         // No batch may overtake a begin that is refused.

@@ -10,6 +10,7 @@ mod clocks;
 mod cluster;
 mod federation;
 mod feeds;
+mod imports;
 mod interfaces;
 mod life;
 mod manifests;

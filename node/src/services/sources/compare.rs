@@ -2,23 +2,25 @@
 
 use std::collections::BTreeSet;
 
+use model::codec;
 use model::command::import::list_of_another;
 use model::error::Invalid;
-use model::ids::{ImportId, RecordId, SourceList, check_code};
+use model::ids::{ImportId, RecordId, SourceList, Token, check_code};
 use model::limits::IMPORT_BATCH_MAX;
 use model::lookout::Lookout;
-use model::record::{Draft, RecordHeader, RecordKind, RecordState, Source, StoredRecord};
+use model::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use model::source::{Harm, ImportChange};
+use model::storage::tables::SOURCE_MARKS;
 use model::travel_document::TravelDocument;
 use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
 use proto::v1 as message;
 
 use crate::gate::Admitted;
-use crate::records::{DATASET, Heading};
+use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
-use crate::services::imports::{Content, Entry, LEVEL};
+use crate::services::imports::{Content, Entry, Running};
 
 /// Harmed entries that a preview names.
 const EXAMPLES_MAX: usize = 20;
@@ -49,10 +51,26 @@ impl Tally {
     }
 }
 
-/// A batch that is ready to be proposed.
+/// A valid entry of a list.
+pub struct Listed {
+    pub id: RecordId,
+    pub reference: String,
+    pub body: Body,
+}
+
+/// An entry that is stored as it is listed.
+pub struct Unchanged {
+    pub listed: Listed,
+    pub content: Token,
+    /// Whether a linearizable read found it with this content and the import's mark.
+    pub is_marked: bool,
+}
+
+/// A batch, sorted by what an import must do.
 #[derive(Default)]
 pub struct Compared {
-    pub drafts: Vec<Draft>,
+    pub changed: Vec<Listed>,
+    pub unchanged: Vec<Unchanged>,
     pub kept: Vec<RecordId>,
     pub rejected: Vec<message::ImportRejection>,
     /// The stored records that the batch names.
@@ -122,7 +140,7 @@ impl Api {
     pub(in crate::services) async fn compare_batch(
         &self,
         admitted: &Admitted,
-        source: &SourceList,
+        running: &Running,
         (entries, kept): (Vec<Entry>, Vec<String>),
         tally: &mut Tally,
     ) -> Result<Compared, ApiError> {
@@ -132,62 +150,93 @@ impl Api {
             return Err(Invalid::new("entries", text).into());
         }
         kept.iter().try_for_each(|reference| check_code("kept", reference))?;
-        self.0.records.keys().ready_for(DATASET, admitted.left()?).await?;
-        let id_of = |reference: &String| RecordId::of_source(source.as_str(), reference);
-        if entries.iter().any(|entry| entry.content.lacks_status()) {
-            // A report that was just made must be seen here.
+        // The log does not check an entry that is skipped for its mark, nor whether a document was just reported.
+        if running.is_repeat || entries.iter().any(|entry| entry.content.lacks_status()) {
             self.current(admitted).await?;
         }
-        let references = entries.iter().map(|entry| &entry.reference).chain(&kept);
-        let slots: Vec<_> = references.map(|reference| id_of(reference).slot()).collect();
+        let id_of = |reference: &String| RecordId::of_source(running.source.as_str(), reference);
+        let ids: Vec<RecordId> = entries.iter().map(|entry| id_of(&entry.reference)).collect();
+        let mut compared = Compared { kept: kept.iter().map(id_of).collect(), ..Compared::default() };
+        let slots: Vec<_> = ids.iter().chain(&compared.kept).map(|id| id.slot()).collect();
         self.writable(admitted, &slots).await?;
-
-        let (mut compared, mut seen) =
-            (Compared { kept: kept.iter().map(id_of).collect(), ..Compared::default() }, BTreeSet::new());
         for &id in &compared.kept {
             compared.known.extend(self.0.store.get(DATASET, id).await?.map(|_| id));
         }
-        for entry in entries {
-            let (row, id) = (entry.row, id_of(&entry.reference));
-            let stored = self.own_record(admitted, source, id).await?;
-            let draft = match seen.contains(&id) {
-                true => Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into()),
-                false => self.compare_entry(admitted, source, entry, stored.as_ref(), tally),
-            };
-            match draft {
-                Ok(draft) => {
-                    seen.insert(id);
-                    compared.known.extend(stored.map(|_| id));
-                    compared.drafts.push(draft);
+
+        let (api, admitted, running, mut counts) =
+            (self.clone(), admitted.clone(), running.clone(), std::mem::take(tally));
+        let compare = move || {
+            let mut seen = BTreeSet::new();
+            for (id, entry) in ids.into_iter().zip(entries) {
+                let row = entry.row;
+                let taken = match seen.contains(&id) {
+                    true => {
+                        Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into())
+                    }
+                    false => api.compare_entry(&admitted, &running, (id, entry), &mut compared, &mut counts),
+                };
+                match taken {
+                    Ok(()) => {
+                        seen.insert(id);
+                    }
+                    Err(ApiError::Invalid(Invalid { field, reason })) => {
+                        compared.rejected.push(message::ImportRejection { row, field, reason })
+                    }
+                    Err(error) => return Err(error),
                 }
-                Err(ApiError::Invalid(Invalid { field, reason })) => {
-                    compared.rejected.push(message::ImportRejection { row, field, reason })
-                }
-                Err(error) => return Err(error),
             }
-        }
+            Ok((compared, counts))
+        };
+        let panicked = || ApiError::Internal("comparing a batch panicked".into());
+        let (compared, counts) = self.0.work.run(compare).await.ok_or_else(panicked)??;
+        *tally = counts;
         Ok(compared)
     }
 
     fn compare_entry(
         &self,
         admitted: &Admitted,
-        source: &SourceList,
-        Entry { reference, content, .. }: Entry,
+        running: &Running,
+        (id, Entry { reference, content, .. }): (RecordId, Entry),
+        compared: &mut Compared,
+        tally: &mut Tally,
+    ) -> Result<(), ApiError> {
+        let (stored, mark) = self.routing()?.holder(id.slot())?.read(|state| {
+            let mark = if running.is_repeat { SOURCE_MARKS.get(state.0, &(running.source.clone(), id))? } else { None };
+            Ok((state.record(DATASET, id)?, mark))
+        })?;
+        if stored.as_ref().is_some_and(|stored| stored.header.owner != admitted.caller.agency) {
+            return Err(list_of_another(&running.source).into());
+        }
+        check_code("source_ref", &reference)?;
+        let listed = Listed { id, reference, body: self.listed_body(admitted, content, stored.as_ref(), tally)? };
+        match &stored {
+            Some(StoredRecord { header, .. }) if header.is_as_listed(self.body_digest(&listed.body)?) => {
+                tally.change.unchanged += 1;
+                let is_marked = mark == Some(running.import);
+                compared.unchanged.push(Unchanged { listed, content: header.content, is_marked });
+            }
+            _ => {
+                self.count_change(tally, stored.as_ref(), Some(&listed.body))?;
+                compared.changed.push(listed);
+            }
+        }
+        compared.known.extend(stored.map(|_| id));
+        Ok(())
+    }
+
+    /// Validates an entry. A document without a status keeps the stored report.
+    fn listed_body(
+        &self,
+        admitted: &Admitted,
+        content: Content,
         stored: Option<&StoredRecord>,
         tally: &mut Tally,
-    ) -> Result<Draft, ApiError> {
-        check_code("source_ref", &reference)?;
-        let missing = |field| Invalid::new(field, "is missing".into());
-        let (id, owner) = (RecordId::of_source(source.as_str(), &reference), admitted.caller.agency.clone());
-        let (source, lacks_status) = (Some(Source { list: source.clone(), reference }), content.lacks_status());
-        let (draft, body) = match content {
+    ) -> Result<Body, ApiError> {
+        let (missing, lacks_status) = (|field| Invalid::new(field, "is missing".into()), content.lacks_status());
+        Ok(match content {
             Content::Lookout(lookout) => {
-                let lookout = lookout_from(lookout.ok_or_else(|| missing("lookout"))?)?;
-                (
-                    self.0.records.draft(id, &lookout, owner, (LEVEL, Vec::new()), source)?,
-                    Body::Lookout(Box::new(lookout)),
-                )
+                Body::Lookout(Box::new(lookout_from(lookout.ok_or_else(|| missing("lookout"))?)?))
             }
             Content::Document(document) => {
                 let mut document = travel_document_from(document.ok_or_else(|| missing("document"))?, admitted.at)?;
@@ -195,15 +244,18 @@ impl Api {
                 {
                     tally.reports_kept += u64::from(document.keep_report_of(&self.0.records.open_as(stored)?)?);
                 }
-                let heading = Heading { source, ..Heading::new(id, &document, owner) };
-                (self.0.records.encrypt(heading, &document)?, Body::Document(Box::new(document)))
+                Body::Document(Box::new(document))
             }
+        })
+    }
+
+    /// The digest that a draft of this body would have.
+    fn body_digest(&self, body: &Body) -> Result<Token, ApiError> {
+        let plain = match body {
+            Body::Lookout(lookout) => codec::encode(&**lookout),
+            Body::Document(document) => codec::encode(&**document),
         };
-        match stored.is_some_and(|stored| stored.header.is_as_listed(draft.content)) {
-            true => tally.change.unchanged += 1,
-            false => self.count_change(tally, stored, Some(&body))?,
-        }
-        Ok(draft)
+        Ok(self.0.records.keys().ring().content(&plain.map_err(|error| ApiError::Internal(error.to_string()))?))
     }
 
     /// Counts the records that a sweep would remove, and returns the size of the source.

@@ -23,7 +23,7 @@ use super::{Api, Call};
 use crate::audit::Released;
 use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
-pub(super) use compare::{Compared, Tally};
+pub(super) use compare::{Body, Compared, Listed, Tally, Unchanged};
 pub(super) use runs::RunTally;
 
 type Reply<T> = Result<Response<Released<T>>, Status>;

@@ -105,7 +105,7 @@ impl Api {
                 .into());
             }
         };
-        let compared = self.compare_batch(admitted, &preview.running.source, batch, &mut preview.tally).await?;
+        let compared = self.compare_batch(admitted, &preview.running, batch, &mut preview.tally).await?;
         preview.named.extend(compared.known);
         *state = Some(preview);
         Ok(PreviewResponse { rejected: compared.rejected, ..PreviewResponse::default() })

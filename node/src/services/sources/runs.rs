@@ -104,9 +104,9 @@ impl Api {
         &self,
         admitted: &Admitted,
         running: &Running,
+        total: &mut ImportChange,
         batch: &ImportChange,
     ) -> Result<(), ApiError> {
-        let mut total = running.tally.lock().await;
         let was_large = total.is_large();
         if batch.harmed > 0 && total.harmed == 0 {
             total.before = self.source_size(&running.source, COUNT_MAX).await?.saturating_sub(total.created);

@@ -50,7 +50,8 @@ impl Api {
             return Err(Invalid::new("run", "another import has changed the source since; start again".into()).into());
         }
         let import = ImportId(u128::from(run).to_be_bytes());
-        let running = Running { call, source, import, brings: Brings::Lookouts, tally: Default::default() };
+        let running =
+            Running { call, source, import, brings: Brings::Lookouts, tally: Default::default(), is_repeat: false };
         let mut answer = message::UndoImportResponse { run, ..Default::default() };
         let is_planned = resumed.is_some() && state.plan.as_ref().is_some_and(|plan| plan.import == import);
         if request.run == 0 || !is_planned {
@@ -131,7 +132,7 @@ impl Api {
     ) -> Result<bool, ApiError> {
         let until = Instant::now() + WORK_MAX.min(admitted.left()? / 2);
         for chunk in journal.chunks(IMPORT_BATCH_MAX) {
-            self.let_the_index_catch_up().await;
+            self.0.replicas.pace_import().await;
             let slots: Vec<_> = chunk.iter().map(|(id, _)| id.slot()).collect();
             let routing = self.writable(admitted, &slots).await?;
             // Every group hears of it, so that none takes it for an import that never ended.

@@ -1,0 +1,112 @@
+//! The end of an import: removes the source's records that it did not name.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use model::command::import::ImportSweep;
+use model::command::{Command, Outcome};
+use model::error::Invalid;
+use model::ids::{GroupId, RecordId};
+use model::limits::DEADLINE_MAX_MS;
+use model::slots::SlotSet;
+use proto::v1 as message;
+
+use super::{Running, add, unexpected};
+use crate::gate::Admitted;
+use crate::records::DATASET;
+use crate::runtime::error::ApiError;
+use crate::services::Api;
+
+impl Api {
+    pub(super) async fn remove_unnamed(
+        &self,
+        admitted: &Admitted,
+        running: &Running,
+    ) -> Result<message::ImportProgress, ApiError> {
+        let mut progress = message::ImportProgress::default();
+        if self.named(admitted, running).await? == 0 {
+            let text = "the list names none: nothing is removed; an empty list is taken for a broken one";
+            return Err(Invalid::new("entries", text.into()).into());
+        }
+        self.count_sweep(admitted, running).await?;
+        // A sweep passes over what is on its way to another group: a slot is swept once it has stood still through one.
+        let (mut left, renewed) = (SlotSet::all(), || admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS)));
+        while let Some(first) = left.iter().next() {
+            let before = self.writable(&renewed(), &[first]).await?;
+            for group in left.iter().filter_map(|slot| before.taker(slot)).collect::<BTreeSet<_>>() {
+                self.sweep(admitted, running, group, &mut progress).await?;
+            }
+            let after = self.current(&renewed()).await?;
+            let stood = |slot, group| before.holdings().of(group, slot) == after.holdings().of(group, slot);
+            left = left.iter().filter(|slot| !before.taker(*slot).is_some_and(|group| stood(*slot, group))).collect();
+        }
+        Ok(progress)
+    }
+
+    /// Removes what the import did not name of the records of one group.
+    async fn sweep(
+        &self,
+        admitted: &Admitted,
+        running: &Running,
+        group: GroupId,
+        progress: &mut message::ImportProgress,
+    ) -> Result<(), ApiError> {
+        let mut after = None;
+        loop {
+            after = self.skip_named(running, group, after).await?;
+            let admitted = admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS));
+            let command = ImportSweep {
+                source: running.source.clone(),
+                import: running.import,
+                dataset: DATASET,
+                after,
+                event: self.import_event(&admitted, running)?,
+            };
+            let request = self.0.gate.request_id();
+            match self.propose(group, &admitted, request, Command::ImportSweep(command)).await? {
+                Outcome::Imported(imported) => {
+                    add(progress, &imported);
+                    after = imported.next;
+                }
+                other => return Err(unexpected(other)),
+            }
+            if after.is_none() {
+                return Ok(());
+            }
+        }
+    }
+
+    /// Advances to just before the next record that lacks the import's mark, so that only removals cost log entries.
+    ///
+    /// This replica has applied the import's batches. Only a later import can take a mark away, and then the sweep is refused.
+    async fn skip_named(
+        &self,
+        running: &Running,
+        group: GroupId,
+        mut after: Option<RecordId>,
+    ) -> Result<Option<RecordId>, ApiError> {
+        loop {
+            let page = self.0.groups.get(group)?.read(|state| state.marks(&running.source, after))?;
+            for (id, mark) in page.rows {
+                if mark != running.import {
+                    return Ok(after);
+                }
+                after = Some(id);
+            }
+            if !page.cut {
+                return Ok(after);
+            }
+            tokio::task::yield_now().await;
+        }
+    }
+
+    /// How many entries the import has named in the logs. Waits until this node has applied them.
+    async fn named(&self, admitted: &Admitted, running: &Running) -> Result<u64, ApiError> {
+        let mut named = 0;
+        for share in self.current(admitted).await?.shares() {
+            let state = share.read(|state| state.import(&running.source))?;
+            named += state.filter(|state| state.import == running.import).map_or(0, |state| state.named);
+        }
+        Ok(named)
+    }
+}

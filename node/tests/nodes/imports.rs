@@ -1,0 +1,145 @@
+//! What repeated imports cost and still guarantee, and look-backs that run in batches.
+
+use std::collections::BTreeSet;
+
+use model::ids::RecordId;
+use proto::v1;
+use proto::v1::import_request::Step;
+use proto::v1::imports_client::ImportsClient;
+use proto::v1::lookouts_client::LookoutsClient;
+use proto::v1::notices_client::NoticesClient;
+use proto::v1::primary_client::PrimaryClient;
+use tokio::sync::mpsc;
+use tonic::transport::Channel;
+use tonic::{Status, Streaming};
+
+use crate::cluster::{Cluster, DEADLINE, asked, asked_by, create, new_id, steps, until};
+
+const SOURCE: &str = "list";
+const NAME: &str = "Fabrizio Mwangi";
+const OTHER: &str = "Somebody Else";
+
+/// Created, updated, unchanged and removed.
+type Counts = [u64; 4];
+
+struct Import(mpsc::Sender<v1::ImportRequest>, Streaming<v1::ImportProgress>);
+
+impl Import {
+    async fn begin(channel: &Channel, id: &str) -> Self {
+        let (send, sent) = steps();
+        let answers = ImportsClient::new(channel.clone()).import(asked(sent)).await.unwrap().into_inner();
+        let mut import = Self(send, answers);
+        import.step(Step::Begin(v1::ImportBegin { source: SOURCE.into(), import_id: id.repeat(32) })).await.unwrap();
+        import
+    }
+
+    async fn send(&mut self, step: Step) {
+        self.0.send(v1::ImportRequest { step: Some(step) }).await.unwrap();
+    }
+
+    async fn answer(&mut self) -> Result<Counts, Status> {
+        let done = self.1.message().await?.unwrap();
+        Ok([done.created, done.updated, done.unchanged, done.removed])
+    }
+
+    async fn step(&mut self, step: Step) -> Result<Counts, Status> {
+        self.send(step).await;
+        self.answer().await
+    }
+}
+
+fn batch(rows: &[u64], name: &str) -> Step {
+    let entry = |&row: &u64| v1::ImportEntry { row, source_ref: row.to_string(), lookout: create(name).lookout };
+    Step::Batch(v1::ImportBatch { entries: rows.iter().map(entry).collect(), kept: Vec::new() })
+}
+
+async fn import(channel: &Channel, id: &str, rows: &[u64], size: usize) -> Counts {
+    let (mut import, mut total) = (Import::begin(channel, id).await, [0; 4]);
+    for step in rows.chunks(size).map(|rows| batch(rows, NAME)).chain([Step::Finish(v1::ImportFinish {})]) {
+        let counts = import.step(step).await.unwrap();
+        total = std::array::from_fn(|at| total[at] + counts[at]);
+    }
+    total
+}
+
+async fn stored(channel: &Channel, row: u64) -> v1::LookoutRecord {
+    let id = RecordId::of_source(SOURCE, &row.to_string()).to_string();
+    LookoutsClient::new(channel.clone())
+        .get(asked(v1::GetLookoutRequest { id, version: 0 }))
+        .await
+        .unwrap()
+        .into_inner()
+}
+
+async fn log_entries(cluster: &Cluster) -> u64 {
+    let mut entries = 0;
+    for group in cluster.node(1).groups().records() {
+        entries += group.linearize(DEADLINE).await.unwrap();
+    }
+    entries
+}
+
+#[test]
+fn a_repeated_import_skips_the_log_and_still_restores_delists_and_yields_to_a_later_one() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |channel| {
+        // More than one page of a sweep in each group.
+        let rows = Vec::from_iter(0..640);
+        assert_eq!(import(&channel, "a", &rows, 256).await, [640, 0, 0, 0]);
+        let before = log_entries(&cluster).await;
+        assert_eq!(import(&channel, "a", &rows, 20).await, [0, 0, 640, 0]);
+        let entries = log_entries(&cluster).await - before;
+        assert!(entries < 32, "{entries} log entries for 32 batches in two groups");
+
+        let (request_id, id) = (new_id().to_string(), stored(&channel, 300).await.id);
+        let edit = v1::UpdateLookoutRequest { request_id, id, expected_version: 1, lookout: create(OTHER).lookout };
+        LookoutsClient::new(channel.clone()).update(asked(edit)).await.unwrap();
+        assert_eq!(import(&channel, "a", &rows, 256).await, [0, 1, 639, 0], "an edited entry has the mark too");
+
+        let mut earlier = Import::begin(&channel, "a").await;
+        assert_eq!(earlier.step(batch(&rows[..20], NAME)).await.unwrap(), [0, 0, 20, 0]);
+        let mut later = Import::begin(&channel, "b").await;
+        later.step(batch(&rows[..20], NAME)).await.unwrap();
+        let refusal = earlier.step(batch(&rows[20..40], NAME)).await.unwrap_err();
+        assert_eq!(refusal.metadata().get(proto::metadata::CODE).unwrap(), "import-superseded");
+
+        // The first, a middle and the last record in the sweep's order.
+        let mut rest = rows.clone();
+        rest.sort_by_key(|row| RecordId::of_source(SOURCE, &row.to_string()));
+        let gone = [639, 320, 0].map(|at| rest.remove(at));
+        assert_eq!(import(&channel, "c", &rest, 256).await, [0, 0, 637, 3]);
+        for row in gone {
+            assert_eq!(stored(&channel, row).await.state, "removed");
+        }
+
+        // The second batch is compared while the first is on its way. Whichever is applied last stays, and no row is lost.
+        let mut racing = Import::begin(&channel, "d").await;
+        racing.send(batch(&rest[..1], OTHER)).await;
+        racing.send(batch(&Vec::from_iter((700..710).chain([rest[0]])), NAME)).await;
+        assert_eq!(racing.answer().await.unwrap(), [0, 1, 0, 0]);
+        let counts = racing.answer().await.unwrap();
+        let name = stored(&channel, rest[0]).await.lookout.unwrap().names.remove(0).full;
+        assert!(matches!((counts, name.as_str()), ([10, 1, 0, 0], NAME) | ([10, 0, 1, 0], OTHER)), "{counts:?} {name}");
+    });
+}
+
+#[test]
+fn lookouts_that_look_back_together_each_get_their_own_notices() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |channel| {
+        let travellers = vec![v1::Traveller { name: NAME.into(), ..Default::default() }];
+        let inspection = v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() };
+        PrimaryClient::new(channel.clone()).inspect(asked_by(("jones", "CBP", "primary"), inspection)).await.unwrap();
+        let mut expected = BTreeSet::new();
+        for name in [OTHER, OTHER, NAME, OTHER, NAME] {
+            let created = LookoutsClient::new(channel.clone()).create(asked(create(name))).await.unwrap().into_inner();
+            expected.extend((name == NAME).then(|| (created.id, "met-before".to_string())));
+        }
+        until("exactly the matching lookouts have notices", async || {
+            let list =
+                NoticesClient::new(channel.clone()).list(asked(v1::ListNoticesRequest::default())).await.unwrap();
+            BTreeSet::from_iter(list.into_inner().notices.into_iter().map(|it| (it.record, it.kind))) == expected
+        })
+        .await;
+    });
+}

@@ -135,7 +135,9 @@ impl Flight {
                 .or_default()
                 .extend(travellers.iter().filter_map(Traveller::selector));
         }
-        if *action == Action::List && (part.is_some() || sent.revision > 1) {
+        if *part == Some(Part::TRUNCATED) {
+            self.lists.entry((sent.reference.clone(), *is_crew_list, sent.revision)).or_default();
+        } else if *action == Action::List && (part.is_some() || sent.revision > 1) {
             let Part { number, is_last } = part.unwrap_or(Part { number: 1, is_last: true });
             let list = self.lists.entry((sent.reference.clone(), *is_crew_list, sent.revision)).or_default();
             if list.parts.is_empty() || *sent < list.sent {

@@ -56,7 +56,7 @@ fn lines(messages: &[Message]) -> Vec<String> {
 fn any_message() -> impl Strategy<Value = Message> {
     let one =
         ("[ABC]", "[12]", "[xy]?").prop_map(|(name, number, seat)| Traveller { seat, ..traveller(&name, &number) });
-    let part = proptest::option::of((1..3_u32, any::<bool>()).prop_map(|(number, is_last)| Part { number, is_last }));
+    let part = proptest::option::of((0..3_u32, any::<bool>()).prop_map(|(number, is_last)| Part { number, is_last }));
     let action = prop_oneof![Just(Action::List), proptest::sample::select(Action::ALL)];
     (action, (0..4_u64, 0..4_u64), proptest::collection::vec(one, 0..3), part, "[TU]").prop_map(
         |(action, sent, travellers, part, reference)| {

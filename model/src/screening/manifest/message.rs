@@ -26,6 +26,11 @@ pub struct Part {
     pub is_last: bool,
 }
 
+impl Part {
+    /// A part that was cut short. It shows that its list exists, and does not count as received.
+    pub const TRUNCATED: Self = Self { number: 0, is_last: false };
+}
+
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Message {
     pub journey: Journey,

@@ -48,11 +48,21 @@ pub(super) fn message_of(manifest: &Manifest, received: UnixMillis) -> Result<Me
         journey: journey_of(manifest, Day::of(sent.at))?.checked().map_err(|error| error.within("flight"))?,
         action: action_of(manifest),
         sent,
-        part: manifest.part.map(|part| Part { number: part.number, is_last: part.last }),
+        part: part_of(manifest),
         is_crew_list: manifest.list == ListKind::Crew,
         travellers: lines.cloned().map(traveller_of).collect(),
     };
     Ok(message.normalised())
+}
+
+fn part_of(manifest: &Manifest) -> Option<Part> {
+    // A flight keeps count of numbered and revised lists only.
+    let is_counted = manifest.part.is_some() || manifest.revision > Some(1);
+    let is_list = manifest.action == edifact::Action::Add && action_of(manifest) != Action::Reservations;
+    match manifest.truncated {
+        true => (is_list && is_counted).then_some(Part::TRUNCATED),
+        false => manifest.part.map(|part| Part { number: part.number, is_last: part.last }),
+    }
 }
 
 fn journey_of(manifest: &Manifest, sent: Day) -> Result<Journey, Invalid> {
@@ -192,4 +202,27 @@ pub(super) fn unsolicited(id: &str, entry: &Passenger, result: &v1::BoardingResu
         results: vec![result_of(result)],
         ..response(OWN_NAME, entry.sender.as_str(), at, RecordId::of_object("boarding-update", id).0)
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use model::screening::manifest::Flight;
+
+    use super::*;
+
+    #[test]
+    fn a_truncated_last_part_is_missing_until_it_arrives_whole() {
+        let input = include_str!("../../../../edifact/tests/messages/paxlst.edi");
+        let cut_at = input.rfind("NAD+").expect("a traveller");
+        let [whole, cut] = [input, &input[..cut_at]].map(|text| read(text.as_bytes()).0.remove(0));
+        assert!(cut.truncated && cut.part.is_some_and(|part| part.last));
+        let lacks_parts = |all: &[&Manifest]| {
+            let (mut flight, now) = (Flight::default(), UnixMillis(1_800_000_000_000));
+            all.iter().for_each(|it| flight.merge(&message_of(it, now).expect("valid"), now));
+            flight.lacks_parts()
+        };
+        assert!(lacks_parts(&[&cut]));
+        assert!(!lacks_parts(&[&cut, &whole]) && !lacks_parts(&[&whole, &cut]));
+        assert!(lacks_parts(&[&whole, &Manifest { revision: Some(99), ..cut }]), "the newest revision counts");
+    }
 }

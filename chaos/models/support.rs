@@ -285,6 +285,7 @@ impl Stock {
             // Nobody asks by these here, and numbers of events would make two states of what is one to the rules
             // explored. What is due follows from the records.
             Write::PutDeadline(..)
+            | Write::Table(_)
             | Write::DeleteDeadline(..)
             | Write::PutTreeNode(..)
             | Write::PutLeafRow(..)

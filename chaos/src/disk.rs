@@ -11,6 +11,7 @@ use model::command::Command;
 use model::envelope::Envelope;
 use model::ids::{GroupId, RecordId};
 use model::life::Mailbox;
+use model::record::StoredRecord;
 use node::env::BoxFuture;
 use raft::storage::memory::{Loss, MemoryEngine, Which};
 use raft::storage::{Batch, Before, Check, Engine, Manifest, Op, Reader, Result, StateStore, StorageError, Store};
@@ -138,6 +139,16 @@ impl Disk {
         let mut holds = Holds::default();
         if let Ok(store) = self.memory.state(group) {
             holds.remains = self.sight.seen().remains(&*store).unwrap_or_default();
+            drop(store.scan(&[0x11], &[0x12], &mut |key, value| {
+                let newest = codec::decode::<StoredRecord>(value).ok().map(|it| (it.header.id, it.header.version));
+                // A rotted row has no readable version, but any later one would have stopped the node.
+                holds.versions.extend(newest.or_else(|| {
+                    let (id, seen) = (raft::storage::keys::record_id(key)?, self.sight.seen());
+                    let last = seen.stored.range((id, 0)..=(id, u64::MAX)).next_back().map(|(key, _)| *key);
+                    last.filter(|_| seen.damaged(self.node, group))
+                }));
+                true
+            }));
             drop(store.scan(&[0x12], &[0x13], &mut |key, _| {
                 holds.versions.extend(crate::sight::version_key(key));
                 true

@@ -262,7 +262,7 @@ impl Sight {
                         replica.time = position.time;
                     }
                 }
-                Some(0x12) => beside.extend(seen.version(group, key, value, &indexes)),
+                Some(0x11 | 0x12) => beside.extend(seen.version(group, value, &indexes)),
                 Some(0x40) => seen.leaf(node, group, key, value, now),
                 Some(0x53) => seen.policies_of(node, value, now),
                 Some(0x54) => {

@@ -3,7 +3,8 @@
 use std::collections::BTreeSet;
 
 use model::ids::{GroupId, RecordId};
-use model::storage::tables::{LEGAL_HOLDS, TOMBSTONES};
+use model::storage::tables::{HISTORY, LEGAL_HOLDS, TOMBSTONES};
+use model::storage::{HistoryRow, after_prefix};
 use raft::storage::{Reader, Result};
 
 use super::Seen;
@@ -36,6 +37,11 @@ impl Seen {
                 remains.extend(ids.filter(|id| self.purges.contains_key(id)).map(|id| (id, key[0])));
             }
             !self.purges.is_empty()
+        })?;
+        state.scan(HISTORY.tag, &after_prefix(HISTORY.tag), &mut |key, value| {
+            let copies = model::codec::decode::<HistoryRow>(value).into_iter().flat_map(|row| row.crossings);
+            remains.extend(copies.map(|it| (it.header.id, key[0])).filter(|(id, _)| self.purges.contains_key(id)));
+            true
         })?;
         Ok(remains)
     }

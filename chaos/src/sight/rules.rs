@@ -15,7 +15,6 @@ use raft::storage::{Batch, Op, keys};
 use raft::{Position, StoredEntry, StoredPayload};
 
 use super::seen::{Leader, Replica, Seen, SeenOverride, SeenPowers, SeenVersion};
-use super::version_key;
 
 /// The tags of rows of people and powers, and that of floors among them.
 const PEOPLE: std::ops::RangeInclusive<u8> = 0x60..=0x7f;
@@ -107,11 +106,11 @@ impl Seen {
     pub(super) fn version(
         &mut self,
         group: GroupId,
-        key: &[u8],
         value: &[u8],
         indexes: &BTreeMap<(RecordId, u64), u64>,
     ) -> Option<(RecordId, u64)> {
-        let (key, record) = (version_key(key)?, codec::decode::<StoredRecord>(value).ok()?);
+        let record = codec::decode::<StoredRecord>(value).ok()?;
+        let key = (record.header.id, record.header.version);
         self.stored.insert(key, record.clone());
         let epoch = self.epoch(group, key.0);
         if record.header.kind != RecordKind::Lookout {

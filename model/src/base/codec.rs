@@ -12,6 +12,8 @@ use crate::base::limits::MESSAGE_BYTES_MAX;
 pub(crate) const UNKNOWN_NUMBER: &str = "an unknown number";
 
 const HEAD_BYTES: usize = 7;
+/// Most stored values fit, so their buffer never grows.
+const FIRST_CAPACITY: usize = 512;
 
 /// A type with a stored form.
 pub trait Stored: Serialize + DeserializeOwned {
@@ -52,10 +54,12 @@ fn config() -> impl bincode::config::Config {
 
 /// The stored form of a value.
 pub fn encode<T: Stored>(value: &T) -> Result<Vec<u8>, CodecError> {
-    let mut out = vec![0; HEAD_BYTES];
+    let mut out = Vec::with_capacity(FIRST_CAPACITY.min(HEAD_BYTES + 2 * size_of::<T>()));
+    out.extend_from_slice(&[0; HEAD_BYTES]);
     out[0..2].copy_from_slice(&T::TAG.to_le_bytes());
     out[2] = T::VERSION;
-    out.extend_from_slice(&bytes_of(value)?);
+    let written = bincode::serde::encode_into_std_write(value, &mut out, config());
+    written.map_err(|error| CodecError::Encode(error.to_string()))?;
     let sum = checksum(&out);
     out[3..HEAD_BYTES].copy_from_slice(&sum.to_le_bytes());
     Ok(out)

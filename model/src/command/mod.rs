@@ -59,6 +59,8 @@ mod portal_test;
 #[cfg(test)]
 mod source_test;
 #[cfg(test)]
+mod storage_test;
+#[cfg(test)]
 pub(crate) mod testing;
 
 use crate::access::people::Ceremony;

@@ -180,7 +180,8 @@ impl World {
     }
 
     pub fn history(&self, id: RecordId) -> Vec<u64> {
-        self.all(VERSIONS).into_keys().filter(|(_, of, _)| of.0 == id).map(|(.., version)| version).collect()
+        let of = |dataset: &Dataset| self.state().history(*dataset, id, 0, usize::MAX).expect("reads").rows;
+        Dataset::ALL.iter().flat_map(of).rev().map(|record| record.header.version).collect()
     }
 
     pub fn envelope(&mut self, command: Command) -> Envelope {

@@ -151,6 +151,13 @@ impl Crossing {
         documents.chain(plates).chain(person).chain(born).chain(always).collect()
     }
 
+    /// The ways that get a history row: the document, and each plate without its state.
+    pub fn history_ways(&self) -> Vec<Way> {
+        let documents = self.document.iter().flat_map(|document| Way::document(&document.number));
+        let shortest = |number: &str| plate(number).writings().into_iter().min_by_key(String::len).map(Way::Plate);
+        documents.chain(self.plate.iter().flat_map(|plates| plates.split(';')).filter_map(shortest)).collect()
+    }
+
     /// Checks what the officer wrote; who crossed was checked as a question is.
     pub fn validate(&self) -> Result<(), Invalid> {
         check_code("lane", &self.lane)?;
@@ -234,7 +241,8 @@ impl Wanted {
         let of_plate = |asked: &str| crossing.plate.as_deref().is_some_and(|held| is_same_plate(asked, held));
         let of_person = |(name, birth_date): &(String, BirthDate)| {
             let way = Way::person(name, *birth_date);
-            way.is_some_and(|way| crossing.ways().contains(&way))
+            let held = crossing.name.as_deref().zip(crossing.birth_date);
+            way.is_some() && way == held.and_then(|(name, date)| Way::person(name, date))
         };
         document.as_deref().is_none_or(of_document)
             && plate.as_deref().is_none_or(of_plate)

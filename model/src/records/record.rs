@@ -69,7 +69,7 @@ pub struct Draft {
     /// Visibility labels that the writer names (SECURITY.md 1.5): classes at level 3, users at level 4.
     pub labels: Vec<String>,
     pub source: Option<Source>,
-    /// Keyed tokens of documents, plates and registrations.
+    /// Keyed tokens of documents, plates and registrations. A crossing lists twice those that get a history row.
     pub tokens: Vec<Token>,
     /// Keyed digest of the body, so that an equal body is known without opening it.
     pub content: Token,

@@ -2,6 +2,7 @@
 //! integrity checks follow from the declarations. The engine behind [`Reader`] is handed in.
 
 mod encoding;
+mod history;
 pub mod keys;
 pub mod ledger;
 pub mod outcome;
@@ -20,6 +21,7 @@ pub mod view;
 mod writes;
 
 pub use encoding::{Key, Opaque, Prefix, Slotted, Unterminated, Value};
+pub use history::{HistoryRow, Recent};
 pub use overlay::Overlay;
 pub use reads::{Facts, Fed, Tallied};
 pub use rows::{Batch, Before, MemoryRows, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix};

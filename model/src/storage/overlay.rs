@@ -3,8 +3,10 @@
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 
+use super::history::Touched;
 use super::{Batch, Key, Op, Reader, Result, RowChange, Table, Tables, Value, Visit, after_prefix, tables};
 use crate::cluster::scale::Moved;
+use crate::cluster::slots::SlotMap;
 use crate::storage::view::Read;
 
 /// Tables that nodes cache; a change must invalidate the caches.
@@ -28,12 +30,19 @@ pub struct Overlay<'a> {
     store: &'a dyn Reader,
     pub(super) changes: BTreeMap<Vec<u8>, Option<Vec<u8>>>,
     pub(super) held_anew: Moved,
+    pub(super) touched: Touched,
+    slot_map: Option<&'a SlotMap>,
 }
 
 impl<'a> Overlay<'a> {
     /// No changes yet.
     pub fn new(store: &'a dyn Reader) -> Self {
-        Self { store, changes: BTreeMap::new(), held_anew: Moved::new() }
+        Self { store, changes: BTreeMap::new(), held_anew: Moved::new(), touched: Touched::default(), slot_map: None }
+    }
+
+    /// Takes the store's slot map from a caller that has already decoded it.
+    pub fn with_slot_map(self, slot_map: Option<&'a SlotMap>) -> Self {
+        Self { slot_map, ..self }
     }
 
     /// Whether a table that nodes cache has changed.
@@ -111,4 +120,8 @@ impl Reader for Overlay<'_> {
     }
 }
 
-impl Tables for Overlay<'_> {}
+impl Tables for Overlay<'_> {
+    fn decoded_slot_map(&self) -> Option<&SlotMap> {
+        self.slot_map.filter(|_| !self.changes.contains_key(tables::SLOT_MAP.tag))
+    }
+}

@@ -8,7 +8,7 @@ use crate::base::known_bugs::{KnownBug, planted};
 use crate::cluster::scale::Row;
 use crate::cluster::slots::SlotSet;
 use crate::records::feed::Change;
-use crate::records::record::{RecordKind, StoredRecord};
+use crate::records::record::{RecordHeader, RecordKind, StoredRecord};
 use crate::storage::view::{Read, unreadable};
 
 /// What belongs to a row and is not stored under its slot; nothing but of a record's newest version.
@@ -20,6 +20,7 @@ struct Elsewhere {
     beside: Vec<Vec<u8>>,
     /// What search is told of it.
     change: Option<Change>,
+    header: Option<RecordHeader>,
 }
 
 impl Elsewhere {
@@ -46,6 +47,7 @@ impl Elsewhere {
             id: header.id,
             version: header.version,
         });
+        of.header = Some(record.header);
         Ok(of)
     }
 
@@ -100,7 +102,8 @@ impl State<'_> {
 impl Overlay<'_> {
     /// Stores a row that came, by the entry at an index, which has told search of so many changes.
     pub(super) fn put_row(&mut self, Row { key, value, beside }: Row, fed: (u64, &mut u32)) -> Read<()> {
-        let Elsewhere { tokens, change, .. } = Elsewhere::of(&key, &value).map_err(unreadable)?;
+        let Elsewhere { tokens, change, header, .. } = Elsewhere::of(&key, &value).map_err(unreadable)?;
+        header.iter().for_each(|header| self.touched.note(header));
         let tokens = tokens.into_iter().filter(|_| !planted(KnownBug::TokensStayBehind)).map(|key| (key, Vec::new()));
         self.changes.extend(tokens.chain(beside).chain([(key, value)]).map(|(key, value)| (key, Some(value))));
         self.tell_search(change, fed)
@@ -109,7 +112,8 @@ impl Overlay<'_> {
     /// The other way round.
     pub(super) fn delete_row(&mut self, key: Vec<u8>, fed: (u64, &mut u32)) -> Read<()> {
         let Some(value) = self.get(&key).map_err(unreadable)? else { return Ok(()) };
-        let Elsewhere { tokens, beside, change } = Elsewhere::of(&key, &value).map_err(unreadable)?;
+        let Elsewhere { tokens, beside, change, header } = Elsewhere::of(&key, &value).map_err(unreadable)?;
+        header.iter().for_each(|header| self.touched.note(header));
         self.changes.extend(tokens.into_iter().chain(beside).chain([key]).map(|key| (key, None)));
         self.tell_search(change.map(|change| Change { version: Change::GONE, ..change }), fed)
     }

@@ -43,7 +43,12 @@ use crate::storage::people_view::PeopleView;
 use crate::storage::view::{Read, SlotView, View, unreadable};
 
 /// Marks rows that hold a group's state, and so makes them a [`View`].
-pub trait Tables: Reader {}
+pub trait Tables: Reader {
+    /// The stored slot map, if it need not be read again.
+    fn decoded_slot_map(&self) -> Option<&SlotMap> {
+        None
+    }
+}
 
 macro_rules! reads {
     ($state:ident; $($name:ident($($argument:ident: $type:ty),*) -> $result:ty = $read:expr;)+) => { $(
@@ -57,6 +62,13 @@ macro_rules! reads {
 impl<T: Tables> View for T {
     fn state(&self) -> &State<'_> {
         self
+    }
+
+    fn slot_map(&self) -> Read<Option<SlotMap>> {
+        match self.decoded_slot_map() {
+            Some(map) => Ok(Some(map.clone())),
+            None => SLOT_MAP.get(self, &()).map_err(unreadable),
+        }
     }
 
     reads! { state;
@@ -74,7 +86,6 @@ impl<T: Tables> View for T {
         requests_before(slot: SlotId, before: UnixMillis, limit: usize) -> Vec<(UnixMillis, RequestId)> =
             REQUESTS_BY_TIME.under(state, &(slot,)).before(&(slot, before, RequestId([0; 16])))
                 .keys(limit, |(_, at, id)| (at, id));
-        slot_map() -> Option<SlotMap> = state.slot_map();
         import(source: &SourceList) -> Option<ImportState> = state.import(source);
         source_marks(source: &SourceList, after: Option<RecordId>, limit: usize) -> Vec<(RecordId, ImportId)> =
             of_source(SOURCE_MARKS, state, source, after).rows(limit, |(_, id), import| (id, import));

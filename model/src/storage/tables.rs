@@ -6,7 +6,7 @@ use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
 use super::table::Range;
-use super::{Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
+use super::{HistoryRow, Opaque, Slotted, State, Table, Tallied, Unterminated, Value};
 use crate::access::api_key::ApiKey;
 use crate::access::budget::{BudgetsInForce, Holder, Shown, Way};
 use crate::access::governance;
@@ -68,10 +68,11 @@ declare! {
 
     // Records.
     /// The newest version of each record.
-    [0x11] RECORDS: (Dataset, Slotted) => StoredRecord, AfterDataset, Mirrored, WithRecord;
-    [0x12] VERSIONS: (Dataset, Slotted, u64) => StoredRecord, AfterDataset,
-        Rotated(|StoredRecord { header: it, sealed }| vec![(Body::Version((it.dataset, it.id, it.version)), sealed)]),
-        WithRecord;
+    [0x11] RECORDS: (Dataset, Slotted) => StoredRecord, AfterDataset, Rotated(version_body), WithRecord;
+    /// Earlier versions, and a copy of the newest if it was written below feature level 10.
+    [0x12] VERSIONS: (Dataset, Slotted, u64) => StoredRecord, AfterDataset, Rotated(version_body), WithRecord;
+    /// From feature level 10. Derived from `TIMED` and `RECORDS` whenever a crossing is stored or deleted.
+    [0xc7] HISTORY: Token => HistoryRow, Group, Mirrored, WithRecord;
     [0x19] OVERRIDES: (Dataset, Slotted, OverrideId) => StoredOverride, AfterDataset,
         Rotated(|StoredOverride { header: it, sealed }| vec![(Body::Override((it.dataset, it.lookout, it.id)), sealed)]),
         WithRecord;
@@ -233,6 +234,10 @@ declare! {
     // Batch jobs, by owner and job.
     [0x82] JOBS: (Slotted, RecordId) => Job, Leading, Plain, Pruned;
     [0x83] JOB_PARTS: PartId => JobPart, Leading, Rotated(|it| vec![(Body::JobPart(it.id), it.sealed)]), Pruned;
+}
+
+fn version_body(StoredRecord { header, sealed }: StoredRecord) -> Vec<(Body, Sealed)> {
+    vec![(Body::Version((header.dataset, header.id, header.version)), sealed)]
 }
 
 fn token_keys(record: &RecordHeader) -> Vec<Vec<u8>> {

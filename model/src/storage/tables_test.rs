@@ -66,6 +66,7 @@ fn keys_checksums_and_slots_match_the_fixture() {
         SIGNATURES, SESSIONS_BEGUN,
     };
     let all = keys.into_iter().chain(of_slot(SlotId(5)).into_iter().map(|prefix| ("of_slot", prefix)));
+    let all = [("history", tables::HISTORY.key(&Token([2; 16])))].into_iter().chain(all);
     let slot = |slot: Option<SlotId>| slot.map_or("-".into(), |slot| slot.0.to_string());
     let lines: Vec<String> = all
         .map(|(name, key)| {

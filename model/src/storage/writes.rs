@@ -1,30 +1,55 @@
 //! The rows that each [`Write`] puts or deletes.
 
 use super::tables::*;
-use super::{Overlay, RowChange, Slotted, Unterminated};
+use super::{Overlay, Reader, RowChange, Slotted, Unterminated, Value};
 use crate::audit::found_by::FoundBy;
 use crate::audit::sequences::Scope;
 use crate::base::ids::NodeId;
 use crate::cluster::level::Level;
 use crate::crypto::origin::FIRST_YEAR;
 use crate::records::record::StoredRecord;
-use crate::storage::view::{Read, Write};
+use crate::storage::view::{Read, Write, unreadable};
 
 impl Overlay<'_> {
     /// Applies the writes of the entry at a log index, in a group at a feature level.
     pub fn write(&mut self, entry: (u64, Level), writes: Vec<Write>) -> Read<()> {
         let mut fed = 0;
-        writes.into_iter().try_for_each(|write| self.write_one(entry, &mut fed, write))
+        writes.into_iter().try_for_each(|write| self.write_one(entry, &mut fed, write))?;
+        self.refresh_history(entry.1)
     }
 
-    fn put_version(&mut self, record: &StoredRecord, newest: bool) -> Read<()> {
+    /// Stores a new version and keeps the one before it. That is done at any level, because a slot can arrive from a group
+    /// that was raised first. Where the copy exists already, it has the same bytes.
+    fn put_version(&mut self, record: &StoredRecord, level: Level) -> Read<()> {
+        let (dataset, id, version) = (record.header.dataset, Slotted(record.header.id), record.header.version);
+        let key = RECORDS.key(&(dataset, id));
+        if version > 1
+            && let Some(bytes) = self.get(&key).map_err(unreadable)?
+        {
+            let before = StoredRecord::from_row(&key, &bytes).map_err(unreadable)?.header;
+            self.touched.note(&before);
+            self.changes
+                .insert(VERSIONS.key(&(dataset, id, before.version)), (before.version != version).then_some(bytes));
+        }
+        self.put_newest(record, level)
+    }
+
+    fn put_newest(&mut self, record: &StoredRecord, level: Level) -> Read<()> {
         let (dataset, id) = (record.header.dataset, Slotted(record.header.id));
-        let RowChange { key, value } = VERSIONS.change(&(dataset, id, record.header.version), Some(record))?;
-        if newest {
-            self.changes.insert(RECORDS.key(&(dataset, id)), value.clone());
+        let RowChange { key, value } = RECORDS.change(&(dataset, id), Some(record))?;
+        if level < Level::LEAN {
+            self.changes.insert(VERSIONS.key(&(dataset, id, record.header.version)), value.clone());
         }
         self.changes.insert(key, value);
+        self.touched.note(&record.header);
         Ok(())
+    }
+
+    /// Rewrites a version in place, and leaves no copy with the old ciphertext.
+    fn replace_version(&mut self, record: &StoredRecord, newest: bool, level: Level) -> Read<()> {
+        let key = (record.header.dataset, Slotted(record.header.id), record.header.version);
+        self.set(VERSIONS, &key, (!newest).then_some(record))?;
+        if newest { self.put_newest(record, level) } else { Ok(()) }
     }
 
     /// `fed` counts the entry's changes for the search index.
@@ -34,8 +59,8 @@ impl Overlay<'_> {
                 self.changes.insert(key, value);
                 Ok(())
             }
-            Write::PutRecord(record) => self.put_version(&record, true),
-            Write::PutResealed { record, newest } => self.put_version(&record, newest),
+            Write::PutRecord(record) => self.put_version(&record, level),
+            Write::PutResealed { record, newest } => self.replace_version(&record, newest, level),
             Write::PutToken(token, dataset, id) => self.put(TOKENS, &(token, dataset, id), &()),
             Write::DeleteToken(token, dataset, id) => self.delete(TOKENS, &(token, dataset, id)),
             Write::PutTimed(token, timed) => self.put(TIMED, &(token, timed), &()),

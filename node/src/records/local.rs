@@ -14,7 +14,7 @@ use model::records::case::Day;
 use model::records::job::{JOBS_MAX, Job, JobPart, PartId};
 use model::slots::SlotSet;
 use model::storage::tables::{JOB_PARTS, JOBS, RECEIVED, TOMBSTONES};
-use model::storage::{self, Page, Slotted};
+use model::storage::{self, Page, Recent, Slotted};
 use model::view::Timed;
 use raft::groups::Groups;
 use raft::machine::State;
@@ -102,6 +102,19 @@ impl RecordStore for LocalStore {
             found.extend(rows.into_iter().map(|place| (place.order(), place)));
         }
         Ok(found.into_values().take(limit).collect())
+    }
+
+    async fn recent_crossings(&self, party: &[Vec<Token>]) -> Result<Vec<Recent>> {
+        let mut all = vec![Recent::default(); party.len()];
+        for share in self.0.routing()?.shares() {
+            share.read(|state| {
+                for (recent, tokens) in all.iter_mut().zip(party) {
+                    recent.merge(state.recent_crossings(tokens, &share.slots())?);
+                }
+                Ok(())
+            })?;
+        }
+        Ok(all)
     }
 
     async fn untallied(&self) -> Result<SlotSet> {

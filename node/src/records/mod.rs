@@ -199,6 +199,8 @@ impl Records {
             Heading { id, kind, subject, dataset, owner, level, labels: Vec::new(), source: None, expires: None };
         let ring = self.keys.ring();
         let mut tokens: Vec<Token> = crossing.ways().iter().map(|way| ring.crossing(way)).collect();
+        // Listed a second time, a token gets a history row.
+        tokens.extend(crossing.history_ways().iter().map(|way| ring.crossing(way)));
         tokens.push(ring.tally(crossing, &heading.owner));
         tokens.sort_unstable();
         Ok(Draft { tokens, ..self.draft_in(bucket, heading, crossing, &[])? })

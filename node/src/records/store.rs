@@ -12,7 +12,7 @@ use model::record::{Dataset, StoredRecord};
 use model::records::case::Day;
 use model::records::job::{Job, JobPart, PartId};
 use model::slots::SlotSet;
-use model::storage::Page;
+use model::storage::{Page, Recent};
 use model::view::Timed;
 
 use super::walk::Walk;
@@ -44,6 +44,8 @@ pub trait RecordStore: Send + Sync {
     async fn find(&self, dataset: Dataset, token: Token) -> Result<Found>;
     /// The next records that any of the tokens lists by time, newest first.
     async fn timeline(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>>;
+    /// For each set of tokens, the newest crossings that have any of them. One call serves a whole party.
+    async fn recent_crossings(&self, party: &[Vec<Token>]) -> Result<Vec<Recent>>;
     /// The slots that may have crossings without a tally token.
     async fn untallied(&self) -> Result<SlotSet>;
     /// The next tally token in use, and one crossing that has it.

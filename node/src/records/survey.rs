@@ -239,11 +239,14 @@ impl Survey {
     /// The ciphertexts of a record's newest versions, and of its image.
     pub fn bodies(&self, &RecordHeader { dataset, id, .. }: &RecordHeader) -> Result<Vec<BodyRow>> {
         self.read(id, |state| {
-            let row = |(.., version): (Dataset, Slotted, u64), record: StoredRecord| BodyRow {
-                body: Body::Version((dataset, id, version)),
-                sealed: record.sealed,
+            let mut versions = Vec::from_iter(state.record(dataset, id)?);
+            versions.extend(VERSIONS.under(state.0, &(dataset, Slotted(id))).reversed().values(PAGE_MAX)?);
+            versions.dedup_by_key(|record| record.header.version);
+            let row = |StoredRecord { header, sealed }| BodyRow {
+                body: Body::Version((dataset, id, header.version)),
+                sealed,
             };
-            let mut rows = VERSIONS.under(state.0, &(dataset, Slotted(id))).reversed().rows(PAGE_MAX, row)?;
+            let mut rows = Vec::from_iter(versions.into_iter().map(row));
             let image = state.image(dataset, id)?;
             rows.extend(image.map(|image| BodyRow { body: Body::Image((dataset, id)), sealed: image.sealed }));
             Ok(rows)

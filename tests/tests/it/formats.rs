@@ -80,7 +80,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::session => Session;
         model::slots => SlotMap;
         model::source => JournalEntry, RunNumber, SourceState;
-        model::storage => Tallied;
+        model::storage => HistoryRow, Tallied;
         model::subject => Discrepancy, SubjectRecord;
         model::totp => CodeSecret;
         model::travel_document => TravelDocument;

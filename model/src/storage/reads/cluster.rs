@@ -65,7 +65,7 @@ impl State<'_> {
     }
 
     /// Sealed bodies that do not stay under their key, of as many rows as `limit`, from a key on; and the key to go
-    /// on from. None: there is no further row.
+    /// on from. None: there is no further row. A version that is stored twice appears twice.
     pub fn bodies(&self, from: &[u8], limit: usize) -> Result<(Vec<BodyRow>, Option<Vec<u8>>)> {
         let mut tables: Vec<_> = ALL.iter().collect();
         tables.sort_by_key(|table| table.tag);

@@ -12,7 +12,7 @@ use crate::screening::overrides::StoredOverride;
 use crate::storage::outcome::Remembered;
 use crate::storage::tables::*;
 use crate::storage::view::Timed;
-use crate::storage::{Page, Result, Slotted, State};
+use crate::storage::{Overlay, Page, Result, Slotted, State, Value};
 
 /// One change of the feed, with the log index that made it.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -29,13 +29,21 @@ impl State<'_> {
 
     /// A version of a record.
     pub fn version(&self, dataset: Dataset, id: RecordId, version: u64) -> Result<Option<StoredRecord>> {
-        VERSIONS.get(self, &(dataset, Slotted(id), version))
+        match VERSIONS.get(self, &(dataset, Slotted(id), version))? {
+            None => Ok(self.record(dataset, id)?.filter(|newest| newest.header.version == version)),
+            earlier => Ok(earlier),
+        }
     }
 
     /// Versions of a record, newest first, below `before` (0: from the newest).
     pub fn history(&self, dataset: Dataset, id: RecordId, before: u64, limit: usize) -> Result<Page<StoredRecord>> {
         let end = (dataset, Slotted(id), if before == 0 { u64::MAX } else { before });
-        VERSIONS.under(self, &(dataset, Slotted(id))).before(&end).reversed().page(limit)
+        let (mut all, key) = (Overlay::new(self), RECORDS.key(&(dataset, Slotted(id))));
+        if let Some(newest) = self.get(&key)? {
+            let version = StoredRecord::from_row(&key, &newest)?.header.version;
+            all.changes.insert(VERSIONS.key(&(dataset, Slotted(id), version)), Some(newest));
+        }
+        VERSIONS.under(&all, &(dataset, Slotted(id))).before(&end).reversed().page(limit)
     }
 
     /// The overrides of a record, in order of id: all of them, since their number is bounded where they are recorded.

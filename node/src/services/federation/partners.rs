@@ -67,7 +67,7 @@ impl Api {
 
     fn declared_coverage(&self) -> Result<message::PartnerCoverage, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
-        let position = directory.read(|state| Ok(state.position()?.applied.map_or(0, |id| id.index)))?;
+        let position = directory.machine().progress().borrow().applied;
         let mut kept = self.0.federation.declared.lock().unwrap_or_else(PoisonError::into_inner);
         if kept.0 != position {
             let mut coverage = message::PartnerCoverage::default();

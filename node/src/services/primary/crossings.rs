@@ -10,7 +10,7 @@ use model::date::BirthDate;
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, RequestId, Token};
 use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::record::{RecordHeader, RecordKind, RecordState, Stamp};
+use model::record::{RecordHeader, RecordKind, RecordState, Stamp, StoredRecord};
 use model::ssn;
 use model::time::UnixMillis;
 use model::view::Timed;
@@ -135,7 +135,7 @@ impl Api {
 
     /// A page of what is wanted, after a place and not from before a time; and where the next one goes on. It ends when
     /// it is full and there is another one, or when enough was looked at.
-    async fn crossings_after(
+    pub(super) async fn crossings_after(
         &self,
         admitted: &Admitted,
         wanted: &Wanted,
@@ -196,7 +196,17 @@ impl Api {
         id: RecordId,
         with_enhanced: bool,
     ) -> Result<Option<Seen>, ApiError> {
-        let record = self.0.store.get(CROSSINGS, id).await?.filter(|it| it.header.state == RecordState::Active);
+        self.open_crossing(admitted, self.0.store.get(CROSSINGS, id).await?, with_enhanced).await
+    }
+
+    /// The same for a record that has been fetched.
+    pub(super) async fn open_crossing(
+        &self,
+        admitted: &Admitted,
+        record: Option<StoredRecord>,
+        with_enhanced: bool,
+    ) -> Result<Option<Seen>, ApiError> {
+        let record = record.filter(|it| it.header.state == RecordState::Active);
         let Ok(record) = sighted_as(&admitted.cut, RecordKind::Crossing, record) else { return Ok(None) };
         let record = record.into_inner();
         let mut crossing = self.0.records.open_as::<Crossing>(&record)?;

@@ -7,9 +7,7 @@ use std::sync::Arc;
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload};
-use model::crossing::Wanted;
 use model::ids::Purpose;
-use model::limits::CROSSINGS_AT_THE_LANE_MAX;
 use model::screen::Hit;
 use proto::v1 as message;
 use search::presented::Presented;
@@ -51,10 +49,7 @@ impl Api {
         let results = hits.iter().flat_map(|hits| results(hits)).collect();
         let overridden = hits.iter().flatten().filter(|hit| hit.overridden.is_some()).count();
         let possible = only_possible(hits.iter().flatten());
-        let mut looked_up = Vec::new();
-        for (asks, hits) in party.all().zip(hits) {
-            looked_up.push(self.look_up(admitted, &asks.presented, hits).await);
-        }
+        let mut looked_up = self.look_up(admitted, &party, hits).await;
         for (asks, found) in party.travellers.iter().zip(&mut looked_up) {
             found.manifest =
                 self.manifest_at_the_lane(admitted, &asks.presented, (lane.mode, &request.conveyance)).await;
@@ -92,25 +87,15 @@ impl Api {
     }
 
     /// Adds document status and history to the hits. A failure of either is reported as unchecked, and keeps the hits.
-    async fn look_up(&self, admitted: &Admitted, presented: &Presented, hits: Vec<Hit>) -> LookedUp {
+    async fn look_up(&self, admitted: &Admitted, party: &Party, hits: Vec<Vec<Hit>>) -> Vec<LookedUp> {
         let failed = |error: &ApiError| tracing::debug!(code = error.code(), "a lookup of an inspection failed");
-        let standing = self.standing_at_the_lane(admitted, presented).await.inspect_err(failed).ok().flatten();
-        let query = &presented.main.query;
-        // Who shows a document is known by it, and else by his name with his date of birth.
-        let wanted = match presented.documents.first() {
-            Some(shown) => {
-                let issuer = shown.country.as_deref().and_then(model::country::code_of).unwrap_or_default();
-                Wanted { document: Some(format!("{}:{issuer}", shown.number)), ..Wanted::default() }
-            }
-            None => Wanted {
-                person: query.name.clone().zip(query.birth_date),
-                plate: query.plate.clone(),
-                ..Wanted::default()
-            },
-        };
-        let crossings =
-            self.newest_crossings(admitted, &wanted, CROSSINGS_AT_THE_LANE_MAX).await.inspect_err(failed).ok();
-        LookedUp { hits, standing, crossings, manifest: None }
+        let (histories, mut all) = (self.party_history(admitted, party).await, Vec::new());
+        for ((asks, hits), crossings) in party.all().zip(hits).zip(histories) {
+            let standing =
+                self.standing_at_the_lane(admitted, &asks.presented).await.inspect_err(failed).ok().flatten();
+            all.push(LookedUp { hits, standing, crossings, manifest: None });
+        }
+        all
     }
 
     /// None if no document was presented, or if a reader error may conceal one that is reported.

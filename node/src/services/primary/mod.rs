@@ -6,6 +6,7 @@ mod answer;
 mod attachments;
 mod crossings;
 mod dispose;
+mod history;
 mod inspect;
 mod lane;
 mod open_referrals;

@@ -1,0 +1,152 @@
+//! History rows: for a document or plate, copies of a group's newest crossings, so that a lane reads one row.
+//!
+//! A row always equals the start of its token's timeline. A token without a row is read from the timeline, so crossings
+//! from before feature level 10 need no migration.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::tables::HISTORY;
+use super::{Overlay, Result, State};
+use crate::base::codec::Stored;
+use crate::base::ids::{RecordId, Token};
+use crate::cluster::level::Level;
+use crate::cluster::slots::SlotSet;
+use crate::records::record::{RecordHeader, RecordKind, StoredRecord};
+use crate::storage::view::{Read, Timed, unreadable};
+
+/// Crossings in a row. It is part of the stored format.
+const KEPT: usize = 5;
+
+/// The newest crossings of one token in one group, newest first, each under its own encryption key.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct HistoryRow {
+    pub crossings: Vec<StoredRecord>,
+    pub has_older: bool,
+}
+
+impl Stored for HistoryRow {
+    const TAG: u16 = 305;
+    const VERSION: u8 = 1;
+}
+
+/// The start of a timeline, still encrypted and not filtered by visibility.
+#[derive(Debug, Clone, Default, PartialEq, Eq)]
+pub struct Recent {
+    /// Newest first, without gaps.
+    pub crossings: Vec<StoredRecord>,
+    /// The position after which the timeline may have more.
+    pub continues_after: Option<Timed>,
+}
+
+fn place(StoredRecord { header, .. }: &StoredRecord) -> Timed {
+    Timed { at: header.created.at, dataset: header.dataset, id: header.id }
+}
+
+impl Recent {
+    /// Adds another timeline. The result ends where the first incomplete one does.
+    pub fn merge(&mut self, other: Self) {
+        let end = self.continues_after.into_iter().chain(other.continues_after).min_by_key(|end| end.order());
+        self.crossings.extend(other.crossings);
+        self.crossings.retain(|record| end.is_none_or(|end| place(record).order() <= end.order()));
+        self.crossings.sort_by_key(|record| place(record).order());
+        self.crossings.dedup_by_key(|record| record.header.id);
+        self.continues_after = end;
+    }
+}
+
+impl State<'_> {
+    /// The newest crossings in these slots that have any of the tokens.
+    pub fn recent_crossings(&self, tokens: &[Token], slots: &SlotSet) -> Result<Recent> {
+        let (mut recent, mut without_row) = (Recent::default(), Vec::new());
+        for token in tokens {
+            match HISTORY.get(self, token)? {
+                Some(HistoryRow { crossings, has_older }) => {
+                    let continues_after = crossings.last().filter(|_| has_older).map(place);
+                    recent.merge(Recent { crossings, continues_after });
+                }
+                None => without_row.push(*token),
+            }
+        }
+        for token in without_row {
+            let (places, has_older) = self.timeline_start(token)?;
+            let mut crossings = Vec::new();
+            for next in places.iter().filter(|next| recent.crossings.iter().all(|it| it.header.id != next.id)) {
+                crossings.extend(self.record(next.dataset, next.id)?);
+            }
+            recent.merge(Recent { crossings, continues_after: places.last().copied().filter(|_| has_older) });
+        }
+        // A row also covers the slots that are arriving or have left.
+        recent.crossings.retain(|record| slots.contains(record.header.id.slot()));
+        Ok(recent)
+    }
+
+    /// The positions that belong in a token's row, and whether more follow.
+    fn timeline_start(&self, token: Token) -> Result<(Vec<Timed>, bool)> {
+        let mut places = self.timed(token, None, KEPT + 1)?;
+        let has_older = places.len() > KEPT;
+        places.truncate(KEPT);
+        Ok((places, has_older))
+    }
+
+    /// A token's row. It reads only the crossings that are not among `unchanged`. A single crossing is not worth a copy.
+    fn derive_history(&self, token: Token, mut unchanged: Vec<StoredRecord>) -> Result<Option<HistoryRow>> {
+        let (places, has_older) = self.timeline_start(token)?;
+        if places.len() < 2 {
+            return Ok(None);
+        }
+        let mut crossings = Vec::new();
+        for Timed { dataset, id, .. } in places {
+            let record = match unchanged.iter().position(|record| record.header.id == id) {
+                Some(index) => Some(unchanged.swap_remove(index)),
+                None => self.record(dataset, id)?,
+            };
+            let Some(record) = record else { return Ok(None) };
+            crossings.push(record);
+        }
+        Ok(Some(HistoryRow { crossings, has_older }))
+    }
+}
+
+/// The crossings that one log entry stores or deletes.
+#[derive(Default)]
+pub(super) struct Touched {
+    ids: BTreeSet<RecordId>,
+    /// Their tokens, and whether each is to have a row.
+    tokens: BTreeMap<Token, bool>,
+}
+
+impl Touched {
+    /// Notes a version that comes or goes. Tokens are opaque here, so a writer lists twice those that are to have a row.
+    pub(super) fn note(&mut self, header: &RecordHeader) {
+        if header.kind == RecordKind::Crossing {
+            self.ids.insert(header.id);
+            let tokens = header.indexed_tokens();
+            for (index, token) in tokens.iter().enumerate() {
+                *self.tokens.entry(*token).or_default() |= tokens[..index].contains(token);
+            }
+        }
+    }
+}
+
+impl Overlay<'_> {
+    /// Updates the rows that an entry affects. Only a new row needs the level, so no caller can leave one stale.
+    pub(super) fn refresh_history(&mut self, level: Level) -> Read<()> {
+        let Touched { ids, tokens } = std::mem::take(&mut self.touched);
+        for (token, is_wanted) in tokens {
+            let state: &State<'_> = &*self;
+            let old = HISTORY.get(state, &token).map_err(unreadable)?;
+            let existed = old.is_some();
+            if existed || (is_wanted && level >= Level::LEAN) {
+                let mut unchanged = old.map(|row| row.crossings).unwrap_or_default();
+                unchanged.retain(|record| !ids.contains(&record.header.id));
+                let row = state.derive_history(token, unchanged).map_err(unreadable)?;
+                if existed || row.is_some() {
+                    self.set(HISTORY, &token, row.as_ref())?;
+                }
+            }
+        }
+        Ok(())
+    }
+}

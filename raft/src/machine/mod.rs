@@ -1,6 +1,7 @@
 //! The state machine of a group replica: `model::decide` on each entry, one batch with the data and the applied index,
 //! and only then the answers.
 
+mod hot;
 mod reached;
 mod state;
 
@@ -61,6 +62,7 @@ pub struct Machine(Arc<Inner>);
 struct Inner {
     group: GroupId,
     store: Arc<dyn StateStore>,
+    hot: hot::HotRows,
     engine: Arc<dyn Engine>,
     metrics: GroupMetrics,
     /// Held while a batch is applied, and while a snapshot takes position and checkpoint of one moment.
@@ -95,6 +97,7 @@ impl Machine {
         let moved = std::sync::Mutex::new((0, Arc::new(State(&*store).moved()?)));
         Ok(Self(Arc::new(Inner {
             group,
+            hot: hot::HotRows::new(store.clone()),
             store,
             engine,
             metrics,
@@ -248,6 +251,7 @@ impl Machine {
         held.retain(|slot, held| known.get(slot).is_none_or(|known| Held { staged: known.staged, ..*held } != *known));
         self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
+        self.0.hot.note(&batch);
         let stored = codec::encode(position).map_err(io::Error::other)?;
         if planted(KnownBug::AppliedIndexOutsideTheBatch) {
             self.0.store.write(std::mem::take(&mut batch)).map_err(io::Error::other)?;
@@ -425,7 +429,8 @@ impl RaftStateMachine<Config> for Machine {
         while more {
             let begun = Instant::now();
             let mut next = position.clone();
-            let mut overlay = Overlay::new(&*self.0.store);
+            let slot_map = self.0.hot.slot_map().map_err(io::Error::other)?;
+            let mut overlay = Overlay::new(&self.0.hot).with_slot_map(slot_map.as_deref());
             let (mut answers, mut count) = (Vec::new(), 0u64);
             while (count as usize) < BATCH_ENTRIES_MAX {
                 let Some((entry, responder)) = entries.try_next().await? else {
@@ -505,6 +510,7 @@ impl RaftStateMachine<Config> for Machine {
         {
             let mut position = self.0.position.lock().await;
             self.0.moves.fetch_add(1, Ordering::SeqCst);
+            self.0.hot.clear();
             // Whoever received it has read every row already.
             self.0.store.install(&manifest).await.map_err(io::Error::other)?;
             self.take_note_of_moves(State(&*self.0.store).moved().map_err(io::Error::other)?);

@@ -5,7 +5,7 @@ use model::lookout::*;
 
 use crate::name::{self, PersonName};
 use crate::rng::Rng;
-use crate::vary;
+use crate::{Population, vary};
 
 /// An entry of the list.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -38,11 +38,11 @@ const REASONS_OF_THINGS: [(&str, Action); 3] = [
     ("Owner under investigation, for information", Action::InformationOnly),
 ];
 
-pub(crate) fn subject(seed: u64, index: u64) -> Subject {
+pub(crate) fn subject(seed: u64, index: u64, population: &Population) -> Subject {
     let mut rng = Rng::new(seed, DOMAIN, index);
     let (name, mut lookout) = match rng.below(100) {
         0..=93 => {
-            let (name, lookout) = person(&mut rng);
+            let (name, lookout) = person(population, &mut rng);
             (Some(name), lookout)
         }
         94..=96 => (None, business(&mut rng)),
@@ -65,8 +65,8 @@ fn named(kind: NameKind, full: String) -> Name {
     Name { kind, full, family: None, given: None, original: None }
 }
 
-fn person(rng: &mut Rng) -> (PersonName, Lookout) {
-    let (origin, female, name) = name::person(rng);
+fn person(population: &Population, rng: &mut Rng) -> (PersonName, Lookout) {
+    let (origin, female, name) = population.person(rng);
     let mut lookout = empty(SubjectKind::Person);
     lookout.names.push(Name { original: name.original.clone(), ..named(NameKind::Primary, name.full()) });
     for _ in 0..rng.below(3) {
@@ -75,7 +75,7 @@ fn person(rng: &mut Rng) -> (PersonName, Lookout) {
         }
     }
     if rng.percent(10) {
-        add(&mut lookout, NameKind::Alias, format!("{} {}", name.given, name::invented(rng)));
+        add(&mut lookout, NameKind::Alias, format!("{} {}", name.given, population.word(rng)));
     }
     if rng.percent(15) {
         add(&mut lookout, NameKind::WeakAlias, format!("{} the {}", name.given, nickname(rng)));

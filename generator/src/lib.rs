@@ -10,6 +10,7 @@ mod demo;
 mod entry;
 mod month;
 mod name;
+mod population;
 mod rng;
 mod tables;
 mod travellers;
@@ -20,6 +21,7 @@ pub use demo::demo_travellers;
 pub use entry::Subject;
 pub use month::{Month, MonthConfig, Officer, Someone, Use, Why, month};
 pub use name::PersonName;
+pub use population::Population;
 pub use rng::Rng;
 pub use travellers::{Traveller, Truth};
 pub use vary::Variation;
@@ -72,7 +74,7 @@ impl World {
 
     /// The entry of a number, from 0.
     pub fn subject(&self, index: usize) -> Subject {
-        entry::subject(self.config.seed, index as u64)
+        Population::default().subject(self.config.seed, index)
     }
 
     /// The entries of the list, one at a time.
@@ -83,6 +85,6 @@ impl World {
     /// The travellers with their truth, one at a time. Holds eight bytes an entry, to keep the innocent from bearing a
     /// listed name.
     pub fn travellers(&self) -> impl Iterator<Item = Traveller> + use<> {
-        travellers::travellers(*self)
+        travellers::travellers(*self, Population::default())
     }
 }

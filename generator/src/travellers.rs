@@ -8,7 +8,7 @@ use model::lookout::CountryRole;
 use crate::entry::{Subject, passport};
 use crate::rng::Rng;
 use crate::vary::{Variation, vary};
-use crate::{World, name};
+use crate::{Population, World};
 
 /// Who stands before the officer.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -45,16 +45,20 @@ const VARIATIONS: [Variation; 9] = [
     Variation::YearOnly,
 ];
 
-pub(crate) fn travellers(world: World) -> impl Iterator<Item = Traveller> + use<> {
+pub(crate) fn travellers(world: World, population: Population) -> impl Iterator<Item = Traveller> + use<> {
     // Hashes of listed names. Two names with one hash only make an innocent choose another name.
     let mut listed = BTreeSet::new();
-    if world.config().travellers() > 0 {
+    if world.config().travellers() > 0 && !population.is_weighted() {
         world.people().for_each(|subject| listed.extend(subject.lookout.names.iter().map(|name| hash(&name.full))));
     }
     let config = world.config();
     (0..config.travellers()).map(move |row| {
         let mut rng = Rng::new(config.seed, DOMAIN, row as u64);
-        if rng.percent(50) { listed_one(&world, &mut rng) } else { innocent(&listed, &mut rng) }
+        if rng.percent(50) {
+            listed_one(&world, &population, &mut rng)
+        } else {
+            innocent(&listed, &population, &mut rng)
+        }
     })
 }
 
@@ -67,16 +71,16 @@ pub(crate) fn hash(name: &str) -> u64 {
 }
 
 /// A listed person under a variation that its name allows.
-fn listed_one(world: &World, rng: &mut Rng) -> Traveller {
+fn listed_one(world: &World, population: &Population, rng: &mut Rng) -> Traveller {
     loop {
-        let subject = world.subject(rng.below(world.config().people));
+        let subject = population.subject(world.config().seed, rng.below(world.config().people));
         let variation = VARIATIONS[rng.below(VARIATIONS.len())];
         if let Some(traveller) = under(&subject, variation, rng) {
             return traveller;
         }
         // A list without a single person has nobody to vary.
         if world.config().people < 50 && world.people().all(|subject| subject.name.is_none()) {
-            return innocent(&BTreeSet::new(), rng);
+            return innocent(&BTreeSet::new(), population, rng);
         }
     }
 }
@@ -106,14 +110,14 @@ fn held(date: BirthDate, rng: &mut Rng) -> String {
     whole.map_or_else(|_| date.from.to_string(), |date| date.to_string())
 }
 
-fn innocent(listed: &BTreeSet<u64>, rng: &mut Rng) -> Traveller {
-    let (mut origin, _, mut name) = name::person(rng);
+fn innocent(listed: &BTreeSet<u64>, population: &Population, rng: &mut Rng) -> Traveller {
+    let (mut origin, _, mut name) = population.person(rng);
     // A long list may use up the names of an origin; after so many tries a namesake it is.
     for _ in 0..1_000 {
         if !listed.contains(&hash(&name.full())) {
             break;
         }
-        (origin, _, name) = name::person(rng);
+        (origin, _, name) = population.person(rng);
     }
     let dob = format!("{:04}-{:02}-{:02}", rng.between(1940, 2007), rng.between(1, 12), rng.between(1, 28));
     let nationality = rng.pick(origin.countries).map(|code| (*code).to_string());

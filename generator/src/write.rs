@@ -94,6 +94,16 @@ pub fn write_lists(dir: &Path, config: &Config) -> Result<Summary, GenerateError
     Ok(summary)
 }
 
+/// Writes entries in the format of `list.csv`.
+pub(crate) fn write_entries(file: &Path, entries: impl Iterator<Item = Subject>) -> Result<(), GenerateError> {
+    let mut csv = table(file)?;
+    row(&mut csv, file, COLUMNS.map(String::from))?;
+    for subject in entries {
+        row(&mut csv, file, COLUMNS.map(|column| cells(&subject, column).join("; ")))?;
+    }
+    csv.flush().map_err(|source| fail(file, source))
+}
+
 pub(crate) fn fail(path: &Path, source: std::io::Error) -> GenerateError {
     GenerateError { file: path.display().to_string(), source }
 }

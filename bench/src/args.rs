@@ -1,11 +1,16 @@
 //! The flags.
 
 use std::path::PathBuf;
+use std::time::Duration;
 
 use clap::{Parser, ValueEnum};
+use generator::border::{Border, BorderConfig};
 use serde::Serialize;
 
+use crate::names::Names;
 use crate::phases::etcd::Work;
+use crate::phases::targets::TargetFlags;
+use crate::phases::users::UserFlags;
 
 const HELP: &str = "\
 Starts a cluster with `portcullis playground`, imports a synthetic list and measures. Each client is a closed loop over the
@@ -42,6 +47,8 @@ Phases run in this order, whatever the order of the flag:
   purge         expired crossings are purged, beside inspections at the first of --rates; only where it is asked for
   etcd          writes, and linearizable reads by id, in turn with three nodes of etcd; only where it is asked for
   day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
+  targets       each performance target with its result, as bench/targets prints them; only where it is asked for
+  users         --accounts users sign in and some of them work, at the usual rate limits; only where it is asked for
 
 A run on tmpfs measures no disk: the report names the file system of the data directory.";
 
@@ -69,6 +76,8 @@ pub enum Phase {
     Purge,
     Etcd,
     Day,
+    Targets,
+    Users,
 }
 
 /// The form of the report on stdout.
@@ -85,7 +94,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, manifest, slots, purge, etcd and day if left out.
+    /// What to measure; everything but lane, manifest, slots, purge, etcd, day, targets and users if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -102,7 +111,13 @@ pub struct Args {
     #[arg(long, default_value_t = 10_000, value_name = "N")]
     #[arg(value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub people: u32,
-    /// Accounts of the phase people.
+    /// Names on that list and of its travellers. Borders and single new lookouts always have generated names.
+    #[arg(long, value_enum, default_value_t)]
+    pub names: Names,
+    /// Persons at the border of the phases targets and users; a tenth as many are looked for.
+    #[arg(long, default_value_t = 5_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
+    pub border: u32,
+    /// Accounts of the phases people and users.
     #[arg(long, default_value_t = 90_000, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=1_000_000))]
     pub accounts: u32,
     /// Of ten questions of the phase overload, those at primary; desk and batches share the others. Each is measured in turn.
@@ -156,13 +171,37 @@ pub struct Args {
     /// Form of the report.
     #[arg(long, value_enum, default_value_t)]
     pub output: Form,
+    #[command(flatten)]
+    pub targets: TargetFlags,
+    #[command(flatten)]
+    pub users: UserFlags,
 }
 
 impl Args {
+    /// The warm-up and the measured time.
+    pub fn times(&self) -> (Duration, Duration) {
+        (Duration::from_secs(self.warm_up), Duration::from_secs(self.seconds))
+    }
+
+    /// The border of `--border`.
+    pub fn small_border(&self) -> Border {
+        Border::new(BorderConfig { seed: self.seed, people: self.border as usize, days: 1 })
+    }
+
     /// Whether a phase was asked for.
     pub fn wants(&self, phase: Phase) -> bool {
         (self.phase.is_empty()
-            && ![Phase::Lane, Phase::Manifest, Phase::Slots, Phase::Purge, Phase::Etcd, Phase::Day].contains(&phase))
+            && ![
+                Phase::Lane,
+                Phase::Manifest,
+                Phase::Slots,
+                Phase::Purge,
+                Phase::Etcd,
+                Phase::Day,
+                Phase::Targets,
+                Phase::Users,
+            ]
+            .contains(&phase))
             || self.phase.contains(&phase)
     }
 }

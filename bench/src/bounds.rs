@@ -17,6 +17,8 @@ const AUDIT_EVENTS: &str = "portcullis_audit_events_total";
 const AUDIT_ENTRIES: &str = "portcullis_audit_entries_total";
 const LEADS: &str = "portcullis_group_leader";
 const PEER_CALLS: &str = "portcullis_peer_calls_total";
+const CANDIDATES: &str = "portcullis_search_candidates";
+const FETCHED: &str = "portcullis_search_fetched";
 const HEARTBEAT: &str = "heartbeat";
 
 /// The work of one node.
@@ -54,6 +56,9 @@ pub struct Bounds {
     pub events_per_audit_entry: Option<f64>,
     /// The same where events come by the outbox: messages delivered in one entry of the audit log.
     pub delivered_per_audit_entry: Option<f64>,
+    /// Records that a query scored, and that it read from storage.
+    pub candidates_per_query: Option<f64>,
+    pub fetched_per_query: Option<f64>,
     /// Of this process.
     pub clients_cpu_seconds_per_1000: Option<f64>,
 }
@@ -67,6 +72,7 @@ impl Bounds {
     pub fn between(before: &Sample, after: &Sample, operations: u64, nodes: &[(u64, u64)]) -> Self {
         let operations = operations as f64;
         let sum = |name: &str| after.sum(name) - before.sum(name);
+        let mean = |histogram: &str| ratio(sum(&format!("{histogram}_sum")), sum(&format!("{histogram}_count")));
         let replicas = after.nodes.len().max(1) as f64;
         let groups: BTreeSet<&str> =
             after.nodes.iter().flat_map(|node| node.metrics.by_group(APPLIED)).map(|(group, _)| group).collect();
@@ -100,6 +106,8 @@ impl Bounds {
             outbox_per_operation: ratio(sum(DELIVERED), operations),
             events_per_audit_entry: ratio(sum(AUDIT_EVENTS), sum(AUDIT_ENTRIES)),
             delivered_per_audit_entry: if sum(DELIVERED) > 0.0 { ratio(sum(DELIVERED), by_outbox) } else { None },
+            candidates_per_query: mean(CANDIDATES),
+            fetched_per_query: mean(FETCHED),
             clients_cpu_seconds_per_1000: ratio(own * 1e3, operations),
         }
     }

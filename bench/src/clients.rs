@@ -91,7 +91,17 @@ pub fn connect_anew(
     user: &str,
     files: channel::Files,
 ) -> Result<Client, BenchError> {
-    let config = Config::new(endpoints.to_vec(), user, "CBP", "2404", "primary");
+    client_showing(endpoints, number, (user, "primary"), files)
+}
+
+/// The same for any purpose.
+pub fn client_showing(
+    endpoints: &[String],
+    number: usize,
+    (user, purpose): (&str, &str),
+    files: channel::Files,
+) -> Result<Client, BenchError> {
+    let config = Config::new(endpoints.to_vec(), user, "CBP", "2404", purpose);
     let entropy = Arc::new(Placed { first: (number % endpoints.len()) as u8, placed: AtomicBool::new(false) });
     Ok(Client::connect(config, network(files)?, Arc::new(WallClock), entropy)?)
 }

@@ -12,7 +12,7 @@ use serde::de::DeserializeOwned;
 
 use crate::error::BenchError;
 use crate::metrics;
-use crate::process::runs_on;
+use crate::process::{cpu_seconds, runs_on};
 use crate::sys::{Signal, bind_to_us, send};
 
 /// Nodes of a measured cluster.
@@ -78,6 +78,7 @@ pub struct Cluster {
     child: Child,
     context: PathBuf,
     nodes: Vec<Node>,
+    records_groups: u16,
     manner: Manner,
 }
 
@@ -87,6 +88,25 @@ impl Cluster {
         // A cluster that was there before would bring its own records, and the figures would be of something else.
         std::fs::create_dir(dir).map_err(|error| BenchError::path(dir, error))?;
         let dir = dir.canonicalize().map_err(|error| BenchError::path(dir, error))?;
+        Self::launch(program, dir, records_groups, manner).await
+    }
+
+    /// Stops the cluster and starts it on the same data with the usual rate limits and quotas.
+    pub async fn with_usual_rates(self) -> Result<Self, BenchError> {
+        let (program, dir, records_groups) = (self.program.clone(), self.dir.clone(), self.records_groups);
+        drop(self);
+        // A playground keeps its rate factor in this file; its flag applies only to a new cluster.
+        let path = dir.join("playground.json");
+        let text = std::fs::read_to_string(&path).map_err(|error| BenchError::path(&path, error))?;
+        let mut layout: serde_json::Value = parse("playground.json", &text)?;
+        layout["rate_factor"] = 1.into();
+        std::fs::write(&path, layout.to_string()).map_err(|error| BenchError::path(&path, error))?;
+        // Only a playground that had to be killed leaves it behind.
+        let _ = std::fs::remove_file(ready_file(&dir));
+        Self::launch(&program, dir, records_groups, Manner::UsualRates).await
+    }
+
+    async fn launch(program: &Path, dir: PathBuf, records_groups: u16, manner: Manner) -> Result<Self, BenchError> {
         let remarks = remarks(&dir);
         let log = File::create(&remarks).map_err(|error| BenchError::path(&remarks, error))?;
         let mut command = Command::new(program);
@@ -97,7 +117,7 @@ impl Cluster {
         bind_to_us(&mut command);
         let child = command.spawn().map_err(|error| BenchError::path(program, error))?;
         let (program, context) = (program.to_path_buf(), PathBuf::new());
-        let mut cluster = Self { program, dir, child, context, nodes: Vec::new(), manner };
+        let mut cluster = Self { program, dir, child, context, nodes: Vec::new(), records_groups, manner };
         cluster.wait_until_ready().await?;
         Ok(cluster)
     }
@@ -133,6 +153,11 @@ impl Cluster {
     /// The nodes.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
+    }
+
+    /// CPU seconds that all nodes have used so far.
+    pub fn cpu_seconds(&self) -> Result<f64, BenchError> {
+        self.nodes.iter().map(|node| cpu_seconds(node.pid)).sum()
     }
 
     /// The program of a further node.

@@ -14,6 +14,7 @@ use crate::bounds::Bounds;
 use crate::clients::client;
 use crate::cluster::Cluster;
 use crate::error::BenchError;
+use crate::output::measuring;
 use crate::process::memory;
 use crate::sample::Sample;
 use crate::work::{Answer, Kind, Supply};
@@ -65,6 +66,8 @@ pub struct Load {
     pub error_kinds: BTreeMap<String, (u64, String)>,
     /// Of the questions about listed travellers, the share whose answer held the right entry.
     pub listed_found: Option<f64>,
+    /// Of the questions about unlisted travellers, the share with a hit. Possible matches do not count.
+    pub unlisted_hit: Option<f64>,
     pub bounds: Bounds,
 }
 
@@ -82,6 +85,8 @@ struct Count {
     slowest_error: Duration,
     listed: u64,
     found: u64,
+    unlisted: u64,
+    hit: u64,
 }
 
 impl Count {
@@ -93,6 +98,8 @@ impl Count {
             slowest_error: Duration::ZERO,
             listed: 0,
             found: 0,
+            unlisted: 0,
+            hit: 0,
         })
     }
 
@@ -106,6 +113,8 @@ impl Count {
         self.slowest_error = self.slowest_error.max(other.slowest_error);
         self.listed += other.listed;
         self.found += other.found;
+        self.unlisted += other.unlisted;
+        self.hit += other.hit;
         other.errors.into_iter().for_each(|(code, (count, text))| self.failed(code, count, text));
         Ok(())
     }
@@ -113,6 +122,18 @@ impl Count {
 
 /// Measures a kind of operation with a number of clients.
 pub async fn measure(
+    cluster: &Cluster,
+    supply: &Arc<Supply>,
+    kind: Kind,
+    clients: u16,
+    times: (Duration, Duration),
+) -> Result<Load, BenchError> {
+    measure_as(&format!("{kind:?}-{clients}").to_lowercase(), cluster, supply, kind, clients, times).await
+}
+
+/// The same, with a name for the timed window.
+pub async fn measure_as(
+    name: &str,
     cluster: &Cluster,
     supply: &Arc<Supply>,
     kind: Kind,
@@ -127,6 +148,7 @@ pub async fn measure(
     }
     tokio::time::sleep(warm_up).await;
     let before = Sample::of(cluster).await?;
+    measuring(name);
     let begun = Instant::now();
     stage.store(MEASURING, Ordering::Relaxed);
     let resident = watch_memory(cluster, begun + time).await?;
@@ -149,6 +171,7 @@ pub async fn measure(
         slowest_error_ms: count.slowest_error.as_secs_f64() * 1e3,
         error_kinds: count.errors,
         listed_found: (count.listed > 0).then(|| count.found as f64 / count.listed as f64),
+        unlisted_hit: (count.unlisted > 0).then(|| count.hit as f64 / count.unlisted as f64),
         bounds: Bounds::between(&before, &after, count.operations, &nodes),
     })
 }
@@ -185,6 +208,9 @@ async fn one_client(
             if let Answer::Listed(found) = answer {
                 count.listed += 1;
                 count.found += u64::from(found);
+            } else if let Answer::Unlisted(hit) = answer {
+                count.unlisted += 1;
+                count.hit += u64::from(hit);
             }
         }
         count.operations += u64::from(stage.load(Ordering::Relaxed) == MEASURING);

@@ -9,6 +9,7 @@ mod load;
 mod machine;
 mod member;
 mod metrics;
+mod names;
 mod output;
 mod phases;
 mod process;
@@ -28,6 +29,10 @@ use tokio::signal::unix::{SignalKind, signal};
 use args::Args;
 use error::BenchError;
 use output::note;
+
+/// The clients share their cores with the nodes, so their allocations should be cheap.
+#[global_allocator]
+static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 #[tokio::main]
 async fn main() -> ExitCode {

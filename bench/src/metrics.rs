@@ -21,12 +21,17 @@ pub struct Scrape {
 impl Scrape {
     /// Reads the metrics of the node at `host:port`.
     pub async fn of(address: &str) -> Result<Self, BenchError> {
+        Self::with_prefix(address, "").await
+    }
+
+    /// Only the metrics whose names start with a prefix, which is much cheaper to parse.
+    pub async fn with_prefix(address: &str, prefix: &str) -> Result<Self, BenchError> {
         let place = format!("http://{address}/metrics");
         let (status, body) = get(address, "/metrics").await?;
         if status != 200 {
             return Err(BenchError::read(place, format!("answered {status}")));
         }
-        Ok(Self::parse(&body))
+        Ok(Self::parse(&String::from_iter(body.split_inclusive('\n').filter(|line| line.starts_with(prefix)))))
     }
 
     fn parse(text: &str) -> Self {

@@ -43,6 +43,11 @@ pub fn note(text: impl std::fmt::Display) {
     let _ = writeln!(io::stderr().lock(), "{text}");
 }
 
+/// Announces a timed window by a name of one word, so that a profiler can attach.
+pub fn measuring(name: &str) {
+    note(format!("measuring {name}"));
+}
+
 /// Columns of equal width under a title: names to the left, figures to the right.
 pub fn table<const N: usize>(title: &str, head: [&str; N], rows: &[[String; N]]) -> String {
     let mut table = Table::new();

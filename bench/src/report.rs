@@ -6,6 +6,7 @@ use serde::Serialize;
 
 use crate::load::Load;
 use crate::machine::Header;
+use crate::names::Names;
 use crate::phases::audit::Audited;
 use crate::phases::day::Day;
 use crate::phases::etcd::Beside;
@@ -20,12 +21,15 @@ use crate::phases::overload::{Loaded, Overload};
 use crate::phases::people::People;
 use crate::phases::sign_on::SignOn;
 use crate::phases::slots::Span;
+use crate::phases::targets::Targets;
 use crate::phases::timing::Timing;
+use crate::phases::users::Users;
 
 /// The report; what was not measured is empty or null.
 #[derive(Debug, Serialize)]
 pub struct Report {
     pub header: Header,
+    pub names: Names,
     /// Travellers that are asked about, by how their name differs from the list's.
     pub travellers: BTreeMap<&'static str, usize>,
     pub import: Vec<Import>,
@@ -46,15 +50,18 @@ pub struct Report {
     pub purge: Vec<crate::phases::purge::Span>,
     pub etcd: Vec<Beside>,
     pub day: Option<Day>,
+    pub targets: Option<Targets>,
+    pub users: Option<Users>,
 }
 
 impl Report {
     /// A report that has nothing yet.
-    pub fn new(header: Header, travellers: BTreeMap<&'static str, usize>) -> Self {
+    pub fn new(header: Header, names: Names, travellers: BTreeMap<&'static str, usize>) -> Self {
         let (import, memory, load) = (Vec::new(), Vec::new(), Vec::new());
         let (gate, sign_on, idle) = (Vec::new(), Vec::new(), Vec::new());
         Self {
             header,
+            names,
             travellers,
             import,
             memory,
@@ -74,6 +81,8 @@ impl Report {
             purge: Vec::new(),
             etcd: Vec::new(),
             day: None,
+            targets: None,
+            users: None,
         }
     }
 
@@ -103,5 +112,7 @@ impl Report {
             + failover
             + self.lane.as_ref().map_or(0, Lane::errors)
             + self.day.as_ref().map_or(0, Day::errors)
+            + self.targets.as_ref().map_or(0, Targets::errors)
+            + self.users.as_ref().map_or(0, Users::errors)
     }
 }

@@ -2,9 +2,8 @@
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
-use std::time::Duration;
 
-use generator::Config;
+use generator::{Config, Population};
 use tempfile::TempDir;
 
 use crate::args::{Args, Phase};
@@ -16,7 +15,7 @@ use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
     audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, overload, people, purge, sign_on,
-    slots, timing,
+    slots, targets, timing, users,
 };
 use crate::report::Report;
 use crate::sample::Sample;
@@ -25,7 +24,7 @@ use crate::work::{Kind, Supply};
 use crate::{load, tables};
 
 /// Records groups of the measured cluster.
-const RECORDS_GROUPS: u16 = 2;
+pub const RECORDS_GROUPS: u16 = 2;
 /// Questions to the nodes in turn before their memory is looked at.
 const ASKED_BEFORE_MEMORY: usize = 1_500;
 /// Records groups of the cluster at rest: with directory and audit log, six groups.
@@ -38,6 +37,7 @@ struct Run<'a> {
     output: Output,
     program: PathBuf,
     dir: PathBuf,
+    population: Population,
     supply: Arc<Supply>,
     report: Report,
 }
@@ -48,12 +48,14 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     let program = program(args)?;
     let (dir, _temporary) = directory(args)?;
     let config = Config { seed: args.seed, people: args.people as usize };
-    let supply = Arc::new(Supply::new(&config));
+    let population = args.names.population()?;
+    let supply = Arc::new(Supply::new(&config, &population));
     let node = program.with_file_name("portcullis-node");
     let header = Header::read(args, &dir, &node, (NODES, RECORDS_GROUPS))?;
     output.text(&header.to_text())?;
-    let report = Report::new(header, supply.mix());
-    let mut run = Run { args, output, program, dir, supply, report };
+    output.text(&format!("Names     {}", args.names.description()))?;
+    let report = Report::new(header, args.names, supply.mix());
+    let mut run = Run { args, output, program, dir, population, supply, report };
     if Phase::value_is_wanted(args, &[Phase::Import, Phase::Memory]) {
         run.ofac().await?;
     }
@@ -103,6 +105,12 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     if args.wants(Phase::Day) {
         run.day().await?;
     }
+    if args.wants(Phase::Targets) {
+        run.targets().await?;
+    }
+    if args.wants(Phase::Users) {
+        run.users(&config).await?;
+    }
     output.document(&run.report)?;
     Ok(run.report.errors())
 }
@@ -124,14 +132,10 @@ impl Run<'_> {
         let lists = self.dir.join("lists");
         let list = lists.join("list.csv");
         if !list.is_file() {
-            generator::write_lists(&lists, config)?;
+            std::fs::create_dir_all(&lists).map_err(|error| BenchError::path(&lists, error))?;
+            self.population.write_list(&list, config.seed, 0..config.people)?;
         }
         Ok(list)
-    }
-
-    /// Time that does not count, and the measured time.
-    fn times(&self) -> (Duration, Duration) {
-        (Duration::from_secs(self.args.warm_up), Duration::from_secs(self.args.seconds))
     }
 
     /// The real list, on a cluster of its own.
@@ -195,7 +199,7 @@ impl Run<'_> {
         for clients in &self.args.clients {
             settle(cluster).await?;
             note(format!("{}: {clients} clients", kind.title()));
-            loads.push(load::measure(cluster, &self.supply, kind, *clients, self.times()).await?);
+            loads.push(load::measure(cluster, &self.supply, kind, *clients, self.args.times()).await?);
         }
         self.output.text(&tables::to_text(&loads))?;
         self.report.load.extend(loads);
@@ -205,7 +209,7 @@ impl Run<'_> {
     async fn audit(&mut self, config: &Config) -> Result<(), BenchError> {
         let cluster = self.cluster("audited", RECORDS_GROUPS).await?;
         import::times(&cluster, "list", "csv", &self.list(config)?, &["first time"]).await?;
-        let measured = audit::measure(&cluster, &self.supply, self.times()).await?;
+        let measured = audit::measure(&cluster, &self.supply, self.args.times()).await?;
         self.output.text(&audit::to_text(&measured))?;
         self.report.audit = Some(measured);
         Ok(())
@@ -218,7 +222,7 @@ impl Run<'_> {
         let ungated = Cluster::start(&self.program, &dir, RECORDS_GROUPS, Manner::PlainText).await?;
         let list = self.list(config)?;
         note("asking both in turn");
-        let measured = gate::measure((&gated, &ungated), &list, &self.supply, self.times()).await?;
+        let measured = gate::measure((&gated, &ungated), &list, &self.supply, self.args.times()).await?;
         self.output.text(&gate::to_text(&measured))?;
         self.report.gate = measured;
         Ok(())
@@ -231,7 +235,7 @@ impl Run<'_> {
         for way in sign_on::Way::ALL {
             for clients in &self.args.clients {
                 note(format!("log-on {}: {clients} clients", way.title()));
-                measured.push(sign_on::measure(&cluster, way, *clients, self.times()).await?);
+                measured.push(sign_on::measure(&cluster, way, *clients, self.args.times()).await?);
             }
         }
         self.output.text(&sign_on::to_text(&measured))?;
@@ -242,7 +246,7 @@ impl Run<'_> {
     async fn etcd(&mut self) -> Result<(), BenchError> {
         let (cluster, dir) = (self.cluster("beside", RECORDS_GROUPS).await?, self.dir.join("etcd"));
         let work = (&self.supply, &self.args.work[..], &self.args.clients[..]);
-        self.report.etcd = etcd::measure(&cluster, (&self.args.etcd, &dir), work, self.times()).await?;
+        self.report.etcd = etcd::measure(&cluster, (&self.args.etcd, &dir), work, self.args.times()).await?;
         self.output.text(&etcd::to_text(&self.report.etcd))
     }
 
@@ -256,11 +260,28 @@ impl Run<'_> {
         Ok(())
     }
 
+    async fn targets(&mut self) -> Result<(), BenchError> {
+        let measured =
+            targets::measure((&self.program, &self.dir), (&self.population, &self.supply), self.args).await?;
+        self.output.text(&targets::to_text(&measured))?;
+        self.report.targets = Some(measured);
+        Ok(())
+    }
+
+    async fn users(&mut self, config: &Config) -> Result<(), BenchError> {
+        let cluster = self.cluster("users", RECORDS_GROUPS).await?;
+        import::import(&cluster, "csv", &self.list(config)?).await?;
+        let measured = users::measure(cluster, &self.dir.join("users-files"), &self.supply, self.args).await?;
+        self.output.text(&users::to_text(&measured))?;
+        self.report.users = Some(measured);
+        Ok(())
+    }
+
     async fn manifest(&mut self, config: &Config) -> Result<(), BenchError> {
         let cluster = self.cluster("manifests", RECORDS_GROUPS).await?;
         import::import(&cluster, "csv", &self.list(config)?).await?;
         settle(&cluster).await?;
-        self.report.manifest = manifest::measure(&cluster, config).await?;
+        self.report.manifest = manifest::measure(&cluster, self.supply.travellers()).await?;
         self.output.text(&manifest::to_text(&self.report.manifest))
     }
 
@@ -269,7 +290,7 @@ impl Run<'_> {
         import::import(&cluster, "csv", &self.list(config)?).await?;
         settle(&cluster).await?;
         let how = (RECORDS_GROUPS, self.args.move_rate, self.args.move_screens);
-        self.report.slots = slots::measure(&cluster, &self.supply, how, self.times()).await?;
+        self.report.slots = slots::measure(&cluster, &self.supply, how, self.args.times()).await?;
         self.output.text(&slots::to_text(&self.report.slots))
     }
 
@@ -282,7 +303,8 @@ impl Run<'_> {
     async fn overload(&mut self, config: &Config) -> Result<(), BenchError> {
         let cluster = self.cluster("overloaded", RECORDS_GROUPS).await?;
         let list = self.list(config)?;
-        let measured = overload::measure(&cluster, &list, &self.supply, self.times(), &self.args.lane_tenths).await?;
+        let measured =
+            overload::measure(&cluster, &list, &self.supply, self.args.times(), &self.args.lane_tenths).await?;
         self.output.text(&overload::to_text(&measured))?;
         self.report.overload = Some(measured);
         Ok(())
@@ -292,7 +314,7 @@ impl Run<'_> {
         note("starting a cluster where each may ask as much as usual");
         let dir = self.dir.join("flooded");
         let cluster = Cluster::start(&self.program, &dir, RECORDS_GROUPS, Manner::UsualRates).await?;
-        let measured = flood::measure(&cluster, &self.list(config)?, &self.supply, self.times()).await?;
+        let measured = flood::measure(&cluster, &self.list(config)?, &self.supply, self.args.times()).await?;
         self.output.text(&flood::to_text(&measured))?;
         self.report.flood = Some(measured);
         Ok(())
@@ -302,7 +324,7 @@ impl Run<'_> {
         let cluster = self.cluster("timing", RECORDS_GROUPS).await?;
         let list = self.list(config)?;
         let asked = (&*self.supply, self.args.seed);
-        let measured = timing::measure(&cluster, &list, asked, self.times()).await?;
+        let measured = timing::measure(&cluster, &list, asked, self.args.times()).await?;
         self.output.text(&timing::to_text(&measured))?;
         self.report.timing = Some(measured);
         Ok(())
@@ -311,7 +333,8 @@ impl Run<'_> {
     async fn people(&mut self, config: &Config) -> Result<(), BenchError> {
         let cluster = self.cluster("people", RECORDS_GROUPS).await?;
         let measured =
-            people::measure((&cluster, &self.list(config)?), &self.supply, self.args.accounts, self.times()).await?;
+            people::measure((&cluster, &self.list(config)?), &self.supply, self.args.accounts, self.args.times())
+                .await?;
         self.output.text(&people::to_text(&measured))?;
         self.report.people = Some(measured);
         Ok(())

@@ -11,6 +11,8 @@ const APPLIED: &str = "portcullis_group_applied_entries_total";
 const INDEXED: &str = "portcullis_index_records_total";
 /// Nothing may have moved for so long.
 const QUIET: Duration = Duration::from_millis(1_200);
+/// All nodes together use less than this at rest.
+const RESTING_CORES: f64 = 0.3;
 /// It is measured then even so, and said.
 const MAX: Duration = Duration::from_secs(60);
 
@@ -29,5 +31,19 @@ pub async fn settle(cluster: &Cluster) -> Result<(), BenchError> {
         tokio::time::sleep(QUIET).await;
     }
     note(format!("the cluster is still at work after {} s of rest; measuring all the same", MAX.as_secs()));
+    Ok(())
+}
+
+/// Waits until the nodes use little CPU. This also sees work that no counter shows, such as merges and compactions.
+pub async fn rest(cluster: &Cluster) -> Result<(), BenchError> {
+    let until = Instant::now() + MAX;
+    while Instant::now() < until {
+        let before = cluster.cpu_seconds()?;
+        tokio::time::sleep(QUIET).await;
+        if cluster.cpu_seconds()? - before < RESTING_CORES * QUIET.as_secs_f64() {
+            return Ok(());
+        }
+    }
+    note(format!("the nodes are still busy after {} s; measuring all the same", MAX.as_secs()));
     Ok(())
 }

@@ -27,12 +27,17 @@ fn figures(title: &str, loads: &[Load]) -> String {
             let latency = load.latency_ms;
             let times = [latency.p50, latency.p99, latency.p999, latency.max].map(figure);
             let [p50, p99, p999, max] = times;
-            let found = load.listed_found.map(|share| share * 100.0);
+            let [found, hit] =
+                [load.listed_found, load.unlisted_hit].map(|it| figure_or_none(it.map(|share| share * 100.0)));
             let (clients, rate) = (load.clients.to_string(), figure(load.per_second));
-            [clients, rate, p50, p99, p999, max, load.errors.to_string(), figure_or_none(found)]
+            [clients, rate, p50, p99, p999, max, load.errors.to_string(), found, hit]
         })
         .collect();
-    table(title, ["clients", "per s", "p50 ms", "p99", "p99.9", "max", "errors", "listed found %"], &rows)
+    table(
+        title,
+        ["clients", "per s", "p50 ms", "p99", "p99.9", "max", "errors", "listed found %", "unlisted hit %"],
+        &rows,
+    )
 }
 
 fn cluster(loads: &[Load]) -> String {

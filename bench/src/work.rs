@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use client::{Client, ClientError, convert, v1};
-use generator::{Config, Traveller, World};
+use generator::{Config, Population, Traveller, World};
 use serde::Serialize;
 
 /// Added to the seed of the list: new lookouts are of people who are not on it.
@@ -36,6 +36,7 @@ impl Kind {
 /// Everything that clients draw from.
 pub struct Supply {
     travellers: Vec<Traveller>,
+    stride: usize,
     new: World,
     next: AtomicU64,
 }
@@ -52,13 +53,25 @@ pub enum Answer {
     Done,
     /// A listed traveller was found, or not.
     Listed(bool),
+    /// An unlisted traveller got a hit, or not.
+    Unlisted(bool),
 }
 
 impl Supply {
     /// The supply of a list.
-    pub fn new(config: &Config) -> Self {
+    pub fn new(config: &Config, population: &Population) -> Self {
         let new = generator::lists(&Config { seed: config.seed ^ NEW_PEOPLE, people: usize::MAX });
-        Self { travellers: generator::lists(config).travellers().collect(), new, next: AtomicU64::new(0) }
+        Self { travellers: population.travellers(config), stride: STRIDE, new, next: AtomicU64::new(0) }
+    }
+
+    /// Gives each of so many clients its own share of the travellers to begin with.
+    pub fn spread_over(self, clients: u16) -> Self {
+        Self { stride: self.travellers.len() / usize::from(clients), ..self }
+    }
+
+    /// All travellers.
+    pub fn travellers(&self) -> &[Traveller] {
+        &self.travellers
     }
 
     /// How the travellers come to be written as they are, with their number.
@@ -77,7 +90,7 @@ impl Supply {
             Kind::Local => "local",
             Kind::Linearizable => "linearizable",
         };
-        let traveller = &self.travellers[(client * STRIDE + turn) % self.travellers.len()];
+        let traveller = &self.travellers[(client * self.stride + turn) % self.travellers.len()];
         let text = |value: &Option<String>| value.clone().unwrap_or_default();
         let question = v1::ScreenRequest {
             name: traveller.name.clone(),
@@ -110,7 +123,7 @@ impl Operation<'_> {
                     return Err(("partial".to_string(), "a group did not answer".to_string()));
                 }
                 Ok(match &traveller.truth.expected {
-                    None => Answer::Done,
+                    None => Answer::Unlisted(!answer.hits.is_empty()),
                     Some(expected) => Answer::Listed(answer.hits.iter().any(|hit| hit.source_ref == *expected)),
                 })
             }
@@ -124,7 +137,7 @@ mod tests {
 
     #[test]
     fn questions_follow_from_the_seed_and_lookouts_never_repeat() {
-        let supply = Supply::new(&Config { seed: 3, people: 200 });
+        let supply = Supply::new(&Config { seed: 3, people: 200 }, &Population::default());
         let name = |client, turn| match supply.operation(Kind::Local, client, turn) {
             Operation::Screen(question, _) => question.name,
             Operation::Write(_) => String::new(),

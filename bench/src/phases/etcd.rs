@@ -21,7 +21,7 @@ use crate::cluster::Cluster;
 use crate::error::BenchError;
 use crate::load::{Latency, latencies};
 use crate::member::{AUDIT_LOG, Member};
-use crate::output::{figure, note, table};
+use crate::output::{figure, measuring, note, table};
 use crate::phases::failover::leader;
 use crate::process::cpu_seconds;
 use crate::sample::Sample;
@@ -32,6 +32,8 @@ const START_MAX: Duration = Duration::from_secs(60);
 const DEADLINE: Duration = Duration::from_secs(10);
 /// Records that are read, over and over.
 const READ: usize = 256;
+/// Clients that write them.
+const WRITERS: usize = 16;
 /// Records of one list, and how many go together: into a batch of ours, and into a transaction of etcd, which takes no more.
 const LIST: (usize, usize, usize) = (1_024, 256, 128);
 /// Clients that send lists.
@@ -95,6 +97,7 @@ pub struct Side {
     pub latency_ms: Latency,
     /// Of its three nodes together.
     pub processor_ms_each: f64,
+    pub client_processor_ms_each: f64,
 }
 
 /// Both, with a number of clients.
@@ -250,14 +253,16 @@ struct Count {
     took: Histogram<u64>,
     seconds: f64,
     processor: f64,
+    client_processor: f64,
 }
 
 impl Contender {
     /// When it has what is to be read.
     async fn ready(askers: Vec<Asker>, pids: Vec<u32>, supply: &Supply) -> Result<Self, BenchError> {
         let mut keys = Vec::new();
-        for asker in askers.iter().cycle().take(READ) {
-            keys.push(asker.write(supply).await?);
+        while keys.len() < READ {
+            let writes = askers.iter().take(WRITERS.min(READ - keys.len())).map(|asker| asker.write(supply));
+            keys.extend(try_join_all(writes).await?);
         }
         Ok(Self { askers, pids, keys: Arc::new(keys) })
     }
@@ -274,6 +279,7 @@ impl Contender {
         time: Duration,
     ) -> Result<Count, BenchError> {
         let (begun, before) = (Instant::now(), self.processor()?);
+        let own = cpu_seconds(std::process::id())?;
         let loops = self.askers.iter().take(clients.into()).enumerate().map(|(number, asker)| {
             let (asker, supply, keys) = (asker.clone(), supply.clone(), self.keys.clone());
             tokio::spawn(async move {
@@ -295,7 +301,12 @@ impl Contender {
         for one in try_join_all(loops).await.map_err(|error| BenchError::read("a client", error))? {
             one?.into_iter().for_each(|micros| took.saturating_record(micros));
         }
-        Ok(Count { took, seconds: begun.elapsed().as_secs_f64(), processor: self.processor()? - before })
+        Ok(Count {
+            took,
+            seconds: begun.elapsed().as_secs_f64(),
+            processor: self.processor()? - before,
+            client_processor: cpu_seconds(std::process::id())? - own,
+        })
     }
 }
 
@@ -307,48 +318,87 @@ impl Side {
             per_second: done / (first.seconds + second.seconds),
             latency_ms: Latency::of(&took),
             processor_ms_each: (first.processor + second.processor) * 1e3 / done,
+            client_processor_ms_each: (first.client_processor + second.client_processor) * 1e3 / done,
         }
     }
 }
 
-/// Each work with each number of clients: ours, etcd twice, and ours again, so that a machine that drifts favours neither.
+/// Our cluster and one of etcd, which runs until this is dropped.
+pub struct Comparison<'a> {
+    cluster: &'a Cluster,
+    supply: &'a Arc<Supply>,
+    ours: Contender,
+    etcd: Contender,
+    _nodes: Vec<Child>,
+}
+
+impl<'a> Comparison<'a> {
+    /// Starts etcd, and prepares both for up to so many clients.
+    pub async fn start(
+        cluster: &'a Cluster,
+        (program, dir): (&Path, &Path),
+        supply: &'a Arc<Supply>,
+        most: u16,
+    ) -> Result<Self, BenchError> {
+        let most = usize::from(most);
+        let (nodes, addresses) = start(program, dir, cluster.nodes().len())?;
+        let leads = leading(&addresses).await?;
+        let askers =
+            addresses.iter().cycle().take(most).map(|address| Ok(Asker::Etcd(connect(address)?, connect(leads)?)));
+        let askers = askers.collect::<Result<_, BenchError>>()?;
+        let etcd = Contender::ready(askers, nodes.iter().filter_map(Child::id).collect(), supply).await?;
+        let leads = leader(cluster, &AUDIT_LOG.to_string()).await? as usize - 1;
+        let (follower, leads) = (&cluster.nodes()[(leads + 1) % cluster.nodes().len()], &cluster.nodes()[leads]);
+        let askers = (0..most)
+            .map(|number| Ok(Asker::Ours(client(cluster, number)?, Member::new(cluster, follower, leads)?.into())));
+        let askers = askers.collect::<Result<_, BenchError>>()?;
+        let ours = Contender::ready(askers, cluster.nodes().iter().map(|node| node.pid).collect(), supply).await?;
+        Ok(Self { cluster, supply, ours, etcd, _nodes: nodes })
+    }
+
+    /// Ours, etcd twice, and ours again, so that a machine that drifts favours neither.
+    pub async fn compare(
+        &self,
+        name: &str,
+        (work, clients): (Work, u16),
+        (warm_up, time): (Duration, Duration),
+    ) -> Result<Beside, BenchError> {
+        let turn = async |who: &Contender, window: Option<&str>| {
+            // Ours indexes after it has answered, which is not to be etcd's burden.
+            if matches!(work, Work::Write | Work::List) {
+                settle(self.cluster).await?;
+            }
+            if let Some(suffix) = window {
+                measuring(&format!("{name}{suffix}"));
+            }
+            who.turn(self.supply, (work, clients), if window.is_some() { time / 2 } else { warm_up }).await
+        };
+        let Self { cluster, ours, etcd, .. } = self;
+        turn(ours, None).await?;
+        turn(etcd, None).await?;
+        let refused = Sample::of(cluster).await?.sum(REFUSED);
+        let first = turn(ours, Some("")).await?;
+        let etcd = Side::of(work, turn(etcd, Some("-etcd")).await?, turn(etcd, Some("-etcd-again")).await?);
+        let ours = Side::of(work, first, turn(ours, Some("-again")).await?);
+        Ok(Beside { work, clients, ours, refused: Sample::of(cluster).await?.sum(REFUSED) - refused, etcd })
+    }
+}
+
+/// Each work with each number of clients.
 pub async fn measure(
     cluster: &Cluster,
     (program, dir): (&Path, &Path),
     (supply, works, clients): (&Arc<Supply>, &[Work], &[u16]),
-    (warm_up, time): (Duration, Duration),
+    times: (Duration, Duration),
 ) -> Result<Vec<Beside>, BenchError> {
-    let most = usize::from(clients.iter().copied().fold(FEEDERS, u16::max));
-    let (nodes, addresses) = start(program, dir, cluster.nodes().len())?;
-    let leads = leading(&addresses).await?;
-    let askers = addresses.iter().cycle().take(most).map(|address| Ok(Asker::Etcd(connect(address)?, connect(leads)?)));
-    let askers = askers.collect::<Result<_, BenchError>>()?;
-    let etcd = Contender::ready(askers, nodes.iter().filter_map(Child::id).collect(), supply).await?;
-    let leads = leader(cluster, &AUDIT_LOG.to_string()).await? as usize - 1;
-    let (follower, leads) = (&cluster.nodes()[(leads + 1) % cluster.nodes().len()], &cluster.nodes()[leads]);
-    let askers = (0..most)
-        .map(|number| Ok(Asker::Ours(client(cluster, number)?, Member::new(cluster, follower, leads)?.into())));
-    let askers = askers.collect::<Result<_, BenchError>>()?;
-    let ours = Contender::ready(askers, cluster.nodes().iter().map(|node| node.pid).collect(), supply).await?;
+    let most = clients.iter().copied().fold(FEEDERS, u16::max);
+    let comparison = Comparison::start(cluster, (program, dir), supply, most).await?;
     let mut measured = Vec::new();
     let single =
         works.iter().filter(|work| **work != Work::List).flat_map(|work| clients.iter().map(|it| (*work, *it)));
     for (work, clients) in single.chain(works.contains(&Work::List).then_some((Work::List, FEEDERS))) {
         note(format!("{work:?}: {clients} clients"));
-        let turn = async |who: &Contender, time| {
-            // Ours indexes after it has answered, which is not to be etcd's burden.
-            if matches!(work, Work::Write | Work::List) {
-                settle(cluster).await?;
-            }
-            who.turn(supply, (work, clients), time).await
-        };
-        turn(&ours, warm_up).await?;
-        turn(&etcd, warm_up).await?;
-        let refused = Sample::of(cluster).await?.sum(REFUSED);
-        let first = turn(&ours, time / 2).await?;
-        let etcd = Side::of(work, turn(&etcd, time / 2).await?, turn(&etcd, time / 2).await?);
-        let ours = Side::of(work, first, turn(&ours, time / 2).await?);
-        measured.push(Beside { work, clients, ours, refused: Sample::of(cluster).await?.sum(REFUSED) - refused, etcd });
+        measured.push(comparison.compare(&format!("{work:?}-{clients}").to_lowercase(), (work, clients), times).await?);
     }
     Ok(measured)
 }

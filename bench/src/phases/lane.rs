@@ -25,7 +25,7 @@ use crate::phases::memory::{self, Memory};
 use crate::settle::settle;
 
 /// Clients that share the calls.
-const LANES: usize = 24;
+pub const LANES: usize = 24;
 const WEEK_MS: u64 = 7 * 24 * 60 * 60 * 1_000;
 
 /// What was measured.
@@ -47,17 +47,20 @@ pub struct Loaded {
     seconds: f64,
 }
 
+/// Inspections at one rate.
 #[derive(Debug, Serialize)]
-struct Rate {
+pub struct Rate {
     per_second: u32,
-    answered: u64,
+    pub answered: u64,
     /// Calls that failed, or were not answered as a whole.
-    errors: u64,
+    pub errors: u64,
     travellers: usize,
     /// Those whose answer had a crossing of theirs.
     with_history: usize,
     /// From when each call was due.
-    latency_ms: Latency,
+    pub latency_ms: Latency,
+    /// From when it was sent, which leaves out the lateness of the client's timer.
+    pub from_send_ms: Latency,
 }
 
 impl Lane {
@@ -74,9 +77,8 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Lane,
     // From all over the day, and none twice as long as there are enough.
     let needed = args.rates.iter().map(|rate| u64::from(*rate) * (args.warm_up + args.seconds)).sum::<u64>() as usize;
     let every = (border.calls().count() / needed).max(1);
-    let mut calls: Vec<_> = border.calls().step_by(every).map(|call| question(call.crossing)).enumerate().collect();
-    calls.sort_by_key(|(number, _)| (*number as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15));
-    let mut calls = calls.iter().map(|(_, call)| call.clone()).cycle();
+    let calls = shuffled_calls(border, every);
+    let mut calls = calls.iter().cycle().cloned();
     let lanes = (0..LANES).map(|number| client(cluster, number)).collect::<Result<Vec<_>, _>>()?;
     let mut rates = Vec::new();
     for rate in &args.rates {
@@ -86,6 +88,13 @@ pub async fn measure(cluster: &Cluster, dir: &Path, args: &Args) -> Result<Lane,
         rates.push(at_rate(&lanes, &mut calls, *rate, args.seconds).await?);
     }
     Ok(Lane { loads, disk_mb: disk_mb(cluster)?, rates, memory: memory::of(cluster, "border")? })
+}
+
+/// One in `every` of the day's calls, in a fixed shuffled order.
+pub fn shuffled_calls(border: Border, every: usize) -> Vec<v1::InspectRequest> {
+    let mut calls: Vec<_> = border.calls().step_by(every).map(|call| question(call.crossing)).enumerate().collect();
+    calls.sort_by_key(|(number, _)| (*number as u64).wrapping_mul(0x9e37_79b9_7f4a_7c15));
+    calls.into_iter().map(|(_, call)| call).collect()
 }
 
 /// Brings in its lookouts, documents and persons, and their crossings of so many weeks.
@@ -173,7 +182,8 @@ pub fn question(Crossing { lane, direction, mode, travellers, plate, conveyance,
     v1::InspectRequest { lane, direction, mode, travellers, plate, conveyance, ..Default::default() }
 }
 
-async fn at_rate(
+/// Sends inspections by the clock.
+pub async fn at_rate(
     lanes: &[Client],
     calls: impl Iterator<Item = v1::InspectRequest>,
     per_second: u32,
@@ -184,19 +194,32 @@ async fn at_rate(
         let (due, lane) =
             (began + Duration::from_secs(number) / per_second, lanes[number as usize % lanes.len()].clone());
         sleep_until(due).await;
-        asked.spawn(async move { (lane.inspect(call).await, due.elapsed()) });
+        asked.spawn(async move {
+            let sent = Instant::now();
+            (lane.inspect(call).await, due.elapsed(), sent.elapsed())
+        });
     }
     let (mut took, mut errors, mut travellers, mut with_history) = (latencies()?, 0, 0, 0);
-    for (answer, time) in asked.join_all().await {
+    let mut from_send = latencies()?;
+    for (answer, time, since_sent) in asked.join_all().await {
         let Some(answer) = answer.ok().filter(|answer| answer.unchecked.is_empty()) else {
             errors += 1;
             continue;
         };
         took.saturating_record(time.as_micros() as u64);
+        from_send.saturating_record(since_sent.as_micros() as u64);
         travellers += answer.travellers.len();
         with_history += answer.travellers.iter().filter(|one| !one.crossings.is_empty()).count();
     }
-    Ok(Rate { per_second, answered: took.len(), errors, travellers, with_history, latency_ms: Latency::of(&took) })
+    Ok(Rate {
+        per_second,
+        answered: took.len(),
+        errors,
+        travellers,
+        with_history,
+        latency_ms: Latency::of(&took),
+        from_send_ms: Latency::of(&from_send),
+    })
 }
 
 fn disk_mb(cluster: &Cluster) -> Result<f64, BenchError> {

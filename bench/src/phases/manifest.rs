@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use client::v1;
-use generator::{Config, Traveller};
+use generator::Traveller;
 use serde::Serialize;
 use tokio::time::{Instant, sleep};
 
@@ -49,11 +49,11 @@ fn paxlst(flight: usize, travellers: &str) -> Vec<u8> {
 }
 
 /// Measures both loads on a cluster that has the list.
-pub async fn measure(cluster: &Cluster, config: &Config) -> Result<Vec<Submissions>, BenchError> {
+pub async fn measure(cluster: &Cluster, travellers: &[Traveller]) -> Result<Vec<Submissions>, BenchError> {
     let client = client_at(cluster, cluster.endpoints(), ("supervisor", "vetting"))?;
     client.boarding_updates(v1::BoardingUpdatesRequest::default()).await?;
-    let (listed, others): (Vec<_>, Vec<_>) =
-        generator::lists(config).travellers().partition(|it| it.truth.expected.is_some());
+    let (listed, others): (Vec<&Traveller>, Vec<&Traveller>) =
+        travellers.iter().partition(|it| it.truth.expected.is_some());
     let mut people = listed
         .iter()
         .cycle()

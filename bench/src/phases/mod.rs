@@ -16,4 +16,6 @@ pub mod people;
 pub mod purge;
 pub mod sign_on;
 pub mod slots;
+pub mod targets;
 pub mod timing;
+pub mod users;

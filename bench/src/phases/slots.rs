@@ -108,7 +108,7 @@ async fn span(
             Ok(Answer::Listed(is_found)) => {
                 missed += u64::from(*found.entry(question).or_insert(is_found) && !is_found)
             }
-            Ok(Answer::Done) => {}
+            Ok(Answer::Done | Answer::Unlisted(_)) => {}
             Err((code, text)) => {
                 note(format!("{code}: {text}"));
                 errors += 1;

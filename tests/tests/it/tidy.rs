@@ -47,7 +47,7 @@ const ONLY_IN: [(&str, &[&str]); 17] = [
     ("fuser", &["tests"]),
     ("rustls", &["channel"]),
     ("x509-parser", &["channel"]),
-    ("rcgen", &["channel", "cli"]),
+    ("rcgen", &["channel", "cli", "bench"]),
 ];
 
 /// What must not be named in `model`, with the reason.

@@ -1,0 +1,34 @@
+//! Reads and writes beside etcd, on an empty cluster.
+
+use std::sync::Arc;
+
+use super::figures::Quantity::{ClientCpuMs, EtcdCpuMs, EtcdPerSecond, NodeCpuMs, P99Ms, PerSecond, Refused};
+use super::{Build, CLIENTS, Row};
+use crate::error::BenchError;
+use crate::phases::etcd::{Beside, Comparison, Work};
+use crate::work::Supply;
+
+pub(super) async fn measure(build: &mut Build<'_>, supply: &Arc<Supply>) -> Result<(), BenchError> {
+    let (cluster, dir) = (build.cluster("targets-records").await?, build.dir.join(build.named("targets-etcd")));
+    let comparison = Comparison::start(&cluster, (&build.args.etcd, &dir), supply, CLIENTS).await?;
+    for (row, work, name) in [(Row::Reads, Work::Read, "read"), (Row::Writes, Work::Write, "write")] {
+        if !build.wants(&[row]) {
+            continue;
+        }
+        let compared = comparison.compare(&build.named(name), (work, CLIENTS), build.args.times()).await;
+        let result = compared.and_then(|Beside { ours, etcd, refused, .. }| {
+            let values = [
+                (PerSecond, ours.per_second),
+                (EtcdPerSecond, etcd.per_second),
+                (P99Ms, ours.latency_ms.p99),
+                (Refused, refused),
+                (NodeCpuMs, ours.processor_ms_each),
+                (ClientCpuMs, ours.client_processor_ms_each),
+                (EtcdCpuMs, etcd.processor_ms_each),
+            ];
+            build.record(name, values)
+        });
+        build.survive(name, result)?;
+    }
+    Ok(())
+}

@@ -118,10 +118,12 @@ mod tests {
     use super::*;
     use crate::audit::circumstances::Circumstances;
     use crate::audit::event::EventDraft;
+    use crate::cluster::level::Level;
     use crate::command::Command;
     use crate::command::append::AppendEvents;
     use crate::command::testing::*;
     use crate::storage::outcome::Outcome;
+    use crate::storage::tables::LEVEL;
     use proptest::prelude::*;
 
     fn event_of(session: Option<u8>, port: &str) -> EventDraft {
@@ -162,6 +164,20 @@ mod tests {
         assert_eq!(numbers, [some(1, 1), some(2, 2), some(3, 3), some(1, 4), some(2, 5), some(1, 6)]);
         assert_eq!(check(&leaves(&world)), Ok(()), "whoever verifies forgets by the same rule");
         assert_eq!(world.forgotten(), (2, 2), "what is kept is what goes on");
+    }
+
+    #[test]
+    fn from_level_ten_old_sessions_are_forgotten_when_a_new_one_begins() {
+        for (level, kept) in [(Level::INTERFACES, 0), (Level::LEAN, 2)] {
+            let mut world = World::audit();
+            world.set(LEVEL, (), level);
+            append(&mut world, vec![event_of(Some(1), "A"), event_of(Some(2), "A")]);
+            world.time = world.time.after(2 * SESSION_KEPT_MS);
+            append(&mut world, vec![event_of(None, "A")]);
+            assert_eq!(world.forgotten(), (kept, kept));
+            append(&mut world, vec![event_of(Some(3), "A")]);
+            assert_eq!(world.forgotten(), (1, 1));
+        }
     }
 
     proptest! {

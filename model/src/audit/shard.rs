@@ -113,9 +113,10 @@ impl Shards {
     /// runs back, so nothing comes to a year that was closed.
     pub fn begun_at(&self, time: UnixMillis, newest: &Frontier) -> Option<Shard> {
         let (year, before) = (year_of(time), self.newest());
-        let end = YearEnd { year: before.year, size: newest.size(), root: newest.root() };
-        let follows = Some(end).filter(|end| end.size > 0);
-        (year > before.year).then_some(Shard { year, first: self.size, follows })
+        (year > before.year).then(|| {
+            let end = YearEnd { year: before.year, size: newest.size(), root: newest.root() };
+            Shard { year, first: self.size, follows: Some(end).filter(|end| end.size > 0) }
+        })
     }
 }
 

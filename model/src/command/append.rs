@@ -12,12 +12,13 @@ use crate::audit::sequences::{Last, SESSION_KEPT_MS, Scope};
 use crate::base::error::RefusalCode;
 use crate::base::ids::GroupId;
 use crate::base::known_bugs::{KnownBug, planted};
+use crate::cluster::level::Level;
 use crate::command::decide::Context;
 use crate::command::{Appended, Outcome};
 use crate::crypto::merkle::{Frontier, Hash};
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
-/// Numbers of sessions that one entry forgets at most.
+/// Numbers of sessions that are forgotten at a time.
 const FORGOTTEN_MAX: usize = 8;
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -63,6 +64,26 @@ fn next(view: &dyn View, context: Context, counted: &mut BTreeMap<Scope, Last>, 
         counted.insert(scope, next);
     }
     Ok(next.number)
+}
+
+/// Forgets sessions that are long over. One whose numbers began again keeps its new number.
+fn forget_sessions(
+    view: &dyn View,
+    context: Context,
+    counted: &BTreeMap<Scope, Last>,
+    most: usize,
+) -> Read<Vec<Write>> {
+    let mut writes = Vec::new();
+    for (begun, session) in view.sessions_begun(context.time.before(SESSION_KEPT_MS), most)? {
+        let scope = Scope::Session(session);
+        let last = match counted.get(&scope) {
+            Some(last) => Some(*last),
+            None => view.sequence(&scope)?,
+        };
+        let with_number = last.is_some_and(|last| last.begun == begun);
+        writes.push(Write::ForgetSession { begun, session, with_number });
+    }
+    Ok(writes)
 }
 
 /// The writes that append events, and where they stand then.
@@ -124,15 +145,11 @@ pub fn append_from(
     let appended = Appended { leaves, first, size: shard.first + frontier.size(), root: frontier.root() };
     if !events.is_empty() {
         writes.push(Write::PutFrontier(frontier));
-        // Those that are long over, a few at a time; the number of one that goes on anew stays.
-        for (begun, session) in view.sessions_begun(context.time.before(SESSION_KEPT_MS), FORGOTTEN_MAX)? {
-            let scope = Scope::Session(session);
-            let last = match counted.get(&scope) {
-                Some(last) => Some(*last),
-                None => view.sequence(&scope)?,
-            };
-            let with_number = last.is_some_and(|last| last.begun == begun);
-            writes.push(Write::ForgetSession { begun, session, with_number });
+        // The scan steps over the tombstones of all forgotten sessions, so only entries that begin a session pay for it.
+        let begun = writes.iter().filter(|write| matches!(write, Write::PutSessionBegun(..))).count();
+        let rounds = if view.level()? >= Level::LEAN { begun } else { 1 };
+        if rounds > 0 {
+            writes.extend(forget_sessions(view, context, &counted, rounds * FORGOTTEN_MAX)?);
         }
         writes.extend(counted.into_iter().map(|(scope, last)| Write::PutSequence(scope, last)));
     }

@@ -7,7 +7,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::access::function::Function;
-use model::admission::{Buckets, Entry, Limit, Line, Nanos, Priority};
+use model::admission::{Buckets, Limit, Nanos, Priority};
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
 use model::envelope::Caller;
 use model::ids::{AgencyId, RequestId, UserId, to_hex};
@@ -16,11 +16,10 @@ use model::limits::{
     PASSWORD_TRIES, PASSWORD_TRY_MS, QUESTION_RATE, RATES_MAX, STREAMS_MAX, SYSTEM_RATE, USER_STREAMS_MAX, WRITE_RATE,
 };
 use model::time::{Clock, Entropy};
-use prometheus::{Gauge, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
+use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts};
 use proto::transport::Remote;
 use raft::metrics::Registry;
-use tokio::runtime::Handle;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore, oneshot};
+use tokio::sync::Semaphore;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -28,6 +27,7 @@ use super::Admitted;
 use super::authority::Proof;
 use super::brake::Brakes;
 use super::need::Need;
+use super::permits::{PermitMetrics, Permits, Place};
 use crate::audit::Pipeline;
 use crate::runtime::error::ApiError;
 
@@ -53,8 +53,7 @@ pub struct Capacity {
 }
 
 impl Capacity {
-    /// So many at most: it begins with a quarter of them and keeps those. Fewer would be fewer answers, since each holds its place
-    /// while it waits for its event, and events are written together.
+    /// A limit that starts at a quarter of `most`, and never falls below that.
     pub fn of(most: usize, rate_factor: Option<u32>) -> Self {
         let budget_factor = rate_factor.unwrap_or(1);
         Self { questions: (most / 4, most / 4, most), rate_factor, budget_factor }
@@ -64,10 +63,7 @@ impl Capacity {
 /// What is counted of it.
 #[derive(Clone)]
 pub struct AdmissionMetrics {
-    waiting: IntGaugeVec,
-    in_service: IntGaugeVec,
-    places: IntGauge,
-    pause: Gauge,
+    permits: PermitMetrics,
     refused: IntCounterVec,
     paused: IntGauge,
     braked: IntCounter,
@@ -77,27 +73,13 @@ pub struct AdmissionMetrics {
 impl AdmissionMetrics {
     /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
-        let by_priority = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["priority"]);
         let refused = Opts::new(
             "portcullis_admission_refused_total",
             "Requests rejected with a retry delay, by limit: user `rate`, `agency` rate, concurrency \
              (`place`), `streams` or `passwords`.",
         );
         let metrics = Self {
-            waiting: by_priority(
-                "portcullis_admission_waiting",
-                "Requests waiting for a concurrency permit; at most 1,024 per priority.",
-            )?,
-            in_service: by_priority("portcullis_admission_in_service", "Requests holding a concurrency permit.")?,
-            places: IntGauge::new(
-                "portcullis_admission_places",
-                "Current concurrency limit for queries, reads and batches.",
-            )?,
-            pause: Gauge::new(
-                "portcullis_admission_pause_seconds",
-                "Delay in seconds between subject queries, reads or batch rows to protect lane latency; at \
-                 most 0.125.",
-            )?,
+            permits: PermitMetrics::new(registry)?,
             refused: IntCounterVec::new(refused, &["priority", "why"])?,
             paused: IntGauge::new("portcullis_excess_waiting", "Rate-limit rejections that are briefly delayed.")?,
             braked: IntCounter::new(
@@ -109,13 +91,9 @@ impl AdmissionMetrics {
                 "Open batch and import streams; at most 128, and 8 per user.",
             )?,
         };
-        for gauges in [&metrics.waiting, &metrics.in_service] {
-            registry.register(Box::new(gauges.clone()))?;
-        }
-        for gauge in [&metrics.places, &metrics.paused, &metrics.streams] {
+        for gauge in [&metrics.paused, &metrics.streams] {
             registry.register(Box::new(gauge.clone()))?;
         }
-        registry.register(Box::new(metrics.pause.clone()))?;
         registry.register(Box::new(metrics.refused.clone()))?;
         registry.register(Box::new(metrics.braked.clone()))?;
         Ok(metrics)
@@ -130,9 +108,9 @@ struct Inner {
     began: Instant,
     rates: Option<Mutex<Rates>>,
     brakes: Brakes,
-    control: Mutex<Line<oneshot::Sender<bool>>>,
-    writes: Mutex<Line<oneshot::Sender<bool>>>,
-    work: Mutex<Line<oneshot::Sender<bool>>>,
+    control: Arc<Permits>,
+    writes: Arc<Permits>,
+    work: Arc<Permits>,
     exchanges: Arc<Semaphore>,
     streams: Mutex<BTreeMap<Who, usize>>,
     metrics: AdmissionMetrics,
@@ -185,18 +163,6 @@ struct Excess {
     count: u64,
 }
 
-/// A place, held until it is dropped: to the end of the wait for the event, or what waits there would grow instead.
-pub struct Place {
-    admission: Admission,
-    priority: Priority,
-    since: Instant,
-    question: bool,
-    /// Whether it ended with the answer to a question, by which the number of places is judged.
-    answers: bool,
-    /// Set for a gateway's call, which stands in no line.
-    exchange: Option<OwnedSemaphorePermit>,
-}
-
 /// A stream that is open until this is dropped.
 pub struct OpenStream {
     admission: Admission,
@@ -207,7 +173,7 @@ impl Admission {
     /// Nobody is served yet.
     pub fn new(capacity: Capacity, metrics: AdmissionMetrics) -> Self {
         let (least, start, most) = capacity.questions;
-        let line = |limit| Mutex::new(Line::new(limit));
+        let line = |limit| Permits::new(limit, metrics.permits.clone());
         let rates = capacity.rate_factor.map(|factor| {
             Mutex::new(Rates {
                 questions: Buckets::new(QUESTION_RATE.times(factor), RATES_MAX),
@@ -233,7 +199,7 @@ impl Admission {
             streams: Mutex::default(),
             metrics,
         }));
-        Priority::ALL.iter().for_each(|priority| admission.show(*priority, &admission.line(*priority)));
+        Priority::ALL.iter().for_each(|priority| admission.permits(*priority).show_start(*priority));
         admission
     }
 
@@ -247,10 +213,15 @@ impl Admission {
         let priority = admitted.priority(need);
         // The rate first, whatever is left of his time: that it was over is an event.
         self.within_rate(priority, admitted, admitted.left().unwrap_or_default()).await?;
-        let wait = priority.wait_max().map_or(Duration::MAX, Duration::from_nanos).min(admitted.left()?);
+        let left = admitted.left()?;
+        // Low-priority work is not begun with too little time to finish.
+        let left = if priority >= Priority::Subject { left / 2 } else { left };
+        let wait = priority.wait_max().map_or(Duration::MAX, Duration::from_nanos).min(left);
         let place = match need {
-            Need::Function(Function::InterfaceExchange) => self.exchange_place(priority),
-            _ => self.place(priority, Some(wait), need.is_question()).await,
+            Need::Function(Function::InterfaceExchange) => {
+                self.0.exchanges.clone().try_acquire_owned().ok().map(Place::of_exchange)
+            }
+            _ => self.permits(priority).acquire(priority, Some(wait)).await,
         };
         match place {
             Some(place) => Ok(place),
@@ -266,7 +237,7 @@ impl Admission {
         // Who waits as long as it takes is not refused.
         let _ = self.within_rate(Priority::Batch, admitted, Duration::MAX).await;
         loop {
-            if let Some(place) = self.place(Priority::Batch, None, false).await {
+            if let Some(place) = self.0.work.acquire(Priority::Batch, None).await {
                 return place;
             }
             tokio::time::sleep(FULL_PAUSE).await;
@@ -361,90 +332,11 @@ impl Admission {
         Err(ApiError::SlowDown { text, again: wait.max(Duration::from_millis(EXCESS_PAUSE_MS)) })
     }
 
-    /// A place within this time; None: without one.
-    async fn place(&self, priority: Priority, within: Option<Duration>, question: bool) -> Option<Place> {
-        let (mut turn, entry) = {
-            let mut line = self.line(priority);
-            let mut turn = None;
-            let entry = line.enter(priority, within.is_some(), self.now(), || {
-                let (called, waits) = oneshot::channel();
-                turn = Some(waits);
-                called
-            });
-            self.call(&mut line);
-            self.show(priority, &line);
-            (turn, entry)
-        };
-        let ticket = match (entry, &mut turn) {
-            (Entry::In, _) => return Some(self.held(priority, question)),
-            (Entry::Refused, _) | (_, None) => return None,
-            (Entry::Waits(ticket), Some(_)) => ticket,
-        };
-        // However the wait ends, also when whoever asked goes away, the place is nobody's who is not there.
-        let mut waits = InLine { admission: self, priority, ticket, turn };
-        let admitted = match within {
-            Some(within) => tokio::time::timeout(within, waits.called()).await.unwrap_or(false),
-            None => waits.called().await,
-        };
-        admitted.then(|| {
-            waits.turn = None;
-            self.held(priority, question)
-        })
-    }
-
-    fn exchange_place(&self, priority: Priority) -> Option<Place> {
-        let permit = self.0.exchanges.clone().try_acquire_owned().ok()?;
-        let mut place = self.held(priority, false);
-        place.exchange = Some(permit);
-        Some(place)
-    }
-
-    fn held(&self, priority: Priority, question: bool) -> Place {
-        Place { admission: self.clone(), priority, since: Instant::now(), question, answers: false, exchange: None }
-    }
-
-    /// Tells everybody whose wait is over. Who is gone meanwhile gives his place back.
-    fn call(&self, line: &mut Line<oneshot::Sender<bool>>) {
-        let now = self.now();
-        while let Some(called) = line.next(now) {
-            if called.waiter.send(called.admitted).is_err() && called.admitted {
-                line.leave(called.priority, None, now);
-            }
-            self.show(called.priority, line);
-        }
-        // Without a runtime the node has stopped, and nobody waits.
-        if let (Some(wait), Ok(runtime)) = (line.alarm(now), Handle::try_current()) {
-            let (admission, at) = (self.clone(), self.0.began + Duration::from_nanos(now + wait));
-            runtime.spawn(async move {
-                tokio::time::sleep_until(at).await;
-                admission.call(&mut lock(&admission.0.work));
-            });
-        }
-    }
-
-    fn leave(&self, priority: Priority, took: Option<Nanos>) {
-        let mut line = self.line(priority);
-        line.leave(priority, took, self.now());
-        self.call(&mut line);
-        self.show(priority, &line);
-    }
-
-    fn line(&self, priority: Priority) -> MutexGuard<'_, Line<oneshot::Sender<bool>>> {
-        lock(match priority {
+    fn permits(&self, priority: Priority) -> &Arc<Permits> {
+        match priority {
             Priority::Control => &self.0.control,
             Priority::Write => &self.0.writes,
             _ => &self.0.work,
-        })
-    }
-
-    fn show(&self, priority: Priority, line: &Line<oneshot::Sender<bool>>) {
-        let (in_service, waiting) = line.count(priority);
-        let metrics = &self.0.metrics;
-        metrics.in_service.with_label_values(&[priority.code()]).set(in_service as i64);
-        metrics.waiting.with_label_values(&[priority.code()]).set(waiting as i64);
-        if !matches!(priority, Priority::Control | Priority::Write) {
-            metrics.places.set(line.places() as i64);
-            metrics.pause.set(Duration::from_nanos(line.pause(self.now())).as_secs_f64());
         }
     }
 
@@ -579,24 +471,6 @@ impl Summaries {
     }
 }
 
-impl Place {
-    /// The request that held it was answered, having waited so long whatever there was to do. What is refused is no measure: it ends
-    /// early; nor are the desk and batches, whose questions are others than the lane's.
-    pub fn answered(mut self, waited: Duration) {
-        self.since += waited;
-        self.answers = self.question && matches!(self.priority, Priority::Primary | Priority::Secondary);
-    }
-}
-
-impl Drop for Place {
-    fn drop(&mut self) {
-        let took = self.answers.then(|| nanos(self.since.elapsed()));
-        if self.exchange.is_none() {
-            self.admission.leave(self.priority, took);
-        }
-    }
-}
-
 impl Drop for OpenStream {
     fn drop(&mut self) {
         let mut streams = lock(&self.admission.0.streams);
@@ -607,36 +481,6 @@ impl Drop for OpenStream {
             }
         }
         self.admission.0.metrics.streams.set(streams.values().sum::<usize>() as i64);
-    }
-}
-
-/// Somebody who waits.
-struct InLine<'a> {
-    admission: &'a Admission,
-    priority: Priority,
-    ticket: u64,
-    turn: Option<oneshot::Receiver<bool>>,
-}
-
-impl InLine<'_> {
-    async fn called(&mut self) -> bool {
-        match &mut self.turn {
-            Some(turn) => turn.await.unwrap_or(false),
-            None => false,
-        }
-    }
-}
-
-impl Drop for InLine<'_> {
-    fn drop(&mut self) {
-        let Some(mut turn) = self.turn.take() else { return };
-        let mut line = self.admission.line(self.priority);
-        // Called between the end of the wait and here: the place is given back.
-        if !line.give_up(self.priority, self.ticket) && turn.try_recv() == Ok(true) {
-            line.leave(self.priority, None, self.admission.now());
-        }
-        self.admission.call(&mut line);
-        self.admission.show(self.priority, &line);
     }
 }
 

@@ -34,6 +34,12 @@ async fn question(admission: &Admission, user: &str, purpose: &str) -> Result<Pl
     admission.enter(Need::Question, &asks(user, purpose)).await
 }
 
+/// Requests of primary that hold a permit, wait for one, and are parked.
+fn at_primary(admission: &Admission) -> [i64; 3] {
+    let gauges = &admission.0.metrics.permits;
+    [&gauges.in_service, &gauges.waiting, &gauges.parked].map(|by| by[Priority::Primary as usize].get())
+}
+
 fn again(refused: Result<Place, ApiError>) -> (&'static str, Duration) {
     let error = refused.err().expect("refused");
     (error.code(), error.again().expect("says when to come again"))
@@ -131,10 +137,10 @@ async fn rows_beyond_the_rate_wait_for_it_and_are_never_refused() {
 }
 
 #[tokio::test]
-async fn where_all_places_are_held_the_desk_is_told_at_once_and_rows_wait() {
+async fn where_all_places_are_held_the_desk_is_refused_before_its_deadline_and_rows_wait() {
     let admission = admission(1, None);
     let held = question(&admission, "first", "primary").await.expect("free");
-    let (code, hint) = again(question(&admission, "clerk", "other").await);
+    let (code, hint) = again(admission.enter(Need::Question, &asks("clerk", "other").prolonged(2 * A_WHILE)).await);
     assert_eq!((code, hint), ("busy", Duration::from_secs(2)));
     // Revocations and changes have places of their own.
     let suspend = Need::Function(model::access::function::Function::UserSuspend);
@@ -153,9 +159,7 @@ async fn where_all_places_are_held_the_desk_is_told_at_once_and_rows_wait() {
 async fn a_row_that_waits_for_a_pause_is_called_when_it_ends_though_nobody_comes_or_goes() {
     let admission = admission(16, None);
     for _ in 0..40 {
-        let mut place = question(&admission, "officer", "primary").await.expect("free");
-        place.since -= Duration::from_millis(30);
-        place.answered(Duration::ZERO);
+        question(&admission, "officer", "primary").await.expect("free").answered(Duration::ZERO);
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     let row = asks("vetting", "batch");
@@ -163,7 +167,7 @@ async fn a_row_that_waits_for_a_pause_is_called_when_it_ends_though_nobody_comes
     let rows = (0..30).map(|_| async {
         let _place = admission.turn(&row).await;
         tokio::time::sleep(Duration::from_millis(1)).await;
-        admission.0.metrics.pause.get()
+        admission.0.metrics.permits.pause.get()
     });
     let pauses = tokio::time::timeout(Duration::from_secs(30), futures_util::future::join_all(rows)).await;
     assert!(pauses.expect("each is called").iter().any(|pause| *pause > 0.0));
@@ -181,7 +185,7 @@ async fn who_goes_away_while_he_waits_or_is_called_leaves_no_place_held() {
             })
             .collect();
         tokio::task::yield_now().await;
-        assert_eq!(admission.line(Priority::Primary).count(Priority::Primary), (1, 5));
+        assert_eq!(at_primary(&admission), [1, 5, 0]);
         waits[0].abort();
         tokio::task::yield_now().await;
         // Called in the very moment before it is gone.
@@ -190,8 +194,26 @@ async fn who_goes_away_while_he_waits_or_is_called_leaves_no_place_held() {
         for waits in waits {
             let _ = waits.await;
         }
-        assert_eq!(admission.line(Priority::Primary).count(Priority::Primary), (0, 0));
+        assert_eq!(at_primary(&admission), [0, 0, 0]);
     }
+}
+
+#[tokio::test]
+async fn a_permit_serves_others_until_the_last_quorum_wait_of_its_request_ends() {
+    let (admission, mut request) = (admission(1, None), asks("first", "primary"));
+    let place = admission.enter(Need::Question, &request).await.expect("free");
+    request.hold(&place);
+    let (one, another) = (request.park(), request.park());
+    let second = question(&admission, "second", "primary").await.expect("released");
+    drop(one);
+    assert_eq!(at_primary(&admission), [1, 0, 1]);
+    drop(another);
+    assert_eq!(at_primary(&admission), [2, 0, 0]);
+    // A cancelled request may drop its parts in any order.
+    let parked = request.park();
+    drop((second, place, parked));
+    let _after_its_end = request.park();
+    assert_eq!(at_primary(&admission), [0, 0, 0]);
 }
 
 #[tokio::test]

@@ -1,6 +1,6 @@
 //! Work that the cluster does for an absent caller, under the access that this caller has at the time.
 
-use std::sync::Arc;
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use model::access::function::Function;
@@ -62,6 +62,7 @@ impl Gate {
             forwarded: None,
             in_browser: false,
             told: Arc::default(),
+            permit: Weak::new(),
             arrived: Instant::now(),
             end: Instant::now() + within,
         };

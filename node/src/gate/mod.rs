@@ -11,6 +11,7 @@ mod delegation;
 mod denials;
 mod known;
 mod need;
+mod permits;
 mod portal;
 mod second;
 mod seen;
@@ -18,8 +19,8 @@ mod spending;
 
 use std::collections::BTreeSet;
 use std::net::IpAddr;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use model::access::denial::Denial;
@@ -43,11 +44,12 @@ use proto::transport::{Certificate, Remote};
 use tokio::time::Instant;
 use tonic::metadata::MetadataMap;
 
-pub use admission::{Admission, AdmissionMetrics, Capacity, OpenStream, Place, Summaries};
+pub use admission::{Admission, AdmissionMetrics, Capacity, OpenStream, Summaries};
 pub use authority::{AccessMetrics, Authorised, Authority, Proof};
 pub use delegation::Delegation;
 pub use denials::{DenialMetrics, Denials, Teller, counts_as};
 pub use need::{Need, PRIMARY};
+pub use permits::Place;
 pub use second::Second;
 pub use seen::Seen;
 pub use spending::{Charged, Spending, SpendingMetrics};
@@ -111,6 +113,7 @@ pub struct Admitted {
     in_browser: bool,
     /// Whether an event tells of it, or will, whatever becomes of the call; clones share it.
     told: Arc<AtomicBool>,
+    permit: Weak<permits::Held>,
     arrived: Instant,
     end: Instant,
 }
@@ -222,6 +225,7 @@ impl Gate {
             forwarded: portal.map(|_| portal::client(metadata)),
             in_browser: portal.is_some() || metadata.contains_key(metadata::CLIENT),
             told: Arc::default(),
+            permit: Weak::new(),
             arrived: Instant::now(),
             end: Instant::now() + deadline.saturating_sub(ANSWER_MARGIN),
         })

@@ -219,8 +219,9 @@ impl Spending {
         charged: &Charged<'_>,
         marks: &BTreeSet<Mark>,
         event: impl FnOnce() -> Result<EventDraft, ApiError>,
-        (now, left): (UnixMillis, Duration),
+        admitted: &Admitted,
     ) -> Result<(), ApiError> {
+        let (now, left) = (admitted.at, admitted.left()?);
         let stands = self.stands(charged, now)?;
         let news = stands.news(marks.iter().copied(), now);
         let Stands { allowance, own, agency, ahead, .. } = stands;
@@ -240,6 +241,7 @@ impl Spending {
             let reason = "timed out recording quota usage".to_string();
             GroupError::Unavailable { group: self.0.directory.id(), reason }
         };
+        let _parked = admitted.park();
         let counted = tokio::time::timeout(left, counted).await.ok().and_then(Result::ok).ok_or_else(untold)?;
         if allowance.allows(counted.own, counted.agency) {
             return Ok(());

@@ -349,6 +349,7 @@ impl Api {
                 if let Some(circumstances) = header.circumstances.as_mut().filter(|_| missed) {
                     circumstances.micros = circumstances.micros.div_ceil(MISSED_MICROS).saturating_mul(MISSED_MICROS);
                 }
+                let _parked = admitted.park();
                 let recorded = self.0.pipeline.keep(self.keeping(admitted), header, &payload);
                 match tokio::time::timeout(REFUSAL_DEADLINE, recorded.instrument(debug_span!("audit")))
                     .await
@@ -399,6 +400,7 @@ impl Api {
             Some(island) => Keeping::Either(island, &admitted.caller.port, ALONE.min(left / 2)),
             None => self.keeping(admitted),
         };
+        let _parked = admitted.park();
         let released =
             tokio::time::timeout(left, self.0.pipeline.release(keeping, answer).instrument(debug_span!("audit"))).await;
         Ok(released.unwrap_or(Err(AuditError::Late))?)
@@ -468,6 +470,7 @@ impl Api {
         for attempt in 1.. {
             envelope.decision = Some(self.decide(admitted)?);
             let (replica, left) = (self.0.groups.get(group)?, admitted.left()?);
+            let _parked = admitted.park();
             let outcome = replica.propose(&envelope, left).instrument(debug_span!("propose", %group)).await?;
             match outcome {
                 // Each attempt is an entry of the log: a clock that is far behind must not fill it.

@@ -75,7 +75,9 @@ impl Api {
                 Some(RecordId(place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?))
             }
         };
+        let parked = admitted.park();
         self.0.store.catch_up(None, admitted.left()?).await?;
+        drop(parked);
         let (records, next) = self.visible_page(after, walk, admitted).await?;
         Ok((records, next.map(|after| self.0.records.place_token(&after.0)).transpose()?.unwrap_or_default()))
     }

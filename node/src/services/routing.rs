@@ -26,6 +26,7 @@ impl Api {
 
     /// The same, once it has all records that were acknowledged before.
     pub(super) async fn current(&self, admitted: &Admitted) -> Result<Arc<Routing>, ApiError> {
+        let _parked = admitted.park();
         Ok(self.0.groups.linearize(admitted.left()?).await?)
     }
 
@@ -35,6 +36,7 @@ impl Api {
         admitted: &Admitted,
         id: RecordId,
     ) -> Result<&(dyn RecordStore + 'static), ApiError> {
+        let _parked = admitted.park();
         self.0.store.catch_up(Some(id), admitted.left()?).await?;
         Ok(&*self.0.store)
     }

@@ -95,6 +95,7 @@ impl Api {
             Ok(place) => place,
             Err(error) => return Err(counted.failed(self.refused(call, &admitted, error).await)),
         };
+        admitted.hold(&place);
         let leaves_at_ticks = self.0.gate.authority().is_some()
             && call.need.function(&admitted.caller.purpose) == Some(Function::SubjectQuery);
         if leaves_at_ticks {
@@ -172,7 +173,10 @@ impl<'a> Serving<'a> {
         self.attempt.ended = true;
         Box::pin(async move {
             if let Some(Permit { place, ticks_from }) = self.permit {
-                place.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
+                if self.counted.call.need.is_question() {
+                    place.answered(ticks_from.map_or(Duration::ZERO, |_| DENIED_TICK));
+                }
+                drop(place);
                 next_tick(ticks_from).await;
             }
             self.counted.succeeded();

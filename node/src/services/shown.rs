@@ -44,8 +44,7 @@ impl Api {
         if marks.is_empty() {
             return Ok(());
         }
-        let (event, times) = (|| self.spent_event(admitted, charged.way), (admitted.at, admitted.left()?));
-        self.0.spending.charge(&charged, &marks, event, times).await
+        self.0.spending.charge(&charged, &marks, || self.spent_event(admitted, charged.way), admitted).await
     }
 
     /// The hits as an officer at the lane may see them: of those whole records that are beyond his budget what every lane sees.

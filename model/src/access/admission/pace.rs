@@ -1,13 +1,12 @@
-//! How often those who can wait are served while the lane asks (decision 62).
+//! The pause between low-priority requests, which is all that slows them for the lanes (decision 62).
 //!
-//! Places bound how many work at a time, and one at each node is enough to keep a small machine at work without a break: then the lane
-//! queues at the processors, where nothing knows of priorities. So where they come in a flood, a pause is kept between two of them. It grows
-//! when the lane is late and passes by itself; and without one their rate may grow by a half in a window, so that the flood is met before it has
-//! made anybody late. Without a flood nobody pauses: a machine has slow moments of its own, and those are no reason to turn the desk away.
+//! One request at a time can keep a small machine busy, so permits cannot protect the lanes. In a flood the pause grows
+//! while lanes are late, and decays by itself. The rate may grow by half in a window, so that a flood is met before it has
+//! made anybody late. Without a flood there is no pause: a machine has slow moments of its own.
 
 use super::{MILLISECOND, Nanos, SECOND, SLOWER_MAX};
 
-/// Each who finds a crowd waiting counts for so long; it is a flood from sixteen of them on.
+/// Each request that finds a crowd counts for so long; it is a flood from sixteen of them on.
 const CROWD_COUNTS: Nanos = 250 * MILLISECOND;
 const FLOOD_FROM: Nanos = 16 * CROWD_COUNTS;
 /// It lasts so long after the last of them at most: those who were refused come again within that time.
@@ -54,9 +53,13 @@ pub(super) struct Pace {
 }
 
 impl Pace {
+    pub(super) fn is_flood(&self, now: Nanos) -> bool {
+        self.calm_at.saturating_sub(now) >= FLOOD_FROM
+    }
+
     /// The pause between two of them now.
     pub(super) fn pause(&self, now: Nanos) -> Nanos {
-        if self.calm_at.saturating_sub(now) < FLOOD_FROM {
+        if !self.is_flood(now) {
             return 0;
         }
         self.left_of_slowing(now).max(self.growing.min(self.opening())).min(PAUSE_MAX)
@@ -69,7 +72,7 @@ impl Pace {
         self.rested_at.saturating_sub(now.saturating_add(early))
     }
 
-    /// One of them found a crowd waiting before him, or was turned away for those who do.
+    /// A low-priority request found a crowd of others under way.
     pub(super) fn crowded(&mut self, now: Nanos) {
         self.calm_at =
             self.calm_at.max(now).saturating_add(CROWD_COUNTS).min(now.saturating_add(FLOOD_FROM + FLOOD_LASTS));

@@ -1,4 +1,4 @@
-//! The batch stream: screens each row as a query of its own.
+//! The batch stream: each row is a query with its own event. Rows overlap, so that their events share log entries.
 
 use std::pin::Pin;
 use std::sync::Arc;
@@ -9,20 +9,33 @@ use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::limits::DEADLINE_DEFAULT_MS;
 use proto::v1 as message;
+use tokio::sync::Semaphore;
+use tokio_util::task::AbortOnDropHandle;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::asked::Asked;
 use super::{Api, Call, until_idle};
 use crate::audit::Released;
-use crate::gate::{Admitted, Need};
+use crate::gate::{Admitted, Need, OpenStream};
 use crate::runtime::error::ApiError;
 
-/// Rows of a batch stream that are asked at a time.
-const BATCH_CONCURRENCY: usize = 8;
+/// Rows of one stream between their arrival and their answer. Most of them wait for the audit log.
+const ROWS_UNDER_WAY: usize = 32;
+/// Of those, how many queue for a permit. More would keep other batch work waiting behind one stream.
+const ROWS_QUEUED: usize = 4;
 
 const BATCH: Call = Call { name: "batch", kind: EventKind::BatchRow, need: Need::Function(Function::BatchVetting) };
 
-pub(super) type Answers = Pin<Box<dyn Stream<Item = Result<Released<message::BatchResponse>, Status>> + Send>>;
+type Answer = Result<Released<message::BatchResponse>, Status>;
+pub(super) type Answers = Pin<Box<dyn Stream<Item = Answer> + Send>>;
+
+/// What the rows of a stream share.
+struct Batch {
+    api: Api,
+    admitted: Admitted,
+    queued: Semaphore,
+    _open: OpenStream,
+}
 
 impl Api {
     pub(super) async fn screen_batch(
@@ -30,38 +43,43 @@ impl Api {
         request: Request<Streaming<message::BatchRequest>>,
     ) -> Result<Response<Answers>, Status> {
         let (admitted, open) = self.admit_stream(BATCH, &request).await?;
-        let open = Arc::new(open);
-        let api = self.clone();
+        let batch = Arc::new(Batch { api: self.clone(), admitted, queued: Semaphore::new(ROWS_QUEUED), _open: open });
         let rows = until_idle(request.into_inner()).map(move |row| {
-            let (api, admitted, open) = (api.clone(), admitted.clone(), open.clone());
-            async move {
-                let _open = open;
-                let message::BatchRequest { row, question } = row?;
-                let question = question.unwrap_or_default();
-                let result = loop {
-                    let place = api.0.admission.turn(&admitted).await;
-                    // Each row is a question of its own: its own event, evaluation time and deadline, from when it has a place.
-                    let mut admitted = admitted.renewed(Duration::from_millis(DEADLINE_DEFAULT_MS));
-                    admitted.request = api.0.gate.request_id();
-                    admitted.at = api.0.gate.now();
-                    admitted.terms = question.terms();
-                    let asked =
-                        async |admitted: &Admitted, question| Api::screen(&api, BATCH.kind, admitted, question).await;
-                    let result = api.run(BATCH, admitted, question.clone(), asked).await;
-                    drop(place);
-                    // Too much to do slows a batch and does not break it off.
-                    match result.as_ref().err().and_then(ApiError::again) {
-                        Some(again) => tokio::time::sleep(again).await,
-                        None => break result,
-                    }
-                };
-                match result {
-                    Ok(answer) => Ok(answer.into_row(row)),
-                    Err(error) if error.is_refusal() => Ok(Released::row_refused(row, &error)),
-                    Err(error) => Err(Status::from(error)),
-                }
-            }
+            // In a task of its own, a row returns its permit even if the client stops reading.
+            let task = row.map(|row| AbortOnDropHandle::new(tokio::spawn(batch.clone().screen(row))));
+            async move { task?.await.map_err(|_| Status::from(ApiError::Internal("a batch row panicked".into())))? }
         });
-        Ok(Response::new(Box::pin(rows.buffered(BATCH_CONCURRENCY))))
+        Ok(Response::new(Box::pin(rows.buffered(ROWS_UNDER_WAY))))
+    }
+}
+
+impl Batch {
+    async fn screen(self: Arc<Self>, message::BatchRequest { row, question }: message::BatchRequest) -> Answer {
+        let question = question.unwrap_or_default();
+        loop {
+            match self.attempt(question.clone()).await {
+                Ok(answer) => return Ok(answer.into_row(row)),
+                Err(error) => match error.again() {
+                    // Overload slows a batch and does not break it off.
+                    Some(again) => tokio::time::sleep(again).await,
+                    None if error.is_refusal() => return Ok(Released::row_refused(row, &error)),
+                    None => return Err(error.into()),
+                },
+            }
+        }
+    }
+
+    /// The row's evaluation time and deadline start when it has a permit.
+    async fn attempt(&self, question: message::ScreenRequest) -> Result<Released<message::ScreenResponse>, ApiError> {
+        let (api, queued) = (self.api.clone(), self.queued.acquire().await);
+        let place = api.0.admission.turn(&self.admitted).await;
+        drop(queued);
+        let mut admitted = self.admitted.renewed(Duration::from_millis(DEADLINE_DEFAULT_MS));
+        admitted.hold(&place);
+        admitted.request = api.0.gate.request_id();
+        admitted.at = api.0.gate.now();
+        admitted.terms = question.terms();
+        let screen = async |admitted: &Admitted, question| Api::screen(&api, BATCH.kind, admitted, question).await;
+        api.run(BATCH, admitted, question, screen).await
     }
 }

@@ -17,6 +17,7 @@ mod manifests;
 mod misuse;
 mod people;
 mod power_loss;
+mod quorum_waits;
 mod reports;
 mod resets;
 mod roots;

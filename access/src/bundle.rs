@@ -14,6 +14,7 @@ use crate::compile;
 use crate::corpus::Corpus;
 use crate::entities::Vocabulary;
 use crate::error::BundleError;
+use crate::memo::compares_time_with_dates_only;
 use crate::request::Act;
 
 /// What the policies may ask about.
@@ -48,6 +49,8 @@ pub struct Bundle {
     pub(crate) codes: BTreeMap<PolicyId, Denial>,
     pub(crate) vocabulary: Vocabulary,
     pub(crate) authorizer: Authorizer,
+    /// Whether a verdict holds from one of the caller's dates to the next.
+    pub(crate) compares_time_with_dates_only: bool,
     sha256: [u8; 32],
     text: String,
 }
@@ -117,6 +120,7 @@ impl Bundle {
         let vocabulary = Vocabulary::of(&schema()?)?;
         let by_act = compile::by_act(&policies, &vocabulary)?;
         Ok(Self {
+            compares_time_with_dates_only: compares_time_with_dates_only(&policies),
             policies,
             by_act,
             record_policies,

@@ -11,6 +11,7 @@ mod decide;
 mod entities;
 mod error;
 mod library;
+mod memo;
 mod request;
 
 pub use bundle::Bundle;
@@ -18,6 +19,7 @@ pub use corpus::{Corpus, CorpusError, Mismatch};
 pub use decide::{Caller, Verdict};
 pub use error::BundleError;
 pub use library::Library;
+pub use memo::Memo;
 pub use request::{Act, Object, Recipient, Request};
 
 #[cfg(test)]

@@ -294,8 +294,8 @@ impl Authority {
     ) -> Result<(), ApiError> {
         let Some(function) = authorised.function else { return Ok(()) };
         let request = self.request(authorised, caller, (act, function), object, now);
-        let Verdict { allowed, codes, policies: _, errors } =
-            authorised.policies.1.decide_for(&authorised.known.policy_caller, &request);
+        let verdict = authorised.known.verdicts.decide(&authorised.policies.1, request);
+        let Verdict { allowed, codes, policies: _, errors } = &*verdict;
         if !errors.is_empty() {
             self.metrics.errors.inc();
             tracing::error!(
@@ -303,7 +303,7 @@ impl Authority {
                 "an access policy could not be evaluated; the request is refused"
             );
         }
-        if allowed { Ok(()) } else { Err(self.denied(codes)) }
+        if *allowed { Ok(()) } else { Err(self.denied(codes.clone())) }
     }
 
     fn request(
@@ -343,14 +343,14 @@ impl Authority {
     /// Whether a function would be allowed; nothing is counted.
     pub fn would_allow(&self, on: &Authorised, caller: &Caller, function: Function, now: UnixMillis) -> bool {
         let request = self.request(on, caller, (Act::Use, function), None, now);
-        on.policies.1.decide_for(&on.known.policy_caller, &request).allowed
+        on.known.verdicts.decide(&on.policies.1, request).allowed
     }
 
     /// Whether a record would be opened; nothing is counted.
     pub fn would_open(&self, on: &Authorised, caller: &Caller, object: Object, now: UnixMillis) -> bool {
         let Some(function) = on.function else { return false };
         let request = self.request(on, caller, (Act::Read, function), Some(object), now);
-        on.policies.1.decide_for(&on.known.policy_caller, &request).allowed
+        on.known.verdicts.decide(&on.policies.1, request).allowed
     }
 
     fn denied(&self, codes: Vec<Denial>) -> ApiError {

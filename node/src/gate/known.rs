@@ -4,7 +4,7 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use access::{Bundle, Caller as PolicyCaller};
+use access::{Bundle, Memo};
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::principal::Principal;
@@ -19,7 +19,7 @@ use raft::group::Group;
 use raft::machine::Facts;
 
 /// Callers that are kept; beyond it the next in order of id goes.
-const KEPT_MAX: usize = 4_096;
+const KEPT_MAX: usize = 8_192;
 /// A caller is made anew after so long, since windows of memoranda and agreements open and close by time. Dates of his
 /// standing are compared in each decision.
 const GOOD_FOR_MS: u64 = 1_000;
@@ -28,7 +28,8 @@ const GOOD_FOR_MS: u64 = 1_000;
 #[derive(Debug)]
 pub struct Known {
     pub principal: Principal,
-    pub policy_caller: PolicyCaller,
+    /// Passed on when the caller is read again, if `principal` is exactly the same.
+    pub verdicts: Arc<Memo>,
     pub agency: Agency,
     pub epochs: Epochs,
     /// What he sees by any function, where no agreement and no memorandum tells functions apart.
@@ -167,13 +168,19 @@ impl Callers {
         let Facts { principal, agency, agreements, memoranda } = facts;
         // Inside the department no agreement is needed, and none tells functions apart (R06).
         let agreements = if principal.agreement.is_some() { agreements } else { Vec::new() };
-        let policy_caller = bundle.caller(&principal);
-        let policy_caller = policy_caller.map_err(|verdict| Unknown::Policies(verdict.errors.join("; ")))?;
+        let unchanged = self.kept(&principal.agency, &principal.user).filter(|before| before.principal == principal);
+        let (verdicts, grants) = match unchanged {
+            Some(before) => (before.verdicts.clone(), before.grants.clone()),
+            None => {
+                let memo =
+                    Memo::new(bundle, &principal).map_err(|failed| Unknown::Policies(failed.errors.join("; ")))?;
+                (Arc::new(memo), Arc::new(Grants::of(&principal)))
+            }
+        };
         let key = (principal.agency.clone(), principal.user.clone());
-        let grants = Arc::new(Grants::of(&principal));
         let known = Arc::new(Known {
             principal,
-            policy_caller,
+            verdicts,
             agency,
             epochs,
             grants,

@@ -18,6 +18,7 @@ use tokio::time::Instant;
 
 use super::AuditError;
 use crate::audit::island::ALONE;
+use crate::runtime::cached::Cached;
 
 /// How long an entry of events may take; the answers wait no longer.
 const DEADLINE: Duration = Duration::from_secs(8);
@@ -30,12 +31,13 @@ pub fn is_in_reach(group: &Group) -> bool {
 }
 
 /// A node's way into the audit groups.
-#[derive(Clone)]
 pub(super) struct Home {
     pub groups: Groups,
     pub region: String,
     /// Events that another group took than the node's own.
     pub diverted: IntCounter,
+    /// The audit groups, by this node's preference.
+    pub order: Cached<Vec<GroupId>>,
 }
 
 fn unavailable(error: GroupError) -> AuditError {
@@ -80,9 +82,9 @@ impl Home {
 
     /// Without one that is just being started here.
     fn preferred(&self) -> Result<Vec<&Group>, GroupError> {
-        let known = self.groups.get(GroupId::Directory)?.read(|state| state.audit_groups())?;
-        let order = known.preferred_by(self.groups.router().me(), &self.region);
-        Ok(order.into_iter().flat_map(|group| self.groups.get(group)).collect())
+        let (directory, me) = (self.groups.get(GroupId::Directory)?, self.groups.router().me());
+        let order = self.order.read(directory, |state| Ok(state.audit_groups()?.preferred_by(me, &self.region)))?;
+        Ok(order.iter().flat_map(|group| self.groups.get(*group)).collect())
     }
 }
 

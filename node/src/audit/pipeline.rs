@@ -130,7 +130,8 @@ impl Pipeline {
         metrics: AuditMetrics,
     ) -> Self {
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
-        tokio::spawn(worker(Home { groups, region, diverted: metrics.diverted.clone() }, waiting, metrics.clone()));
+        let home = Home { groups, region, diverted: metrics.diverted.clone(), order: Default::default() };
+        tokio::spawn(worker(Arc::new(home), waiting, metrics.clone()));
         Self { queue, keys, entropy, steps, metrics }
     }
 
@@ -249,7 +250,7 @@ async fn next<T>(waiting: &mut mpsc::Receiver<T>, until: Instant) -> Option<T> {
     tokio::time::timeout_at(until, waiting.recv()).await.ok().flatten()
 }
 
-async fn worker(home: Home, mut waiting: mpsc::Receiver<Waiting>, metrics: AuditMetrics) {
+async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, metrics: AuditMetrics) {
     // One entry of a node is under way at a time: what comes meanwhile goes together.
     let mut under_way: Option<JoinHandle<()>> = None;
     let mut held: Option<Waiting> = None;

@@ -13,7 +13,7 @@ use std::time::Duration;
 use model::access::function::Function;
 use model::admission::{Buckets, Nanos};
 use model::audit::event::EventDraft;
-use model::budget::{Allowance, Holder, Mark, Shown, Way};
+use model::budget::{Allowance, Budgets, Holder, Mark, Shown, Way};
 use model::command::people::shown::{RecordShown, Told};
 use model::command::{Command, Counted, Outcome};
 use model::ids::{AgencyId, UserId};
@@ -36,10 +36,15 @@ use tokio_util::sync::CancellationToken;
 use super::Admitted;
 use super::admission::{lock, nanos};
 use super::authority::Proof;
+use crate::runtime::cached::Cached;
 use crate::runtime::error::{ApiError, BUSY};
 
 /// Wait for company where nobody waits for an answer.
 const LINGER: Duration = Duration::from_millis(100);
+/// The wait while a holder's unreported records are at most one part in [`TRIFLE_SHARE`] of the quota. Each entry rewrites
+/// whole counters on every node.
+const TRIFLE_LINGER: Duration = Duration::from_millis(500);
+const TRIFLE_SHARE: u32 = 4 * SHOWN_AHEAD_SHARE;
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Between two attempts at a directory that takes nothing.
 const AGAIN: Duration = Duration::from_millis(100);
@@ -47,7 +52,7 @@ const AGAIN: Duration = Duration::from_millis(100);
 const KNOWN_AFTER: Duration = Duration::from_millis(DECISION_VALID_MS);
 /// What the directory says that somebody was shown is long, and looked at so often.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
-/// Holders of whom this node keeps it, before it forgets those that it would look at again.
+/// Holders of whom this node keeps it. Beyond that all are read again, as they soon would be anyway.
 const KNOWN_MAX: usize = 1_024;
 
 /// What is counted of it.
@@ -87,8 +92,8 @@ impl SpendingMetrics {
 #[derive(Clone)]
 pub struct Spending(Arc<Inner>);
 
-/// What holders were shown, and when that was read.
-type Known = BTreeMap<(Holder, Way), (Instant, Arc<Shown>)>;
+/// What holders were shown, with when that was read and its count then.
+type Known = BTreeMap<(Holder, Way), (Instant, Arc<Shown>, u32)>;
 
 struct Inner {
     directory: Group,
@@ -98,6 +103,7 @@ struct Inner {
     queue: mpsc::Sender<Waiting>,
     told: Mutex<BTreeMap<(Holder, Way), Lately>>,
     known: Mutex<Known>,
+    budgets: Cached<Budgets>,
     agencies: Mutex<BTreeMap<AgencyId, (Instant, u32)>>,
     /// Of those who go on beyond their budget.
     beyond: Mutex<Buckets<Holder>>,
@@ -118,8 +124,8 @@ pub struct Waiting {
     told: Told,
     /// How many records it counts for.
     many: u32,
-    /// Whether the answer waits for it.
-    waits: bool,
+    /// When it is sent at the latest.
+    due: Instant,
     done: oneshot::Sender<Counted>,
 }
 
@@ -183,6 +189,7 @@ impl Spending {
             queue,
             told: Mutex::default(),
             known: Mutex::default(),
+            budgets: Cached::default(),
             agencies: Mutex::default(),
             beyond: Mutex::new(Buckets::new(BEYOND_BUDGET_RATE, RATES_MAX)),
             metrics,
@@ -317,51 +324,53 @@ impl Spending {
         let mut lately = lock(&self.0.told);
         let own = lately.entry(charged.key()).or_insert_with(|| Lately { ahead: 0, counted: 0, at: Instant::now() });
         own.ahead = own.ahead.saturating_add(news.own);
+        let linger = match waits {
+            true => Duration::ZERO,
+            false if own.ahead <= allowance.own / TRIFLE_SHARE => TRIFLE_LINGER,
+            false => LINGER,
+        };
         drop(lately);
         self.0.metrics.waiting.inc();
-        place.send(Waiting { told, many: news.own, waits, done });
+        place.send(Waiting { told, many: news.own, due: Instant::now() + linger, done });
         Ok(counted)
     }
 
     fn stands(&self, charged: &Charged<'_>, now: UnixMillis) -> Result<Stands, ApiError> {
-        let (budgets, roles) = self.0.directory.read(|state| {
-            let budgets = state.budgets()?.map(|in_force| in_force.budgets).unwrap_or_default();
-            let roles = match budgets.roles.is_empty() {
-                true => BTreeMap::new(),
-                false => state.profile(charged.user)?.map(|profile| profile.roles).unwrap_or_default(),
-            };
-            Ok((budgets, roles))
-        })?;
-        let shown = self.shown_to(&charged.holder, charged.way)?;
+        let directory = &self.0.directory;
+        let budgets =
+            self.0.budgets.read(directory, |state| Ok(state.budgets()?.map(|it| it.budgets).unwrap_or_default()))?;
+        let roles = match budgets.roles.is_empty() {
+            true => BTreeMap::new(),
+            false => directory.read(|state| state.profile(charged.user))?.map(|it| it.roles).unwrap_or_default(),
+        };
+        let (shown, own) = self.shown_to((charged.holder.clone(), charged.way), now)?;
         let allowance = budgets.allowance(charged.way, charged.agency, roles.keys(), self.0.times);
-        let of_agency = || self.shown_to(&Holder::Agency(charged.agency.id.clone()), charged.way);
-        let together = allowance.agency.map(|_| of_agency()).transpose()?;
+        let of_agency = || self.shown_to((Holder::Agency(charged.agency.id.clone()), charged.way), now);
+        let (together, agency) = allowance.agency.map(|_| of_agency()).transpose()?.unzip();
         let counted = lock(&self.0.agencies).get(&charged.agency.id).copied();
         let counted = counted.filter(|(at, _)| at.elapsed() < KNOWN_AFTER).map_or(0, |(_, counted)| counted);
-        let agency = together.as_ref().map_or(0, |shown| shown.count(now).max(counted));
+        let agency = agency.map_or(0, |agency| agency.max(counted));
         let (ahead, counted) = match lock(&self.0.told).get(&charged.key()) {
             Some(lately) if lately.at.elapsed() < KNOWN_AFTER => (lately.ahead, lately.counted),
             Some(lately) => (lately.ahead, 0),
             None => (0, 0),
         };
-        let own = shown.count(now).max(counted).saturating_add(ahead);
+        let own = own.max(counted).saturating_add(ahead);
         Ok(Stands { shown, together, allowance, own, agency, ahead })
     }
 
-    fn shown_to(&self, holder: &Holder, way: Way) -> Result<Arc<Shown>, ApiError> {
-        let key = (holder.clone(), way);
-        let is_new = |(at, _): &(Instant, Arc<Shown>)| at.elapsed() < LOOK_AGAIN;
-        let known = lock(&self.0.known).get(&key).cloned();
-        if let Some((_, shown)) = known.filter(is_new) {
-            return Ok(shown);
+    /// What a holder was shown, and how many records that is.
+    fn shown_to(&self, key: (Holder, Way), now: UnixMillis) -> Result<(Arc<Shown>, u32), ApiError> {
+        if let Some((_, shown, count)) = lock(&self.0.known).get(&key).filter(|(at, ..)| at.elapsed() < LOOK_AGAIN) {
+            return Ok((shown.clone(), *count));
         }
-        let shown = Arc::new(self.0.directory.read(|state| state.shown(holder, way))?);
-        let mut known = lock(&self.0.known);
+        let shown = Arc::new(self.0.directory.read(|state| state.shown(&key.0, key.1))?);
+        let (count, mut known) = (shown.count(now), lock(&self.0.known));
         if known.len() >= KNOWN_MAX {
-            known.retain(|_, one| is_new(one));
+            known.clear();
         }
-        known.insert(key, (Instant::now(), shown.clone()));
-        Ok(shown)
+        known.insert(key, (Instant::now(), shown.clone(), count));
+        Ok((shown, count))
     }
 
     fn now(&self) -> Nanos {
@@ -381,19 +390,16 @@ impl Spending {
                 },
             };
             let Some(first) = first else { return };
-            let (mut marks, mut waits) = (first.told.marks.len(), first.waits);
+            let (mut marks, mut due) = (first.told.marks.len(), first.due);
             let mut batch = vec![first];
-            let linger = tokio::time::sleep(LINGER);
-            tokio::pin!(linger);
             while batch.len() < SHOWN_BATCH_MAX {
                 let next = match waiting.try_recv() {
                     Ok(next) => Some(next),
-                    // Somebody waits: what is there goes.
-                    Err(_) if waits => None,
+                    Err(_) if due <= Instant::now() => None,
                     Err(_) => tokio::select! {
                         biased;
                         next = waiting.recv() => next,
-                        () = &mut linger => None,
+                        () = tokio::time::sleep_until(due) => None,
                         () = served.cancelled() => None,
                     },
                 };
@@ -403,7 +409,7 @@ impl Spending {
                     break;
                 }
                 marks += next.told.marks.len();
-                waits |= next.waits;
+                due = due.min(next.due);
                 batch.push(next);
             }
             self.0.metrics.waiting.sub(batch.len() as i64);

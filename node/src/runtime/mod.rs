@@ -1,5 +1,6 @@
 //! What every part of a node uses: its environment, identity, health and errors.
 
+pub mod cached;
 pub mod env;
 pub mod error;
 pub mod gather;

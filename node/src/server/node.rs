@@ -285,6 +285,7 @@ impl Node {
             notices,
             inquiries: Arc::new(tokio::sync::Semaphore::new(services::INQUIRIES_MAX)),
             federation: Default::default(),
+            settings: Default::default(),
             reports: Arc::new(tokio::sync::Semaphore::new(1)),
             looks_back,
             work: env.work,

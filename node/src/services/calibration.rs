@@ -21,8 +21,9 @@ impl Api {
     /// The policies in force with their calibration, both of one moment.
     pub(super) fn rules(&self, purpose: Purpose) -> Result<Rules, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
-        let (policies, size) = directory.read(|state| Ok((state.policies()?, state.list_size()?)))?;
-        Ok(Rules { policies: policies.unwrap_or_default(), purpose, list_size: Some(size) })
+        let cached = &self.0.settings.matching;
+        let read = cached.read(directory, |state| Ok((state.policies()?.unwrap_or_default(), state.list_size()?)))?;
+        Ok(Rules { policies: read.0.clone(), purpose, list_size: Some(read.1) })
     }
 
     /// Runs until the node stops; only the directory's leader acts.

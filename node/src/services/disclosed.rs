@@ -35,7 +35,8 @@ impl Api {
             return Ok(None);
         }
         let directory = self.0.groups.get(GroupId::Directory)?;
-        let everybody = || directory.read(|state| state.0.accounts_for_everybody());
+        let cached = &self.0.settings.accounts_for_everybody;
+        let everybody = || cached.read(directory, |state| state.0.accounts_for_everybody()).map(|it| *it);
         let Some(condition) = accounted(on.known.agency.external, everybody)? else { return Ok(None) };
         let mut records = Vec::new();
         for (id, version) in shown {

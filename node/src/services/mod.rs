@@ -99,6 +99,7 @@ use model::access::function::Function;
 use model::admission::Priority;
 use model::ailment::Ailment;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::calibration::ListSize;
 use model::command::{Command, Outcome};
 use model::envelope::{Caller, Decision, Envelope};
 use model::error::{Invalid, RefusalCode};
@@ -135,6 +136,7 @@ use crate::records::entries::Entries;
 use crate::records::near::Colleagues;
 use crate::records::notices::Notices;
 use crate::records::store::RecordStore;
+use crate::runtime::cached::Cached;
 use crate::runtime::env::Work;
 use crate::runtime::error::{ApiError, AuditError};
 use crate::runtime::journal::Journal;
@@ -201,10 +203,18 @@ pub struct Parts {
     pub reports: Arc<Semaphore>,
     pub looks_back: LooksBack,
     pub federation: FederationState,
+    pub settings: Settings,
     pub work: Work,
     pub stopping: CancellationToken,
     /// What is still written down once no call is served any more.
     pub keepers: TaskTracker,
+}
+
+/// What most requests read from the directory.
+#[derive(Default)]
+pub struct Settings {
+    matching: Cached<(Policies, ListSize)>,
+    accounts_for_everybody: Cached<bool>,
 }
 
 /// The name of a call in metrics, the kind of its events, and what it needs of its caller.

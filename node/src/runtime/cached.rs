@@ -1,0 +1,36 @@
+//! A value that is read from a replica once for each applied position, and so is never older than the replica.
+
+use std::sync::{Arc, Mutex, PoisonError};
+
+use raft::error::GroupError;
+use raft::group::Group;
+use raft::machine::State;
+use raft::storage;
+
+/// Each use of one instance must name the same group and make the same read.
+pub struct Cached<T>(Mutex<Option<(u64, Arc<T>)>>);
+
+impl<T> Default for Cached<T> {
+    fn default() -> Self {
+        Self(Mutex::new(None))
+    }
+}
+
+impl<T> Cached<T> {
+    /// The value as of the group's applied position, or a later one.
+    pub fn read(
+        &self,
+        group: &Group,
+        read: impl FnOnce(State<'_>) -> storage::Result<T>,
+    ) -> Result<Arc<T>, GroupError> {
+        let mut kept = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        // Taken before the state is read. Read barriers, replies to writes and staleness all follow this position.
+        let applied = group.machine().progress().borrow().applied;
+        if let Some((_, value)) = kept.as_ref().filter(|(at, _)| *at == applied) {
+            return Ok(value.clone());
+        }
+        let value = Arc::new(group.read(read)?);
+        *kept = Some((applied, value.clone()));
+        Ok(value)
+    }
+}

@@ -1,16 +1,19 @@
 //! portcullis-node: reads the command line, starts the node, waits for a signal.
 
 use std::io::{Read, Write};
+use std::num::NonZeroU64;
 use std::os::unix::process::CommandExt;
 use std::process::{Command, ExitCode};
 use std::sync::Arc;
 use std::time::Duration;
 
 use channel::{Files, Secured, Settings, root_key};
-use clap::Parser;
+use clap::error::ErrorKind;
+use clap::parser::ValueSource;
+use clap::{CommandFactory, FromArgMatches};
 use portcullis_node::config::{Arguments, Config};
 use portcullis_node::env::{Env, Network, SystemClock, Tcp};
-use portcullis_node::gauges::SystemGauges;
+use portcullis_node::gauges::{SystemGauges, storage_memory_mib};
 use portcullis_node::journal::Journal;
 use portcullis_node::metrics::Metrics;
 use portcullis_node::traces::Traces;
@@ -26,6 +29,9 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 /// How long the allocator keeps freed pages, and the variable by which it is told: it reads it before `main`.
 const PURGE_DELAY: (&str, &str) = ("MIMALLOC_PURGE_DELAY", "10");
+
+/// How many nodes share this machine. It is a variable because a playground also starts releases that would refuse a new flag.
+const NODES_ON_MACHINE: &str = "PORTCULLIS_NODES_ON_MACHINE";
 
 /// Between two looks at certificates and revocation lists.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
@@ -79,6 +85,19 @@ fn listen(traces: Option<&Traces>) -> Journal {
     journal
 }
 
+/// The command line, with the defaults that depend on the machine.
+fn parse_arguments() -> Result<Arguments, clap::Error> {
+    let matches = Arguments::command().try_get_matches()?;
+    let mut arguments = Arguments::from_arg_matches(&matches)?;
+    if matches.value_source("storage_memory") == Some(ValueSource::DefaultValue) {
+        let nodes = std::env::var(NODES_ON_MACHINE).map_or(Ok(NonZeroU64::MIN), |nodes| nodes.parse());
+        let invalid =
+            |_| clap::Error::raw(ErrorKind::InvalidValue, format!("{NODES_ON_MACHINE} must be a number from 1\n"));
+        arguments.storage_memory = storage_memory_mib(nodes.map_err(invalid)?);
+    }
+    Ok(arguments)
+}
+
 fn say(text: &str) -> ExitCode {
     writeln!(std::io::stdout(), "{text}").map_or(ExitCode::FAILURE, |()| ExitCode::SUCCESS)
 }
@@ -96,7 +115,7 @@ fn main() -> ExitCode {
     if let Some(code) = portcullis_node::inspect::asked(&words).or_else(|| backup::command::asked(&words)) {
         return ExitCode::from(code);
     }
-    let arguments = Arguments::parse();
+    let arguments = parse_arguments().unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {

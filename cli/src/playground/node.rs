@@ -108,6 +108,18 @@ impl Running {
         (id, generation): (u64, u64),
         exited: mpsc::UnboundedSender<Exited>,
     ) -> Result<Self, CliError> {
+        Self::start_among(1, program, arguments, log, (id, generation), exited)
+    }
+
+    /// The same for one of several nodes, which share the machine's memory.
+    pub(super) fn start_among(
+        nodes: usize,
+        program: &Path,
+        arguments: &[String],
+        log: &Path,
+        (id, generation): (u64, u64),
+        exited: mpsc::UnboundedSender<Exited>,
+    ) -> Result<Self, CliError> {
         if let Some(dir) = log.parent() {
             std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
         }
@@ -117,6 +129,7 @@ impl Running {
         };
         let (log_from, out, err) = open().map_err(|error| CliError::path(log, error))?;
         let mut command = Command::new(program);
+        command.env("PORTCULLIS_NODES_ON_MACHINE", nodes.max(1).to_string());
         // A group of its own: Ctrl-C in the terminal is for the playground, which then ends the nodes in order.
         command.args(arguments).process_group(0).kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::from(out)).stderr(Stdio::from(err));

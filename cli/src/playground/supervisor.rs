@@ -185,8 +185,14 @@ impl Supervisor {
         let mut arguments = arguments(dir, layout, node, join.as_deref());
         arguments.extend(self.web.node_argument());
         self.generation += 1;
-        let running =
-            Running::start(program, &arguments, &dir.log(node.id), (node.id, self.generation), self.exited.clone())?;
+        let running = Running::start_among(
+            layout.nodes.len(),
+            program,
+            &arguments,
+            &dir.log(node.id),
+            (node.id, self.generation),
+            self.exited.clone(),
+        )?;
         let pid = running.pid;
         self.pids.insert(node.id, pid);
         self.running.insert(node.id, running);

@@ -1,18 +1,35 @@
 //! What the operating system says of the room that this process has.
 
 use std::fs;
+use std::num::NonZeroU64;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use channel::Secured;
 use model::ailment::{Room, Use};
 use model::time::UnixMillis;
+use raft::storage::MEMORY_DEFAULT_MIB;
 use rustix::io::Errno;
 use rustix::process::{Resource, getrlimit};
 
 use crate::runtime::env::Gauges;
 
 const CGROUPS: &str = "/sys/fs/cgroup";
+
+/// By default, storage takes one part in so many of a node's memory. The search index needs more, and the page cache
+/// serves what the block cache misses.
+const STORAGE_SHARE: u64 = 32;
+/// The default's ceiling, which leaves room for the index of a million lookouts within 1.5 GB.
+const STORAGE_MAX_MIB: u64 = 320;
+
+/// The default of `--storage-memory` for each of the nodes that share this machine or control group.
+pub fn storage_memory_mib(nodes: NonZeroU64) -> u32 {
+    storage_share_mib(memory().map_or(0, |memory| memory.limit) / nodes)
+}
+
+fn storage_share_mib(bytes: u64) -> u32 {
+    ((bytes / STORAGE_SHARE) >> 20).clamp(MEMORY_DEFAULT_MIB.into(), STORAGE_MAX_MIB) as u32
+}
 
 /// Those of this machine, for a node with its data in a directory.
 pub struct SystemGauges {
@@ -62,4 +79,15 @@ fn descriptors() -> Option<Use> {
         Err(error) => (Errno::from_io_error(&error) == Some(Errno::MFILE)).then_some(limit)?,
     };
     Some(Use { used, limit })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn storage_memory_follows_the_machine_between_a_floor_and_a_ceiling() {
+        assert_eq!([0, 1 << 30, 4 << 30, 8 << 30, u64::MAX].map(storage_share_mib), [48, 48, 128, 256, 320]);
+        assert_eq!(storage_memory_mib(NonZeroU64::MAX), 48);
+    }
 }

@@ -178,9 +178,10 @@ pub struct Arguments {
     /// Lock process memory to prevent swapping; requires LimitMEMLOCK=infinity
     #[arg(long)]
     pub lock_memory: bool,
-    /// Mebibytes for the cache and the write buffers of all stores; 1024 or more for millions of records.
+    /// Mebibytes for the cache and the write buffers of all stores; 1024 or more for millions of records [default: 1/32 of
+    /// the memory of the machine or control group, divided by PORTCULLIS_NODES_ON_MACHINE, from 48 to 320]
     #[arg(long, value_name = "MIB", env = "PORTCULLIS_STORAGE_MEMORY", default_value_t = raft::storage::MEMORY_DEFAULT_MIB)]
-    #[arg(value_parser = clap::value_parser!(u32).range(16..=1 << 20))]
+    #[arg(value_parser = clap::value_parser!(u32).range(16..=1 << 20), hide_default_value = true)]
     pub storage_memory: u32,
     /// OpenTelemetry collector for request traces (OTLP over plaintext gRPC), such as http://127.0.0.1:4317
     #[arg(long, value_name = "URL", value_parser = collector)]

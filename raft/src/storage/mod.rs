@@ -100,7 +100,7 @@ impl Manifest {
 pub const SNAPSHOT_FILES_MAX: usize = 100_000;
 /// Bytes of one chunk of a snapshot's file.
 pub const CHUNK_BYTES_MAX: usize = 1024 * 1024;
-/// Mebibytes of cache and write buffers of a node that is not told otherwise: enough for lists of some ten thousand.
+/// Mebibytes of cache and write buffers that a node takes on the smallest machine: enough for lists of some ten thousand.
 pub const MEMORY_DEFAULT_MIB: u32 = 48;
 
 /// What a received state must hold.

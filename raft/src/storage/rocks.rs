@@ -38,10 +38,11 @@ pub struct Limits {
 }
 
 impl Limits {
-    /// Half of so many mebibytes for what is read, half for what is written.
+    /// Divides mebibytes between reads and writes. Write buffers get half of a small amount and a quarter of a large one.
     pub fn of(mebibytes: u32) -> Self {
-        let half = (mebibytes as usize) << 19;
-        Self { cache_bytes: half, write_buffer_bytes: half, open_files: 256 }
+        let bytes = (mebibytes as usize) << 20;
+        let write_buffer_bytes = (bytes / 2).min(24 << 20).max(bytes / 4);
+        Self { cache_bytes: bytes - write_buffer_bytes, write_buffer_bytes, open_files: 256 }
     }
 }
 
@@ -56,6 +57,9 @@ const PREFIX_BYTES: usize = 17;
 
 /// A store is flushed when so many ranges were deleted: what each costs its readers grows with the square of their number (decision 66).
 const UNFLUSHED_RANGES_MAX: u32 = 128;
+
+/// Room for a row's type and lengths in a write batch.
+const ROW_FRAME_BYTES: usize = 16;
 
 /// Where the checkpoints of a replaced state go until they are removed.
 const GONE: &str = "checkpoints.gone";
@@ -86,6 +90,7 @@ impl RocksEngine {
         table.set_index_type(BlockBasedIndexType::TwoLevelIndexSearch);
         table.set_partition_filters(true);
         table.set_pin_top_level_index_and_filter(true);
+        table.set_pin_l0_filter_and_index_blocks_in_cache(true);
         table.set_format_version(5);
         // The binding has no setter for it.
         let ranges = format!("memtable_max_range_deletions={UNFLUSHED_RANGES_MAX}");
@@ -188,6 +193,8 @@ impl Engine for RocksEngine {
         let mut options = self.options(self.limits.write_buffer_bytes / 3)?;
         options.set_prefix_extractor(SliceTransform::create_fixed_prefix(PREFIX_BYTES));
         options.set_memtable_prefix_bloom_ratio(0.02);
+        // Keys shorter than the prefix, such as those of slots and counters, would have no filter in memory.
+        options.set_memtable_whole_key_filtering(true);
         // A state that a snapshot replaces is unlinked while readers still hold it: all its files must be open already.
         options.set_max_open_files(-1);
         let db = open_state(&options, &home.join(&current))?;
@@ -276,7 +283,11 @@ fn scan(
 }
 
 fn write(db: &DB, batch: Batch, wal: bool) -> Result<()> {
-    let mut rows = WriteBatch::default();
+    let bytes = batch.iter().map(|op| match op {
+        Op::Put(one, other) | Op::DeleteRange(one, other) => one.len() + other.len() + ROW_FRAME_BYTES,
+        Op::Delete(key) => key.len() + ROW_FRAME_BYTES,
+    });
+    let mut rows = WriteBatch::with_capacity_bytes(bytes.sum());
     for op in batch {
         match op {
             Op::Put(key, value) => rows.put(key, value),
@@ -292,6 +303,8 @@ fn write(db: &DB, batch: Batch, wal: bool) -> Result<()> {
 /// A RocksDB snapshot, for as long as one read takes.
 struct View<'a> {
     db: &'a DB,
+    /// Shared by all point reads.
+    options: ReadOptions,
     snapshot: rocksdb::SnapshotWithThreadMode<'a, DB>,
 }
 
@@ -317,7 +330,7 @@ fn bounds(from: &[u8], to: &[u8], back: bool) -> ReadOptions {
 
 impl Reader for View<'_> {
     fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
-        self.snapshot.get(key).map_err(|error| broken("reading", self.db.path(), error))
+        self.db.get_opt(key, &self.options).map_err(|error| broken("reading", self.db.path(), error))
     }
     fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
         scan(self.db, self.db.raw_iterator_opt(self.bounded(from, to, false)), from, to, false, visit)
@@ -351,7 +364,9 @@ read_from!(RocksState, |store: &RocksState| store.db());
 read_from!(StoppedState, |store: &StoppedState| store.db.clone());
 
 fn view(db: &DB, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
-    read(&View { db, snapshot: db.snapshot() })
+    let (mut options, snapshot) = (ReadOptions::default(), db.snapshot());
+    options.set_snapshot(&snapshot);
+    read(&View { db, options, snapshot })
 }
 
 fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {

@@ -1,7 +1,7 @@
 //! Delivery of an outbox: each message takes effect once, in the order of its lane, and is not forgotten before
 //! (DESIGN.md, Groups; promise Durable of events).
 //!
-//! Runs `model::decide` for `CreateRecord` (posts), `Deliver` and `Acknowledge`; a round is what `raft/src/outbox.rs`
+//! Runs `model::decide` for `CreateRecord` (posts), `Deliver` and `Acknowledge`; a round is what `raft/src/outbox/`
 //! does. A records group has two replicas of which either may believe that it leads and deliver, one of them as far
 //! behind as it likes: that is every change of leaders and every crash, since what a replica has applied is a prefix of
 //! the log.

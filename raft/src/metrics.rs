@@ -114,7 +114,7 @@ impl PeerMetrics {
 /// A leader that was heard, by itself or with its quorum, within this time is there.
 const HEARD_LATELY: Duration = Duration::from_secs(5);
 /// Messages of an outbox that are counted at most.
-const OUTBOX_COUNTED: usize = 10_000;
+const OUTBOX_COUNTED: u64 = 10_000;
 
 /// What each group does.
 #[derive(Clone)]
@@ -224,7 +224,7 @@ impl GroupMetrics {
         let (proposals, reads) = group.waiting();
         self.proposals.with_label_values(labels).set(proposals as i64);
         self.reads.with_label_values(labels).set(reads as i64);
-        let outbox = if leads { group.read(|state| state.outbox_length(OUTBOX_COUNTED)).unwrap_or(0) } else { 0 };
+        let outbox = if leads { group.machine().posts().pending().min(OUTBOX_COUNTED) } else { 0 };
         self.outbox.with_label_values(labels).set(outbox as i64);
     }
 }

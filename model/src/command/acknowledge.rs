@@ -1,5 +1,7 @@
 //! Forget outbox messages that their receiver has.
 
+use std::collections::BTreeMap;
+
 use serde::{Deserialize, Serialize};
 
 use crate::base::limits::OUTBOX_BATCH_MAX;
@@ -20,4 +22,28 @@ pub fn decide(view: &dyn View, command: &Acknowledge) -> Read<Effects> {
         writes.extend(received.into_iter().map(|sequence| Write::DeletePosted(*lane, sequence)));
     }
     Ok(Effects { writes, outcome: Outcome::Done(()) })
+}
+
+/// An acknowledgement that names each message, so that applying it reads nothing.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct AcknowledgeEach {
+    /// Lanes and sequence numbers.
+    pub messages: Vec<(Lane, u64)>,
+}
+
+impl AcknowledgeEach {
+    /// The same by cursors, which every feature level knows.
+    pub fn by_cursors(&self) -> Acknowledge {
+        let mut cursors: BTreeMap<Lane, u64> = BTreeMap::new();
+        for (lane, sequence) in &self.messages {
+            let cursor = cursors.entry(*lane).or_default();
+            *cursor = (*cursor).max(*sequence);
+        }
+        Acknowledge { lanes: cursors.into_iter().collect() }
+    }
+}
+
+pub fn each(command: &AcknowledgeEach) -> Effects {
+    let writes = command.messages.iter().map(|(lane, sequence)| Write::DeletePosted(*lane, *sequence)).collect();
+    Effects { writes, outcome: Outcome::Done(()) }
 }

@@ -70,6 +70,7 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::RaiseFence(more) => fence::raise(view, more),
         Command::Deliver(command) => deliver::decide(view, context, command),
         Command::Acknowledge(command) => acknowledge::decide(view, command),
+        Command::AcknowledgeEach(command) => Ok(acknowledge::each(command)),
         Command::Tick(()) => Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) }),
         Command::AssignSlots(map) => cluster::assign_slots(view, map),
         Command::InitialiseCluster(info) => cluster::initialise(view, info),

@@ -85,6 +85,7 @@ crate::numbered! {
         9 => Reseal(reseal::Reseal),
         10 => Deliver(deliver::Deliver),
         11 => Acknowledge(acknowledge::Acknowledge),
+        246 => AcknowledgeEach(acknowledge::AcknowledgeEach),
         12 => Tick(()),
         20 => AssignSlots(SlotMap),
         21 => InitialiseCluster(cluster::ClusterInfo),

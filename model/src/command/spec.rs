@@ -100,6 +100,7 @@ specify! { it;
     Reseal: Level::FIRST, Reapplied, Small, [], unsigned;
     Deliver: Level::FIRST, Reapplied, Small, [], unsigned;
     Acknowledge: Level::FIRST, Reapplied, Small, [], unsigned;
+    AcknowledgeEach: Level::LEAN, Reapplied, Small, [], unsigned;
     Tick: Level::FIRST, Reapplied, Small, [], unsigned;
     AssignSlots: Level::FIRST, Reapplied, Small, [], unsigned;
     InitialiseCluster: Level::FIRST, Reapplied, Small, [], unsigned;

@@ -7,9 +7,10 @@ use crate::services::http;
 use model::limits::CONNECTION_REQUESTS_MAX;
 use model::time::Clock;
 use proto::peer::peer_server::PeerServer;
+use proto::peer::pipe_server::PipeServer;
 use proto::transport::Accepted;
 use raft::groups::Groups;
-use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService};
+use raft::network::{PEER_MESSAGE_BYTES_MAX, PeerService, PipeService};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use tokio_util::sync::CancellationToken;
@@ -85,10 +86,13 @@ pub(super) async fn serve(
             }
         }
     };
+    let pipes = PipeServer::new(PipeService::new(groups.clone(), stopping.clone()))
+        .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
+        .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
     let peers = PeerServer::new(PeerService::new(groups))
         .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
         .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
-    let routes = api.routes().add_service(peers).add_service(health).add_service(reflection);
+    let routes = api.routes().add_service(peers).add_service(pipes).add_service(health).add_service(reflection);
     // Without it the HTTP library reads the machine's own clock for this header.
     let dated = tower::util::MapResponseLayer::new(move |mut response: Response<_>| {
         response.headers_mut().insert(header::DATE, http::date_header(clock.now()));

@@ -16,6 +16,7 @@ mod life;
 mod manifests;
 mod misuse;
 mod people;
+mod pipes;
 mod power_loss;
 mod quorum_waits;
 mod reports;

@@ -7,15 +7,17 @@ use std::time::Duration;
 
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
+use model::level::Level;
 use openraft::ReadPolicy;
 use openraft::errors::{LinearizableReadError, RaftError};
-use proto::peer;
+use proto::peer::{self, call, reply};
+use proto::transport::BoxFuture;
 use tokio::sync::{Mutex, mpsc, oneshot};
 use tokio::time::Instant;
 
 use super::{ATTEMPT, BARRIERS_MAX, Group};
 use crate::error::GroupError;
-use crate::types::Raft;
+use crate::types::{Membership, Raft, Vote, vote_to};
 
 /// A read that waits at the leader.
 pub(super) type Waiting = oneshot::Sender<Result<u64, GroupError>>;
@@ -62,15 +64,53 @@ impl Group {
         self.0.read_requests.lock().unwrap_or_else(PoisonError::into_inner).entry(leader).or_default().clone()
     }
 
-    async fn read_index_at(&self, node: NodeId, address: &str, left: Duration) -> Result<u64, GroupError> {
-        let request = peer::ReadIndexRequest { route: Some(self.0.router.route(self.0.id, node)) };
-        let ask = self
-            .0
-            .router
-            .call("read_index", (address, Some(node)), left, async |mut peer| peer.read_index(request).await);
-        let reply = ask.await.map_err(|status| self.lost(status))?;
-        self.fault(reply.fault)?;
-        Ok(reply.index)
+    // Boxed, so that every caller's future stays small.
+    fn read_index_at<'a>(
+        &'a self,
+        node: NodeId,
+        address: &'a str,
+        left: Duration,
+    ) -> BoxFuture<'a, Result<u64, GroupError>> {
+        Box::pin(async move {
+            let (router, to) = (&self.0.router, (address, Some(node)));
+            let route = Some(router.route(self.0.id, node));
+            let reply = if self.0.machine.level() >= Level::LEAN {
+                // Other groups need the heartbeat round: it refreshes the directory's age, and carries an audit group's
+                // delayed commit index. The vote is not taken from the metrics, which may lag behind one that was granted.
+                let vote = match self.0.id.is_records() {
+                    true => self.0.raft.with_raft_state(|state| vote_to(state.vote_ref())).await.ok(),
+                    false => None,
+                };
+                let expected = |body| if let reply::Body::ReadIndex(reply) = body { Some(reply) } else { None };
+                let request = call::Body::ReadIndex(peer::FollowerRead { route, vote });
+                router.call_piped("read_index", to, left, request, expected).await
+            } else {
+                let request = peer::ReadIndexRequest { route };
+                router.call("read_index", to, left, async |mut peer| peer.read_index(request).await).await
+            };
+            let reply = reply.map_err(|status| self.lost(status))?;
+            self.fault(reply.fault)?;
+            Ok(reply.index)
+        })
+    }
+
+    /// The read index for a follower that held `vote` after its read began. If that is this leader's vote and the two are a
+    /// quorum, no other leader was elected before the read began, and no heartbeat round is needed.
+    pub(crate) async fn read_index_for(&self, follower: NodeId, vote: Option<Vote>) -> Result<u64, GroupError> {
+        let Some(vote) = vote else { return self.read_index_here().await };
+        let pair = [self.0.router.me().0, follower.0];
+        let confirmed = self.0.raft.with_raft_state(move |state| {
+            let is_confirmed = state.server_state.is_leader()
+                && *state.vote_ref() == vote
+                && is_quorum(state.membership_state.effective().membership(), pair);
+            // A leader knows all that was committed only once it has committed an entry of its own.
+            let committed = state.cluster_committed().max(state.local_committed());
+            committed.filter(|id| is_confirmed && id.leader_id == vote.leader_id).map(|id| id.index)
+        });
+        match confirmed.await {
+            Ok(Some(index)) => Ok(index),
+            _ => self.read_index_here().await,
+        }
     }
 
     /// The position that a linearizable read must have applied, by the leader's word; calls that wait share one round.
@@ -82,6 +122,11 @@ impl Group {
         self.0.barrier.try_send(answer).map_err(|_| GroupError::Busy { group: self.0.id })?;
         index.await.unwrap_or_else(|_| Err(self.unavailable("the replica has stopped")))
     }
+}
+
+fn is_quorum(membership: &Membership, nodes: [u64; 2]) -> bool {
+    let mut sets = membership.get_joint_config().iter();
+    sets.all(|voters| voters.iter().filter(|voter| nodes.contains(voter)).count() * 2 > voters.len())
 }
 
 /// Makes the leader's rounds.
@@ -110,6 +155,22 @@ mod tests {
     use futures_util::FutureExt;
 
     use super::*;
+
+    #[test]
+    fn two_nodes_confirm_a_leader_only_as_a_majority_of_every_set_of_voters() {
+        let confirm = |sets: &[&[u64]], nodes| {
+            let members =
+                std::collections::BTreeMap::from_iter((1..=5u64).map(|id| (id, crate::types::Member::default())));
+            let sets: Vec<std::collections::BTreeSet<u64>> =
+                sets.iter().map(|set| set.iter().copied().collect()).collect();
+            is_quorum(&Membership::new(sets, members).expect("valid"), nodes)
+        };
+        assert!(confirm(&[&[1, 2, 3]], [1, 2]));
+        assert!(!confirm(&[&[1, 2, 3]], [1, 4]), "a learner");
+        assert!(!confirm(&[&[1, 2, 3]], [1, 1]));
+        assert!(!confirm(&[&[1, 2, 3, 4]], [1, 2]));
+        assert!(!confirm(&[&[1, 2, 3], &[1, 3, 4]], [1, 2]));
+    }
 
     #[test]
     fn reads_share_a_request_that_is_sent_after_they_began_and_never_the_one_under_way() {

@@ -10,6 +10,7 @@ use model::command::{Appended, Command, Outcome};
 use model::limits::{AUDIT_BATCH_MAX, COMMAND_BYTES_MAX};
 use tokio::sync::{mpsc, oneshot};
 
+use super::proposer::Written;
 use super::{Group, Places, WeakGroup};
 use crate::error::GroupError;
 use crate::outbox::of_the_cluster;
@@ -17,8 +18,6 @@ use crate::outbox::of_the_cluster;
 /// The next entry leaves after this time at the latest, whether or not the one before it has its outcome: a follower far away
 /// must not make others wait for two rounds.
 const ALONE_MAX: Duration = Duration::from_millis(20);
-
-type Written = Result<(Outcome, u64), GroupError>;
 
 /// Events that wait for the next entry.
 pub(super) struct Waiting {

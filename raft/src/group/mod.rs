@@ -4,6 +4,7 @@ mod age;
 mod barrier;
 mod company;
 mod members;
+mod proposer;
 mod purge;
 mod roots;
 mod status;
@@ -27,14 +28,14 @@ use model::known_bugs::{KnownBug, planted};
 use model::level::Level;
 use model::limits::{CLOCK_AHEAD_MAX_MS, COMMAND_BYTES_MAX};
 use openraft::async_runtime::WatchReceiver;
-use openraft::errors::{ClientWriteError, RaftError};
-use proto::peer::{self, fault};
-use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, mpsc};
+use proto::peer::{self, call, fault, reply};
+use proto::transport::BoxFuture;
+use tokio::sync::{Mutex, OwnedMutexGuard, OwnedSemaphorePermit, Semaphore, mpsc, oneshot};
 use tokio::time::Instant;
 
 use crate::error::GroupError;
 use crate::machine::{Machine, State};
-use crate::network::Router;
+use crate::network::{PIPED_BYTES_MAX, Router};
 use crate::storage;
 use crate::types::{Proposal, Raft};
 
@@ -65,6 +66,7 @@ struct Inner {
     router: Router,
     proposals: Arc<Semaphore>,
     proposals_kib: Arc<Semaphore>,
+    proposer: mpsc::Sender<proposer::Waiting>,
     barrier: mpsc::Sender<barrier::Waiting>,
     read_requests: std::sync::Mutex<BTreeMap<NodeId, Arc<barrier::Requests>>>,
     company: mpsc::Sender<company::Waiting>,
@@ -83,6 +85,8 @@ impl Group {
         let (barrier, waiting) = mpsc::channel(BARRIERS_MAX);
         let id = machine.group();
         tokio::spawn(barrier::worker(id, raft.clone(), waiting));
+        let (proposer, proposals) = mpsc::channel(PROPOSALS_MAX);
+        tokio::spawn(proposer::worker(id, raft.clone(), proposals));
         let (company, events) = mpsc::channel(PROPOSALS_MAX);
         let group = Self(Arc::new(Inner {
             id,
@@ -91,6 +95,7 @@ impl Group {
             router,
             proposals: Arc::new(Semaphore::new(PROPOSALS_MAX)),
             proposals_kib: Arc::new(Semaphore::new(PROPOSALS_KIB_MAX)),
+            proposer,
             barrier,
             read_requests: std::sync::Mutex::default(),
             company,
@@ -158,6 +163,23 @@ impl Group {
         self.0.raft.metrics().borrow_watched().state.is_leader()
     }
 
+    /// The leader, if one is known. Unlike [`Self::status`], this allocates nothing.
+    pub fn leader(&self) -> Option<NodeId> {
+        self.0.raft.metrics().borrow_watched().current_leader.map(NodeId)
+    }
+
+    /// None if the node is no member.
+    pub(crate) fn address_of(&self, node: NodeId) -> Option<String> {
+        self.0
+            .raft
+            .metrics()
+            .borrow_watched()
+            .membership_config
+            .membership()
+            .get_node(&node.0)
+            .map(|it| it.address.clone())
+    }
+
     /// Whether the group has reached this replica at all: until then it knows nobody to ask.
     pub fn knows_members(&self) -> bool {
         self.0.raft.metrics().borrow_watched().membership_config.membership().nodes().next().is_some()
@@ -181,13 +203,13 @@ impl Group {
 
     /// The refusal of a command that some member may not read. It is asked here and not by the leader, whose program may be older.
     async fn above_its_level(&self, command: &Command, deadline: Duration) -> Result<Option<Refusal>, GroupError> {
-        let (needed, level) = (Level::of(command), || self.read(|state| state.level()));
-        if needed == Level::FIRST || needed <= level()? || planted(KnownBug::NewCommandBeforeItsLevel) {
+        let needed = Level::of(command);
+        if needed <= self.0.machine.level() || planted(KnownBug::NewCommandBeforeItsLevel) {
             return Ok(None);
         }
         // It may have been raised a moment ago.
         self.linearize(deadline).await?;
-        let level = level()?;
+        let level = self.0.machine.level();
         let text =
             format!("this needs feature level {needed}, and the cluster is at {level} (`portcullis upgrade status`)");
         Ok((level < needed).then(|| Refusal::new(RefusalCode::WrongState, text)))
@@ -213,25 +235,11 @@ impl Group {
             let reason = format!("it has {} bytes, at most {COMMAND_BYTES_MAX} are allowed", bytes.len());
             return Err(GroupError::Refused { group, reason });
         }
-        let places = self.places(bytes.len())?;
-        let raft = self.0.raft.clone();
-        // The places are held until the entry has its outcome, not only while somebody waits for it.
-        let written = tokio::spawn(async move {
-            let written = raft.client_write(Proposal(bytes.into())).await;
-            drop(places);
-            written
-        });
-        let written = written.await.map_err(|error| GroupError::Unknown { group, reason: error.to_string() })?;
-        match written {
-            Ok(response) => match response.data.0 {
-                Some(outcome) => Ok((outcome, response.log_id.index)),
-                None => Err(GroupError::Unknown { group, reason: "the entry had no outcome".into() }),
-            },
-            Err(RaftError::APIError(ClientWriteError::ForwardToLeader(forward))) => {
-                Err(GroupError::NotLeader { group, leader: forward.leader_id.map(NodeId) })
-            }
-            Err(error) => Err(GroupError::Unknown { group, reason: error.to_string() }),
-        }
+        let (places, (done, written)) = (self.places(bytes.len())?, oneshot::channel());
+        let (proposal, piggybacks) = (Proposal(bytes.into()), crate::outbox::piggybacks(&envelope.command));
+        let waiting = proposer::Waiting { proposal, piggybacks, places, done };
+        self.0.proposer.try_send(waiting).map_err(|_| GroupError::Busy { group })?;
+        written.await.unwrap_or_else(|_| Err(GroupError::Unknown { group, reason: "the replica has stopped".into() }))
     }
 
     /// A voter whose disk is nearly full. Learners do not count: one port must not keep new lookouts from all others.
@@ -259,27 +267,36 @@ impl Group {
         if let Some(refusal) = self.above_its_level(&envelope.command, deadline).await? {
             return Ok(Outcome::Refused(refusal));
         }
-        let bytes = codec::encode(envelope)
-            .map_err(|error| GroupError::Refused { group: self.0.id, reason: error.to_string() })?;
         self.at_leader(deadline, ATTEMPT, true, async |leader, left| match leader {
             None => self.propose_here(envelope.clone()).await.map(|(outcome, _)| outcome),
-            Some((node, address)) => {
-                let request = peer::ProposeRequest {
-                    route: Some(self.0.router.route(self.0.id, node)),
-                    envelope: bytes.clone().into(),
-                };
-                let reply = self
-                    .0
-                    .router
-                    .call("propose", (&address, Some(node)), left, async |mut peer| peer.propose(request).await)
-                    .await;
-                let reply = reply.map_err(|status| self.lost(status))?;
-                self.fault(reply.fault)?;
-                codec::decode(&reply.outcome)
-                    .map_err(|error| GroupError::Unknown { group: self.0.id, reason: error.to_string() })
-            }
+            Some((node, address)) => self.forward(envelope, node, &address, left).await,
         })
         .await
+    }
+
+    // Boxed, so that every caller's future stays small.
+    fn forward<'a>(
+        &'a self,
+        envelope: &'a Envelope,
+        leader: NodeId,
+        address: &'a str,
+        left: Duration,
+    ) -> BoxFuture<'a, Result<Outcome, GroupError>> {
+        Box::pin(async move {
+            let (router, to) = (&self.0.router, (address, Some(leader)));
+            let bytes = codec::encode(envelope).map_err(|error| self.refused(error.to_string()))?;
+            let request = peer::ProposeRequest { route: Some(router.route(self.0.id, leader)), envelope: bytes.into() };
+            let reply = if self.0.machine.level() >= Level::LEAN && request.envelope.len() <= PIPED_BYTES_MAX {
+                let expected = |body| if let reply::Body::Propose(reply) = body { Some(reply) } else { None };
+                router.call_piped("propose", to, left, call::Body::Propose(request), expected).await
+            } else {
+                router.call("propose", to, left, async |mut peer| peer.propose(request).await).await
+            };
+            let reply = reply.map_err(|status| self.lost(status))?;
+            self.fault(reply.fault)?;
+            codec::decode(&reply.outcome)
+                .map_err(|error| GroupError::Unknown { group: self.0.id, reason: error.to_string() })
+        })
     }
 
     /// Waits until an entry is applied here.
@@ -368,12 +385,11 @@ impl Group {
         let end = Instant::now() + deadline;
         let (mut hint, mut sent, mut hinted) = (None, None, false);
         loop {
-            let status = self.status();
-            let leader = hint.take().or(status.leader);
+            let leader = hint.take().or_else(|| self.leader());
             let mut pause = RETRY_PAUSE;
             let target = match leader {
                 Some(leader) if leader == self.0.router.me() => Some(None),
-                Some(leader) => status.addresses.get(&leader).map(|address| Some((leader, address.clone()))),
+                Some(leader) => self.address_of(leader).map(|address| Some((leader, address))),
                 None => None,
             };
             let left = end.saturating_duration_since(Instant::now());

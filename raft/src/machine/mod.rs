@@ -12,7 +12,7 @@ pub use state::{State, intact};
 
 use std::collections::BTreeMap;
 use std::io;
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError};
 
 use futures_util::{Stream, TryStreamExt};
@@ -32,6 +32,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
 use crate::metrics::GroupMetrics;
+use crate::outbox::Posts;
 use crate::storage::{Check, Engine, Op, Result, StateStore, StorageError, deletion, keys};
 use crate::types::{
     Applied, Config, LogId, Position, Snapshot, SnapshotFiles, SnapshotMeta, StoredLogId, StoredMembership,
@@ -74,6 +75,9 @@ struct Inner {
     damage: OnceLock<String>,
     /// The highest feature level that it applies, where that is not the newest.
     known: OnceLock<Level>,
+    /// The feature level of the stored state.
+    level: AtomicU16,
+    posts: Posts,
     /// One more before each change of what the group is to its slots is stored.
     moves: AtomicU64,
     /// What it is to them, and the count of changes that this is of.
@@ -95,6 +99,7 @@ impl Machine {
         let (progress, _) = watch::channel(Progress { applied, installs: 0, powers: 0, reached });
         let (position, sending, damage) = (Mutex::new(position), std::sync::Mutex::default(), OnceLock::new());
         let moved = std::sync::Mutex::new((0, Arc::new(State(&*store).moved()?)));
+        let level = AtomicU16::new(State(&*store).level()?.0);
         Ok(Self(Arc::new(Inner {
             group,
             hot: hot::HotRows::new(store.clone()),
@@ -106,6 +111,8 @@ impl Machine {
             sending,
             damage,
             known: OnceLock::new(),
+            level,
+            posts: Posts::default(),
             moves: AtomicU64::new(0),
             moved,
             writes: std::sync::Mutex::default(),
@@ -134,6 +141,20 @@ impl Machine {
     /// The group.
     pub fn group(&self) -> GroupId {
         self.0.group
+    }
+
+    /// The feature level that this replica has applied, without a storage read.
+    pub fn level(&self) -> Level {
+        Level(self.0.level.load(Ordering::SeqCst))
+    }
+
+    fn reread_level(&self) -> io::Result<()> {
+        self.0.level.store(State(&*self.0.store).level().map_err(io::Error::other)?.0, Ordering::SeqCst);
+        Ok(())
+    }
+
+    pub(crate) fn posts(&self) -> &Posts {
+        &self.0.posts
     }
 
     pub(crate) fn metrics(&self) -> &GroupMetrics {
@@ -251,6 +272,8 @@ impl Machine {
         held.retain(|slot, held| known.get(slot).is_none_or(|known| Held { staged: known.staged, ..*held } != *known));
         self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
+        let posted = Posts::among(&batch);
+        let raises_level = batch.iter().any(|op| matches!(op, Op::Put(key, _) if key == keys::LEVEL));
         self.0.hot.note(&batch);
         let stored = codec::encode(position).map_err(io::Error::other)?;
         if planted(KnownBug::AppliedIndexOutsideTheBatch) {
@@ -258,6 +281,10 @@ impl Machine {
         }
         batch.push(Op::Put(keys::APPLIED.to_vec(), stored));
         self.0.store.write(batch).map_err(io::Error::other)?;
+        self.0.posts.record(posted);
+        if raises_level {
+            self.reread_level()?;
+        }
         if !held.is_empty() {
             // Not read again: it is one row of a thousand, which all have a long history in the store.
             let mut moved = Moved::clone(&known);
@@ -440,7 +467,11 @@ impl RaftStateMachine<Config> for Machine {
                 };
                 count += 1;
                 let outcome = match entry.payload {
-                    EntryPayload::Blank => None,
+                    EntryPayload::Blank => {
+                        // Every new leader begins with one.
+                        self.0.posts.reset();
+                        None
+                    }
                     EntryPayload::Membership(membership) => {
                         next.members = Some((&membership).into());
                         next.members_at = Some(entry.log_id.into());
@@ -514,6 +545,8 @@ impl RaftStateMachine<Config> for Machine {
             // Whoever received it has read every row already.
             self.0.store.install(&manifest).await.map_err(io::Error::other)?;
             self.take_note_of_moves(State(&*self.0.store).moved().map_err(io::Error::other)?);
+            self.0.posts.reset();
+            self.reread_level()?;
             let installed = State(&*self.0.store).position().map_err(io::Error::other)?;
             if planted(KnownBug::RequestIdsNotInSnapshot) {
                 let forgotten = Op::DeleteRange(vec![0x14], vec![0x16]);

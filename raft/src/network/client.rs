@@ -5,19 +5,25 @@ use std::io;
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures_util::Stream;
+use futures_util::stream::BoxStream;
 use model::ailment::Ailments;
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
+use model::level::Level;
+use openraft::OptionalSend;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult, SnapshotResponse, TransferLeaderRequest, TransferLeaderResponse,
     VoteRequest, VoteResponse,
 };
-use proto::peer;
+use proto::peer::{self, call, reply};
+use proto::transport::BoxFuture;
 use tokio::time::Instant;
 
-use super::Router;
+use super::window::{self, Answer, Append, Follower};
+use super::{PIPED_BYTES_MAX, Router};
 use crate::group::WeakGroup;
 use crate::machine::Machine;
 use crate::types::{
@@ -29,6 +35,10 @@ use crate::types::{
 const ENTRIES_DEADLINE: Duration = Duration::from_secs(3);
 /// A snapshot's transfer and installation may take this long; what was sent is kept when it takes longer.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
+
+/// No answer waits for an audit follower to apply an entry, so the commit index can wait for the next one. Lookouts and
+/// revocations must take effect on followers at once.
+const AUDIT_COMMIT_DELAY: Duration = Duration::from_millis(25);
 
 /// Duplicates of one heartbeat at most.
 const REPEATS_MAX: u128 = 4;
@@ -51,6 +61,7 @@ impl RaftNetworkFactory<Config> for GroupNetworks {
             group: self.group.clone(),
             target: NodeId(target),
             address: member.address.clone(),
+            interval: Duration::ZERO,
         }
     }
 }
@@ -63,6 +74,8 @@ pub struct GroupNetwork {
     group: Arc<OnceLock<WeakGroup>>,
     target: NodeId,
     address: String,
+    /// Between heartbeats, as openraft last stated it.
+    interval: Duration,
 }
 
 fn unreachable(error: &(impl std::error::Error + 'static)) -> RPCError<Config> {
@@ -148,6 +161,7 @@ impl GroupNetwork {
     async fn append(
         &self,
         mut request: peer::AppendRequest,
+        is_small: bool,
         round_trip: Duration,
         deadline: Duration,
     ) -> Result<peer::AppendReply, tonic::Status> {
@@ -155,7 +169,12 @@ impl GroupNetwork {
         request.freshness = self.group.get().and_then(|group| group.freshness(self.target, round_trip));
         let (name, to) =
             (if request.entries.is_empty() { "heartbeat" } else { "append" }, (&*self.address, Some(self.target)));
-        let reply = self.router.call(name, to, deadline, async |mut peer| peer.append(request).await).await?;
+        let reply = if is_small && self.is_piped() {
+            let expected = |body| if let reply::Body::Append(reply) = body { Some(reply) } else { None };
+            self.router.call_piped(name, to, deadline, call::Body::Append(request), expected).await?
+        } else {
+            self.router.call(name, to, deadline, async |mut peer| peer.append(request).await).await?
+        };
         self.router.saw_clock(self.target, reply.clock_ms);
         self.router.saw_ailments(self.target, Ailments(reply.ailments));
         reply.stamp.into_iter().for_each(|stamp| self.router.stamps().keep(self.target, stamp, Instant::now()));
@@ -164,16 +183,59 @@ impl GroupNetwork {
 
     /// openraft sends one heartbeat per round trip, which is too few to keep a distant replica fresh. This fills the gap with
     /// duplicates, which Raft tolerates.
-    fn repeat(&self, heartbeat: &peer::AppendRequest, interval: Duration, round_trip: Duration, deadline: Duration) {
-        let repeats = (round_trip.as_millis() / interval.as_millis().max(1)).min(REPEATS_MAX) as u32;
+    fn repeat(&self, heartbeat: &peer::AppendRequest, round_trip: Duration, deadline: Duration) {
+        let repeats = (round_trip.as_millis() / self.interval.as_millis().max(1)).min(REPEATS_MAX) as u32;
         for turn in 1..=repeats {
             let (network, heartbeat) = (self.clone(), heartbeat.clone());
             tokio::spawn(async move {
                 tokio::time::sleep(round_trip * turn / (repeats + 1)).await;
                 // The original heartbeat reports failures.
-                drop(network.append(heartbeat, round_trip, deadline).await);
+                drop(network.append(heartbeat, true, round_trip, deadline).await);
             });
         }
+    }
+
+    async fn replicate(&self, rpc: Append, overlaps: bool) -> Answer {
+        let entries: Result<Vec<_>, _> = rpc.entries.iter().map(|entry| encode_entry(entry).map(Into::into)).collect();
+        let request = peer::AppendRequest {
+            vote: Some(vote_to(&rpc.vote)),
+            previous: rpc.prev_log_id.as_ref().map(log_id_to),
+            entries: entries.map_err(|error| unreachable(&error))?,
+            leader_committed: rpc.leader_commit.as_ref().map(log_id_to),
+            ..Default::default()
+        };
+        let link = self.router.link(&self.address, Some(self.target));
+        let round_trip = link.round_trip.unwrap_or_default();
+        // One that overlaps is answered only after the entries before it.
+        let is_heartbeat = rpc.entries.is_empty() && !overlaps;
+        let deadline = link.patience + if is_heartbeat { self.interval * 3 / 4 } else { ENTRIES_DEADLINE };
+        if is_heartbeat {
+            self.repeat(&request, round_trip, deadline);
+        }
+        let is_small = window::payload_bytes(&rpc) <= PIPED_BYTES_MAX;
+        let reply = self.append(request, is_small, round_trip, deadline).await;
+        if planted(KnownBug::LearnerCountedInQuorum)
+            && reply.is_err()
+            && self.group.get().is_some_and(WeakGroup::has_learners)
+        {
+            return Ok(Ok(rpc.last_log_id()));
+        }
+        if planted(KnownBug::BatchAcknowledgedBeforeQuorum) && reply.is_err() && matches!(self.id(), GroupId::Audit(_))
+        {
+            return Ok(Ok(rpc.last_log_id()));
+        }
+        let reply = reply.map_err(|error| unreachable(&error))?;
+        Ok(match reply.kind() {
+            peer::append_reply::Kind::Success => Ok(rpc.last_log_id()),
+            peer::append_reply::Kind::Partial => Ok(reply.matched.map(log_id_from)),
+            peer::append_reply::Kind::Conflict => Err(AppendError::Conflict {
+                log_id: rpc.prev_log_id.ok_or_else(|| nonsense("entry to conflict with"))?,
+                hint: None,
+            }),
+            peer::append_reply::Kind::HigherVote => {
+                Err(AppendError::HigherVote(vote_from(reply.vote).ok_or_else(|| nonsense("vote"))?))
+            }
+        })
     }
 
     async fn ask_vote(
@@ -199,6 +261,20 @@ impl GroupNetwork {
     }
 }
 
+impl Follower for GroupNetwork {
+    fn is_piped(&self) -> bool {
+        self.machine.level() >= Level::LEAN
+    }
+
+    fn commit_delay(&self) -> Duration {
+        if matches!(self.id(), GroupId::Audit(_)) { AUDIT_COMMIT_DELAY } else { Duration::ZERO }
+    }
+
+    fn send(&self, append: Append, overlaps: bool) -> BoxFuture<'_, Answer> {
+        Box::pin(self.replicate(append, overlaps))
+    }
+}
+
 impl RaftNetworkV2<Config> for GroupNetwork {
     type SnapshotData = SnapshotFiles;
 
@@ -207,43 +283,20 @@ impl RaftNetworkV2<Config> for GroupNetwork {
         rpc: AppendEntriesRequest<Config>,
         option: RPCOption,
     ) -> Result<AppendResult<Config>, RPCError<Config>> {
-        let entries: Result<Vec<_>, _> = rpc.entries.iter().map(|entry| encode_entry(entry).map(Into::into)).collect();
-        let request = peer::AppendRequest {
-            vote: Some(vote_to(&rpc.vote)),
-            previous: rpc.prev_log_id.as_ref().map(log_id_to),
-            entries: entries.map_err(|error| unreachable(&error))?,
-            leader_committed: rpc.leader_commit.as_ref().map(log_id_to),
-            ..Default::default()
-        };
-        let link = self.router.link(&self.address, Some(self.target));
-        let round_trip = link.round_trip.unwrap_or_default();
-        let deadline = link.patience + if rpc.entries.is_empty() { option.soft_ttl() } else { ENTRIES_DEADLINE };
-        if rpc.entries.is_empty() {
-            self.repeat(&request, option.hard_ttl(), round_trip, deadline);
-        }
-        let reply = self.append(request, round_trip, deadline).await;
-        if planted(KnownBug::LearnerCountedInQuorum)
-            && reply.is_err()
-            && self.group.get().is_some_and(WeakGroup::has_learners)
-        {
-            return Ok(Ok(rpc.last_log_id()));
-        }
-        if planted(KnownBug::BatchAcknowledgedBeforeQuorum) && reply.is_err() && matches!(self.id(), GroupId::Audit(_))
-        {
-            return Ok(Ok(rpc.last_log_id()));
-        }
-        let reply = reply.map_err(|error| unreachable(&error))?;
-        Ok(match reply.kind() {
-            peer::append_reply::Kind::Success => Ok(rpc.last_log_id()),
-            peer::append_reply::Kind::Partial => Ok(reply.matched.map(log_id_from)),
-            peer::append_reply::Kind::Conflict => Err(AppendError::Conflict {
-                log_id: rpc.prev_log_id.ok_or_else(|| nonsense("entry to conflict with"))?,
-                hint: None,
-            }),
-            peer::append_reply::Kind::HigherVote => {
-                Err(AppendError::HigherVote(vote_from(reply.vote).ok_or_else(|| nonsense("vote"))?))
-            }
-        })
+        self.interval = option.hard_ttl();
+        self.replicate(rpc, false).await
+    }
+
+    fn stream_append<'s, S>(
+        &'s mut self,
+        input: S,
+        option: RPCOption,
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Answer>, RPCError<Config>>>
+    where
+        S: Stream<Item = Append> + OptionalSend + Unpin + 'static,
+    {
+        self.interval = option.hard_ttl();
+        Box::pin(std::future::ready(Ok(window::replicate(&*self, input))))
     }
 
     async fn vote(

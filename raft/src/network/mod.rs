@@ -3,12 +3,18 @@
 
 mod client;
 mod link;
+mod pipe;
+mod pipe_server;
 mod server;
 mod skew;
 mod stamps;
+mod window;
 
 pub use client::{GroupNetwork, GroupNetworks};
 use link::Link;
+pub(crate) use pipe::PIPED_BYTES_MAX;
+use pipe::Pipe;
+pub use pipe_server::PipeService;
 pub use server::PeerService;
 pub use skew::Skew;
 use stamps::Stamps;
@@ -26,7 +32,7 @@ use model::level::Level;
 use model::limits::MESSAGE_BYTES_MAX;
 use model::placement::Site;
 use model::time::Clock;
-use proto::peer::{self, peer_client::PeerClient};
+use proto::peer::{self, call, peer_client::PeerClient, reply};
 use proto::transport::{Network, channel};
 use tokio::time::Instant;
 use tonic::transport::Channel;
@@ -71,8 +77,22 @@ struct Channels {
 
 struct Open {
     number: u64,
-    client: PeerClient<Channel>,
+    channel: Channel,
+    pipe: Option<Arc<Pipe>>,
     link: Link,
+}
+
+impl Open {
+    fn client(&mut self) -> PeerClient<Channel> {
+        PeerClient::new(self.channel.clone())
+            .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
+            .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX)
+    }
+
+    fn pipe(&mut self) -> Arc<Pipe> {
+        self.pipe.take_if(|pipe| !pipe.is_open());
+        self.pipe.get_or_insert_with(|| Arc::new(Pipe::open(self.channel.clone()))).clone()
+    }
 }
 
 /// The connections of one node to its peers.
@@ -306,25 +326,26 @@ impl Router {
     }
 
     /// A client for one call to the peer at an address, and the number of its connection.
-    fn peer(&self, address: &str, node: Option<NodeId>) -> Result<(u64, PeerClient<Channel>), tonic::Status> {
+    fn peer<T>(
+        &self,
+        address: &str,
+        node: Option<NodeId>,
+        client: fn(&mut Open) -> T,
+    ) -> Result<(u64, T), tonic::Status> {
         let mut channels = self.channels();
         let key = (address.to_string(), node);
         if let Some(open) = channels.open.get_mut(&key) {
             open.link.sent(Instant::now());
-            return Ok((open.number, open.client.clone()));
+            return Ok((open.number, client(open)));
         }
         let connect_timeout = channels.connect_timeout.unwrap_or(CONNECT_TIMEOUT);
         let name = node.map(|node| CertificateName::node(self.0.cluster, node).to_string());
         let channel = channel(self.0.network.clone(), address, name, connect_timeout)
             .map_err(|error| tonic::Status::invalid_argument(format!("address `{address}`: {error}")))?;
-        let client = PeerClient::new(channel)
-            .max_decoding_message_size(PEER_MESSAGE_BYTES_MAX)
-            .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX);
         channels.made += 1;
         let (number, mut link) = (channels.made, Link::new(Instant::now(), connect_timeout));
         link.sent(Instant::now());
-        channels.open.insert(key, Open { number, client: client.clone(), link });
-        Ok((number, client))
+        Ok((number, client(channels.open.entry(key).or_insert(Open { number, channel, pipe: None, link }))))
     }
 
     /// Notes how a call ended, and drops a connection that is broken or may be half-open.
@@ -354,7 +375,7 @@ impl Router {
         if name != DESCRIBE {
             self.refuse_cut_off()?;
         }
-        let (number, client) = self.peer(address, node)?;
+        let (number, client) = self.peer(address, node, Open::client)?;
         let sent = Instant::now();
         let answered = tokio::time::timeout(deadline, call(client)).await;
         let ending = match &answered {
@@ -364,16 +385,43 @@ impl Router {
             Ok(_) => Ending::Answered,
         };
         self.settle((address, node), number, sent, ending);
-        self.0.metrics.called(name, matches!(answered, Ok(Ok(_))));
-        match answered {
-            Ok(Ok(answer)) => Ok(answer.into_inner()),
-            Ok(Err(status)) => {
-                let removed = status.code() == tonic::Code::PermissionDenied && status.message().ends_with(REMOVED);
-                self.0.removed.fetch_or(removed, Ordering::Relaxed);
-                Err(status)
+        self.report(name, answered.unwrap_or_else(|_| Err(late(address, deadline))).map(tonic::Response::into_inner))
+    }
+
+    /// The same through the peer's pipe, which needs feature level 10. `expected` picks the kind of reply.
+    pub(crate) async fn call_piped<T>(
+        &self,
+        name: &'static str,
+        (address, node): (&str, Option<NodeId>),
+        deadline: Duration,
+        body: call::Body,
+        expected: fn(reply::Body) -> Option<T>,
+    ) -> Result<T, tonic::Status> {
+        self.refuse_cut_off()?;
+        let (number, pipe) = self.peer(address, node, Open::pipe)?;
+        let sent = Instant::now();
+        let (ending, answer) = match tokio::time::timeout(deadline, pipe.call(body)).await {
+            Err(_) => (Ending::TimedOut, Err(late(address, deadline))),
+            Ok(Err(status)) => (Ending::Broken, Err(status)),
+            Ok(Ok(reply::Body::Failure(failure))) => {
+                (Ending::Answered, Err(tonic::Status::new(failure.code.into(), failure.message)))
             }
-            Err(_) => Err(late(address, deadline)),
-        }
+            Ok(Ok(body)) => (
+                Ending::Answered,
+                expected(body).ok_or_else(|| tonic::Status::internal("the reply is of another kind")),
+            ),
+        };
+        self.settle((address, node), number, sent, ending);
+        self.report(name, answer)
+    }
+
+    /// Counts a call, and notes a refusal that says that this node was removed.
+    fn report<T>(&self, name: &'static str, answer: Result<T, tonic::Status>) -> Result<T, tonic::Status> {
+        self.0.metrics.called(name, answer.is_ok());
+        answer.inspect_err(|status| {
+            let removed = status.code() == tonic::Code::PermissionDenied && status.message().ends_with(REMOVED);
+            self.0.removed.fetch_or(removed, Ordering::Relaxed);
+        })
     }
 }
 

@@ -17,7 +17,7 @@ use tonic::{Request, Response, Status};
 
 use super::{Presence, REMOVED};
 use crate::error::GroupError;
-use crate::group::{Group, Role, Step};
+use crate::group::{Group, Step};
 use crate::groups::Groups;
 use crate::storage::{Manifest, SnapshotFile};
 use crate::types::{
@@ -79,11 +79,16 @@ impl PeerService {
     /// The same, unless it is of a node that was removed.
     fn admit(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
         let (group, from) = self.addressed(remote, route)?;
-        if is_certified(remote) && !is_member(&group, from) && self.was_removed(from) {
+        self.refuse_removed(remote, &group, from)?;
+        Ok((group, from))
+    }
+
+    fn refuse_removed(&self, remote: Option<&Remote>, group: &Group, from: NodeId) -> Result<(), Status> {
+        if is_certified(remote) && !is_member(group, from) && self.was_removed(from) {
             tracing::warn!(%from, group = %group.id(), "refused a node that was removed");
             return Err(Status::permission_denied(format!("node {from} {REMOVED}")));
         }
-        Ok((group, from))
+        Ok(())
     }
 
     /// Whether a node was a member and is none any more, as far as is known here: the directory keeps every node that ever was
@@ -114,12 +119,29 @@ impl PeerService {
 
     /// As [`Self::admit`], for what members alone may ask: the leader knows best who is one.
     fn admit_member(&self, remote: Option<&Remote>, route: Option<&peer::Route>) -> Result<(Group, NodeId), Status> {
-        let (group, from) = self.admit(remote, route)?;
-        if is_certified(remote) && group.status().role == Role::Leader && !is_member(&group, from) {
+        let (group, from) = self.addressed(remote, route)?;
+        self.require_member(remote, &group, from)?;
+        Ok((group, from))
+    }
+
+    fn require_member(&self, remote: Option<&Remote>, group: &Group, from: NodeId) -> Result<(), Status> {
+        self.refuse_removed(remote, group, from)?;
+        if is_certified(remote) && group.leads() && !is_member(group, from) {
             tracing::warn!(%from, group = %group.id(), "refused a node that is no member");
             return Err(Status::permission_denied(format!("node {from} is no member of {}", group.id())));
         }
-        Ok((group, from))
+        Ok(())
+    }
+
+    /// Refuses a certificate that names no node of this cluster.
+    pub(super) fn require_node(&self, remote: Option<&Remote>) -> Result<(), Status> {
+        let Some(certificate) = remote.and_then(|remote| remote.certificate.as_ref()) else { return Ok(()) };
+        let mut names = certificate.names.iter().filter_map(|name| name.parse::<CertificateName>().ok());
+        if names.any(|name| matches!(name.bearer, Bearer::Node(_)) && name.cluster == self.groups.router().cluster()) {
+            return Ok(());
+        }
+        tracing::warn!(names = ?certificate.names, "refused a peer without a node's certificate");
+        Err(Status::permission_denied("the certificate is not that of a node of this cluster"))
     }
 
     /// Small messages alone tell a clock: what waited on its way makes it look late.
@@ -129,7 +151,7 @@ impl PeerService {
 }
 
 /// Who is on the other side, and the message.
-fn opened<T>(request: Request<T>) -> (Option<Remote>, T) {
+pub(super) fn opened<T>(request: Request<T>) -> (Option<Remote>, T) {
     (request.extensions().get::<Remote>().cloned(), request.into_inner())
 }
 
@@ -138,8 +160,7 @@ fn is_certified(remote: Option<&Remote>) -> bool {
 }
 
 fn is_member(group: &Group, node: NodeId) -> bool {
-    let status = group.status();
-    status.voters.contains(&node) || status.learners.contains(&node)
+    group.address_of(node).is_some()
 }
 
 fn required_vote(vote: Option<peer::Vote>) -> Result<Vote, Status> {
@@ -163,11 +184,14 @@ fn fault_of(error: &GroupError) -> peer::Fault {
     peer::Fault { kind: kind.into(), leader, text: error.to_string() }
 }
 
-#[tonic::async_trait]
-impl Peer for PeerService {
-    async fn append(&self, request: Request<peer::AppendRequest>) -> Result<Response<peer::AppendReply>, Status> {
-        let (remote, request) = opened(request);
-        let (group, from) = self.admit(remote.as_ref(), request.route.as_ref())?;
+/// The calls that arrive both alone and through a pipe.
+impl PeerService {
+    pub(super) async fn on_append(
+        &self,
+        remote: Option<&Remote>,
+        request: peer::AppendRequest,
+    ) -> Result<peer::AppendReply, Status> {
+        let (group, from) = self.admit(remote, request.route.as_ref())?;
         self.saw_clock(from, request.route.as_ref());
         let entries: Result<Vec<_>, _> = request.entries.iter().map(|entry| decode_entry(entry)).collect();
         let rpc = AppendEntriesRequest {
@@ -187,14 +211,55 @@ impl Peer for PeerService {
             Err(AppendError::Conflict { .. }) => (peer::append_reply::Kind::Conflict, None, None),
             Err(AppendError::HigherVote(vote)) => (peer::append_reply::Kind::HigherVote, None, Some(vote)),
         };
-        Ok(Response::new(peer::AppendReply {
+        Ok(peer::AppendReply {
             kind: kind.into(),
             matched: matched.as_ref().map(log_id_to),
             vote: vote.as_ref().map(vote_to),
             clock_ms: self.groups.router().clock().now().0,
             ailments: self.groups.router().ailments_of(self.groups.router().me()).0,
             stamp: Some(self.groups.router().stamps().give(Instant::now())),
-        }))
+        })
+    }
+
+    pub(super) async fn on_propose(
+        &self,
+        remote: Option<&Remote>,
+        request: peer::ProposeRequest,
+    ) -> Result<peer::ProposeReply, Status> {
+        let (group, from) = self.addressed(remote, request.route.as_ref())?;
+        let envelope = codec::decode::<Envelope>(&request.envelope);
+        // A node may have been removed while it was cut off: what it answered meanwhile is evidence all the same.
+        if !matches!(&envelope, Ok(Envelope { command: Command::HandOver(handed), .. }) if handed.is_all_of(from)) {
+            self.require_member(remote, &group, from)?;
+        }
+        let envelope = envelope.map_err(|error| Status::invalid_argument(format!("envelope: {error}")))?;
+        Ok(match group.propose_here(envelope).await {
+            Ok((outcome, index)) => {
+                let outcome = codec::encode(&outcome).map_err(|error| Status::internal(error.to_string()))?;
+                peer::ProposeReply { outcome: outcome.into(), fault: None, index }
+            }
+            Err(error) => peer::ProposeReply { outcome: Default::default(), fault: Some(fault_of(&error)), index: 0 },
+        })
+    }
+
+    pub(super) async fn on_read_index(
+        &self,
+        remote: Option<&Remote>,
+        request: peer::FollowerRead,
+    ) -> Result<peer::ReadIndexReply, Status> {
+        let (group, from) = self.admit_member(remote, request.route.as_ref())?;
+        Ok(match group.read_index_for(from, vote_from(request.vote)).await {
+            Ok(index) => peer::ReadIndexReply { index, fault: None },
+            Err(error) => peer::ReadIndexReply { index: 0, fault: Some(fault_of(&error)) },
+        })
+    }
+}
+
+#[tonic::async_trait]
+impl Peer for PeerService {
+    async fn append(&self, request: Request<peer::AppendRequest>) -> Result<Response<peer::AppendReply>, Status> {
+        let (remote, request) = opened(request);
+        self.on_append(remote.as_ref(), request).await.map(Response::new)
     }
 
     async fn vote(&self, request: Request<peer::VoteRequest>) -> Result<Response<peer::VoteReply>, Status> {
@@ -270,20 +335,7 @@ impl Peer for PeerService {
 
     async fn propose(&self, request: Request<peer::ProposeRequest>) -> Result<Response<peer::ProposeReply>, Status> {
         let (remote, request) = opened(request);
-        let (group, from) = self.addressed(remote.as_ref(), request.route.as_ref())?;
-        let envelope = codec::decode::<Envelope>(&request.envelope);
-        // A node may have been removed while it was cut off: what it answered meanwhile is evidence all the same.
-        if !matches!(&envelope, Ok(Envelope { command: Command::HandOver(handed), .. }) if handed.is_all_of(from)) {
-            self.admit_member(remote.as_ref(), request.route.as_ref())?;
-        }
-        let envelope = envelope.map_err(|error| Status::invalid_argument(format!("envelope: {error}")))?;
-        Ok(Response::new(match group.propose_here(envelope).await {
-            Ok((outcome, index)) => {
-                let outcome = codec::encode(&outcome).map_err(|error| Status::internal(error.to_string()))?;
-                peer::ProposeReply { outcome: outcome.into(), fault: None, index }
-            }
-            Err(error) => peer::ProposeReply { outcome: Default::default(), fault: Some(fault_of(&error)), index: 0 },
-        }))
+        self.on_propose(remote.as_ref(), request).await.map(Response::new)
     }
 
     async fn read_index(
@@ -291,11 +343,8 @@ impl Peer for PeerService {
         request: Request<peer::ReadIndexRequest>,
     ) -> Result<Response<peer::ReadIndexReply>, Status> {
         let (remote, request) = opened(request);
-        let (group, _) = self.admit_member(remote.as_ref(), request.route.as_ref())?;
-        Ok(Response::new(match group.read_index_here().await {
-            Ok(index) => peer::ReadIndexReply { index, fault: None },
-            Err(error) => peer::ReadIndexReply { index: 0, fault: Some(fault_of(&error)) },
-        }))
+        let request = peer::FollowerRead { route: request.route, vote: None };
+        self.on_read_index(remote.as_ref(), request).await.map(Response::new)
     }
 
     async fn root(&self, request: Request<peer::RootRequest>) -> Result<Response<peer::RootReply>, Status> {

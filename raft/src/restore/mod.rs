@@ -115,7 +115,12 @@ impl Restoring {
                 if at.is_some_and(|at| entry.log_id.index != at.index + 1) {
                     return Err(unfit(group, format!("entries before {} are missing", entry.log_id.index)));
                 }
-                if let Some(Command::Acknowledge(acknowledged)) = envelope.map(|envelope| envelope.command) {
+                let acknowledged = envelope.and_then(|envelope| match envelope.command {
+                    Command::Acknowledge(acknowledged) => Some(acknowledged),
+                    Command::AcknowledgeEach(each) => Some(each.by_cursors()),
+                    _ => None,
+                });
+                if let Some(acknowledged) = acknowledged {
                     apply(&mut machine, std::mem::take(&mut batch)).await?;
                     self.keep_forgotten(&machine, &acknowledged.lanes)?;
                 }

@@ -1,0 +1,107 @@
+//! The stream between peers: who may use it, and what a leader answers on it.
+
+use model::certificate::CertificateName;
+use model::ids::{GroupId, NodeId};
+use model::level::Level;
+use proto::peer::pipe_client::PipeClient;
+use proto::peer::{self, call, reply};
+use proto::v1::lookouts_client::LookoutsClient;
+use raft::group::Step;
+use tonic::Code;
+
+use crate::cluster::certified::certificate_of;
+use crate::cluster::people::route_to;
+use crate::cluster::{Cluster, DEADLINE, asked, create, steps, until};
+
+const RECORDS: GroupId = GroupId::Records(0);
+
+/// Opens a pipe to node 1 with the certificate of node 3, and returns what asks for a read index on it.
+async fn pipe(
+    cluster: &Cluster,
+) -> impl AsyncFnMut(u64, GroupId, Option<peer::Vote>) -> Result<peer::ReadIndexReply, Code> + use<> {
+    let name = CertificateName::node(cluster.node(1).groups().router().cluster(), NodeId(3));
+    let (calls, stream) = steps::<peer::Call>();
+    let mut client = PipeClient::new(cluster.channel_with(1, Some(name.to_string())));
+    let mut replies = client.exchange(stream).await.unwrap().into_inner();
+    async move |from: u64, group: GroupId, vote: Option<peer::Vote>| {
+        let route = Some(peer::Route { from, group: group.number(), ..route_to(NodeId(1)) });
+        let body = Some(call::Body::ReadIndex(peer::FollowerRead { route, vote }));
+        calls.send(peer::Call { id: 1, body }).await.unwrap();
+        match replies.message().await.unwrap().unwrap().body.unwrap() {
+            reply::Body::ReadIndex(reply) => Ok(reply),
+            reply::Body::Failure(failure) => Err(Code::from(failure.code)),
+            other => panic!("{other:?}"),
+        }
+    }
+}
+
+#[test]
+fn every_call_on_an_open_pipe_is_authorised() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |_| {
+        let mut partner = PipeClient::new(cluster.channel_with(1, Some(certificate_of("CBP", "gateway"))));
+        assert_eq!(partner.exchange(steps::<peer::Call>().1).await.unwrap_err().code(), Code::PermissionDenied);
+
+        let (mut ask, groups) = (pipe(&cluster).await, cluster.node(1).groups());
+        assert_eq!(ask(2, GroupId::Directory, None).await, Err(Code::PermissionDenied), "another node's id");
+        groups.router().cut_off(true);
+        assert_eq!(ask(3, GroupId::Directory, None).await, Err(Code::Unavailable));
+        groups.router().cut_off(false);
+        until("a member is answered", async || ask(3, GroupId::Directory, None).await.is_ok()).await;
+
+        let directory = groups.get(GroupId::Directory).unwrap();
+        until("all nodes are registered", async || directory.read(|state| state.nodes()).unwrap().len() == 3).await;
+        directory.change(&Step::Remove(NodeId(3)), DEADLINE).await.unwrap();
+        until("it is refused", async || ask(3, GroupId::Directory, None).await == Err(Code::PermissionDenied)).await;
+    });
+}
+
+#[test]
+fn only_the_current_vote_of_a_follower_replaces_the_heartbeat_round() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |_| {
+        let (mut ask, groups) = (pipe(&cluster).await, cluster.node(1).groups());
+        let group = groups.get(RECORDS).unwrap();
+        let cut_off_others = |cut_off| [2, 3].map(|node| cluster.node(node).groups().router().cut_off(cut_off));
+        let vote = |age| Some(peer::Vote { term: group.status().term - age, node: 1, committed: true });
+        until("node 1 answers without reaching anybody", async || {
+            cut_off_others(false);
+            group.change(&Step::Transfer(NodeId(1)), DEADLINE).await.unwrap();
+            let committed = group.linearize(DEADLINE).await.unwrap();
+            cut_off_others(true);
+            let reply = ask(3, RECORDS, vote(0)).await.ok().filter(|reply| reply.fault.is_none());
+            reply.inspect(|reply| assert!(reply.index >= committed)).is_some()
+        })
+        .await;
+        assert!(!ask(3, RECORDS, vote(1)).await.is_ok_and(|reply| reply.fault.is_none()));
+    });
+}
+
+#[test]
+fn outboxes_drain_on_every_replica_across_a_change_of_leader() {
+    let cluster = Cluster::start();
+    cluster.run(1, async |channel| {
+        let groups = cluster.node(1).groups();
+        until("pipes are in use", async || groups.iter().all(|group| group.machine().level() >= Level::LEAN)).await;
+        let writes = (0..24).map(|_| async {
+            let (mut client, request) = (LookoutsClient::new(channel.clone()), create("Persis Almqvist"));
+            until("it is written", async || client.create(asked(request.clone())).await.is_ok()).await;
+        });
+        futures_util::future::join_all(writes).await;
+        for group in groups.records() {
+            let next = NodeId(group.leader().map_or(1, |leader| leader.0 % 3 + 1));
+            group.change(&Step::Transfer(next), DEADLINE).await.unwrap();
+        }
+        groups.linearize(DEADLINE).await.unwrap();
+        let posted = Vec::from_iter(groups.records().flat_map(|group| group.read(|state| state.all_posted()).unwrap()));
+        assert!(posted.iter().map(|(_, last)| last).sum::<u64>() >= 24);
+        for groups in [1, 2, 3].map(|node| cluster.node(node).groups()) {
+            let audit = groups.get(GroupId::Audit(0)).unwrap();
+            until("all are delivered and deleted", async || {
+                posted.iter().all(|(lane, last)| audit.read(|state| state.cursor(*lane)).unwrap() >= *last)
+                    && groups.records().all(|group| group.read(|state| state.outbox_length(1)).unwrap() == 0)
+            })
+            .await;
+        }
+    });
+}

@@ -1,0 +1,112 @@
+//! The calling end of a pipe: one long-lived stream that carries the small, frequent calls of all groups to a peer.
+//! Calls arrive in the order in which they were made, and those that are ready together share a write.
+
+use std::collections::BTreeMap;
+use std::future::ready;
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use futures_util::StreamExt;
+use futures_util::stream::poll_fn;
+use proto::peer::pipe_client::PipeClient;
+use proto::peer::{self, call, reply};
+use proto::transport::BoxFuture;
+use tokio::sync::{mpsc, oneshot};
+use tokio_util::task::AbortOnDropHandle;
+use tonic::Status;
+use tonic::transport::Channel;
+
+use super::PEER_MESSAGE_BYTES_MAX;
+
+/// A larger payload gets a stream of its own, so that heartbeats do not queue behind it.
+pub(crate) const PIPED_BYTES_MAX: usize = 64 * 1024;
+/// Calls that wait to be written; further callers wait for room.
+const UNSENT_MAX: usize = 256;
+
+/// An open pipe. Dropping it ends the stream.
+pub(super) struct Pipe {
+    unsent: mpsc::Sender<peer::Call>,
+    next_id: AtomicU64,
+    callers: Arc<Callers>,
+    _reader: AbortOnDropHandle<()>,
+}
+
+#[derive(Default)]
+struct Callers {
+    waiting: Mutex<BTreeMap<u64, oneshot::Sender<reply::Body>>>,
+    /// Why the stream ended. Set before `waiting` is cleared.
+    ended: OnceLock<Status>,
+}
+
+impl Callers {
+    fn waiting(&self) -> MutexGuard<'_, BTreeMap<u64, oneshot::Sender<reply::Body>>> {
+        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+}
+
+/// Removes a caller that gives up.
+struct Registered<'a>(&'a Callers, u64);
+
+impl Drop for Registered<'_> {
+    fn drop(&mut self) {
+        self.0.waiting().remove(&self.1);
+    }
+}
+
+impl Pipe {
+    /// Opens the stream in the background; calls need not wait for that.
+    pub fn open(channel: Channel) -> Self {
+        let ((unsent, calls), callers) = (mpsc::channel(UNSENT_MAX), Arc::<Callers>::default());
+        let (stream, shared) = (exchange(channel, calls, callers.clone()), callers.clone());
+        let reader = tokio::spawn(async move {
+            let reason = stream.await.err().unwrap_or_else(closed);
+            shared.ended.get_or_init(|| reason);
+            shared.waiting().clear();
+        });
+        Self { unsent, next_id: AtomicU64::new(0), callers, _reader: AbortOnDropHandle::new(reader) }
+    }
+
+    pub fn is_open(&self) -> bool {
+        self.callers.ended.get().is_none()
+    }
+
+    /// The peer's reply. After an error the stream has ended, and the peer may or may not have received the call.
+    pub async fn call(&self, body: call::Body) -> Result<reply::Body, Status> {
+        let (id, (caller, reply)) = (self.next_id.fetch_add(1, Ordering::Relaxed), oneshot::channel());
+        self.callers.waiting().insert(id, caller);
+        let _registered = Registered(&self.callers, id);
+        let ended = || self.callers.ended.get().cloned().unwrap_or_else(closed);
+        // Unconstrained, because a forced yield would let a later call overtake this one.
+        let send = tokio::task::coop::unconstrained(self.unsent.send(peer::Call { id, body: Some(body) }));
+        if !self.is_open() || send.await.is_err() {
+            return Err(ended());
+        }
+        reply.await.map_err(|_| ended())
+    }
+}
+
+fn closed() -> Status {
+    Status::unavailable("the stream to the peer has ended")
+}
+
+fn exchange(
+    channel: Channel,
+    mut calls: mpsc::Receiver<peer::Call>,
+    callers: Arc<Callers>,
+) -> BoxFuture<'static, Result<(), Status>> {
+    let awaited = callers.clone();
+    let calls = poll_fn(move |cx| calls.poll_recv(cx))
+        .filter_map(move |call: peer::Call| ready(awaited.waiting().contains_key(&call.id).then_some(call)));
+    Box::pin(async move {
+        let mut client = PipeClient::new(channel).max_decoding_message_size(PEER_MESSAGE_BYTES_MAX);
+        let mut replies = client.exchange(calls).await?.into_inner();
+        while let Some(reply) = replies.message().await? {
+            let caller = callers.waiting().remove(&reply.id);
+            if let Some((caller, body)) = caller.zip(reply.body) {
+                // The caller may have gone.
+                drop(caller.send(body));
+            }
+        }
+        Ok(())
+    })
+}

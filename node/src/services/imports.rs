@@ -357,8 +357,9 @@ async fn one_step(
     running: Option<Running>,
     step: Option<Step>,
 ) -> Result<Released<message::ImportProgress>, Status> {
-    let _place = api.0.admission.turn(&admitted).await;
-    let admitted = api.for_step(&admitted, step.terms(), running.as_ref());
+    let place = api.0.admission.turn(&admitted).await;
+    let mut admitted = api.for_step(&admitted, step.terms(), running.as_ref());
+    admitted.hold(&place);
     let run = async |admitted: &Admitted, step| api.step(call, admitted, &running, step).await;
     let result = api.run(call, admitted, step, run).await;
     result.map_err(Status::from)

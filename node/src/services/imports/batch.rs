@@ -34,12 +34,15 @@ impl Api {
         batch: (Vec<Entry>, Vec<String>),
     ) -> Result<message::ImportProgress, ApiError> {
         // The lock is fair, so a stream prepares its batches in order and occupies one thread.
+        let parked = admitted.park();
         let (mut total, mut tally) = (running.tally.lock().await, Tally::default());
+        drop(parked);
         let Compared { changed, unchanged, kept, rejected, .. } =
             self.compare_batch(admitted, running, batch, &mut tally).await?;
         self.count_batch(admitted, running, &mut total, &tally.change).await?;
         let drafts = self.seal_listed(admitted, running, changed).await?;
         if running.brings == Brings::Lookouts && !drafts.is_empty() {
+            let _parked = admitted.park();
             self.0.replicas.pace_import().await;
         }
         drop(total);

@@ -58,8 +58,9 @@ impl Api {
         preview: &mut Option<Preview>,
         request: message::PreviewRequest,
     ) -> Result<Released<PreviewResponse>, ApiError> {
-        let _permit = self.0.admission.turn(admitted).await;
-        let admitted = self.for_step(admitted, request.terms(), preview.as_ref().map(|it| &it.running));
+        let place = self.0.admission.turn(admitted).await;
+        let mut admitted = self.for_step(admitted, request.terms(), preview.as_ref().map(|it| &it.running));
+        admitted.hold(&place);
         let step = async |admitted: &Admitted, request: message::PreviewRequest| {
             let mut payload = admitted.payload();
             let answer = self.preview_step((call, brings), admitted, preview, request.step, &mut payload).await?;

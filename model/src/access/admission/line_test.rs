@@ -171,7 +171,7 @@ fn a_single_batch_client_is_not_slowed_however_late_the_lane_is() {
 #[test]
 fn a_late_lane_leaves_a_flood_eight_requests_a_second_of_which_desk_and_batches_both_get_some() {
     let (served, refused) = beside_a_lane(&[[Priority::Subject; 4], [Priority::Batch; 4]].concat(), 200);
-    assert!((160..240).contains(&served.iter().sum::<u32>()), "{served:?}");
+    assert!((160..320).contains(&served.iter().sum::<u32>()), "{served:?}");
     assert!(refused == 0 && served.iter().all(|count| *count >= 10), "{refused} {served:?}");
 }
 

@@ -165,7 +165,7 @@ impl Api {
 
         let (api, admitted, running, mut counts) =
             (self.clone(), admitted.clone(), running.clone(), std::mem::take(tally));
-        let compare = move || {
+        let compare = async move {
             let mut seen = BTreeSet::new();
             for (id, entry) in ids.into_iter().zip(entries) {
                 let row = entry.row;
@@ -173,7 +173,7 @@ impl Api {
                     true => {
                         Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into())
                     }
-                    false => api.compare_entry(&admitted, &running, (id, entry), &mut compared, &mut counts),
+                    false => api.compare_entry(&admitted, &running, (id, entry), &mut compared, &mut counts).await,
                 };
                 match taken {
                     Ok(()) => {
@@ -188,12 +188,12 @@ impl Api {
             Ok((compared, counts))
         };
         let panicked = || ApiError::Internal("comparing a batch panicked".into());
-        let (compared, counts) = self.0.work.run(compare).await.ok_or_else(panicked)??;
+        let (compared, counts) = self.0.work.drive(Box::pin(compare)).await.ok_or_else(panicked)??;
         *tally = counts;
         Ok(compared)
     }
 
-    fn compare_entry(
+    async fn compare_entry(
         &self,
         admitted: &Admitted,
         running: &Running,
@@ -201,19 +201,13 @@ impl Api {
         compared: &mut Compared,
         tally: &mut Tally,
     ) -> Result<(), ApiError> {
-        let (stored, mark) = self.routing()?.holder(id.slot())?.read(|state| {
-            let mark = if running.is_repeat { SOURCE_MARKS.get(state.0, &(running.source.clone(), id))? } else { None };
-            Ok((state.record(DATASET, id)?, mark))
-        })?;
-        if stored.as_ref().is_some_and(|stored| stored.header.owner != admitted.caller.agency) {
-            return Err(list_of_another(&running.source).into());
-        }
+        let stored = self.own_record(admitted, &running.source, id).await?;
         check_code("source_ref", &reference)?;
         let listed = Listed { id, reference, body: self.listed_body(admitted, content, stored.as_ref(), tally)? };
         match &stored {
             Some(StoredRecord { header, .. }) if header.is_as_listed(self.body_digest(&listed.body)?) => {
                 tally.change.unchanged += 1;
-                let is_marked = mark == Some(running.import);
+                let is_marked = running.is_repeat && self.source_mark(&running.source, id)? == Some(running.import);
                 compared.unchanged.push(Unchanged { listed, content: header.content, is_marked });
             }
             _ => {
@@ -223,6 +217,11 @@ impl Api {
         }
         compared.known.extend(stored.map(|_| id));
         Ok(())
+    }
+
+    /// The import that named a record last.
+    fn source_mark(&self, source: &SourceList, id: RecordId) -> Result<Option<ImportId>, ApiError> {
+        Ok(self.routing()?.holder(id.slot())?.read(|state| SOURCE_MARKS.get(state.0, &(source.clone(), id)))?)
     }
 
     /// Validates an entry. A document without a status keeps the stored report.

@@ -1,6 +1,8 @@
 //! Two names laid beside each other: which word met which, so that together they say as much as they can (an optimal
 //! assignment, not a greedy one), with neighbours written together or apart, and initials.
 
+use std::borrow::Borrow;
+
 use rustc_hash::FxHashMap;
 
 use crate::normalise::Token;
@@ -83,39 +85,57 @@ pub struct Known {
     /// Where the row of a word begins: what each word of the reading says of it.
     rows: FxHashMap<Box<str>, usize>,
     says: Vec<Option<Likeness>>,
+    /// Buffers for one alignment: the row of each held word, and each asked word against each held one.
+    held_rows: Vec<usize>,
+    grid: Vec<Option<Likeness>>,
 }
 
 impl Known {
-    /// Where the rows of the words of a name begin.
-    fn rows(&mut self, reading: &Reading, held: &[Token], tables: &Tables) -> Vec<usize> {
+    /// Finds the rows of a name's words, and compares those that are new.
+    fn load<T: Borrow<Token>>(&mut self, words: usize, held: &[T], compare: impl Fn(usize, &T) -> Option<Likeness>) {
         if self.says.len() > KNOWN_MAX {
             *self = Self::default();
         }
-        let row = |token: &Token| {
-            self.rows.get(&token.text).copied().unwrap_or_else(|| {
+        self.held_rows.clear();
+        for token in held {
+            let text = &token.borrow().text;
+            let row = self.rows.get(text).copied().unwrap_or_else(|| {
                 let row = self.says.len();
-                self.says.extend(reading.words.iter().map(|word| word.likeness(token, tables)));
-                self.rows.insert(token.text.clone(), row);
+                self.says.extend((0..words).map(|word| compare(word, token)));
+                self.rows.insert(text.clone(), row);
                 row
-            })
-        };
-        held.iter().map(row).collect()
+            });
+            self.held_rows.push(row);
+        }
     }
 }
 
 /// Lays a name beside the question. `known` is of this reading.
 pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: &Tables) -> Alignment {
+    align_with(reading, name, known, |word, held| reading.words[word].likeness(held, tables), tables)
+}
+
+/// The same, where `compare` gives the likeness of a word of the reading and a held one.
+pub(crate) fn align_with<T: Borrow<Token>>(
+    reading: &Reading,
+    name: &PreparedName<T>,
+    known: &mut Known,
+    compare: impl Fn(usize, &T) -> Option<Likeness>,
+    tables: &Tables,
+) -> Alignment {
     let (asked, held) = (&reading.tokens, &name.tokens);
-    let mut likenesses = vec![vec![None; held.len()]; asked.len()];
+    known.load(reading.words.len(), held, compare);
+    let (rows, likenesses, width) = (&known.held_rows, &mut known.grid, held.len());
+    likenesses.clear();
+    likenesses.resize(asked.len() * width, None);
     let mut joins: Vec<Met> = Vec::new();
-    let rows = known.rows(reading, held, tables);
     for (number, word) in reading.words.iter().enumerate() {
         for (at, row) in rows.iter().enumerate() {
             let Some(likeness) = known.says[row + number] else { continue };
             match word.kind {
-                Kind::Single => likenesses[word.from][at] = Some(likeness),
+                Kind::Single => likenesses[word.from * width + at] = Some(likeness),
                 Kind::Stripped => {
-                    let here: &mut Option<Likeness> = &mut likenesses[word.from][at];
+                    let here: &mut Option<Likeness> = &mut likenesses[word.from * width + at];
                     if here.is_none_or(|other| other.bits < likeness.bits) {
                         *here = Some(likeness);
                     }
@@ -133,12 +153,12 @@ pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: 
         }
     }
     // Words that stand more than once are one word with several places.
-    for (at, token) in asked.iter().enumerate() {
-        if let Some(first) = asked[..at].iter().position(|other| other.text == token.text) {
-            likenesses[at] = likenesses[first].clone();
+    for (at, first) in reading.single.iter().map(|word| reading.words[*word].from).enumerate() {
+        if first != at {
+            likenesses.copy_within(first * width..(first + 1) * width, at * width);
         }
     }
-    let mut met = assign(&likenesses, &[]);
+    let mut met = assign(likenesses, width, &[]);
     joins.sort_by(|a, b| b.likeness.bits.cmp(&a.likeness.bits).then((a.asked, a.held).cmp(&(b.asked, b.held))));
     let mut taken: Vec<Met> = Vec::new();
     for join in joins.into_iter().take(JOINS_MAX) {
@@ -147,7 +167,7 @@ pub fn align(reading: &Reading, name: &PreparedName, known: &mut Known, tables: 
         }
         let mut with = taken.clone();
         with.push(join);
-        let other = assign(&likenesses, &with);
+        let other = assign(likenesses, width, &with);
         if total(&other) > total(&met) {
             met = other;
             taken = with;
@@ -165,20 +185,82 @@ fn total(met: &[Met]) -> u32 {
 }
 
 /// The best assignment of words to words, those of joins taken.
-fn assign(likenesses: &[Vec<Option<Likeness>>], joins: &[Met]) -> Vec<Met> {
-    let free = |at: usize, part: fn(&Met) -> (usize, usize)| !joins.iter().any(|join| overlap(part(join), (at, 1)));
-    let rows: Vec<usize> = (0..likenesses.len()).filter(|at| free(*at, |met| met.asked)).collect();
-    let columns = likenesses.first().map_or(0, Vec::len);
-    let columns: Vec<usize> = (0..columns).filter(|at| free(*at, |met| met.held)).collect();
-    let bits = |row: usize, column: usize| likenesses[rows[row]][columns[column]].map_or(0, |likeness| likeness.bits);
-    let mut met = joins.to_vec();
-    for (row, column) in assignment(rows.len(), columns.len(), bits) {
-        if let Some(likeness) = likenesses[rows[row]][columns[column]] {
-            met.push(Met { asked: (rows[row], 1), held: (columns[column], 1), likeness });
-        }
+fn assign(likenesses: &[Option<Likeness>], width: usize, joins: &[Met]) -> Vec<Met> {
+    let (joined, height) = (Taken::by(joins), likenesses.len().checked_div(width).unwrap_or(0));
+    let rows = (0..height).filter(|at| is_open(joined.asked, *at));
+    let columns = (0..width).filter(|at| is_open(joined.held, *at));
+    let pair = |row: usize, column: usize| {
+        Some(Met { asked: (row, 1), held: (column, 1), likeness: likenesses[row * width + column]? })
+    };
+    let mut met = Vec::with_capacity(height);
+    rows.clone().for_each(|row| met.extend(columns.clone().filter_map(|column| pair(row, column))));
+    // Mostly no word meets two others, and there is nothing to choose.
+    let all = Taken::by(&met);
+    if all.asked.count_ones().min(all.held.count_ones()) as usize != met.len() {
+        let (rows, columns): (Vec<usize>, Vec<usize>) = (rows.collect(), columns.collect());
+        let pair = |row: usize, column: usize| pair(rows[row], columns[column]);
+        let best =
+            assignment(rows.len(), columns.len(), |row, column| pair(row, column).map_or(0, |met| met.likeness.bits));
+        met = best.into_iter().filter_map(|(row, column)| pair(row, column)).collect();
     }
+    met.extend(joins);
     met.sort_by_key(|met| met.asked);
     met
+}
+
+/// A bit for each token that met another.
+#[derive(Clone, Copy, Default)]
+struct Taken {
+    asked: u64,
+    held: u64,
+}
+
+impl Taken {
+    fn by(met: &[Met]) -> Self {
+        let bits = |(from, length): (usize, usize)| ((1u64 << length) - 1) << from;
+        let add = |all: Self, met: &Met| Self { asked: all.asked | bits(met.asked), held: all.held | bits(met.held) };
+        met.iter().fold(Self::default(), add)
+    }
+}
+
+fn is_open(taken: u64, at: usize) -> bool {
+    taken >> at & 1 == 0
+}
+
+/// A bit for each token of a name that has a role.
+#[derive(Default)]
+struct Roles {
+    /// See [`carries`].
+    carry: u64,
+    business: u64,
+    initials: u64,
+    has_legal_form: bool,
+}
+
+impl Roles {
+    fn of<T: Borrow<Token>>(tokens: &[T]) -> Self {
+        let mut roles = Self::default();
+        for (at, token) in tokens.iter().map(T::borrow).enumerate() {
+            roles.carry |= u64::from(token.carries) << at;
+            roles.business |= u64::from(token.class == Class::Business) << at;
+            roles.initials |= u64::from(token.class == Class::Initial) << at;
+            roles.has_legal_form |= token.class == Class::LegalForm;
+        }
+        if roles.carry == 0 {
+            roles.carry = (1 << tokens.len()) - 1;
+        }
+        roles
+    }
+
+    /// The first and the last token that carries the name.
+    fn ends(&self) -> (usize, usize) {
+        self.carry.checked_ilog2().map_or((0, 0), |last| (self.carry.trailing_zeros() as usize, last as usize))
+    }
+
+    /// How many tokens carry the name and met none, and how many of those are business words.
+    fn left(&self, taken: u64) -> (u32, u32) {
+        ((self.carry & !taken).count_ones(), (self.carry & !taken & self.business).count_ones())
+    }
 }
 
 /// The assignment of rows to columns with the highest sum (Hungarian method, shortest paths); of equal ones, always the same.
@@ -249,75 +331,66 @@ pub(crate) fn last(tokens: &[Token]) -> usize {
     tokens.iter().rposition(|token| carries(tokens, token)).unwrap_or(0)
 }
 
-/// Adds initials, counts what is left and how often the order turns.
-fn finish(mut met: Vec<Met>, asked: &[Token], held: &[Token], family: u32) -> Alignment {
-    let open =
-        |met: &[Met], at: usize, part: fn(&Met) -> (usize, usize)| !met.iter().any(|met| overlap(part(met), (at, 1)));
+/// Pairs initials with words that are left.
+fn add_initials<T: Borrow<Token>>(met: &mut Vec<Met>, asked: &[Token], held: &[T]) {
+    let initial = |one: &Token, other: &Token| {
+        one.class == Class::Initial && other.class.carries() && other.text.starts_with(&*one.text)
+    };
     for (at, token) in asked.iter().enumerate() {
-        if !open(&met, at, |met| met.asked) {
-            continue;
-        }
-        let fits = |other: &Token| {
-            let initial = |one: &Token, other: &Token| {
-                one.class == Class::Initial && other.class.carries() && other.text.starts_with(&*one.text)
-            };
-            initial(token, other) || initial(other, token)
-        };
-        let found = (0..held.len()).find(|other| open(&met, *other, |met| met.held) && fits(&held[*other]));
-        if let Some(other) = found {
-            met.push(Met {
-                asked: (at, 1),
-                held: (other, 1),
-                likeness: Likeness { bits: INITIAL, how: How::Initial, cost: 0 },
-            });
+        let taken = Taken::by(met);
+        let fits = |other: &Token| is_open(taken.asked, at) && (initial(token, other) || initial(other, token));
+        if let Some(other) = (0..held.len()).find(|other| is_open(taken.held, *other) && fits(held[*other].borrow())) {
+            let likeness = Likeness { bits: INITIAL, how: How::Initial, cost: 0 };
+            met.push(Met { asked: (at, 1), held: (other, 1), likeness });
         }
     }
     met.sort_by_key(|met| met.asked);
-    let mut alignment = Alignment { total: total(&met), ..Alignment::default() };
-    let left = |tokens: &[Token], part: fn(&Met) -> (usize, usize)| {
-        let free = tokens.iter().enumerate().filter(|(at, token)| carries(tokens, token) && open(&met, *at, part));
-        free.fold((0, 0), |(all, firms), (_, token)| (all + 1, firms + u32::from(token.class == Class::Business)))
+}
+
+/// Adds initials, counts what is left and how often the order turns.
+fn finish<T: Borrow<Token>>(mut met: Vec<Met>, tokens: &[Token], held_tokens: &[T], family: u32) -> Alignment {
+    let (asked, held) = (Roles::of(tokens), Roles::of(held_tokens));
+    if asked.initials | held.initials != 0 {
+        add_initials(&mut met, tokens, held_tokens);
+    }
+    let (taken, family) = (Taken::by(&met), u64::from(family) & held.carry);
+    let ((asked_first, asked_last), (held_first, held_last)) = (asked.ends(), held.ends());
+    let mut laid = Alignment {
+        total: total(&met),
+        family_left: family != 0 && family & taken.held == 0,
+        asked_first_left: is_open(taken.asked, asked_first),
+        held_first_left: is_open(taken.held, held_first),
+        asked_last_left: is_open(taken.asked, asked_last),
+        held_last_left: family == 0 && is_open(taken.held, held_last),
+        company: held.has_legal_form != asked.has_legal_form,
+        ..Alignment::default()
     };
-    (alignment.asked_left, alignment.asked_business) = left(asked, |met| met.asked);
-    (alignment.held_left, alignment.held_business) = left(held, |met| met.held);
-    let of_family = |at: usize| family >> at & 1 == 1 && carries(held, &held[at]);
-    let (known, lost) = (0..held.len())
-        .filter(|at| of_family(*at))
-        .fold((false, true), |(_, lost), at| (true, lost && open(&met, at, |met| met.held)));
-    alignment.family_left = known && lost;
-    let held_by = |met: &Met| asked[met.asked.0..met.asked.0 + met.asked.1].iter().any(|token| carries(asked, token));
-    let carried: Vec<&Met> = met.iter().filter(|met| held_by(met)).collect();
-    alignment.turns = carried.windows(2).filter(|pair| pair[1].held.0 < pair[0].held.0).count() as u32;
-    let initials = || met.iter().filter(|met| met.likeness.how == How::Initial);
-    alignment.initials = initials().count() as u32;
-    alignment.asked_initials = initials().filter(|met| asked[met.asked.0].class == Class::Initial).count() as u32;
-    let in_full = || carried.iter().filter(|met| met.likeness.how != How::Initial);
-    alignment.words = in_full().map(|met| met.asked.1.max(met.held.1) as u32).sum();
-    let ((asked_first, asked_more), (held_first, held_more)) = (first(asked), first(held));
-    alignment.asked_first_left = open(&met, asked_first, |met| met.asked);
-    alignment.held_first_left = open(&met, held_first, |met| met.held);
-    alignment.asked_last_left = open(&met, last(asked), |met| met.asked);
-    alignment.held_last_left = !known && open(&met, last(held), |met| met.held);
-    let initial_left =
-        |tokens: &[Token], part| (0..tokens.len()).any(|at| tokens[at].class == Class::Initial && open(&met, at, part));
-    alignment.held_other_initial =
-        initial_left(asked, |met| met.asked) && alignment.held_left > alignment.held_business;
-    alignment.asked_other_initial = !alignment.held_other_initial
-        && initial_left(held, |met| met.held)
-        && alignment.asked_left > alignment.asked_business;
-    alignment.loose_joins = met.iter().filter(|met| met.is_loose_join()).count() as u32;
-    let crosses = |met: &&Met| (met.asked.0 == asked_first) != (met.held.0 == held_first);
-    alignment.crossed = alignment.words == 1 && asked_more && held_more && in_full().any(crosses);
-    alignment.cost = carried.iter().map(|met| met.likeness.cost).sum();
-    let letters =
-        |met: &Met| asked[met.asked.0..met.asked.0 + met.asked.1].iter().map(|token| token.letters()).sum::<u32>();
-    alignment.letters = in_full().map(|met| letters(met)).sum();
-    let whole = alignment.words > 0 && alignment.initials + alignment.asked_left + alignment.held_left == 0;
-    alignment.whole = whole.then(|| carried.iter().map(|met| met.likeness.cost).sum());
-    let company = |tokens: &[Token]| tokens.iter().any(|token| token.class == Class::LegalForm);
-    alignment.company = company(held) != company(asked);
-    alignment.met = met;
-    alignment
+    (laid.asked_left, laid.asked_business) = asked.left(taken.asked);
+    (laid.held_left, laid.held_business) = held.left(taken.held);
+    laid.held_other_initial = asked.initials & !taken.asked != 0 && laid.held_left > laid.held_business;
+    laid.asked_other_initial =
+        !laid.held_other_initial && held.initials & !taken.held != 0 && laid.asked_left > laid.asked_business;
+    let (mut before, mut crosses) = (0, false);
+    for pair in &met {
+        let (is_initial, own) = (pair.likeness.how == How::Initial, &tokens[pair.asked.0..][..pair.asked.1]);
+        laid.initials += u32::from(is_initial);
+        laid.asked_initials += u32::from(is_initial && own[0].class == Class::Initial);
+        laid.loose_joins += u32::from(pair.is_loose_join());
+        if Taken::by(&[*pair]).asked & asked.carry == 0 {
+            continue;
+        }
+        laid.turns += u32::from(pair.held.0 < std::mem::replace(&mut before, pair.held.0));
+        laid.cost += pair.likeness.cost;
+        if !is_initial {
+            laid.words += pair.asked.1.max(pair.held.1) as u32;
+            laid.letters += own.iter().map(Token::letters).sum::<u32>();
+            crosses |= (pair.asked.0 == asked_first) != (pair.held.0 == held_first);
+        }
+    }
+    laid.crossed = laid.words == 1 && asked_first < asked_last && held_first < held_last && crosses;
+    laid.whole = (laid.words > 0 && laid.initials + laid.asked_left + laid.held_left == 0).then_some(laid.cost);
+    laid.met = met;
+    laid
 }
 
 #[cfg(test)]

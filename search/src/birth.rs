@@ -30,33 +30,6 @@ pub fn best(asked: BirthDate, held: &[BirthDate]) -> Option<(BirthDate, Verdict)
     all.reduce(|best, next| if next.1.gain > best.1.gain { next } else { best })
 }
 
-/// Year and day of the month in two bytes, by which most dates that cannot speak for each other are told at a glance.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(crate) struct Hint(u16);
-
-impl Hint {
-    pub const NO_DATE: Self = Self(0x8000);
-    /// Several dates, or a range.
-    const ANY: Self = Self(0xffff);
-
-    pub fn of(mut dates: impl Iterator<Item = BirthDate>) -> Self {
-        match (dates.next(), dates.next()) {
-            (None, _) => Self::NO_DATE,
-            (Some(BirthDate { from, to: None, circa: false }), None) => {
-                Self((from.year().unsigned_abs() & 0x3ff) << 5 | u16::from(from.day().unwrap_or(0)))
-            }
-            _ => Self::ANY,
-        }
-    }
-
-    /// `false` is sure: no slip that is forgiven changes both the year and the day.
-    pub fn may_gain(self, other: Self) -> bool {
-        let differs = self.0 ^ other.0;
-        let both = [self, other];
-        !both.contains(&Self::NO_DATE) && (differs < 32 || differs & 31 == 0 || both.contains(&Self::ANY))
-    }
-}
-
 /// Compares two dates of birth.
 pub fn compare(a: BirthDate, b: BirthDate) -> Verdict {
     if a.to.is_some() || b.to.is_some() || a.circa || b.circa {
@@ -86,7 +59,7 @@ fn days(a: PartialDate, b: PartialDate, one: (u8, u8), other: (u8, u8), years: u
     if years == 0 && one == (other.1, other.0) {
         return verdict(9_000, 680, "day and month swapped");
     }
-    if one_digit(a, b) {
+    if (years == 0 || one.1 == other.1) && one_digit(a, b) {
         return verdict(7_500, 460, "one digit differs");
     }
     match years {
@@ -139,7 +112,7 @@ fn spans(a: BirthDate, b: BirthDate) -> Verdict {
 type Day = (i32, u8, u8);
 
 /// First and last day that a date may mean.
-fn span(date: BirthDate) -> (Day, Day) {
+pub(crate) fn span(date: BirthDate) -> (Day, Day) {
     let slack = if date.circa { i32::from(CIRCA_YEARS) } else { 0 };
     let last = date.to.unwrap_or(date.from);
     let known = |date: PartialDate| if slack == 0 { (month(date), date.day()) } else { (None, None) };
@@ -153,16 +126,6 @@ fn span(date: BirthDate) -> (Day, Day) {
 mod tests {
     use super::*;
 
-    proptest::proptest! {
-        #[test]
-        fn a_hint_passes_over_no_date_that_gains(dates in proptest::collection::vec("(circa )?19(01|10|11)(-(01|10|11)(-(01|10|11))?)?", 20)) {
-            let dates: Vec<BirthDate> = dates.iter().filter_map(|date| date.parse().ok()).collect();
-            for (a, b) in dates.iter().flat_map(|a| dates.iter().map(move |b| (*a, *b))) {
-                let [one, other] = [a, b].map(|date| Hint::of([date].into_iter()));
-                proptest::prop_assert!(compare(a, b).gain <= 0 || one.may_gain(other), "{} {}", a, b);
-            }
-        }
-    }
     use proptest::prelude::*;
 
     fn notes(a: &str, b: &str) -> &'static str {

@@ -160,3 +160,9 @@ pub(crate) fn most(reading: &Reading, found: &[Found], held: Held, conflict: boo
         false => bits,
     }
 }
+
+/// Whether a name may agree in all its words, or in more than two. With a different birth date the default policy needs that, or a copy.
+pub(crate) fn may_be_namesake(reading: &Reading, found: &[Found], held: Held) -> bool {
+    let all = held.met.into_iter().fold(Together::of(reading, found), Together::served_by);
+    all.words > 2 || !all.broken && held.words <= all.in_full
+}

@@ -3,7 +3,8 @@
 //!
 //! A record is a candidate when it shares a key of a number, or when what its name says at most (`bound.rs`), by its words or as
 //! that of which the question may be a copy, reaches the question's threshold with the record's dates and the best of countries. So
-//! whoever scores enough is a candidate; a property test here holds it. Countries and dates never exclude.
+//! whoever scores enough is a candidate; a property test here holds it. Countries never exclude. A birth date does so only in a
+//! graded query, where the default policy would reject the record.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -15,9 +16,10 @@ use model::screen::Score;
 use crate::birth;
 use crate::bound::{self, Held};
 use crate::copy::{Print, Slip};
+use crate::grade::Dates;
 use crate::normalise::Token;
 use crate::outline::{self, Outline};
-use crate::pair::Shape;
+use crate::pair::Likeness;
 use crate::prepared::{PreparedQuery, PreparedRecord};
 use crate::tables::{Class, Tables};
 use crate::words::{Kind, Reading, Word};
@@ -36,6 +38,11 @@ pub(crate) struct Found {
 }
 
 impl Found {
+    /// What is found in one word.
+    pub fn of(Likeness { bits, cost, .. }: Likeness) -> Self {
+        Self { bits, cost, ..Self::default() }
+    }
+
     /// What is found in either.
     pub fn or(self, other: Self) -> Self {
         let cost = match (self.bits, other.bits) {
@@ -55,13 +62,6 @@ pub(crate) fn find(word: &Word, held: &Token, tables: &Tables) -> Found {
     let initial =
         held.class == Class::Initial && word.begins_with(&held.text) || word.is_initial_of(outline::letter(&held.text));
     Found { bits, cost, apart: false, initial }
-}
-
-/// What a Latin word finds in another one, both of them compared.
-pub(crate) fn find_in_latin(word: &Word, held: Shape<'_>, tables: &Tables) -> Found {
-    let found = word.likeness_in_latin(held, tables).map(|likeness| (likeness.bits, likeness.cost));
-    let (bits, cost) = found.unwrap_or_default();
-    Found { bits, cost, ..Found::default() }
 }
 
 /// What a word finds that a record writes as two.
@@ -145,14 +145,35 @@ impl PreparedQuery {
         let is_same = |(word, found): (&Word, &Found)| {
             word.kind != Kind::Single || !word.asked.token.carries || (found.bits > 0 && found.cost == 0)
         };
-        let date = date.filter(|gain| *gain >= 0 || !(self.namesakes && reading.words.iter().zip(found).all(is_same)));
-        self.admits_name(bound::most(reading, found, held, date.is_some_and(|gain| gain < 0)), date)
+        let conflict = date.is_some_and(|gain| gain < 0);
+        self.admits_name(bound::most(reading, found, held, conflict), date).or_else(|| {
+            let is_namesake = conflict && self.namesakes && reading.words.iter().zip(found).all(is_same);
+            is_namesake.then(|| self.admits_namesake(bound::most(reading, found, held, false)))?
+        })
     }
 
     /// The same of a record with a name of which the question may be such a copy.
     pub(crate) fn admits_copy(&self, slip: Slip, date: Option<i32>) -> Option<Score> {
-        let date = date.filter(|gain| *gain >= 0 || !(self.namesakes && slip == Slip::None));
-        self.admits_name(self.copy_most(slip), date).filter(|_| date.is_none_or(|gain| gain >= 0))
+        match date {
+            Some(..0) => self.admits_namesake(self.copy_most(slip)).filter(|_| self.namesakes && slip == Slip::None),
+            _ => self.admits_name(self.copy_most(slip), date),
+        }
+    }
+
+    /// A record that is admitted only as a namesake scores less than the threshold.
+    fn admits_namesake(&self, name: i32) -> Option<Score> {
+        self.admits_name(name, None).map(|_| self.most_with(self.need(None), None))
+    }
+
+    /// Whether a record matters only if [`bound::may_be_namesake`] holds.
+    pub(crate) fn needs_namesake(
+        &self,
+        born: impl Iterator<Item = model::date::BirthDate>,
+        mut prints: impl Iterator<Item = Print>,
+    ) -> bool {
+        self.is_graded
+            && Dates::best(self.birth_date, born) == Dates::Different
+            && prints.all(|print| self.may_copy(print).is_none())
     }
 
     /// The likeliest slip by which the question may be a copy of a name with this print.
@@ -184,9 +205,12 @@ pub(crate) fn most(query: &PreparedQuery, record: &PreparedRecord, tables: &Tabl
     }
     let words = record.words();
     let date = query.date_gain(record.birth_dates.iter().copied());
+    let needs_namesake = query.needs_namesake(record.birth_dates.iter().copied(), record.prints());
     let by_words = query.readings.iter().filter_map(|reading| {
         let (found, held) = find_all(reading, &words, record.outline(), tables);
-        query.admits(reading, &found, held, date)
+        query
+            .admits(reading, &found, held, date)
+            .filter(|_| !needs_namesake || bound::may_be_namesake(reading, &found, held))
     });
     let as_copy = record.prints().filter_map(|print| query.admits_copy(query.may_copy(print)?, date));
     by_words.chain(as_copy).max()

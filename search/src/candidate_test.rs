@@ -339,3 +339,63 @@ fn a_name_of_particles_alone_is_found_by_itself() {
         assert_eq!(index.candidates(&prepared, Sought::All).expect("finds").len(), 1, "{name}");
     }
 }
+
+fn birth_date() -> impl Strategy<Value = model::date::BirthDate> {
+    const DATES: &[&str] = &[
+        "1970-03-04",
+        "1970-04-03",
+        "1970-09-21",
+        "1971-06-17",
+        "1980-03-04",
+        "1970",
+        "circa 1972",
+        "1991-11-30",
+        "1955-08-09",
+    ];
+    select(DATES).prop_map(|text| text.parse().expect("a date"))
+}
+
+proptest! {
+    #![proptest_config(ProptestConfig::with_cases(ProptestConfig::default().cases * 8))]
+
+    /// Neither the bound by birth date nor the score from memory may lose or underrate a match.
+    #[test]
+    fn a_row_scores_like_its_record(
+        (asked, name) in two_names(), alias in proptest::option::of(name()), flags in any::<[bool; 6]>(),
+        birth_date in proptest::option::weighted(0.8, birth_date()), born in proptest::collection::vec(birth_date(), 0..3),
+        nationality in proptest::option::of("EGY|FRA|Egypt|ITA"), doublings in 13..22,
+    ) {
+        use crate::grade::{Grade, Grader, Issued};
+        use model::lookout::{Country, CountryRole, Plate};
+        static TABLES: std::sync::LazyLock<std::sync::Arc<Tables>> = std::sync::LazyLock::new(|| Tables::standard().into());
+        let ([is_firm, is_weak, is_original, has_family, has_plate, without_weak_aliases], tables) = (flags, &**TABLES);
+        let mut lookout = Lookout { birth_dates: born, ..held(&name) };
+        lookout.subject = if is_firm { SubjectKind::Business } else { SubjectKind::Person };
+        lookout.names[0].family = name.rsplit(' ').next().filter(|_| has_family).map(String::from);
+        lookout.names[0].original = alias.clone().filter(|_| is_original);
+        let kind = if is_weak { NameKind::WeakAlias } else { NameKind::Alias };
+        lookout.names.extend(alias.map(|full| Name { kind, full, family: None, given: None, original: None }));
+        lookout.countries.push(Country { role: CountryRole::Residence, code: "FRA".into() });
+        lookout.plates.extend(has_plate.then(|| Plate { number: "KLM4471".into(), jurisdiction: None }));
+        let (name, plate, threshold) = (Some(asked), Some("XYZ9033".into()), THRESHOLD_DEFAULT);
+        let query = Query { name, birth_date, nationality, plate, threshold, without_weak_aliases, ..Query::default() };
+        let (plain, record) = (PreparedQuery::new(&query, tables).with_namesakes(), PreparedRecord::new(&lookout, tables));
+        let (prepared, list_size) = (&plain.clone().graded(), model::calibration::ListSize(1 << doublings));
+        let scored = score(&query, &plain, &lookout, &record, tables);
+        let grade = Grader { prepared, issued: &Issued::default(), list_size, tables }.grade(&lookout, &record, &scored);
+
+        let (index, labels) = (crate::Compartments::open(Place::Memory, TABLES.clone()).expect("opens"), crate::testing::level_one());
+        prop_assert_eq!(crate::row::Row::new(&lookout, &labels, tables), crate::row::Row::of(&record, &labels));
+        index.take_rows(vec![crate::RowChange::put(RecordId([1; 16]), &lookout, &labels, tables)], 1).expect("takes");
+        let views = [index.views()];
+        let leads = crate::Leads::find(&views, prepared, Sought::All, &|| true).expect("finds");
+        prop_assert_eq!(!leads.shown.is_empty(), is_candidate(prepared, &record, tables));
+        if grade == Grade::Hit || grade != Grade::Nothing && is_candidate(&plain, &record, tables) {
+            let (lead, mut scorer) = (leads.shown[0], crate::Scorer::new(&query, prepared, tables));
+            let exact = leads.score(lead, &mut scorer, Some(list_size)).expect("a match");
+            prop_assert!(lead.most >= scored.score && exact.most == scored.score, "{:?} {:?} {:?}", lead, exact, scored);
+            prop_assert!(grade != Grade::Hit || lead.may_hit && exact.may_hit);
+            prop_assert_eq!(scorer.score(&lookout, &record), scored);
+        }
+    }
+}

@@ -12,15 +12,19 @@
 use std::path::PathBuf;
 use std::sync::Arc;
 
-use model::access::labels::Visibility;
+use model::access::labels::{Labels, Visibility};
+use model::ids::RecordId;
 use model::known_bugs::{KnownBug, planted};
+use model::lookout::Lookout;
 
 use crate::candidate::{Candidate, Met, in_order};
-use crate::index::{Index, IndexChange, IndexError, Place, View};
+use crate::files::Payload;
+use crate::index::{Index, IndexChange, IndexError, Place, Rows, View};
 use crate::labelled::Sought;
-use crate::layout::Payload;
 use crate::prepared::PreparedQuery;
+use crate::row::Row;
 use crate::tables::Tables;
+use crate::vocabulary::Vocabulary;
 
 /// What the directory of level 4 is called beside the other.
 const NAMED_SUFFIX: &str = ".level-4";
@@ -34,8 +38,43 @@ pub struct Compartments {
 /// One moment of both.
 #[derive(Clone)]
 pub struct Views {
-    open: View,
-    named: View,
+    pub(crate) open: View,
+    pub(crate) named: View,
+}
+
+/// The dictionaries that the indexes of a node share, so that a query expands its words once.
+#[derive(Default)]
+pub struct Vocabularies {
+    open: Arc<Vocabulary>,
+    named: Arc<Vocabulary>,
+}
+
+/// An [`IndexChange`] in the form that an index keeps.
+pub struct RowChange {
+    id: RecordId,
+    row: Option<Row>,
+    is_named: bool,
+}
+
+impl RowChange {
+    /// Adds or replaces a lookout.
+    pub fn put(id: RecordId, lookout: &Lookout, labels: &Labels, tables: &Tables) -> Self {
+        Self { id, row: Some(Row::new(lookout, labels, tables)), is_named: is_named(&labels.visibility) }
+    }
+
+    /// Deletes a record.
+    pub fn delete(id: RecordId) -> Self {
+        Self { id, row: None, is_named: false }
+    }
+
+    fn of(change: &IndexChange) -> Self {
+        match change {
+            IndexChange::Put(id, record, labels) => {
+                Self { id: *id, row: Some(Row::of(record, labels)), is_named: is_named(&labels.visibility) }
+            }
+            IndexChange::Delete(id) => Self::delete(*id),
+        }
+    }
 }
 
 impl Place {
@@ -55,8 +94,13 @@ impl Place {
 impl Compartments {
     /// Opens or makes both, the one of level 4 beside the place; see [`Index::open`].
     pub fn open(place: Place, tables: Arc<Tables>) -> Result<Self, IndexError> {
-        let named = Index::open(place.named(), tables.clone())?;
-        let open = Index::open(place, tables)?;
+        Self::open_with(place, tables, &Vocabularies::default())
+    }
+
+    /// The same, with dictionaries that other replicas share.
+    pub fn open_with(place: Place, tables: Arc<Tables>, shared: &Vocabularies) -> Result<Self, IndexError> {
+        let named = Index::open_with(place.named(), tables.clone(), shared.named.clone())?;
+        let open = Index::open_with(place, tables, shared.open.clone())?;
         let Payload { covered, beside } = open.last_commit();
         if beside > 0 && beside == named.last_commit().covered {
             named.unchanged_to(covered);
@@ -83,36 +127,51 @@ impl Compartments {
     /// than the other, and the same changes come again: the one that is ahead has them, and what it has beyond them must not be said
     /// to be older than it is.
     pub fn take(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
-        for (index, named) in [(&self.named, true), (&self.open, false)] {
+        self.take_rows(changes.iter().map(RowChange::of).collect(), covered)?;
+        self.named.merge().and_then(|()| self.open.merge())
+    }
+
+    /// The same, and commits both: after a restart they cover so much at least.
+    pub fn write(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
+        self.write_rows(changes.iter().map(RowChange::of).collect(), covered)?;
+        self.named.merge().and_then(|()| self.open.merge())
+    }
+
+    /// [`Self::take`], which leaves merging to [`Self::merge_due`].
+    pub fn take_rows(&self, changes: Vec<RowChange>, covered: u64) -> Result<(), IndexError> {
+        for (index, rows) in [&self.named, &self.open].into_iter().zip(split(changes)) {
             if index.covered() <= covered {
-                index.take(&share(changes, named), covered)?;
+                index.take_rows(rows, covered)?;
             }
         }
         Ok(())
     }
 
-    /// The same, and commits both: after a restart they cover so much at least.
-    pub fn write(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
+    /// [`Self::write`], which leaves merging to [`Self::merge_due`].
+    pub fn write_rows(&self, changes: Vec<RowChange>, covered: u64) -> Result<(), IndexError> {
         for ahead in [&self.named, &self.open] {
-            if ahead.covered() > covered && ahead.is_touched_by(&[])? {
-                ahead.write(&[], ahead.covered())?;
+            if ahead.covered() > covered && (ahead.is_touched_by(&Rows::new()) || ahead.last_commit().covered == 0) {
+                ahead.write_rows(Rows::new(), Payload { covered: ahead.covered(), beside: 0 })?;
             }
         }
-        let open_is_due = self.open.covered() <= covered;
+        let ([named, open], open_is_due) = (split(changes), self.open.covered() <= covered);
         if self.named.covered() <= covered {
-            let share = share(changes, true);
             // One that covers nothing cannot be told from one that was lost.
-            if open_is_due && self.named.last_commit().covered > 0 && !self.named.is_touched_by(&share)? {
+            if open_is_due && self.named.last_commit().covered > 0 && !self.named.is_touched_by(&named) {
                 self.named.unchanged_to(covered);
             } else {
-                self.named.write(&share, covered)?;
+                self.named.write_rows(named, Payload { covered, beside: 0 })?;
             }
         }
         if open_is_due {
-            self.open
-                .write_as(&share(changes, false), Payload { covered, beside: self.named.last_commit().covered })?;
+            self.open.write_rows(open, Payload { covered, beside: self.named.last_commit().covered })?;
         }
         Ok(())
+    }
+
+    /// Runs one round of merges, beside queries and changes. Returns whether any was due.
+    pub fn merge_due(&self) -> Result<bool, IndexError> {
+        Ok(self.named.merge_due()? | self.open.merge_due()?)
     }
 
     /// Removes what is left of deleted records from the files, once for each purge number. Call it after a write.
@@ -134,13 +193,15 @@ impl Compartments {
     }
 }
 
-/// The changes as one of the two takes them.
-fn share(changes: &[IndexChange], named: bool) -> Vec<IndexChange> {
-    let share = |change: &IndexChange| match change {
-        IndexChange::Put(_, _, labels) if is_named(&labels.visibility) == named => change.clone(),
-        IndexChange::Put(id, ..) | IndexChange::Delete(id) => IndexChange::Delete(*id),
-    };
-    changes.iter().map(share).collect()
+/// The changes for the index of level 4, and for the other.
+fn split(changes: Vec<RowChange>) -> [Rows; 2] {
+    let (mut named, mut open) = (Rows::new(), Rows::new());
+    for RowChange { id, row, is_named } in changes {
+        let (own, other) = if is_named { (&mut named, &mut open) } else { (&mut open, &mut named) };
+        own.insert(id, row);
+        other.insert(id, None);
+    }
+    [named, open]
 }
 
 fn is_named(visibility: &Visibility) -> bool {

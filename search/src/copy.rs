@@ -32,9 +32,9 @@ pub enum Slip {
 /// The letters and digits of a name in Latin letters.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub(crate) struct Letters {
-    row: Box<[u8]>,
+    pub row: Box<[u8]>,
     /// A bit for each place where a word begins.
-    begins: u128,
+    pub begins: u128,
     pub print: Print,
 }
 
@@ -149,6 +149,9 @@ impl Originals {
     pub fn may_have(&self, held: Print) -> Option<Slip> {
         let own = self.letters.print;
         let broken = (own.pairs & !held.pairs).count_ones().max((held.pairs & !own.pairs).count_ones());
+        if broken > 6 {
+            return None;
+        }
         let by_one = self.sums.binary_search_by_key(&held.sum, |(sum, _)| *sum).ok().map(|at| self.sums[at].1);
         let rest = |one: &u32| held.sum.wrapping_sub(own.sum).wrapping_sub(*one);
         match (broken, by_one) {
@@ -227,7 +230,7 @@ fn number(letter: u8) -> u32 {
 }
 
 /// The finaliser of MurmurHash3.
-fn mixed(number: u32) -> u32 {
+pub(crate) fn mixed(number: u32) -> u32 {
     let number = (number ^ number >> 16).wrapping_mul(0x85eb_ca6b);
     let number = (number ^ number >> 13).wrapping_mul(0xc2b2_ae35);
     number ^ number >> 16

@@ -4,6 +4,8 @@
 //! contradicts a match, and asks for more evidence as the list grows. Missing data contradicts nothing. All weights are in
 //! hundredths of a bit and were chosen on the part *tune* of `bench/matching`.
 
+use std::borrow::Borrow;
+
 use model::calibration::ListSize;
 use model::country::may_be_one_issuer;
 use model::date::BirthDate;
@@ -97,7 +99,7 @@ impl Doubt {
     /// Lowers a score and adds this doubt to its evidence.
     pub fn apply(self, scored: &mut Scored) {
         let before = scored.score.parts();
-        scored.score = Score::from_parts((before * POSSIBLE_SHARE).div_ceil(100));
+        scored.score = as_possible(scored.score);
         scored.document_state = None;
         scored.evidence.push(Evidence {
             field: DOUBT.to_string(),
@@ -111,6 +113,11 @@ impl Doubt {
     }
 }
 
+/// The score of a match that is only possible.
+pub fn as_possible(score: Score) -> Score {
+    Score::from_parts((score.parts() * POSSIBLE_SHARE).div_ceil(100))
+}
+
 /// What the default policy makes of a record.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Grade {
@@ -121,7 +128,7 @@ pub enum Grade {
 
 /// How two birth dates compare, best first.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Dates {
+pub(crate) enum Dates {
     Same,
     /// One of them is incomplete, and what is known agrees.
     SameYear,
@@ -131,6 +138,11 @@ enum Dates {
 }
 
 impl Dates {
+    /// By the record's date that agrees best.
+    pub fn best(asked: Option<BirthDate>, held: impl Iterator<Item = BirthDate>) -> Self {
+        asked.and_then(|asked| held.map(|held| Self::of(asked, held)).min()).unwrap_or(Self::Missing)
+    }
+
     fn of(asked: BirthDate, held: BirthDate) -> Self {
         let full = |date: BirthDate| birth::day(date.from).filter(|_| date.to.is_none() && !date.circa);
         let (gain, years) = (birth::compare(asked, held).gain, asked.from.year().abs_diff(held.from.year()));
@@ -148,6 +160,16 @@ impl Dates {
     }
 }
 
+/// What grading a name needs to know of the rest of the record.
+pub(crate) struct NameFacts<'a> {
+    pub score: Score,
+    pub dates: Dates,
+    pub is_person: bool,
+    pub is_compatriot: bool,
+    /// See [`Grader::is_within`].
+    pub is_within: &'a dyn Fn(usize) -> bool,
+}
+
 /// Grades records for one query. Prepare the query [`PreparedQuery::with_namesakes`] to find all possible matches.
 pub struct Grader<'a> {
     pub prepared: &'a PreparedQuery,
@@ -159,7 +181,17 @@ pub struct Grader<'a> {
 impl Grader<'_> {
     /// Grades a record by its score for the same query. A hit always has at least the default threshold.
     pub fn grade(&self, lookout: &Lookout, record: &PreparedRecord, scored: &Scored) -> Grade {
-        let by_name = scored.name.as_ref().map(|name| self.by_name(name, (lookout, record), scored));
+        let facts = NameFacts {
+            score: scored.score,
+            dates: Dates::best(self.prepared.birth_date, lookout.birth_dates.iter().copied()),
+            is_person: lookout.subject == SubjectKind::Person,
+            is_compatriot: scored
+                .evidence
+                .iter()
+                .any(|part| part.field == "nationality" && part.agreement == Score::MAX),
+            is_within: &|edits| self.is_within(edits, lookout),
+        };
+        let by_name = scored.name.as_ref().map(|name| self.by_name(name, &record.names[name.prepared].tokens, facts));
         match (self.by_number(lookout, scored), by_name.unwrap_or(Grade::Nothing)) {
             _ if scored.score == Score::default() => Grade::Nothing,
             (Grade::Nothing, grade) | (_, grade @ Grade::Hit) | (grade, _) => grade,
@@ -185,23 +217,19 @@ impl Grader<'_> {
         if scored.score >= THRESHOLD_DEFAULT { Grade::Hit } else { Grade::Possible(Doubt::SimilarNumber) }
     }
 
-    fn by_name(&self, name: &NameFound, (lookout, record): (&Lookout, &PreparedRecord), scored: &Scored) -> Grade {
-        let dates = self
-            .prepared
-            .birth_date
-            .and_then(|asked| lookout.birth_dates.iter().map(|held| Dates::of(asked, *held)).min());
-        let (dates, laid) = (dates.unwrap_or(Dates::Missing), &name.alignment);
+    pub(crate) fn by_name<T: Borrow<Token>>(&self, name: &NameFound, held: &[T], facts: NameFacts<'_>) -> Grade {
+        let (NameFacts { score, dates, is_person, is_compatriot, is_within }, laid) = (facts, &name.alignment);
         let is_exact = laid.whole == Some(0) || name.copy.is_some_and(|copy| copy.slip == crate::Slip::None);
         let is_whole = laid.whole.is_some() || name.copy.is_some();
-        let is_similar = scored.score >= THRESHOLD_DEFAULT;
+        let is_similar = score >= THRESHOLD_DEFAULT;
         if dates == Dates::Different || !is_similar {
+            // `bound::may_be_namesake` depends on this rule.
             let is_namesake = is_exact || (is_similar && (is_whole || laid.words > 2));
             let differs = matches!(dates, Dates::Different | Dates::Mistyped);
             return if is_namesake && differs { Grade::Possible(Doubt::OtherBirthDate) } else { Grade::Nothing };
         }
         let both_differ = !is_whole && laid.asked_left > 0 && laid.held_left > 0;
-        let is_person = lookout.subject == SubjectKind::Person;
-        if both_differ && !is_person && self.is_another_firm(name, record) {
+        if both_differ && !is_person && self.is_another_firm(name, held) {
             return Grade::Possible(Doubt::OtherFirm);
         }
         let other_family =
@@ -213,12 +241,10 @@ impl Grader<'_> {
             (true, _) => OTHER_FAMILY_NAME,
             (false, _) => OTHER_WORD * i32::from(both_differ),
         };
-        let is_compatriot =
-            scored.evidence.iter().any(|part| part.field == "nationality" && part.agreement == Score::MAX);
         let needed = match dates {
             // However common the name, nothing that is known tells the two apart.
-            Dates::Same if is_whole || self.is_within(1, lookout) => return Grade::Hit,
-            Dates::Mistyped if self.is_within(0, lookout) => return Grade::Hit,
+            Dates::Same if is_whole || is_within(1) => return Grade::Hit,
+            Dates::Mistyped if is_within(0) => return Grade::Hit,
             Dates::Same => WITH_SAME_DATE + growth + contradiction,
             Dates::Mistyped => WITH_MISTYPED_DATE + growth + contradiction,
             Dates::SameYear if is_whole => WITH_SAME_YEAR,
@@ -255,14 +281,14 @@ impl Grader<'_> {
     }
 
     /// Whether the first distinctive word of each name, usually the brand, is missing from the other.
-    fn is_another_firm(&self, name: &NameFound, record: &PreparedRecord) -> bool {
+    fn is_another_firm<T: Borrow<Token>>(&self, name: &NameFound, held: &[T]) -> bool {
         let is_distinctive = |token: &Token| token.class == Class::Name && !self.tables.is_generic(&token.text);
-        let lacks_brand = |tokens: &[Token], side: fn(&Met) -> (usize, usize)| {
-            let brand = tokens.iter().position(is_distinctive)?;
-            Some(!name.alignment.met.iter().any(|met| overlap(side(met), (brand, 1))))
+        let lacks = |brand, side: fn(&Met) -> (usize, usize)| {
+            !name.alignment.met.iter().any(|met| overlap(side(met), (brand, 1)))
         };
-        let asked = lacks_brand(&self.prepared.readings[name.reading].tokens, |met| met.asked);
-        let held = lacks_brand(&record.names[name.prepared].tokens, |met| met.held);
+        let asked = self.prepared.readings[name.reading].tokens.iter().position(is_distinctive);
+        let asked = asked.map(|brand| lacks(brand, |met| met.asked));
+        let held = held.iter().map(T::borrow).position(is_distinctive).map(|brand| lacks(brand, |met| met.held));
         // A brand may itself be a common word: `Summit Freight`.
         held == Some(true) && asked.unwrap_or(name.alignment.asked_first_left)
     }

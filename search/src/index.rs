@@ -1,39 +1,30 @@
-//! The index of one replica: from keys to record ids, on tantivy. A cache of the records: what it cannot read it empties, and
-//! its owner feeds it again from `covered()`.
+//! The index of one replica: immutable segments in memory, with a durable copy in tantivy files. It is a cache of the records:
+//! unreadable files are emptied, and its owner feeds it again from `covered()`.
 //!
-//! Assumes one writer of the place at a time (a lock file sees to it). Answers depend on the records alone and never on
-//! segments: exact look-ups, no relevance, ids in order. Nor do they depend on records that the asker may not see: each is
-//! judged by itself, and who is hidden is left out before. A [`View`] joins what is searched with what it covers.
-//!
-//! Changes are searched from when they are taken ([`Index::take`]), which touches no file, and outlast the process from when they are
-//! committed ([`Index::write`]).
+//! Answers depend only on the records that the caller may see, never on segments. Changes are searched once they are taken
+//! ([`Index::take`]), and survive a restart once they are committed ([`Index::write`]).
 
 use std::collections::BTreeMap;
-use std::path::{Path, PathBuf};
+use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use model::access::labels::Labels;
 use model::ids::RecordId;
-use tantivy::directory::{Directory, DirectoryLock, INDEX_WRITER_LOCK, MmapDirectory};
-use tantivy::error::DataCorruption;
-use tantivy::index::SegmentId;
-use tantivy::indexer::NoMergePolicy;
-use tantivy::query::AllQuery;
-use tantivy::{IndexReader, IndexWriter, ReloadPolicy, Searcher, TantivyError};
+use tantivy::TantivyError;
 
-use crate::candidate::{Candidate, Met};
-use crate::dictionary::Dictionary;
+use crate::candidate::{Candidate, Met, in_order};
+use crate::files::{Files, Payload, Pending};
 use crate::labelled::Sought;
-use crate::layout::{Fields, Payload, Row};
-use crate::lookup::Lookup;
+use crate::leads::{Lead, Leads};
 use crate::merging;
 use crate::prepared::{PreparedQuery, PreparedRecord};
-use crate::segment::{self, Segment};
+use crate::row::Row;
+use crate::segment::{Entry, Live, Segment};
 use crate::tables::Tables;
-use crate::young::{Rows, Young};
+use crate::vocabulary::Vocabulary;
 
-/// Memory of the writer, the least that tantivy takes for a thread with some room.
-const WRITER_BYTES: usize = 20_000_000;
+/// The newest row of each changed record; None deletes it.
+pub(crate) type Rows = BTreeMap<RecordId, Option<Row>>;
 
 /// Where an index lives.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -73,86 +64,57 @@ pub enum IndexChange {
     Delete(RecordId),
 }
 
-/// What is searched: the state of one commit with what was taken since, and the applied index that they cover.
+/// A snapshot of an index, with the applied index that it covers.
 #[derive(Clone)]
 pub struct View {
-    tables: Arc<Tables>,
-    dictionary: Arc<RwLock<Dictionary>>,
-    searcher: Searcher,
-    segments: BTreeMap<SegmentId, Arc<Segment>>,
-    young: Arc<Young>,
-    fields: Fields,
+    pub(crate) tables: Arc<Tables>,
+    pub(crate) vocabulary: Arc<Vocabulary>,
+    pub(crate) segments: Arc<[Live]>,
     covered: u64,
 }
 
 /// The index of one replica.
 pub struct Index {
-    fields: Fields,
-    reader: IndexReader,
-    writer: Mutex<IndexWriter>,
+    /// None in memory.
+    files: Option<Files>,
+    /// Locked by whoever changes the view's segments.
+    pending: Mutex<Pending>,
+    /// Locked during a merge, before `pending`.
+    merging: Mutex<()>,
     view: RwLock<View>,
-    /// Of the last commit; nothing while it is not sure that the view shows it.
+    /// Of the last commit; nothing after one has failed.
     committed: Mutex<Payload>,
 }
 
 impl Index {
     /// Opens or makes an index. One that cannot be read, or is of another layout or tables, is emptied and covers 0.
     pub fn open(place: Place, tables: Arc<Tables>) -> Result<Self, IndexError> {
-        match &place {
-            Place::Memory => Self::start(tantivy::Index::create_in_ram(Fields::schema().0), tables),
-            Place::Directory(path) => {
-                let failed = |source| IndexError::Directory { path: path.clone(), source };
-                std::fs::create_dir_all(path).map_err(failed)?;
-                let held = |error| match error {
-                    IndexError::Engine(TantivyError::LockFailure(..)) => {
-                        IndexError::Held { place: path.display().to_string() }
-                    }
-                    other => other,
-                };
-                match open_directory(path).and_then(|index| Self::start(index, tables.clone())) {
-                    Ok(index) => Ok(index),
-                    Err(error) if is_unreadable(&error) => {
-                        // Files that another process is just merging look damaged: never remove them without its lock.
-                        let lock = lock(path).map_err(held)?;
-                        empty(path).map_err(failed)?;
-                        drop(lock);
-                        open_directory(path).and_then(|index| Self::start(index, tables)).map_err(held)
-                    }
-                    Err(error) => Err(held(error)),
-                }
-            }
-        }
+        Self::open_with(place, tables, Arc::default())
     }
 
-    fn start(index: tantivy::Index, tables: Arc<Tables>) -> Result<Self, IndexError> {
-        let (_, fields) = Fields::schema();
-        let writer: IndexWriter = index.writer_with_num_threads(1, WRITER_BYTES)?;
-        writer.set_merge_policy(Box::new(NoMergePolicy));
-        let payload = index.load_metas()?.payload.as_deref().and_then(Payload::read);
-        let reader = index.reader_builder().reload_policy(ReloadPolicy::Manual).try_into()?;
-        let mut view = View {
-            tables,
-            dictionary: Arc::default(),
-            searcher: reader.searcher(),
-            segments: BTreeMap::new(),
-            young: Arc::default(),
-            fields,
-            covered: payload.unwrap_or_default().covered,
+    pub(crate) fn open_with(
+        place: Place,
+        tables: Arc<Tables>,
+        vocabulary: Arc<Vocabulary>,
+    ) -> Result<Self, IndexError> {
+        let empty = View { tables, vocabulary, segments: Arc::default(), covered: 0 };
+        let new = |files, view, payload| {
+            let (pending, merging) = Default::default();
+            Self { files, pending, merging, view: RwLock::new(view), committed: Mutex::new(payload) }
         };
-        if payload.is_some() {
-            view.open_segments()?;
-        }
-        let committed = Mutex::new(payload.unwrap_or_default());
-        let opened = Self { fields, reader, writer: Mutex::new(writer), view: RwLock::new(view), committed };
-        if payload.is_none() && opened.view().searcher.num_docs() > 0 {
-            opened.clear()?;
-        }
-        Ok(opened)
+        let Place::Directory(path) = place else { return Ok(new(None, empty, Payload::default())) };
+        Files::open(&path, |files| {
+            let mut segments = Vec::new();
+            let payload = files.load(|rows| {
+                empty.segment_of(rows.iter().map(|(id, row)| (*id, row)).collect()).map(|it| segments.extend(it))
+            })?;
+            Ok(new(Some(files), View { segments: segments.into(), covered: payload.covered, ..empty.clone() }, payload))
+        })
     }
 
     /// The applied index that what is searched covers.
     pub fn covered(&self) -> u64 {
-        self.view().covered
+        self.view.read().unwrap_or_else(PoisonError::into_inner).covered
     }
 
     /// What is searched now. Take it before asking the queue for what it does not cover.
@@ -165,82 +127,126 @@ impl Index {
         self.view().candidates(query, sought, &|| true)
     }
 
-    /// Makes changes, in order, and shows them as covering an applied index; a restart knows nothing of it. Each call costs by all that
-    /// was taken since the last commit, so write after some thousand. An index whose last commit covers nothing is written at once.
+    /// Applies changes in order, as covering an applied index, and merges what is due. They are held in memory until the next
+    /// [`Self::write`], unless the last commit covers nothing.
     pub fn take(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
-        let writer = self.writer();
-        // After a write that failed, the files may hold records that the view does not know of, and so would not delete.
-        if self.last_commit().covered == 0 {
-            drop(writer);
-            return self.write(changes, covered);
-        }
-        let view = self.view();
-        let is_committed = |id| segment::holds(&view.searcher, self.fields, id);
-        let young = view.young.with(rows(changes), is_committed, (&view.dictionary, &view.tables))?;
-        self.replace(View { young: Arc::new(young), covered, ..view });
-        Ok(())
+        self.take_rows(rows(changes), covered)?;
+        self.merge()
     }
 
-    /// Makes changes, in order, and commits them with all that was taken as covering an applied index; then merges what is due and shows it all.
+    /// The same, and commits them with all that was taken before.
     pub fn write(&self, changes: &[IndexChange], covered: u64) -> Result<(), IndexError> {
-        self.write_as(changes, Payload { covered, beside: 0 })
+        self.write_rows(rows(changes), Payload { covered, beside: 0 })?;
+        self.merge()
     }
 
-    /// The same, with all that the commit is to say.
-    pub(crate) fn write_as(&self, changes: &[IndexChange], payload: Payload) -> Result<(), IndexError> {
-        let mut writer = self.writer();
-        *self.committed() = Payload::default();
-        let written = self.stage(&writer, changes).and_then(|()| commit(&mut writer, payload));
-        if written.is_err() {
-            // What was staged must not slip into the next commit. The writer is another one then.
-            writer.rollback()?;
-            writer.set_merge_policy(Box::new(NoMergePolicy));
+    /// [`Self::take`] without merging.
+    pub(crate) fn take_rows(&self, rows: Rows, covered: u64) -> Result<(), IndexError> {
+        match self.last_commit().covered {
+            0 => self.write_rows(rows, Payload { covered, beside: 0 }),
+            _ => self.apply(&mut lock(&self.pending), rows, covered),
         }
-        written?;
-        // Shown before merging, which may take long and changes no answer.
-        self.show(payload.covered)?;
-        *self.committed() = payload;
-        if merge(&mut writer)? {
-            self.show(payload.covered)?;
+    }
+
+    /// [`Self::write`] without merging.
+    pub(crate) fn write_rows(&self, rows: Rows, payload: Payload) -> Result<(), IndexError> {
+        let mut pending = lock(&self.pending);
+        self.apply(&mut pending, rows, payload.covered)?;
+        self.commit(&mut pending, payload)
+    }
+
+    fn apply(&self, pending: &mut Pending, rows: Rows, covered: u64) -> Result<(), IndexError> {
+        let view = self.view();
+        let added = view.segment_of(rows.iter().filter_map(|(id, row)| Some((*id, row.as_ref()?))).collect())?;
+        let mut segments = view.segments.to_vec();
+        for (id, row) in rows {
+            let replaces = segments.iter_mut().any(|live| live.delete(id));
+            if replaces || row.is_some() {
+                let entry = pending.rows.entry(id).or_default();
+                (entry.replaces, entry.row) = (entry.replaces || replaces, row);
+            }
         }
+        segments.extend(added);
+        self.publish(segments, Some(covered));
         Ok(())
     }
 
-    /// Rewrites the segments that hold deleted records and removes their files, once for each purge number.
+    fn commit(&self, pending: &mut Pending, payload: Payload) -> Result<(), IndexError> {
+        *lock(&self.committed) = Payload::default();
+        if let Some(Err(error)) = self.files.as_ref().map(|files| files.commit(pending, &payload.text())) {
+            // The rows may have reached the disk, and the next commit must not double them.
+            pending.rows.values_mut().for_each(|row| row.replaces = true);
+            return Err(error);
+        }
+        *pending = Pending::default();
+        *lock(&self.committed) = payload;
+        Ok(())
+    }
+
+    fn publish(&self, segments: Vec<Live>, covered: Option<u64>) {
+        // Declared first, so that old segments are freed after the lock is released.
+        let mut segments = Arc::from(segments);
+        let mut view = self.view.write().unwrap_or_else(PoisonError::into_inner);
+        std::mem::swap(&mut view.segments, &mut segments);
+        view.covered = covered.unwrap_or(view.covered);
+    }
+
+    /// Merges until nothing is due.
+    pub(crate) fn merge(&self) -> Result<(), IndexError> {
+        while self.merge_due()? {}
+        Ok(())
+    }
+
+    /// Runs one round of the merges that are due, and returns whether there were any. Queries and changes go on meanwhile.
+    pub(crate) fn merge_due(&self) -> Result<bool, IndexError> {
+        let _merging = lock(&self.merging);
+        let View { segments, vocabulary, .. } = self.view();
+        let sizes: Vec<_> = segments.iter().map(|live| (live.segment.count(), live.deleted_count)).collect();
+        let due: Vec<_> = merging::to_merge(&sizes).into_iter().flatten().map(|at| segments[at].clone()).collect();
+        drop(segments);
+        let in_memory = self.merge_segments(due)? | vocabulary.merge_due();
+        Ok(self.files.as_ref().map_or(Ok(false), Files::merge_due)? || in_memory)
+    }
+
+    /// Replaces segments, as they were at some time, by one.
+    fn merge_segments(&self, old: Vec<Live>) -> Result<bool, IndexError> {
+        if old.is_empty() {
+            return Ok(false);
+        }
+        let mut merged = Live::new(Segment::new(old.iter().flat_map(Live::entries).collect())?);
+        let _pending = lock(&self.pending);
+        let mut segments = self.view().segments.to_vec();
+        for then in &old {
+            // If it is gone, the index was cleared meanwhile.
+            let Some(at) = segments.iter().position(|now| Arc::ptr_eq(&now.segment, &then.segment)) else {
+                return Ok(true);
+            };
+            for id in segments.remove(at).deleted_since(then) {
+                merged.delete(id);
+            }
+        }
+        segments.extend((merged.segment.count() > 0).then_some(merged));
+        self.publish(segments, None);
+        Ok(true)
+    }
+
+    /// Removes the rows of committed deletions from memory, and from the files once for each purge number.
     pub(crate) fn expunge(&self, purge: u64) -> Result<(), IndexError> {
-        if self.is_touched_by(&[])? {
-            self.write_as(&[], Payload { covered: self.covered(), ..self.last_commit() })?;
-        }
-        // Tantivy's garbage collection skips names that begin with a dot.
-        let (marker, number, mut writer) = (Path::new(".expunged"), purge.to_be_bytes(), self.writer());
-        if writer.index().directory().atomic_read(marker).is_ok_and(|done| done == number) {
-            return Ok(());
-        }
-        let segments = writer.index().searchable_segment_metas()?;
-        let stale: Vec<_> = segments.into_iter().filter(|it| it.has_deletes()).map(|it| it.id()).collect();
-        if !stale.is_empty() {
-            writer.merge(&stale).wait()?;
-            self.show(self.covered())?;
-        }
-        writer.garbage_collect_files().wait()?;
-        Ok(writer.index().directory().atomic_write(marker, &number)?)
+        let _merging = lock(&self.merging);
+        self.merge_segments(self.view().segments.iter().filter(|live| live.deleted_count > 0).cloned().collect())?;
+        self.files.as_ref().map_or(Ok(()), |files| files.expunge(purge))
     }
 
     /// What the last commit says; nothing if there was none, or a write has failed since.
     pub(crate) fn last_commit(&self) -> Payload {
-        *self.committed()
+        *lock(&self.committed)
     }
 
     /// Whether a commit with these changes may differ from the last one: some were taken, or they put a record, or delete one that it holds.
-    pub(crate) fn is_touched_by(&self, changes: &[IndexChange]) -> Result<bool, IndexError> {
-        let View { searcher, young, .. } = self.view();
-        for change in changes {
-            match change {
-                IndexChange::Delete(id) if !segment::holds(&searcher, self.fields, *id)? => {}
-                _ => return Ok(true),
-            }
-        }
-        Ok(!young.rows.is_empty())
+    pub(crate) fn is_touched_by(&self, rows: &Rows) -> bool {
+        let view = self.view();
+        let is_held = |id| view.segments.iter().any(|live| live.find(id).is_some());
+        !lock(&self.pending).rows.is_empty() || rows.iter().any(|(id, row)| row.is_some() || is_held(*id))
     }
 
     /// Takes note that nothing changed up to an applied index. The next commit makes it durable; until then a restart knows
@@ -252,51 +258,10 @@ impl Index {
 
     /// Removes every record; nothing is covered then.
     pub fn clear(&self) -> Result<(), IndexError> {
-        let mut writer = self.writer();
-        // First of all: should it fail midway, what is staged removes all that the next commit does not put in again.
-        self.replace(View { young: Arc::default(), covered: 0, ..self.view() });
-        *self.committed() = Payload::default();
-        // Not `delete_all_documents`: it turns back the numbers by which tantivy orders operations, and deletes of before that no
-        // segment has met yet would then be later than what is put in next, and delete it.
-        writer.delete_query(Box::new(AllQuery))?;
-        commit(&mut writer, Payload::default())?;
-        self.show(0)
-    }
-
-    fn stage(&self, writer: &IndexWriter, changes: &[IndexChange]) -> Result<(), IndexError> {
-        let mut all = self.view().young.rows.clone();
-        all.extend(rows(changes));
-        for (id, row) in all {
-            writer.delete_term(self.fields.id_term(id));
-            if let Some(row) = row {
-                writer.add_document(self.fields.document(&row))?;
-            }
-        }
-        Ok(())
-    }
-
-    /// Shows the last commit, which holds all that was young.
-    fn show(&self, covered: u64) -> Result<(), IndexError> {
-        self.reader.reload()?;
-        let mut view = View { searcher: self.reader.searcher(), young: Arc::default(), covered, ..self.view() };
-        view.open_segments()?;
-        self.replace(view);
-        Ok(())
-    }
-
-    fn replace(&self, view: View) {
-        let before = std::mem::replace(&mut *self.view.write().unwrap_or_else(PoisonError::into_inner), view);
-        // Not under the lock: segments that were merged are unmapped here, and every question would wait for that.
-        drop(before);
-    }
-
-    fn committed(&self) -> MutexGuard<'_, Payload> {
-        self.committed.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    // A panic of another writer leaves at worst staged changes, which the next commit's owner replays anyway.
-    fn writer(&self) -> MutexGuard<'_, IndexWriter> {
-        self.writer.lock().unwrap_or_else(PoisonError::into_inner)
+        let mut pending = lock(&self.pending);
+        self.publish(Vec::new(), Some(0));
+        *pending = Pending { clears: true, ..Pending::default() };
+        self.commit(&mut pending, Payload::default())
     }
 }
 
@@ -308,12 +273,12 @@ impl View {
 
     /// How many records it holds.
     pub fn records(&self) -> u64 {
-        self.searcher.num_docs() - self.young.replaced + self.young.records()
+        self.segments.iter().map(|live| u64::from(live.segment.count() - live.deleted_count)).sum()
     }
 
-    /// In how many segments those lie that are committed.
+    /// In how many segments they lie.
     pub fn segments(&self) -> usize {
-        self.searcher.segment_readers().len()
+        self.segments.len()
     }
 
     /// The records to score of those that are sought, those first that may score highest, by id among equals. `waits` is asked
@@ -338,16 +303,24 @@ impl View {
         (sought, with_hidden): (Sought<'_>, bool),
         waits: &dyn Fn() -> bool,
     ) -> Result<Met, IndexError> {
-        let dictionary = self.dictionary.read().unwrap_or_else(PoisonError::into_inner);
-        let Self { searcher, segments, young, tables, .. } = self;
-        let lookup = Lookup { dictionary: &dictionary, searcher, segments, young, tables, waits };
-        lookup.met(query, sought, with_hidden)
+        let mut leads = Leads::default();
+        leads.add([self].into_iter(), query, (sought, with_hidden), waits)?;
+        let candidates = |leads: Vec<Lead>| leads.into_iter().map(Candidate::from).collect();
+        Ok(Met { shown: in_order(candidates(leads.shown)), hidden: candidates(leads.hidden) })
     }
 
-    fn open_segments(&mut self) -> Result<(), IndexError> {
-        let Self { searcher, segments, fields, dictionary, tables, .. } = self;
-        self.segments = segment::of_searcher(searcher, segments, *fields, dictionary, tables)?;
-        Ok(())
+    /// A segment of rows, if there are any. Their words are added to the dictionary.
+    fn segment_of(&self, rows: Vec<(RecordId, &Row)>) -> Result<Option<Live>, IndexError> {
+        if rows.is_empty() {
+            return Ok(None);
+        }
+        let ids = self.vocabulary.ids(rows.iter().flat_map(|(_, row)| row.words()), &self.tables);
+        let mut rest = &ids[..];
+        let entries = rows.into_iter().map(|(id, row)| {
+            let words = rest.split_off(..row.words().count()).unwrap_or_default();
+            Entry { id, labels: &row.labels, words, body: &row.body }
+        });
+        Ok(Some(Live::new(Segment::new(entries.collect())?)))
     }
 }
 
@@ -356,62 +329,15 @@ fn rows(changes: &[IndexChange]) -> Rows {
     let mut rows = Rows::new();
     for change in changes {
         match change {
-            IndexChange::Put(id, record, labels) => rows.insert(*id, Some(Arc::new(Row::of(*id, record, labels)))),
+            IndexChange::Put(id, record, labels) => rows.insert(*id, Some(Row::of(record, labels))),
             IndexChange::Delete(id) => rows.insert(*id, None),
         };
     }
     rows
 }
 
-fn commit(writer: &mut IndexWriter, payload: Payload) -> Result<(), IndexError> {
-    let mut commit = writer.prepare_commit()?;
-    commit.set_payload(&payload.text());
-    commit.commit()?;
-    Ok(())
-}
-
-/// Merges until nothing is due; says whether anything was.
-fn merge(writer: &mut IndexWriter) -> Result<bool, IndexError> {
-    let mut merged = false;
-    loop {
-        let metas = writer.index().searchable_segment_metas()?;
-        let Some(due) = merging::to_merge(&merging::sizes(&metas)) else { return Ok(merged) };
-        let ids: Vec<_> = due.into_iter().map(|at| metas[at].id()).collect();
-        writer.merge(&ids).wait()?;
-        merged = true;
-    }
-}
-
-fn open_directory(path: &Path) -> Result<tantivy::Index, IndexError> {
-    let directory = MmapDirectory::open(path).map_err(TantivyError::from)?;
-    let index = tantivy::Index::open_or_create(directory, Fields::schema().0)?;
-    // A damaged posting list would lose lookouts silently; reading the files once is the price of knowing.
-    match index.validate_checksum()?.into_iter().next() {
-        None => Ok(index),
-        Some(file) => Err(TantivyError::from(DataCorruption::new(file, "checksum".into())).into()),
-    }
-}
-
-fn lock(path: &Path) -> Result<DirectoryLock, IndexError> {
-    let directory = MmapDirectory::open(path).map_err(TantivyError::from)?;
-    Ok(directory.acquire_lock(&INDEX_WRITER_LOCK).map_err(TantivyError::from)?)
-}
-
-/// Whether the files are at fault, so that emptying helps, and not the machine or another process.
-fn is_unreadable(error: &IndexError) -> bool {
-    let IndexError::Engine(error) = error else { return false };
-    !matches!(error, TantivyError::LockFailure(..) | TantivyError::OpenDirectoryError(_) | TantivyError::SystemError(_))
-}
-
-/// Removes the files of a directory; folders are never ours.
-fn empty(path: &Path) -> std::io::Result<()> {
-    for entry in std::fs::read_dir(path)? {
-        let entry = entry?;
-        if entry.file_type()?.is_file() {
-            std::fs::remove_file(entry.path())?;
-        }
-    }
-    Ok(())
+fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
+    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 #[cfg(test)]

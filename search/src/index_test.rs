@@ -183,8 +183,8 @@ fn follows_the_predicate(steps: Vec<Step>, questions: Vec<Question>) -> Result<(
             Step::Commit => index.write(&std::mem::take(&mut staged), 1).expect("writes"),
         }
     }
-    for question in questions {
-        let query = prepared(question, &tables);
+    let queries = questions.into_iter().map(|question| prepared(question, &tables));
+    for query in queries.flat_map(|query| [query.clone().with_namesakes().graded(), query]) {
         let found = |(id, record): (&RecordId, &Arc<PreparedRecord>)| {
             Some(Candidate { id: *id, most: candidate::most(&query, record, &tables)? })
         };
@@ -398,10 +398,7 @@ fn another_fingerprint_empties_the_index() {
     {
         let index = open();
         index.write(&[put(1, "Zawahiri", &tables)], 42).expect("writes");
-        let mut writer = index.writer();
-        let mut commit = writer.prepare_commit().expect("prepares");
-        commit.set_payload("names/0/0 42");
-        commit.commit().expect("commits");
+        index.files.as_ref().expect("on disk").commit(&Pending::default(), "names/0/0 42").expect("commits");
     }
     let index = open();
     assert_eq!((index.covered(), index.view().records()), (0, 0));
@@ -529,10 +526,11 @@ proptest! {
 fn expunging_leaves_no_deleted_name_in_any_file() {
     let (dir, tables) = (tempfile::tempdir().expect("a directory"), tables());
     let index = Index::open(Place::Directory(dir.path().into()), tables.clone()).expect("opens");
-    // A term's document frequency includes deleted documents.
     let is_on_disk = || {
-        let frequency = |word| index.view().searcher.doc_freq(&index.fields.word_term(word)).expect("reads");
-        frequency("zondrabelo") + frequency("ZONDRABELO") > 0
+        let files = std::fs::read_dir(dir.path()).expect("lists").map(|file| file.expect("a file").path());
+        files
+            .map(|path| std::fs::read(path).expect("reads"))
+            .any(|bytes| bytes.windows(10).any(|it| it == b"zondrabelo"))
     };
     let names = (0..40).map(|n| put(n, if n == 7 { "Zondrabelo Wu" } else { "Ann Lee" }, &tables));
     index.write(&names.collect::<Vec<_>>(), 1).expect("writes");
@@ -541,8 +539,50 @@ fn expunging_leaves_no_deleted_name_in_any_file() {
     assert!(is_on_disk());
     index.expunge(1).expect("expunges");
     assert!(!is_on_disk());
-    let files = std::fs::read_dir(dir.path()).expect("lists").map(|file| file.expect("a file").path());
-    let dictionaries = files.filter(|path| path.extension().is_some_and(|it| it == "term"));
-    assert_eq!(dictionaries.count(), index.view().segments(), "no old segment's file is left");
     assert_eq!((index.view().records(), index.covered()), (40, 3));
+}
+
+#[test]
+fn changes_during_a_merge_are_kept() {
+    let (index, tables) = memory();
+    let found = |name| ids(index.candidates(&query(Some(name), None, &tables), Sought::All));
+    for n in 1..=3 {
+        index.take_rows(rows(&[put(n, "Zawahiri", &tables)]), n.into()).expect("takes");
+    }
+    let merging = index.view().segments.to_vec();
+    index.take_rows(rows(&[IndexChange::Delete(id(1)), put(2, "Okonjo", &tables)]), 4).expect("takes");
+    index.merge_segments(merging).expect("merges");
+    assert_eq!((found("Zawahiri"), found("Okonjo")), (vec![id(3)], vec![id(2)]));
+    assert_eq!((index.view().segments(), index.view().records(), index.covered()), (2, 2, 4));
+
+    let merging = index.view().segments.to_vec();
+    index.clear().expect("clears");
+    index.merge_segments(merging).expect("merges");
+    assert_eq!(index.view().records(), 0);
+}
+
+#[test]
+fn files_hold_the_last_commit_whatever_is_merged_beside_it() {
+    let (dir, tables) = (tempfile::tempdir().expect("a directory"), tables());
+    let open = || Index::open(Place::Directory(dir.path().into()), tables.clone()).expect("opens");
+    let (index, (written, due)) = (open(), std::sync::mpsc::channel());
+    index.write(&[put(200, "Zawahiri", &tables), put(0, "Zawahiri", &tables)], 1).expect("writes");
+    index.write(&[IndexChange::Delete(id(0))], 2).expect("writes");
+    index.clear().expect("clears");
+    std::thread::scope(|threads| {
+        // A merge fails if a commit has just dropped one of its segments.
+        threads.spawn(|| due.into_iter().for_each(|()| drop(index.merge())));
+        for n in 1..=16 {
+            let changes = [put(n, "Zawahiri", &tables), put(n - 1, "Okonjo", &tables)];
+            index.write_rows(rows(&changes), Payload { covered: n.into(), beside: 0 }).expect("writes");
+            written.send(()).expect("sends");
+        }
+        drop(written);
+    });
+    let check = |index: Index| {
+        assert_eq!((index.view().records(), index.covered()), (17, 16));
+        assert_eq!(ids(index.candidates(&query(Some("Zawahiri"), None, &tables), Sought::All)), [id(16)]);
+    };
+    check(index);
+    check(open());
 }

@@ -4,7 +4,7 @@
 //!
 //! Deterministic; raise `Tables::VERSION` with a change.
 
-use model::number::{NumberForm, NumberKey, NumberKind};
+use model::number::{NumberForm, NumberKey};
 
 use crate::bones;
 use crate::normalise::Token;
@@ -130,6 +130,15 @@ pub fn of_asked(Asked { token, respelt, .. }: &Asked, tables: &Tables) -> Vec<Ke
     finish(keys)
 }
 
+/// The key of a number.
+pub fn of_number(number: &NumberKey) -> Key {
+    let form = match number.form {
+        NumberForm::Exact => " ",
+        NumberForm::Alike => "~",
+    };
+    more(more(of_text(number.kind.code()), form), &number.text)
+}
+
 /// The key of a word as it is.
 pub fn of_text(text: &str) -> Key {
     key(Kind::Text, text)
@@ -193,25 +202,6 @@ fn finish(mut keys: Vec<Key>) -> Vec<Key> {
     keys.sort_unstable();
     keys.dedup();
     keys
-}
-
-/// The term of a number's key among those of a record.
-pub fn number(key: &NumberKey) -> String {
-    let kind = match key.kind {
-        NumberKind::Document => 'd',
-        NumberKind::Plate => 'p',
-        NumberKind::Registration => 'r',
-    };
-    // No word has a blank.
-    match key.form {
-        NumberForm::Exact => format!("{kind} {}", key.text),
-        NumberForm::Alike => format!("{kind}~ {}", key.text),
-    }
-}
-
-/// Whether a term is that of a number.
-pub fn is_number(term: &str) -> bool {
-    term.contains(' ')
 }
 
 #[cfg(test)]

@@ -13,8 +13,6 @@ use model::record::Dataset;
 use rustc_hash::FxHashSet;
 use tantivy::{DocId, TantivyError};
 
-use crate::column::Column;
-
 /// So many sets of labels are decided on at once: if none of them hides anything, no record is asked.
 const FEW: usize = 32;
 
@@ -85,17 +83,22 @@ pub struct Labelled {
     sets: Vec<Labels>,
     /// All that stands in them.
     labels: FxHashSet<Label>,
-    column: Column,
+    texts: Vec<String>,
+    column: Vec<u32>,
 }
 
 impl Labelled {
     /// Of the texts of the column's numbers, in their order.
-    pub fn new<'a>(texts: impl Iterator<Item = &'a [u8]>, column: Column) -> Result<Self, TantivyError> {
+    pub fn new(texts: Vec<String>, column: Vec<u32>) -> Result<Self, TantivyError> {
         let corrupt = || tantivy::error::DataCorruption::comment_only("labels that this program does not read");
-        let read = |text: &[u8]| std::str::from_utf8(text).ok().and_then(read).ok_or_else(corrupt);
-        let sets: Vec<Labels> = texts.map(read).collect::<Result<_, _>>()?;
+        let sets: Vec<Labels> = texts.iter().map(|text| read(text).ok_or_else(corrupt)).collect::<Result<_, _>>()?;
         let labels = sets.iter().flat_map(Labels::indexed).collect();
-        Ok(Self { sets, labels, column })
+        Ok(Self { sets, labels, texts, column })
+    }
+
+    /// A record's labels, as [`written`].
+    pub fn text(&self, record: DocId) -> &str {
+        &self.texts[self.column[record as usize] as usize]
     }
 
     /// What of it is shown.
@@ -145,8 +148,7 @@ impl Shown<'_> {
         match &self.0 {
             Part::All => true,
             Part::Nothing => false,
-            // A record without labels is nobody's.
-            Part::Some(decided) => decided.labelled.column.first(record).is_some_and(|set| decided.set(set as usize)),
+            Part::Some(decided) => decided.set(decided.labelled.column[record as usize] as usize),
         }
     }
 }

@@ -1,5 +1,4 @@
-//! Which segments to merge: blocking, chosen by us, so that an index neither grows a segment with each commit nor merges in
-//! the background, where a run could not be repeated.
+//! Which segments to merge, in memory and on disk.
 //!
 //! Each segment is kept [`RATIO`] times as large as all smaller ones together, so a lookup meets few of them and each record
 //! is merged a logarithmic number of times; up to [`SMALL_MAX`] small ones wait for each other. A segment merges alone when a

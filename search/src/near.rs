@@ -2,12 +2,12 @@
 //! them is most of a lookup; yet a rare word that is too little alone matters only in a record that has something else for the
 //! question. Its few records say so at a glance, and the others are never compared.
 
-use crate::birth::Hint;
+use crate::birth_hint::Hint;
 use crate::bound::{self, Held};
 use crate::candidate::Found;
 use crate::dictionary::{Dictionary, WordId};
 use crate::keys;
-use crate::pair::FAR_MAX;
+use crate::pair::{FAR_MAX, Likeness};
 use crate::prepared::PreparedQuery;
 use crate::script::Script;
 use crate::segment::{MANY_WORDS, Mark, Posting, Segment, mark};
@@ -26,6 +26,19 @@ pub struct Meets {
     pub apart: Vec<(Vec<WordId>, Vec<WordId>)>,
     /// The initial that may stand for it.
     pub initial: Option<WordId>,
+    /// The words that share a key with it, and those of them that were compared; both sorted.
+    near: Vec<WordId>,
+    compared: Vec<(WordId, Option<Likeness>)>,
+}
+
+impl Meets {
+    /// Its likeness to a word, if that is known without comparing them.
+    pub fn likeness(&self, word: WordId) -> Option<Option<Likeness>> {
+        if self.near.binary_search(&word).is_err() {
+            return Some(None);
+        }
+        self.compared.binary_search_by_key(&word, |(id, _)| *id).ok().map(|at| self.compared[at].1)
+    }
 }
 
 /// Where the words of a question are looked for.
@@ -77,6 +90,7 @@ impl Near<'_> {
         for (alone, _, at) in order {
             (self.waits)().then_some(())?;
             let mut own = std::mem::take(&mut near[at]);
+            all[at].near = own.clone();
             if alone != Alone::Any && !own.is_empty() {
                 let apart = all.iter().flat_map(|meets| &meets.apart).flat_map(|(one, other)| one.iter().chain(other));
                 let initials = all.iter().flat_map(|meets| &meets.initial);
@@ -90,8 +104,10 @@ impl Near<'_> {
                 self.keep_accompanied(&mut own, &others);
             }
             self.dictionary.fetch(&own);
-            let found = own.iter().map(|id| (*id, self.dictionary.find(*id, &reading.words[at], self.tables)));
-            all[at].held = found.filter(|(_, found)| found.bits > 0).collect();
+            let compare = |id: &WordId| (*id, self.dictionary.likeness(*id, &reading.words[at], self.tables));
+            all[at].compared = own.iter().map(compare).collect();
+            all[at].held =
+                all[at].compared.iter().filter_map(|(id, likeness)| Some((*id, Found::of((*likeness)?)))).collect();
             all[at].held.sort_unstable_by_key(|(id, found)| u64::from(found.bits) << WordId::BITS | u64::from(*id));
             near[at] = all[at].held.iter().map(|(id, _)| *id).collect();
         }
@@ -141,7 +157,7 @@ impl Near<'_> {
         let apart = word.parts.iter().filter_map(|(one, other)| Some((held(one)?, held(other)?))).collect();
         let initial = word.asked.token.text.chars().next().filter(char::is_ascii_lowercase).map(String::from);
         let initial = initial.filter(|initial| word.begins_with(initial));
-        Meets { held: Vec::new(), apart, initial: initial.and_then(|initial| self.dictionary.number(&initial)) }
+        Meets { apart, initial: initial.and_then(|initial| self.dictionary.number(&initial)), ..Meets::default() }
     }
 }
 

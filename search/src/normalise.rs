@@ -5,7 +5,7 @@
 //! Total: any text gives at most [`READINGS_MAX`] readings of at most [`TOKENS_MAX`] tokens of at most [`TOKEN_CHARS_MAX`]
 //! letters, in linear time. Assumes callers check [`NAME_CHARS_MAX`] and say so to the user; what lies beyond is not read.
 
-use std::borrow::Cow;
+use std::borrow::{Borrow, Cow};
 use std::sync::OnceLock;
 
 use model::limits::NAME_CHARS_MAX;
@@ -90,7 +90,24 @@ impl Token {
         Self::new(text.to_string(), script_of(text), tables)
     }
 
-    fn new(text: String, script: Script, tables: &Tables) -> Self {
+    /// A token with only what an index row needs. It must never be compared with a query.
+    pub(crate) fn bare(text: String, script: Script, tables: &Tables) -> Self {
+        let class = tables.class(&text);
+        let (text, carries) = (text.into(), class.carries());
+        let (rarity, letters_rarity, folded, print, sounds, bones, variants) = Default::default();
+        Self { text, script, class, carries, rarity, letters_rarity, folded, print, sounds, bones, variants }
+    }
+
+    /// Whether [`Token::of`] finds its script again.
+    pub(crate) fn follows_from_text(&self) -> bool {
+        self.script == script_of(&self.text)
+    }
+
+    pub(crate) fn carrying(&self, carries: bool) -> Self {
+        Self { carries, ..self.clone() }
+    }
+
+    pub(crate) fn new(text: String, script: Script, tables: &Tables) -> Self {
         let class = tables.class(&text);
         let rarity = tables.rarity(&text, class);
         Self::known(text.into(), script, class, rarity, tables)
@@ -141,10 +158,10 @@ impl Token {
     }
 
     /// A word made of neighbours.
-    pub(crate) fn joined(parts: &[Self], tables: &Tables) -> Self {
-        let text: String = parts.iter().map(|part| &*part.text).collect();
+    pub(crate) fn joined<T: Borrow<Self>>(parts: &[T], tables: &Tables) -> Self {
+        let text: String = parts.iter().map(|part| &*part.borrow().text).collect();
         let text = tables.business(&text).map_or(text, str::to_string);
-        Self::new(text, parts[0].script, tables)
+        Self::new(text, parts[0].borrow().script, tables)
     }
 }
 
@@ -155,8 +172,15 @@ pub fn normalise(name: &str, tables: &Tables) -> Vec<Token> {
 
 /// The ways in which a name may be read, the likeliest first; at least one.
 pub fn readings(name: &str, tables: &Tables) -> Vec<Vec<Token>> {
+    readings_with(name, Token::new, tables)
+}
+
+/// Makes the token of a word.
+pub(crate) type MakeToken = fn(String, Script, &Tables) -> Token;
+
+pub(crate) fn readings_with(name: &str, make: MakeToken, tables: &Tables) -> Vec<Vec<Token>> {
     let (text, marked) = (plain(name), marked(name, tables));
-    let reading = |split| of_particles_alone(reading(&text, &marked, tables, split), tables);
+    let reading = |split| of_particles_alone(reading(&text, &marked, tables, split, make), tables);
     let mut all = vec![reading(split_first as Split)];
     if text.chars().any(script::syllabic) {
         for split in [split_second, split_all] {
@@ -199,7 +223,7 @@ fn split_all(_: usize, syllables: usize, _: bool, _: bool) -> bool {
     (2..=4).contains(&syllables)
 }
 
-fn reading(text: &str, marked: &[String], tables: &Tables, split: Split) -> Vec<Token> {
+fn reading(text: &str, marked: &[String], tables: &Tables, split: Split, make: MakeToken) -> Vec<Token> {
     let whole = text.split([' ', ',']).filter(|word| word.chars().any(script::syllabic)).count() == 1;
     let mut parts: Vec<Vec<Word>> = Vec::new();
     for part in text.split(',').filter(|part| !part.trim().is_empty()) {
@@ -224,7 +248,7 @@ fn reading(text: &str, marked: &[String], tables: &Tables, split: Split) -> Vec<
             text.truncate(end);
         }
     }
-    let mut tokens: Vec<Token> = words.into_iter().map(|(text, script)| Token::new(text, script, tables)).collect();
+    let mut tokens: Vec<Token> = words.into_iter().map(|(text, script)| make(text, script, tables)).collect();
     let is_title = |token: &Token| tables.is_dropped(&token.text);
     // A name of titles alone is still a name.
     if !tokens.iter().all(is_title) {
@@ -259,7 +283,7 @@ pub(crate) fn letters(name: &str) -> Option<Letters> {
 
 /// The tokens of a piece of a name, which need not be a name by itself.
 pub(crate) fn piece(text: &str, tables: &Tables) -> Vec<Token> {
-    reading(&plain(text), &marked(text, tables), tables, split_first)
+    reading(&plain(text), &marked(text, tables), tables, split_first, Token::new)
 }
 
 /// A name that is made of particles and legal forms alone (`Du Bin`) is one word that stands in no other name: it is found by

@@ -138,6 +138,24 @@ pub(crate) fn add(
     reported
 }
 
+/// A bit for each kind of number that a lookout has.
+pub(crate) fn held_kinds(lookout: &Lookout) -> u8 {
+    u8::from(!lookout.documents.is_empty()) << NumberKind::Document as u8
+        | u8::from(!lookout.plates.is_empty()) << NumberKind::Plate as u8
+        | u8::from(!lookout.registrations.is_empty()) << NumberKind::Registration as u8
+}
+
+/// The same for a query and its prepared numbers.
+pub(crate) fn asked_kinds(query: &Query, prepared: &[Number]) -> u8 {
+    let asked = query.numbers().into_iter().zip(prepared).filter(|(_, number)| !number.written().is_empty());
+    asked.fold(0, |kinds, ((kind, _), _)| kinds | 1 << kind as u8)
+}
+
+/// What [`add_missing`] adds if both have these kinds and no number agrees.
+pub(crate) fn all_missing(kinds: u8) -> i32 {
+    NUMBER_OTHER * kinds.count_ones() as i32
+}
+
 /// Adds that the record holds other numbers only, of each kind asked for.
 pub(crate) fn add_missing(query: &Query, prepared: &PreparedQuery, lookout: &Lookout, tally: &mut Tally) {
     for ((kind, text), asked) in query.numbers().into_iter().zip(&prepared.numbers) {

@@ -2,17 +2,19 @@
 //!
 //! Assumes one version of the tables for all that is compared.
 
+use std::borrow::Borrow;
+
 use model::date::BirthDate;
-use model::lookout::{Lookout, Name, NameKind, SubjectKind};
+use model::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
 use model::number::{Number, NumberKey};
 use model::screen::Query;
 
 use crate::compounds;
-use crate::copy::{Letters, Originals, Print};
-use crate::normalise::{TOKENS_MAX, Token, letters, normalise, readings};
+use crate::copy::{Letters, Originals, Print, mixed};
+use crate::normalise::{MakeToken, TOKENS_MAX, Token, letters, readings, readings_with};
 use crate::tables::{Class, Tables};
 use crate::words::{Kind, Reading};
-use crate::{rewrite, score};
+use crate::{numbers, rewrite, score};
 
 /// A question, ready to be compared with records.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -25,6 +27,12 @@ pub struct PreparedQuery {
     pub(crate) personal: usize,
     /// Whether a record with the very name is a candidate whatever its birth date.
     pub(crate) namesakes: bool,
+    /// Whether the default policy grades every record.
+    pub(crate) is_graded: bool,
+    /// See [`score::country_key`].
+    pub(crate) country: Option<u32>,
+    /// See [`numbers::asked_kinds`].
+    pub(crate) number_kinds: u8,
     /// Of a name in Latin letters.
     pub(crate) originals: Option<Originals>,
     /// See [`rarity`].
@@ -44,14 +52,14 @@ impl PreparedQuery {
         let name = query.name.as_deref().unwrap_or_default();
         let (mut read, of_person) = (readings(name, tables), rewrite::of_person(name));
         read.retain(|tokens| !tokens.is_empty());
-        add_readings(&mut read, &of_person, tables);
+        add_readings(&mut read, &of_person, Token::new, tables);
         let personal = read.len();
         let without_titles = |tokens: &Vec<Token>| -> String {
             tokens.iter().filter(|token| token.class != Class::Title).map(|token| &*token.text).collect()
         };
         let spellings = query.name.iter().chain(&of_person).map(|name| written_words(name).concat());
         let written = spellings.chain(read.iter().map(without_titles)).collect();
-        add_readings(&mut read, &rewrite::of_thing(name, tables), tables);
+        add_readings(&mut read, &rewrite::of_thing(name, tables), Token::new, tables);
         let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
         let number_keys = numbers.iter().flat_map(Number::query_keys).collect();
         let readings: Vec<Reading> = read.into_iter().map(|tokens| Reading::new(tokens, tables)).collect();
@@ -72,6 +80,9 @@ impl PreparedQuery {
             readings,
             personal,
             namesakes: false,
+            is_graded: false,
+            country: query.nationality.as_deref().map(score::country_key),
+            number_kinds: numbers::asked_kinds(query, &numbers),
             written,
             originals,
             rarity,
@@ -83,6 +94,11 @@ impl PreparedQuery {
     /// The same query, which also finds records with the very name and another birth date; see [`crate::grade`].
     pub fn with_namesakes(self) -> Self {
         Self { namesakes: true, ..self }
+    }
+
+    /// The same query if [`crate::grade`] judges every record: a different birth date then rules out most candidates.
+    pub fn graded(self) -> Self {
+        Self { is_graded: true, ..self }
     }
 
     /// The keys of the numbers asked for: whoever has one of them is scored. At most `number::KEYS_MAX` a number.
@@ -98,8 +114,8 @@ pub(crate) fn written_words(name: &str) -> Vec<String> {
 
 /// A name of a record, ready to be compared.
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct PreparedName {
-    pub(crate) tokens: Box<[Token]>,
+pub struct PreparedName<T = Token> {
+    pub(crate) tokens: Box<[T]>,
     /// A bit for each token of the family name, where it is known.
     pub(crate) family: u32,
     /// Of a name in Latin letters that is no original.
@@ -118,33 +134,73 @@ pub struct PreparedRecord {
     /// Sorted.
     pub(crate) numbers: Box<[NumberKey]>,
     pub(crate) birth_dates: Box<[BirthDate]>,
+    pub(crate) traits: Traits,
+}
+
+/// What scoring and grading need of a lookout beside its names and dates. A hash collision can only raise an estimate.
+#[derive(Debug, Clone)]
+pub(crate) struct Traits {
+    pub action: Action,
+    pub is_person: bool,
+    /// See [`numbers::held_kinds`].
+    pub number_kinds: u8,
+    /// Whether each country is a nationality, and its [`score::country_key`].
+    pub countries: Box<[(bool, u32)]>,
+    /// The [`letter_sum`] of each name as written.
+    pub spellings: Box<[u32]>,
+}
+
+impl Traits {
+    fn of(lookout: &Lookout) -> Self {
+        let names = lookout.names.iter().flat_map(|name| std::iter::once(&name.full).chain(&name.original));
+        let sum = |name: &String| letter_sum(name.chars().filter(|c| c.is_alphanumeric()).flat_map(char::to_lowercase));
+        let countries =
+            lookout.countries.iter().map(|it| (score::is_nationality(it.role), score::country_key(&it.code)));
+        Self {
+            action: lookout.action,
+            is_person: lookout.subject == SubjectKind::Person,
+            number_kinds: numbers::held_kinds(lookout),
+            countries: countries.collect(),
+            spellings: names.map(sum).collect(),
+        }
+    }
+}
+
+/// A hash of lower-case letters that ignores their order.
+pub(crate) fn letter_sum(letters: impl Iterator<Item = char>) -> u32 {
+    // Lower-casing a word and its single letters differ in the final sigma.
+    letters.map(|c| mixed(if c == 'ς' { 'σ' } else { c }.into())).fold(0, u32::wrapping_add)
 }
 
 impl PreparedRecord {
     /// Prepares a record.
     pub fn new(lookout: &Lookout, tables: &Tables) -> Self {
+        Self::with(lookout, Token::new, tables)
+    }
+
+    pub(crate) fn with(lookout: &Lookout, make: MakeToken, tables: &Tables) -> Self {
         let mut names = Vec::with_capacity(lookout.names.len());
         for (at, name) in lookout.names.iter().enumerate() {
             let mut add = |tokens: Box<[Token]>, family, original| {
                 let letters = if original { None } else { letters(&name.full) };
                 names.push(PreparedName { tokens, family, letters, kind: name.kind, name: at as u16, original });
             };
-            let (tokens, family) = full_tokens(name, tables);
-            let mut read = vec![tokens.to_vec()];
-            add(tokens, family, false);
+            let (tokens, mut family) = full_tokens(name, make, tables);
+            let mut read = vec![tokens];
             let others = match lookout.subject {
                 SubjectKind::Person => rewrite::of_person(&name.full),
                 _ => rewrite::of_thing(&name.full, tables),
             };
-            add_readings(&mut read, &others, tables);
-            read.into_iter().skip(1).for_each(|tokens| add(tokens.into(), 0, false));
-            for original in name.original.iter().flat_map(|original| readings(original, tables)) {
+            add_readings(&mut read, &others, make, tables);
+            // The family name is known only in the first reading.
+            read.into_iter().for_each(|tokens| add(tokens.into(), std::mem::take(&mut family), false));
+            for original in name.original.iter().flat_map(|original| readings_with(original, make, tables)) {
                 add(original.into(), 0, true);
             }
         }
         names.retain(|name| !name.tokens.is_empty());
         let birth_dates = lookout.birth_dates.clone().into();
-        Self { names: names.into(), numbers: lookout.number_keys().into(), birth_dates }
+        Self { names: names.into(), numbers: lookout.number_keys().into(), birth_dates, traits: Traits::of(lookout) }
     }
 
     /// The same record without its weak aliases.
@@ -168,8 +224,8 @@ impl PreparedRecord {
 }
 
 /// Adds the spellings that read differently from all before.
-fn add_readings(read: &mut Vec<Vec<Token>>, spellings: &[String], tables: &Tables) {
-    for tokens in spellings.iter().map(|name| normalise(name, tables)) {
+fn add_readings(read: &mut Vec<Vec<Token>>, spellings: &[String], make: MakeToken, tables: &Tables) {
+    for tokens in spellings.iter().map(|name| readings_with(name, make, tables).swap_remove(0)) {
         if !tokens.is_empty() && !read.contains(&tokens) {
             read.push(tokens);
         }
@@ -177,15 +233,16 @@ fn add_readings(read: &mut Vec<Vec<Token>>, spellings: &[String], tables: &Table
 }
 
 /// How rare the words of a name are together by their letters, in hundredths of a bit.
-pub(crate) fn rarity(tokens: &[Token]) -> u32 {
-    tokens.iter().map(|token| u32::from(token.letters_rarity)).sum()
+pub(crate) fn rarity<T: Borrow<Token>>(tokens: &[T]) -> u32 {
+    tokens.iter().map(|token| u32::from(token.borrow().letters_rarity)).sum()
 }
 
 /// The tokens of a name, and which of them are of the family name, a bit each. A family name that the full form left out is
 /// added: sources differ in what they call full.
-fn full_tokens(name: &Name, tables: &Tables) -> (Box<[Token]>, u32) {
-    let mut tokens = normalise(&name.full, tables);
-    let family: Vec<Token> = name.family.iter().flat_map(|family| normalise(family, tables)).collect();
+fn full_tokens(name: &Name, make: MakeToken, tables: &Tables) -> (Vec<Token>, u32) {
+    let normalise = |text: &String| readings_with(text, make, tables).swap_remove(0);
+    let mut tokens = normalise(&name.full);
+    let family: Vec<Token> = name.family.iter().flat_map(normalise).collect();
     // `REHMAN, Abdur` is one word.
     let holds = |token: &Token, word: &Token| token.text == word.text || compounds::ends_with(&token.text, &word.text);
     for word in &family {
@@ -196,5 +253,5 @@ fn full_tokens(name: &Name, tables: &Tables) -> (Box<[Token]>, u32) {
     tokens.truncate(TOKENS_MAX);
     let of_family = |token: &Token| family.iter().any(|word| holds(token, word));
     let bits = tokens.iter().enumerate().fold(0, |bits, (at, token)| bits | u32::from(of_family(token)) << at);
-    (tokens.into(), bits)
+    (tokens, bits)
 }

@@ -4,18 +4,22 @@
 //!
 //! Pure and in whole numbers. Assumes that `prepared` and `record` were made from `query` and `lookout` with these tables.
 
+use std::borrow::Borrow;
+
 use model::date::BirthDate;
 use model::lookout::{CountryRole, DocumentState, Lookout, NameKind, SubjectKind};
 use model::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE};
 
-use crate::align::{Alignment, JOINED, Known, Met, align};
+use crate::align::{Alignment, JOINED, Known, Met, align_with};
 use crate::birth;
 use crate::copy::Slip;
 use crate::evidence::{Field, Tally, name_note};
+use crate::keys;
 use crate::normalise::Token;
 use crate::numbers;
-use crate::pair::How;
+use crate::pair::{How, Likeness};
 use crate::prepared::{PreparedName, PreparedQuery, PreparedRecord, rarity};
+use crate::row::Body;
 use crate::tables::{Class, Tables};
 
 /// What a name speaks against a number that is equal at most, and from how much it speaks for it.
@@ -221,7 +225,7 @@ impl PreparedQuery {
     }
 
     /// How the question is a copy of a name.
-    fn copy_of(&self, name: &PreparedName) -> Option<Copied> {
+    fn copy_of<T: Borrow<Token>>(&self, name: &PreparedName<T>) -> Option<Copied> {
         let (asked, held) = self.originals.as_ref().zip(name.letters.as_ref())?;
         let (slip, turned) = asked.slip_from(held)?;
         let rarity = self.rarity.min(rarity(&name.tokens) + if slip == Slip::None { 0 } else { SLIP_RARITY });
@@ -251,9 +255,9 @@ fn date_most(name: i32) -> i32 {
 
 /// Scores records for a question, one after the other: what two words say of each other is found out once.
 pub struct Scorer<'a> {
-    query: &'a Query,
-    prepared: &'a PreparedQuery,
-    tables: &'a Tables,
+    pub(crate) query: &'a Query,
+    pub(crate) prepared: &'a PreparedQuery,
+    pub(crate) tables: &'a Tables,
     /// For each reading.
     known: Vec<Known>,
 }
@@ -311,25 +315,51 @@ impl<'a> Scorer<'a> {
         Scored { score, evidence, name, document_state }
     }
 
-    /// Adds the name that agrees best.
-    fn name(
+    /// [`Self::score`] without evidence, for an index row that shares no number with the query. Also returns the best name, and
+    /// whether the nationality agrees.
+    pub(crate) fn score_row<T: Borrow<Token>>(
         &mut self,
-        lookout: &Lookout,
-        record: &PreparedRecord,
-        conflict: bool,
-        tally: &mut Tally,
+        body: &Body<'_>,
+        names: &[PreparedName<T>],
+        compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
+    ) -> Option<(Score, NameFound, bool)> {
+        let date = self.prepared.date_gain(body.born());
+        let name = self.best_name(names, (body.is_person, date.is_some_and(|gain| gain < 0)), compare)?;
+        if name.alignment.words == 0 && !name.told_as_copy {
+            return Some((scaled(name.bits), name, false));
+        }
+        let of_country = |(is_own, held): (bool, u32)| match (is_own, held == self.prepared.country?) {
+            (true, true) => Some(COUNTRY_SAME),
+            (false, true) => Some(COUNTRY_LIVED),
+            (true, false) => Some(COUNTRY_OTHER),
+            (false, false) => None,
+        };
+        let country = body.countries().filter_map(of_country).max().unwrap_or(0);
+        let bits = name.bits
+            + numbers::all_missing(self.prepared.number_kinds & body.number_kinds)
+            + date.map_or(0, |gain| gain.min(date_most(name.bits)))
+            + country;
+        let bits = name.in_common.map_or(bits, |in_common| ranked(bits, in_common));
+        Some((scaled(bits), name, country == COUNTRY_SAME))
+    }
+
+    /// The name that agrees best. `compare` takes a reading, one of its words and a held word.
+    fn best_name<T: Borrow<Token>>(
+        &mut self,
+        names: &[PreparedName<T>],
+        (is_person, conflict): (bool, bool),
+        compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
-        let asked = self.query.name.as_ref()?;
         let mut best: Option<NameFound> = None;
-        let counts = |name: &PreparedName| !(self.query.without_weak_aliases && name.kind == NameKind::WeakAlias);
+        let counts = |name: &PreparedName<T>| !(self.query.without_weak_aliases && name.kind == NameKind::WeakAlias);
         let in_common =
-            |name: &PreparedName| Some(self.prepared.originals.as_ref()?.letters.in_common(name.letters.as_ref()?));
-        let in_common = record.names.iter().filter(|name| counts(name)).filter_map(in_common).max();
-        let is_person = lookout.subject == SubjectKind::Person;
+            |name: &PreparedName<T>| Some(self.prepared.originals.as_ref()?.letters.in_common(name.letters.as_ref()?));
+        let in_common = names.iter().filter(|name| counts(name)).filter_map(in_common).max();
         let readings = self.prepared.readings.iter().take(if is_person { self.prepared.personal } else { usize::MAX });
         for (at, (reading, known)) in readings.zip(&mut self.known).enumerate() {
-            for (prepared, name) in record.names.iter().enumerate().filter(|(_, name)| counts(name)) {
-                let (alignment, weak) = (align(reading, name, known, self.tables), name.kind == NameKind::WeakAlias);
+            for (prepared, name) in names.iter().enumerate().filter(|(_, name)| counts(name)) {
+                let alignment = align_with(reading, name, known, |word, held| compare(at, word, held), self.tables);
+                let weak = name.kind == NameKind::WeakAlias;
                 let (copy, by_words) = (self.prepared.copy_of(name), by_words(&alignment, is_person, conflict));
                 let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
                 let told_as_copy = as_copy > by_words && alignment.whole.is_none();
@@ -351,7 +381,21 @@ impl<'a> Scorer<'a> {
                 }
             }
         }
-        let found = best?;
+        best
+    }
+
+    /// Adds the name that agrees best.
+    fn name(
+        &mut self,
+        lookout: &Lookout,
+        record: &PreparedRecord,
+        conflict: bool,
+        tally: &mut Tally,
+    ) -> Option<NameFound> {
+        let asked = self.query.name.as_ref()?;
+        let (readings, tables) = (&self.prepared.readings, self.tables);
+        let compare = |reading: usize, word: usize, held: &Token| readings[reading].words[word].likeness(held, tables);
+        let found = self.best_name(&record.names, (lookout.subject == SubjectKind::Person, conflict), compare)?;
         let (name, bits, by_number) = (&record.names[found.prepared], found.bits, tally.bits() > 0);
         let mut note = name_note(&found);
         let counted = match by_number {
@@ -457,8 +501,7 @@ fn birth_date(asked: BirthDate, found: BirthDate, verdict: birth::Verdict, most:
 fn nationality(query: &Query, lookout: &Lookout, tally: &mut Tally) {
     let Some(asked) = &query.nationality else { return };
     let code = country(asked);
-    let own = |role| matches!(role, CountryRole::Nationality | CountryRole::Citizenship | CountryRole::Flag);
-    let (owned, other): (Vec<_>, Vec<_>) = lookout.countries.iter().partition(|country| own(country.role));
+    let (owned, other): (Vec<_>, Vec<_>) = lookout.countries.iter().partition(|country| is_nationality(country.role));
     let same = |countries: &[&model::lookout::Country]| countries.iter().any(|held| country(&held.code) == code);
     let (bits, agreement, found, note) = if same(&owned) {
         (COUNTRY_SAME, 1_000_000, code.as_str(), "same nationality")
@@ -470,6 +513,15 @@ fn nationality(query: &Query, lookout: &Lookout, tally: &mut Tally) {
         return;
     };
     tally.add(bits, Field { name: "nationality", asked, found, agreement, note: note.into() });
+}
+
+pub(crate) fn is_nationality(role: CountryRole) -> bool {
+    matches!(role, CountryRole::Nationality | CountryRole::Citizenship | CountryRole::Flag)
+}
+
+/// A 31-bit hash of a country.
+pub(crate) fn country_key(text: &str) -> u32 {
+    keys::of_text(&country(text)) as u32 & (u32::MAX >> 1)
 }
 
 /// Alpha-3 where a table knows the country, else the text as written.

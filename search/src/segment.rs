@@ -1,29 +1,24 @@
-//! One segment of the index as it is searched, in memory: the records of each word, by the word's number in the
-//! dictionary, the words of each record, and the prints of its names (16 bytes for each word of a record, 16 for each name and
-//! 12 for the record). Made once of each segment, which never changes but for what is deleted of it.
+//! An immutable batch of an index's records in memory: columns in the order of their ids, and lists by word, print and number.
 
-use std::collections::BTreeMap;
-use std::ops::Range;
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 use model::ids::RecordId;
-use tantivy::index::{SegmentId, SegmentReader};
-use tantivy::postings::SegmentPostings;
-use tantivy::schema::IndexRecordOption;
-use tantivy::{DocId, DocSet, InvertedIndexReader, Searcher, TERMINATED, TantivyError};
+use rustc_hash::FxHashMap;
+use tantivy::DocId;
 
-use crate::birth::Hint;
-use crate::dictionary::{Dictionary, WordId};
+use crate::birth_hint::Hint;
+use crate::dictionary::WordId;
 use crate::index::IndexError;
-use crate::keys;
-use crate::layout::{Columns, Fields, Row};
+use crate::key_table::KeyTable;
+use crate::keys::Key;
+use crate::labelled::Labelled;
 use crate::lists::Lists;
 use crate::outline::Outline;
 use crate::prints::Prints;
-use crate::tables::Tables;
+use crate::row::Body;
 
 /// Other words of a record that stand beside it in each list.
-const COMPANY: usize = 3;
+const COMPANY: usize = 8;
 
 /// Two bytes that stand for a word, and for some others.
 pub type Mark = u16;
@@ -46,158 +41,69 @@ pub struct Posting {
     pub born: Hint,
 }
 
-/// Where the words of a record begin, and its outline.
+/// Where a record's words and body start.
 #[derive(Debug, Clone, Copy)]
 struct Head {
-    from: u32,
+    words: usize,
+    body: usize,
     outline: Outline,
 }
 
-/// Where the records of a number are found.
-enum Numbers {
-    Stored(Arc<InvertedIndexReader>, Fields),
-    Young(BTreeMap<String, Vec<DocId>>),
-}
-
-/// The records of each word, while a segment is made.
-#[derive(Default)]
-struct Gathered {
-    records: Vec<DocId>,
-    /// Where those of each word lie among them.
-    known: Vec<(WordId, Range<u32>)>,
-    unknown: Vec<(String, Range<u32>)>,
-}
-
-impl Gathered {
-    /// The records from here on are those of a word.
-    fn close(&mut self, from: usize, text: &str, dictionary: &Dictionary) {
-        let place = from as u32..self.records.len() as u32;
-        match dictionary.number(text) {
-            Some(id) => self.known.push((id, place)),
-            None => self.unknown.push((text.to_string(), place)),
-        }
-    }
+/// A record on its way into a segment.
+pub struct Entry<'a> {
+    pub id: RecordId,
+    pub labels: &'a str,
+    pub words: &'a [WordId],
+    pub body: &'a [u8],
 }
 
 /// A segment.
 pub struct Segment {
+    ids: Vec<RecordId>,
+    /// One more than there are records.
+    heads: Vec<Head>,
+    words: Vec<WordId>,
+    bodies: Vec<u8>,
     /// Where in `postings` those of each word lie.
     lists: Lists,
     postings: Vec<Posting>,
-    /// Of each record, and one more where the words of the last one end.
-    heads: Vec<Head>,
-    words: Vec<WordId>,
-    numbers: Numbers,
+    numbers: KeyTable,
     pub prints: Prints,
-    pub columns: Columns,
+    pub labelled: Labelled,
 }
 
 impl Segment {
-    /// Reads the words of a segment.
-    fn stored(
-        reader: &SegmentReader,
-        fields: Fields,
-        dictionary: &RwLock<Dictionary>,
-        tables: &Tables,
-    ) -> Result<Self, IndexError> {
-        let (index, mut lists) = (reader.inverted_index(fields.word)?, Gathered::default());
-        let mut terms = index.terms().stream()?;
-        let known = dictionary.read().unwrap_or_else(PoisonError::into_inner);
-        while terms.advance() {
-            let text = std::str::from_utf8(terms.key())
-                .map_err(|error| TantivyError::DataCorruption(tantivy::error::DataCorruption::comment_only(error)))?;
-            if !keys::is_number(text) {
-                let from = lists.records.len();
-                read(index.read_postings_from_terminfo(terms.value(), IndexRecordOption::Basic)?, &mut lists.records);
-                lists.close(from, text, &known);
-            }
+    /// The entries must have distinct ids.
+    pub fn new(mut entries: Vec<Entry<'_>>) -> Result<Self, IndexError> {
+        entries.sort_by_key(|entry| u128::from_be_bytes(entry.id.0));
+        let mut words = Vec::with_capacity(entries.iter().map(|entry| entry.words.len()).sum());
+        let mut bodies = Vec::with_capacity(entries.iter().map(|entry| entry.body.len()).sum());
+        let (mut heads, mut born) = (Vec::with_capacity(entries.len() + 1), Vec::with_capacity(entries.len()));
+        let (mut prints, mut numbers) = (Vec::new(), Vec::new());
+        for (entry, record) in entries.iter().zip(0..) {
+            let body = Body::read(entry.body);
+            heads.push(Head { words: words.len(), body: bodies.len(), outline: body.outline });
+            words.extend_from_slice(entry.words);
+            bodies.extend_from_slice(entry.body);
+            born.push(Hint::of(body.born()));
+            prints.extend(body.prints().map(|print| (print, record)));
+            numbers.extend(body.numbers().map(|key| (key, record)));
         }
-        drop(known);
-        let numbers = Numbers::Stored(index.clone(), fields);
-        Ok(Self::of(reader.max_doc(), (lists, numbers, Columns::of(reader)?), dictionary, tables))
+        heads.push(Head { words: words.len(), body: bodies.len(), outline: Outline::default() });
+        let (ids, labelled) = (entries.iter().map(|entry| entry.id).collect(), labels(&entries)?);
+        drop(entries);
+        let (prints, numbers) = (Prints::of(prints.into_iter()), KeyTable::new(numbers.into_iter()));
+        let (lists, postings) = invert(&heads, &words, &born);
+        Ok(Self { ids, heads, words, bodies, lists, postings, numbers, prints, labelled })
     }
 
-    /// Of rows that no file holds yet.
-    pub fn young(rows: &[&Row], dictionary: &RwLock<Dictionary>, tables: &Tables) -> Result<Self, IndexError> {
-        let mut terms: Vec<(&str, DocId)> = Vec::new();
-        for (record, row) in (0..).zip(rows) {
-            terms.extend(row.terms.iter().map(|term| (term.as_str(), record)));
-        }
-        terms.sort_unstable();
-        let (mut lists, mut numbers) = (Gathered::default(), BTreeMap::new());
-        let known = dictionary.read().unwrap_or_else(PoisonError::into_inner);
-        for held in terms.chunk_by(|one, next| one.0 == next.0) {
-            let (text, records) = (held[0].0, held.iter().map(|(_, record)| *record));
-            if keys::is_number(text) {
-                numbers.insert(text.to_string(), records.collect());
-            } else {
-                let from = lists.records.len();
-                lists.records.extend(records);
-                lists.close(from, text, &known);
-            }
-        }
-        drop(known);
-        Ok(Self::of(rows.len() as DocId, (lists, Numbers::Young(numbers), Columns::young(rows)?), dictionary, tables))
+    /// How many records it holds, including deleted ones.
+    pub fn count(&self) -> DocId {
+        self.ids.len() as DocId
     }
 
-    /// Of so many records; words that the dictionary does not know are added to it.
-    fn of(
-        count: DocId,
-        (Gathered { records, mut known, unknown }, numbers, columns): (Gathered, Numbers, Columns),
-        dictionary: &RwLock<Dictionary>,
-        tables: &Tables,
-    ) -> Self {
-        let texts: Vec<&str> = unknown.iter().map(|(text, _)| text.as_str()).collect();
-        let added = Dictionary::add(dictionary, &texts, tables);
-        known.extend(added.into_iter().zip(unknown.iter().map(|(_, place)| place.clone())));
-        known.sort_unstable_by_key(|(word, _)| *word);
-        let held: Vec<(WordId, &[DocId])> = known.iter().map(|(word, place)| (*word, &records[wide(place)])).collect();
-        let lists = Lists::of(held.iter().map(|(word, records)| (*word, records.len())));
-        let packing = dictionary.read().unwrap_or_else(PoisonError::into_inner).packing(tables);
-        if let Some(packed) = packing {
-            dictionary.write().unwrap_or_else(PoisonError::into_inner).pack(packed);
-        }
-        let prints = (0..count).flat_map(|record| columns.prints(record).map(move |print| (print, record)));
-        let (prints, postings, heads) = (Prints::of(prints), Vec::new(), Vec::new());
-        let mut segment = Self { lists, postings, heads, words: Vec::new(), numbers, prints, columns };
-        segment.invert(&held, count);
-        segment.accompany(&held, count);
-        segment
-    }
-
-    /// Makes the words of each record of the records of each word.
-    fn invert(&mut self, held: &[(WordId, &[DocId])], count: DocId) {
-        let mut ends = vec![0u32; count as usize + 1];
-        held.iter().flat_map(|(_, records)| *records).for_each(|record| ends[*record as usize] += 1);
-        (1..ends.len()).for_each(|at| ends[at] += ends[at - 1]);
-        self.words = vec![0; ends[count as usize] as usize];
-        for (word, records) in held {
-            for record in *records {
-                ends[*record as usize] -= 1;
-                self.words[ends[*record as usize] as usize] = *word;
-            }
-        }
-        let outlines = (0..count).map(|record| self.columns.outline(record)).chain([None]);
-        let heads = ends.into_iter().zip(outlines);
-        self.heads = heads.map(|(from, outline)| Head { from, outline: outline.unwrap_or_default() }).collect();
-    }
-
-    fn accompany(&mut self, held: &[(WordId, &[DocId])], count: DocId) {
-        let born: Vec<Hint> = (0..count).map(|record| Hint::of(self.columns.born(record))).collect();
-        let mut postings = Vec::with_capacity(self.words.len());
-        for (word, records) in held {
-            for record in *records {
-                let (words, mut company) = (self.words(*record), [NO_WORD; COMPANY]);
-                if words.len() > COMPANY + 1 {
-                    company[0] = MANY_WORDS;
-                } else {
-                    let others = words.iter().filter(|other| *other != word);
-                    company.iter_mut().zip(others).for_each(|(place, other)| *place = mark(*other));
-                }
-                postings.push(Posting { record: *record, company, born: born[*record as usize] });
-            }
-        }
-        self.postings = postings;
+    pub fn id(&self, record: DocId) -> RecordId {
+        self.ids[record as usize]
     }
 
     /// The records that hold a word, in their order.
@@ -206,79 +112,117 @@ impl Segment {
         &self.postings[self.lists.place(word)]
     }
 
-    /// The words of a record, each once, in no order.
+    /// A record's distinct words, in the order that its body refers to.
     pub fn words(&self, record: DocId) -> &[WordId] {
-        &self.words[wide(&(self.heads[record as usize].from..self.heads[record as usize + 1].from))]
+        &self.words[self.heads[record as usize].words..self.heads[record as usize + 1].words]
     }
 
-    /// Its outline.
+    fn bytes(&self, record: DocId) -> &[u8] {
+        &self.bodies[self.heads[record as usize].body..self.heads[record as usize + 1].body]
+    }
+
+    pub fn body(&self, record: DocId) -> Body<'_> {
+        Body::read(self.bytes(record))
+    }
+
     pub fn outline(&self, record: DocId) -> Outline {
         self.heads[record as usize].outline
     }
 
-    /// Has the words of records fetched together, as each by itself would be waited for.
-    pub fn fetch(&self, records: &[DocId]) {
-        let first = |record: &DocId| self.words.get(self.heads[*record as usize].from as usize);
-        std::hint::black_box(records.iter().filter_map(first).fold(0, |all, word| all ^ word));
+    /// Touches the words and bodies of records, so that their cache misses overlap.
+    pub fn prefetch(&self, records: &[DocId]) {
+        std::hint::black_box(records.iter().fold(0, |all, record| all ^ self.heads[*record as usize].words));
+        let first = |record: &DocId| Some(self.words(*record).first()? ^ u32::from(*self.bytes(*record).first()?));
+        std::hint::black_box(records.iter().filter_map(first).fold(0, |all, first| all ^ first));
     }
 
-    /// Those that hold a number.
-    pub fn of_number(&self, number: &str) -> Result<Vec<DocId>, IndexError> {
-        let mut records = Vec::new();
-        match &self.numbers {
-            Numbers::Young(numbers) => records.extend(numbers.get(number).into_iter().flatten()),
-            Numbers::Stored(index, fields) => {
-                if let Some(held) = index.read_postings(&fields.word_term(number), IndexRecordOption::Basic)? {
-                    read(held, &mut records);
-                }
-            }
-        }
-        Ok(records)
+    /// The records that hold a number.
+    pub fn of_number(&self, key: Key) -> impl Iterator<Item = DocId> {
+        self.numbers.get(key).filter(move |record| self.body(*record).numbers().any(|held| held == key))
     }
 }
 
-fn wide(range: &Range<u32>) -> Range<usize> {
-    range.start as usize..range.end as usize
-}
-
-/// Adds all records of a list.
-fn read(mut held: SegmentPostings, records: &mut Vec<DocId>) {
-    while held.doc() != TERMINATED {
-        records.push(held.doc());
-        held.advance();
-    }
-}
-
-/// Whether a searcher holds a record that is not deleted.
-pub fn holds(searcher: &Searcher, fields: Fields, id: RecordId) -> Result<bool, IndexError> {
-    let (term, mut records) = (fields.id_term(id), Vec::new());
-    for reader in searcher.segment_readers() {
-        if let Some(held) = reader.inverted_index(term.field())?.read_postings(&term, IndexRecordOption::Basic)? {
-            read(held, &mut records);
-            if records.drain(..).any(|record| !reader.is_deleted(record)) {
-                return Ok(true);
-            }
-        }
-    }
-    Ok(false)
-}
-
-/// The segments of a searcher, in its order; those of before are taken over.
-pub fn of_searcher(
-    searcher: &Searcher,
-    before: &BTreeMap<SegmentId, Arc<Segment>>,
-    fields: Fields,
-    dictionary: &RwLock<Dictionary>,
-    tables: &Tables,
-) -> Result<BTreeMap<SegmentId, Arc<Segment>>, IndexError> {
-    let readers = searcher.segment_readers().iter();
-    let all = readers.map(|reader| {
-        let id = reader.segment_id();
-        let segment = match before.get(&id) {
-            Some(segment) => segment.clone(),
-            None => Arc::new(Segment::stored(reader, fields, dictionary, tables)?),
-        };
-        Ok((id, segment))
+fn labels(entries: &[Entry<'_>]) -> Result<Labelled, IndexError> {
+    let (mut texts, mut known) = (Vec::new(), FxHashMap::default());
+    let column = entries.iter().map(|entry| {
+        *known.entry(entry.labels).or_insert_with(|| {
+            texts.push(entry.labels.to_string());
+            texts.len() as u32 - 1
+        })
     });
-    all.collect()
+    let column = column.collect();
+    Ok(Labelled::new(texts, column)?)
+}
+
+/// Builds the list of each word by a counting sort.
+fn invert(heads: &[Head], words: &[WordId], born: &[Hint]) -> (Lists, Vec<Posting>) {
+    let mut left = vec![0u32; words.iter().max().map_or(0, |last| *last as usize + 1)];
+    words.iter().for_each(|word| left[*word as usize] += 1);
+    let lists = Lists::of((0..).zip(left.iter().map(|count| *count as usize)).filter(|(_, count)| *count > 0));
+    let mut postings = vec![Posting { record: 0, company: [NO_WORD; COMPANY], born: Hint::NO_DATE }; words.len()];
+    for ((ends, born), record) in heads.windows(2).zip(born).zip(0..) {
+        let own = &words[ends[0].words..ends[1].words];
+        for word in own {
+            let mut company = [NO_WORD; COMPANY];
+            if own.len() > COMPANY + 1 {
+                company[0] = MANY_WORDS;
+            } else {
+                let others = own.iter().filter(|other| *other != word);
+                company.iter_mut().zip(others).for_each(|(place, other)| *place = mark(*other));
+            }
+            postings[lists.place(*word).end - left[*word as usize] as usize] = Posting { record, company, born: *born };
+            left[*word as usize] -= 1;
+        }
+    }
+    (lists, postings)
+}
+
+/// A segment without the records that were deleted or replaced since. A clone is a snapshot.
+#[derive(Clone)]
+pub struct Live {
+    pub segment: Arc<Segment>,
+    /// A bit for each record; empty if none is deleted.
+    deleted: Arc<Vec<u64>>,
+    pub deleted_count: u32,
+}
+
+impl Live {
+    pub fn new(segment: Segment) -> Self {
+        Self { segment: Arc::new(segment), deleted: Arc::default(), deleted_count: 0 }
+    }
+
+    pub fn has(&self, record: DocId) -> bool {
+        self.deleted.get(record as usize / 64).is_none_or(|bits| bits >> (record % 64) & 1 == 0)
+    }
+
+    pub fn find(&self, id: RecordId) -> Option<DocId> {
+        let at = self.segment.ids.binary_search_by_key(&u128::from_be_bytes(id.0), |id| u128::from_be_bytes(id.0));
+        at.ok().map(|at| at as DocId).filter(|record| self.has(*record))
+    }
+
+    /// Returns whether the record was here.
+    pub fn delete(&mut self, id: RecordId) -> bool {
+        let Some(record) = self.find(id) else { return false };
+        let deleted = Arc::make_mut(&mut self.deleted);
+        deleted.resize(self.segment.ids.len().div_ceil(64), 0);
+        deleted[record as usize / 64] |= 1 << (record % 64);
+        self.deleted_count += 1;
+        true
+    }
+
+    /// The records that an earlier snapshot of this segment still has.
+    pub fn deleted_since(&self, earlier: &Self) -> impl Iterator<Item = RecordId> {
+        let count = if self.deleted_count == earlier.deleted_count { 0 } else { self.segment.count() };
+        (0..count).filter(|record| !self.has(*record) && earlier.has(*record)).map(|record| self.segment.id(record))
+    }
+
+    pub fn entries(&self) -> impl Iterator<Item = Entry<'_>> {
+        let segment = &*self.segment;
+        (0..segment.count()).filter(|record| self.has(*record)).map(|record| Entry {
+            id: segment.id(record),
+            labels: segment.labelled.text(record),
+            words: segment.words(record),
+            body: segment.bytes(record),
+        })
+    }
 }

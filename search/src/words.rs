@@ -1,6 +1,8 @@
 //! A question's name as the words that are looked up: each word, neighbours that others write together, and what stays of a
 //! word without the particle that it was written together with.
 
+use std::borrow::Borrow;
+
 use crate::normalise::Token;
 use crate::pair::{Asked, How, Likeness, Shape};
 use crate::script::Script;
@@ -136,9 +138,10 @@ impl Word {
     }
 
     /// What two neighbours of a record say that together are this word.
-    pub fn written_apart(&self, both: &[Token], tables: &Tables) -> Option<Likeness> {
+    pub fn written_apart<T: Borrow<Token>>(&self, both: &[T], tables: &Tables) -> Option<Likeness> {
         let most = self.apart_most()?;
         let [one, other] = both else { return None };
+        let (one, other): (&Token, &Token) = (one.borrow(), other.borrow());
         let fits = self.parts.iter().any(|(first, second)| one.folds_to(first) && other.folds_to(second));
         let joined = fits.then(|| Token::joined(both, tables))?;
         let likeness = pair::likeness(&self.asked, &joined, tables)?;

@@ -1,0 +1,112 @@
+//! A record's birth dates in four bytes, kept in every posting, so that most records are ruled out without being read.
+
+use model::date::BirthDate;
+
+use crate::birth;
+
+const FIRST_YEAR: i32 = 1850;
+/// From this distance, one date may be the other in another century.
+const CENTURY: u8 = 99;
+
+/// The years that the dates span, and the month and day if exactly one of them is complete.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(crate) struct Hint {
+    first: u8,
+    last: u8,
+    /// With [`VAGUE`] or [`MISSING`].
+    month: u8,
+    day: u8,
+}
+
+/// One of the dates is not complete.
+const VAGUE: u8 = 0x10;
+const MISSING: u8 = 0x20;
+
+impl Hint {
+    pub const NO_DATE: Self = Self { month: MISSING, ..Self::ANY };
+    const ANY: Self = Self { first: 0, last: u8::MAX, month: VAGUE, day: 0 };
+
+    pub fn of(dates: impl Iterator<Item = BirthDate>) -> Self {
+        dates.map(Self::of_one).reduce(Self::or).unwrap_or(Self::NO_DATE)
+    }
+
+    fn of_one(date: BirthDate) -> Self {
+        let ((from, ..), (to, ..)) = birth::span(date);
+        let (month, day) = birth::day(date.from).filter(|_| date.to.is_none() && !date.circa).unwrap_or((VAGUE, 0));
+        match (u8::try_from(from - FIRST_YEAR), u8::try_from(to - FIRST_YEAR)) {
+            (Ok(first), Ok(last)) if first <= last => Self { first, last, month, day },
+            _ => Self::ANY,
+        }
+    }
+
+    fn or(self, other: Self) -> Self {
+        if self.day != 0 && other.day != 0 {
+            return Self::ANY;
+        }
+        let (first, last) = (self.first.min(other.first), self.last.max(other.last));
+        Self { first, last, month: self.month | other.month, day: self.day | other.day }
+    }
+
+    /// Years between the two spans.
+    #[inline]
+    fn gap(self, other: Self) -> u8 {
+        self.first.max(other.first).saturating_sub(self.last.min(other.last))
+    }
+
+    #[inline]
+    fn has_birthday_of(self, other: Self) -> bool {
+        self.day != 0 && self.day == other.day && (self.month ^ other.month) & 15 == 0
+    }
+
+    /// `false` is certain: no pair of the dates speaks for a match.
+    #[inline]
+    pub fn may_gain(self, other: Self) -> bool {
+        match self.gap(other) {
+            2.. => self.has_birthday_of(other),
+            1 => self.day != 0 && self.day == other.day,
+            0 if (self.month | other.month) >= VAGUE => (self.month | other.month) & MISSING == 0,
+            0 => self.month == other.month || self.day % 10 == other.day % 10 || self.month == other.day,
+        }
+    }
+
+    /// `true` is certain: every pair of the dates is a [`birth::CONFLICT`], and none is graded as a typing error.
+    #[inline]
+    pub fn conflicts(self, other: Self) -> bool {
+        self.gap(other) >= 2
+            && !self.has_birthday_of(other)
+            && self.last.max(other.last) - self.first.min(other.first) < CENTURY
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use proptest::prelude::*;
+
+    use super::*;
+    use crate::grade::Dates;
+
+    const DATE: &str = "(circa )?(18|19|19|19|20)(01|02|10|11|12)(-(01|02|10|11|12)(-(01|02|10|11|12|21))?)?(/1913)?";
+
+    proptest! {
+        #[test]
+        fn a_hint_never_contradicts_the_dates(
+            texts in proptest::collection::vec(prop_oneof![DATE, "19(01|10|11)-(01|02|10|11|12)(-[012][012])?"], 60),
+        ) {
+            let dates: Vec<BirthDate> = texts.iter().filter_map(|text| text.parse().ok()).collect();
+            for (asked, held) in dates.iter().flat_map(|asked| (1..4).flat_map(|n| dates.windows(n)).map(|held| (*asked, held))) {
+                let (one, other) = (Hint::of([asked].into_iter()), Hint::of(held.iter().copied()));
+                let gain = birth::best(asked, held).expect("a date").1.gain;
+                prop_assert!(gain <= 0 || one.may_gain(other), "{} {:?}", asked, held);
+                let differ = gain == birth::CONFLICT.gain && Dates::best(Some(asked), held.iter().copied()) == Dates::Different;
+                prop_assert!(differ || !one.conflicts(other), "{} {:?}", asked, held);
+            }
+        }
+    }
+
+    #[test]
+    fn distant_dates_conflict_and_a_missing_one_does_not() {
+        let [asked, held] = ["1970-03-04", "circa 1990"].map(|text| Hint::of(text.parse().into_iter()));
+        assert!(asked.conflicts(held) && !asked.may_gain(held));
+        assert!(!asked.conflicts(Hint::NO_DATE) && !asked.may_gain(Hint::NO_DATE));
+    }
+}

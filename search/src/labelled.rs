@@ -96,6 +96,10 @@ impl Labelled {
         Ok(Self { sets, labels, texts, column })
     }
 
+    pub fn labels(&self, record: DocId) -> &Labels {
+        &self.sets[self.column[record as usize] as usize]
+    }
+
     /// A record's labels, as [`written`].
     pub fn text(&self, record: DocId) -> &str {
         &self.texts[self.column[record as usize] as usize]

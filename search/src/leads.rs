@@ -4,6 +4,7 @@
 use std::borrow::Borrow;
 use std::sync::Arc;
 
+use model::access::labels::Labels;
 use model::calibration::ListSize;
 use model::ids::RecordId;
 use model::lookout::Action;
@@ -119,6 +120,11 @@ impl<'a> Leads<'a> {
             self.sources.push(Source { dictionary, segments, meets });
         }
         Ok(())
+    }
+
+    /// The labels that a lead was indexed with.
+    pub fn labels(&self, lead: &Lead) -> &Labels {
+        self.sources[lead.source as usize].segments[lead.segment as usize].segment.labelled.labels(lead.record)
     }
 
     /// Scores a lead from memory. None if it is certainly no match; otherwise the result errs only in its favour.

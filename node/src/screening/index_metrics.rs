@@ -1,8 +1,15 @@
 //! Metrics of the search indexes.
 
 use model::ids::GroupId;
-use prometheus::{IntCounterVec, IntGaugeVec, Opts};
+use prometheus::{Histogram, HistogramOpts, IntCounterVec, IntGaugeVec, Opts};
 use raft::metrics::Registry;
+
+/// The work of one query. It counts only records that the caller may see, so that the metrics reveal no others.
+#[derive(Debug, Clone, Copy, Default)]
+pub struct Effort {
+    pub scored: usize,
+    pub fetched: usize,
+}
 
 /// How the search indexes stand.
 #[derive(Clone)]
@@ -12,6 +19,8 @@ pub struct SearchMetrics {
     pending: IntGaugeVec,
     records: IntCounterVec,
     held: IntGaugeVec,
+    candidates: Histogram,
+    fetched: Histogram,
 }
 
 impl SearchMetrics {
@@ -19,7 +28,12 @@ impl SearchMetrics {
         let gauge = |name: &str, help: &str| IntGaugeVec::new(Opts::new(name, help), &["group"]);
         let indexed = Opts::new("portcullis_index_records_total", "Records written to the search index.");
         let held = Opts::new("portcullis_index_records", "Records per search index; level 4 has a separate index.");
+        let buckets = [0.0, 1.0, 4.0, 16.0, 64.0, 256.0, 1_024.0, 4_096.0, 16_384.0];
+        let histogram =
+            |name: &str, help: &str| Histogram::with_opts(HistogramOpts::new(name, help).buckets(buckets.into()));
         let metrics = Self {
+            candidates: histogram("portcullis_search_candidates", "Lookouts scored per query.")?,
+            fetched: histogram("portcullis_search_fetched", "Lookouts read from storage per query.")?,
             covered: gauge("portcullis_index_covered_index", "Last log entry included in the search index.")?,
             lag: gauge("portcullis_index_lag_entries", "Log entries applied and not indexed.")?,
             pending: gauge("portcullis_index_pending_records", "Unindexed changes scanned by the last query.")?,
@@ -31,7 +45,15 @@ impl SearchMetrics {
         }
         registry.register(Box::new(metrics.records.clone()))?;
         registry.register(Box::new(metrics.held.clone()))?;
+        registry.register(Box::new(metrics.candidates.clone()))?;
+        registry.register(Box::new(metrics.fetched.clone()))?;
         Ok(metrics)
+    }
+
+    /// A query was answered.
+    pub fn searched(&self, Effort { scored, fetched }: Effort) {
+        self.candidates.observe(scored as f64);
+        self.fetched.observe(fetched as f64);
     }
 
     /// Each index holds so many records.

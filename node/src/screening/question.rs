@@ -62,10 +62,20 @@ impl Question {
         tables: &Tables,
     ) -> Self {
         let (passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
+        let mut lists = rules.policies.policies.iter().flat_map(|policy| &policy.lists).map(Some).chain([None]);
+        let is_graded = rules.list_size.is_some()
+            && asked.is_none()
+            && lists.all(|it| rules.policies.is_default(it, &rules.purpose));
         for probe in std::iter::once(main).chain(others) {
             searches.extend(passes.iter().map(|pass| {
                 let query = pass.of(&probe.query);
-                Search { pass: *pass, probe: probe.clone(), prepared: PreparedQuery::new(&query, tables), query }
+                let prepared = PreparedQuery::new(&query, tables);
+                Search {
+                    pass: *pass,
+                    probe: probe.clone(),
+                    prepared: if is_graded { prepared.graded() } else { prepared },
+                    query,
+                }
             }));
         }
         let (query, primary_only) = (main.query.clone(), cut.at_the_lane());
@@ -102,6 +112,16 @@ impl Question {
     /// The same query for a lane, also on a node without authentication.
     pub fn on_primary(self) -> Self {
         Self { primary_only: true, ..self }
+    }
+
+    /// Whether it needs the index of names.
+    pub fn has_name(&self) -> bool {
+        self.searches.iter().any(|search| search.query.name.is_some())
+    }
+
+    /// The calibration of the default policy, if that may apply.
+    pub fn calibration(&self) -> Option<ListSize> {
+        self.rules.list_size.filter(|_| self.asked.is_none())
     }
 
     /// The version of its policies.

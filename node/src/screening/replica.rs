@@ -1,6 +1,4 @@
-//! The search side of one records group replica: answers from its indexes and its state. `indexing.rs` feeds the indexes from the
-//! feed in the state, `hits.rs` judges what they find, `marks.rs` marks the hits that an override is about, `denied.rs` looks for what the
-//! audit is told that the asker may not see, `again.rs` builds hits once more that were answered before, `late.rs` those that an island missed.
+//! The search side of one records group replica: it answers from its indexes and its state.
 //!
 //! NoMissedLookout rests on one order: first the view of both indexes, which cover the log up to `C`; then a view of the state,
 //! applied up to `A >= C`, with the feed of `C..A`. A record is either in the index as of `C` or in that feed. The feed is
@@ -8,60 +6,39 @@
 //! above its `C` takes a newer view of the index.
 
 mod again;
+mod bar;
 mod denied;
 mod hits;
 mod indexing;
+mod joint;
 mod late;
 mod marks;
+mod merging;
+mod selection;
 
 use std::sync::Arc;
+use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use model::access::admit::Hidden;
-use model::audit::denied::DeniedRecord;
 use model::ids::{GroupId, RecordId};
-use model::known_bugs::{KnownBug, planted};
 use model::record::{RecordKind, RecordState};
-use model::screen::{Hit, Score};
+use model::screen::Score;
 use raft::group::Group;
-use raft::machine::State;
 use raft::routing::Share;
-use raft::storage;
-use search::{Compartments, Explained, IndexError, Met, Tables, Views};
-use tokio::time::Instant;
+use search::{Compartments, Explained, Tables};
 
 use crate::records::{DATASET, Records};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 use crate::screening::index_metrics::SearchMetrics;
-use crate::screening::question::{Question, Search};
+use crate::screening::question::Question;
 pub use again::Again;
 pub use denied::denied_record;
 pub use hits::{Judge, Kept};
+pub use joint::{GroupHits, ask_together};
 pub use late::Lasted;
-
-/// Attempts of a question to find index and feed without a gap.
-const VIEW_ATTEMPTS: usize = 5;
-
-/// The answers of one group, all of one moment.
-pub struct GroupHits {
-    pub group: GroupId,
-    pub applied: u64,
-    /// Of each question.
-    pub hits: Vec<Vec<Hit>>,
-    /// What the questions met and left out, of those of which the audit is to know it.
-    pub denied: Vec<DeniedRecord>,
-    /// When the hits were there, if it was looked for more after that.
-    pub answered: Option<Instant>,
-    /// Whether the group has more slots by now than it was asked about.
-    pub has_gained: bool,
-}
-
-/// What the indexes found for each search of each question.
-struct Indexed {
-    views: Views,
-    found: Vec<Vec<Met>>,
-}
+use tokio::sync::{Notify, watch};
 
 /// Why a record of a group comes up for a question, or does not.
 pub struct RecordExplained {
@@ -89,6 +66,14 @@ struct Inner {
     metrics: SearchMetrics,
     work: Work,
     linger: Duration,
+    /// Ends the indexer's wait for more changes.
+    hurry: Notify,
+    /// Signalled after each of the indexer's steps.
+    stepped: watch::Sender<()>,
+    /// Wakes the merger.
+    changed: Notify,
+    /// The last purge whose deletions are committed to the index.
+    purged: AtomicU64,
 }
 
 impl Replica {
@@ -103,7 +88,8 @@ impl Replica {
         (work, linger): (Work, Duration),
     ) -> Self {
         let judge = Judge::new(group.id(), tables, records);
-        Self(Arc::new(Inner { group, index, judge, metrics, work, linger }))
+        let (hurry, stepped, changed, purged) = Default::default();
+        Self(Arc::new(Inner { group, index, judge, metrics, work, linger, hurry, stepped, changed, purged }))
     }
 
     /// The log index that the search index covers.
@@ -142,91 +128,9 @@ impl Replica {
         found.unwrap_or(false)
     }
 
-    /// Everything in its share of this replica that the questions meet and their askers see, scored, above its threshold; the best of them, those marked
-    /// that an override in force at the question's time is about.
-    pub fn ask(&self, share: &Share, questions: &[Question], until: Instant) -> Result<GroupHits, ApiError> {
-        for _ in 0..VIEW_ATTEMPTS {
-            // Numbers are found in the state itself; only names need the index.
-            let by_name =
-                questions.iter().flat_map(|question| &question.searches).any(|search| search.query.name.is_some());
-            let indexed = if by_name { Some(self.indexed(questions, until)?) } else { None };
-            if let Some(answer) = share.read(|state| self.answer((share, state), questions, until, indexed))?? {
-                return Ok(answer);
-            }
-        }
-        let reason = "its search index is being rebuilt".to_string();
-        Err(raft::error::GroupError::Unavailable { group: self.0.group.id(), reason }.into())
-    }
-
-    fn indexed(&self, questions: &[Question], until: Instant) -> Result<Indexed, ApiError> {
-        let views = self.0.index.views();
-        let waits = || Instant::now() < until;
-        let failed = |error| match error {
-            IndexError::GivenUp => self.0.judge.too_slow(),
-            error => ApiError::Internal(error.to_string()),
-        };
-        let of_question = |question: &Question| {
-            let searches = question.searches.iter();
-            let found = searches.map(|Search { query, prepared, .. }| match query.name {
-                None => Ok(Met::default()),
-                Some(_) => views.met(prepared, question.cut.sought(), &waits).map_err(failed),
-            });
-            found.collect::<Result<_, _>>()
-        };
-        let found = questions.iter().map(of_question).collect::<Result<_, _>>()?;
-        Ok(Indexed { views, found })
-    }
-
-    /// None: the state does not continue the index; take a newer view of it. The outer error is damage, which stops the node.
-    fn answer(
-        &self,
-        (share, state): (&Share, State<'_>),
-        questions: &[Question],
-        until: Instant,
-        indexed: Option<Indexed>,
-    ) -> storage::Result<Result<Option<GroupHits>, ApiError>> {
-        let applied = state.position()?.applied.map_or(0, |id| id.index);
-        let mut found = vec![Vec::new(); questions.len()];
-        let (mut queued, mut views) = (Vec::new(), None);
-        if let Some(indexed) = indexed {
-            let covered = indexed.views.covered();
-            if state.feed_trimmed()? > covered || indexed.views.reaches() > applied {
-                return Ok(Ok(None));
-            }
-            found = indexed.found;
-            if !planted(KnownBug::QueueNotSearched) {
-                queued.extend(state.feed(covered, usize::MAX)?.iter().map(|fed| fed.change.id));
-            }
-            self.0.metrics.pending(self.0.group.id(), queued.len());
-            queued.sort_unstable();
-            queued.dedup();
-            views = Some(indexed.views);
-        }
-        let (mut hits, mut left_out) = (Vec::new(), Vec::new());
-        for (question, found) in questions.iter().zip(found) {
-            let (shown, hidden): (Vec<_>, Vec<_>) =
-                found.into_iter().map(|Met { shown, hidden }| (shown, hidden)).unzip();
-            match self.0.judge.hits(&state, question, until, shown, &queued)? {
-                Ok(of_question) => hits.push(of_question),
-                Err(error) => return Ok(Err(error)),
-            }
-            if question.tells_denied {
-                left_out.push((question, hidden));
-            }
-        }
-        let answered = (!left_out.is_empty()).then(Instant::now);
-        let mut denied = Vec::new();
-        for (question, hidden) in left_out {
-            denied.extend(self.denied(&state, question, (hidden, views.as_ref()), &queued, until)?);
-        }
-        Ok(Ok(Some(GroupHits {
-            group: share.id(),
-            applied,
-            hits,
-            denied,
-            answered,
-            has_gained: share.has_gained(state)?,
-        })))
+    /// The error of a query that ran out of time.
+    pub fn too_slow(&self) -> ApiError {
+        self.0.judge.too_slow()
     }
 
     /// Why a record comes up for a question, or does not, if there is one that the asker may see.

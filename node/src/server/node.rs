@@ -246,6 +246,7 @@ impl Node {
             indexes: env.indexes.clone(),
             tables: tables.clone(),
             metrics: metrics.search.clone(),
+            vocabularies: Default::default(),
             indexing: (env.work, config.index_linger),
             logs,
             started: Default::default(),

@@ -18,7 +18,7 @@ use proto::convert::warnings_to;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::Group;
-use raft::routing::Share;
+use raft::routing::{Routing, Share};
 use search::presented::Presented;
 use tokio::time::Instant;
 use tonic::{Request, Response, Status, Streaming};
@@ -33,7 +33,7 @@ use crate::gate::{Admitted, Need};
 use crate::records::notices;
 use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
-use crate::screening::replica::GroupHits;
+use crate::screening::replica::{GroupHits, Replica, ask_together};
 
 /// A replica that has heard nothing of its group for longer gives no local answer: it may have been removed. An island
 /// has its own limit.
@@ -143,11 +143,10 @@ impl Api {
                     barrier.instrument(debug_span!("barrier")).await?
                 }
             };
-            let answers = routing.shares().map(|share| {
-                self.ask_group((admitted, share), asked, freshness, until)
-                    .instrument(debug_span!("search", group = %share.id()))
-            });
-            let answers = join_all(answers).await;
+            let answers = self
+                .ask_groups((admitted, &routing), asked, freshness, until)
+                .instrument(debug_span!("search"))
+                .await?;
             // An answer follows from its positions alone, so it takes each slot from the group that they give it to.
             if !answers.iter().flatten().any(|(found, _)| found.has_gained) {
                 break (routing, answers);
@@ -164,11 +163,11 @@ impl Api {
         let mut left_out = Vec::new();
         for answer in answers {
             match answer {
-                Ok((GroupHits { group, applied, hits: found, denied, .. }, stale)) => {
+                Ok((GroupHits { positions: searched, hits: found, denied, .. }, stale)) => {
                     age = age.max(stale);
                     left_out.extend(denied);
                     hits.iter_mut().zip(found).for_each(|(hits, found)| hits.extend(found));
-                    positions.push(Position { group: group.to_string(), applied });
+                    positions.extend(searched);
                 }
                 // A linearizable answer is whole or none; a local one says what it lacks.
                 Err(error) if freshness == Freshness::Linearizable => return Err(error),
@@ -176,6 +175,9 @@ impl Api {
                 Err(error) => return Err(error),
             }
         }
+        positions.sort_unstable();
+        let positions =
+            positions.into_iter().map(|(group, applied)| Position { group: group.to_string(), applied }).collect();
         let (mut shortened, mut more_possible) = (None::<Vec<u16>>, None::<Vec<u16>>);
         for (at, (hits, query)) in (0..).zip(hits.iter_mut().zip(asked.iter())) {
             let more = shorten_both(hits, query.limit);
@@ -210,26 +212,63 @@ impl Api {
         age.ok_or_else(|| GroupError::Unavailable { group: group.id(), reason: reason() })
     }
 
-    async fn ask_group(
+    /// Searches all groups in one pass. One that lags or fails is then searched alone, so that it cannot cost the others' hits.
+    async fn ask_groups(
         &self,
-        (admitted, share): (&Admitted, &Share),
+        (admitted, routing): (&Admitted, &Routing),
         asked: &Arc<Vec<Question>>,
         freshness: Freshness,
         until: Instant,
-    ) -> Result<(GroupHits, Duration), ApiError> {
-        let (group, replica) = (share.group(), self.0.replicas.get(share.id())?);
+    ) -> Result<Vec<Result<(GroupHits, Duration), ApiError>>, ApiError> {
+        let (mut answers, mut groups, mut age) = (Vec::new(), Vec::new(), Duration::ZERO);
+        for share in routing.shares() {
+            let own =
+                if freshness == Freshness::Local { self.copy_age(admitted, share.group()) } else { Ok(Duration::ZERO) };
+            match own.and_then(|own| Ok((own, self.0.replicas.get(share.id())?))) {
+                Ok((own, replica)) => {
+                    age = age.max(own);
+                    groups.push((replica, share.clone()));
+                }
+                Err(error) => answers.push(Err(error.into())),
+            }
+        }
+        let (all, questions) = (groups.clone(), asked.clone());
+        let together = self.run_search(until, move || Ok(ask_together(&all, &questions, until))).await?;
+        groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));
+        let alone = join_all(groups.into_iter().map(|group| self.ask_group(group, asked.clone(), until))).await;
+        answers.extend(alone.into_iter().chain([Ok(together)]).map(|found| Ok((found?, age))));
+        Ok(answers)
+    }
+
+    async fn ask_group(
+        &self,
+        (replica, share): (Replica, Share),
+        asked: Arc<Vec<Question>>,
+        until: Instant,
+    ) -> Result<GroupHits, ApiError> {
         let left = || until.saturating_duration_since(Instant::now());
-        let age = if freshness == Freshness::Local { self.copy_age(admitted, group)? } else { Duration::ZERO };
+        if left().is_zero() {
+            return Err(replica.too_slow());
+        }
         // A replica that has just started may still replay what its index covers already.
-        group.applied(replica.reaches(), left()).await?;
-        let place = self.0.searches.enter(left()).await?;
-        let (share, asked) = (share.clone(), asked.clone());
-        let search = move || {
-            let _place = place;
-            replica.ask(&share, &asked, until)
-        };
-        let found = self.0.work.run(search).await;
-        Ok((found.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?, age))
+        share.group().applied(replica.reaches(), left()).await?;
+        if asked.iter().any(Question::has_name) {
+            replica.catch_up(0, left() / 2).await;
+        }
+        self.run_search(until, move || replica.ask(&share, &asked, until)).await
+    }
+
+    async fn run_search(
+        &self,
+        until: Instant,
+        search: impl FnOnce() -> Result<GroupHits, ApiError> + Send + 'static,
+    ) -> Result<GroupHits, ApiError> {
+        let permit = self.0.searches.enter(until.saturating_duration_since(Instant::now())).await?;
+        let found = self.0.work.run(move || {
+            let _permit = permit;
+            search()
+        });
+        found.await.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))
     }
 
     /// An opaque name of the positions that an answer stands on; the positions themselves are in its event.

@@ -55,6 +55,21 @@ pub struct Rule {
 }
 
 impl Cause {
+    /// The cause of a match with a lookout's action.
+    pub fn of(action: Action, is_possible: bool) -> Self {
+        match action {
+            Action::ArmedAndDangerous if is_possible => Self::PossiblyArmed,
+            _ if is_possible => Self::Possible,
+            Action::Refer => Self::Lookout,
+            Action::ReferToCustoms => Self::ForCustoms,
+            Action::ReferToImmigration => Self::ForImmigration,
+            Action::ReferToAgriculture => Self::ForAgriculture,
+            Action::ArmedAndDangerous => Self::ArmedAndDangerous,
+            Action::VerifyVisa => Self::VerifyVisa,
+            Action::InformationOnly => Self::Information,
+        }
+    }
+
     /// The table.
     pub const fn rule(self) -> Rule {
         use Referral::{Agriculture, Customs, Immigration, Other};
@@ -130,17 +145,7 @@ pub(super) fn causes(hit: &Hit) -> impl Iterator<Item = Cause> {
     if hit.overridden.is_some() {
         return std::iter::once(Cause::Overridden).chain(None);
     }
-    let action = match hit.action {
-        Action::ArmedAndDangerous if hit.is_possible() => Cause::PossiblyArmed,
-        _ if hit.is_possible() => Cause::Possible,
-        Action::Refer => Cause::Lookout,
-        Action::ReferToCustoms => Cause::ForCustoms,
-        Action::ReferToImmigration => Cause::ForImmigration,
-        Action::ReferToAgriculture => Cause::ForAgriculture,
-        Action::ArmedAndDangerous => Cause::ArmedAndDangerous,
-        Action::VerifyVisa => Cause::VerifyVisa,
-        Action::InformationOnly => Cause::Information,
-    };
+    let action = Cause::of(hit.action, hit.is_possible());
     let reported = hit.document_state.map(|state| match state {
         DocumentState::Lost => Cause::DocumentLost,
         DocumentState::Stolen => Cause::DocumentStolen,

@@ -5,11 +5,12 @@ use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
 use futures_util::FutureExt;
+use futures_util::future::join_all;
 use model::ids::GroupId;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
-use search::{Compartments, Place, Tables};
+use search::{Compartments, Place, Tables, Vocabularies};
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
@@ -23,6 +24,9 @@ use crate::screening::replica::Replica;
 
 /// Between two attempts to start a replica; and each founder of a group leaves so long to the one before him.
 const PAUSE: Duration = Duration::from_millis(300);
+/// Log entries by which an import may run ahead of an index, and the longest that one of its chunks waits.
+const IMPORT_LEAD: u64 = 16;
+const IMPORT_WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// The search side of this node's records groups; clones share them.
 #[derive(Clone, Default)]
@@ -39,6 +43,11 @@ impl Replicas {
             .ok_or(GroupError::NoReplica { group })
     }
 
+    /// Holds an import back while a local index lags, because every query pays for unindexed lookouts.
+    pub async fn pace_import(&self) {
+        join_all(self.all().iter().map(|replica| replica.catch_up(IMPORT_LEAD, IMPORT_WAIT_MAX))).await;
+    }
+
     /// Of all groups.
     pub fn all(&self) -> Vec<Replica> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
@@ -53,6 +62,7 @@ pub struct Starter {
     pub sweeper: Sweeper,
     pub indexes: Indexes,
     pub tables: Arc<Tables>,
+    pub vocabularies: Vocabularies,
     pub metrics: SearchMetrics,
     /// Where indexes work, and how long they wait for company.
     pub indexing: (Work, Duration),
@@ -83,11 +93,12 @@ impl Starter {
             Indexes::Directory(root) => Place::Directory(root.join(group.id().to_string())),
             Indexes::Memory => Place::Memory,
         };
-        let index = Compartments::open(place, tables.clone())
+        let index = Compartments::open_with(place, tables.clone(), &self.vocabularies)
             .map_err(|error| NodeError::Index { group: group.id(), reason: error.to_string() })?;
         let replica =
             Replica::new(group.clone(), Arc::new(index), tables.clone(), records.clone(), metrics.clone(), *indexing);
         tasks.spawn(replica.clone().keep_indexed(stopping.clone()).boxed());
+        tasks.spawn(replica.clone().keep_merged(stopping.clone()).boxed());
         tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
         tasks.spawn(sweeper.clone().keep(groups.clone(), group.clone(), stopping.clone()).boxed());
         replicas.0.write().unwrap_or_else(PoisonError::into_inner).insert(group.id(), replica);

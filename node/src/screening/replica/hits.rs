@@ -1,37 +1,32 @@
-//! The hits of one question among the records of one moment: candidates are judged as they are stored, whoever found them.
-//! The index, the tokens of numbers and the feed only say which records to look at; what each of them gives is opened to the
-//! asker here, by its own labels, before it is scored, counted or compared with a limit.
+//! Judges stored records for a query. The index, the tokens of numbers and the feed only say which records to look at.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use model::access::admit::{Hidden, Seen};
+use model::access::admit::Hidden;
 use model::ids::{GroupId, RecordId, Token};
 use model::known_bugs::{KnownBug, planted};
 use model::life::Presence;
-use model::lookout::{Action, Lookout};
+use model::lookout::Lookout;
 use model::overrides::StoredOverride;
-use model::primary::{narrow, priority};
+use model::primary::narrow;
 use model::record::{RecordKind, RecordState, StoredRecord};
 use model::screen::{Hit, Score};
 use model::written::reversed_plate_keys;
 use raft::machine::State;
 use raft::storage;
 use search::grade::Grade;
-use search::{Best, Candidate, NameFound, PreparedRecord, Scored, Scorer, Tables, WordTeller, is_candidate, sentence};
+use search::{Candidate, NameFound, PreparedRecord, Scored, Scorer, Tables, is_candidate};
 use tokio::time::Instant;
 
+use super::selection::{Failure, Selection};
 use crate::records::{DATASET, Records};
 use crate::runtime::error::ApiError;
 use crate::screening::question::{Question, Search};
 
 /// Opened records kept in memory.
 const OPENED_MAX: usize = 8_192;
-/// Records that a question looks at between two looks at the clock.
-const LOOK_AT_CLOCK: usize = 32;
-/// Hits beyond the limit that are held before the worst of them are dropped.
-const HITS_HELD_MAX: usize = 1_024;
 
 /// What an answer reads of a group's state, all of it of one moment.
 pub trait Kept {
@@ -81,30 +76,64 @@ pub struct Judge {
 /// A hit, and what it stands on.
 pub(super) struct Judged {
     pub(super) hit: Hit,
-    grounds: Grounds,
+    pub(super) grounds: Grounds,
 }
 
 /// What a hit stands on.
-struct Grounds {
+pub(super) struct Grounds {
     /// The place of the search that judged it.
-    search: usize,
-    opened: Arc<Opened>,
-    name: Option<NameFound>,
+    pub search: usize,
+    pub opened: Arc<Opened>,
+    pub name: Option<NameFound>,
 }
 
 /// One search of a question, at work.
-pub(super) struct Judging<'a, 'b> {
-    pub(super) question: &'a Question,
-    pub(super) search: &'a Search,
-    pub(super) place: usize,
-    pub(super) scorer: Scorer<'b>,
-    pub(super) queued: &'a [RecordId],
+pub(super) struct Judging<'a> {
+    question: &'a Question,
+    pub search: &'a Search,
+    place: usize,
+    pub scorer: Scorer<'a>,
 }
 
-impl Judged {
-    /// As much of it as a lookout on primary shows to everybody.
-    fn on_primary(self) -> Self {
-        Self { hit: self.hit.on_primary(), ..self }
+impl<'a> Judging<'a> {
+    /// One for each search.
+    pub fn all(question: &'a Question, tables: &'a Tables) -> Vec<Self> {
+        let new = |(place, search): (usize, &'a Search)| Self {
+            question,
+            search,
+            place,
+            scorer: Scorer::new(&search.query, &search.prepared, tables),
+        };
+        question.searches.iter().enumerate().map(new).collect()
+    }
+}
+
+/// The records of one group at one moment.
+pub(super) struct Source<'a> {
+    pub judge: &'a Judge,
+    pub kept: &'a dyn Kept,
+    /// What changed since its index's view, sorted.
+    pub queued: &'a [RecordId],
+    /// Whether index and feed find the numbers, so that no token is looked up.
+    pub is_indexed: bool,
+}
+
+impl Source<'_> {
+    /// Adds what the index does not know to a search's candidates. Each comes once, those first that may score highest.
+    pub fn candidates(&self, search: &Search, mut all: Vec<Candidate>) -> storage::Result<Vec<Candidate>> {
+        let best = |id| Candidate { id, most: Score::MAX };
+        if !self.is_indexed {
+            let ring = self.judge.records.keys().ring();
+            let reversed = search.query.plate.as_deref().map(reversed_plate_keys).unwrap_or_default();
+            for key in search.prepared.number_keys().iter().chain(&reversed) {
+                all.extend(self.kept.with_token(ring.token(key))?.into_iter().map(best));
+            }
+        }
+        all.extend(self.queued.iter().copied().map(best));
+        all.sort_unstable_by_key(|candidate| (Reverse(candidate.most), candidate.id));
+        let mut seen = BTreeSet::new();
+        all.retain(|candidate| seen.insert(candidate.id));
+        Ok(all)
     }
 }
 
@@ -114,9 +143,7 @@ impl Judge {
         Self { group, tables, records, opened: Mutex::default() }
     }
 
-    /// The hits of a question. `found` is what the index found for each of its searches, `queued` what changed since, sorted.
-    ///
-    /// Returns every hit that [`model::primary::shorten_both`] may need once groups are merged, which can be more than the limit.
+    /// The matches among given records, without an index; see [`Selection::add_stored`].
     pub fn hits(
         &self,
         kept: &impl Kept,
@@ -125,132 +152,19 @@ impl Judge {
         found: Vec<Vec<Candidate>>,
         queued: &[RecordId],
     ) -> storage::Result<Result<Vec<Hit>, ApiError>> {
-        let (mut hits, mut best, mut found) = (Vec::<Hit>::new(), BTreeMap::new(), found.into_iter());
-        let (mut grounds, mut hidden, mut full_hits) = (BTreeMap::new(), 0, 0);
-        for (place, search) in question.searches.iter().enumerate() {
-            let prepared = &search.prepared;
-            let all = self.candidates(kept, search, found.next().unwrap_or_default(), queued)?;
-            let scorer = Scorer::new(&search.query, prepared, &self.tables);
-            let mut judging = Judging { question, search, place, scorer, queued };
-            for (number, candidate) in all.into_iter().enumerate() {
-                if number % LOOK_AT_CLOCK == 0 && Instant::now() >= until {
-                    return Ok(Err(self.too_slow()));
-                }
-                let Some(record) = kept.in_force(candidate.id)? else { continue };
-                let Presence { on_primary, .. } = record.presence(question.at);
-                if !on_primary && question.primary_only {
-                    continue;
-                }
-                let mut judge = |record: &StoredRecord| {
-                    if full_hits > question.limit
-                        && !grounds.contains_key(&candidate.id)
-                        && self.is_outranked(record, candidate, &best)?
-                    {
-                        return Ok(None);
-                    }
-                    self.judge(&mut judging, record)
-                };
-                let judged = match question.cut.show(record, on_primary) {
-                    Seen::Full(record) => judge(record.get()),
-                    Seen::Primary(record) => record.minimal(|record| {
-                        let list = record.header.source.as_ref().map(|source| &source.list);
-                        let judged = judge(record)?.filter(|judged| !question.is_below_policy(list, judged.hit.score));
-                        Ok(judged.map(Judged::on_primary))
-                    }),
-                    Seen::Nothing => {
-                        hidden += usize::from(planted(KnownBug::HiddenTakesAPlace));
-                        Ok(None)
-                    }
-                };
-                let Judged { mut hit, grounds: own } = match judged {
-                    Ok(Some(judged)) => judged,
-                    Ok(None) => continue,
-                    Err(error) => return Ok(Err(error)),
-                };
-                if let Err(error) =
-                    self.mark(kept, (question, &search.probe.query), until, std::slice::from_mut(&mut hit))?
-                {
-                    return Ok(Err(error));
-                }
-                // A record that several readings match is shown once, by the most severe.
-                if let Some(at) = grounds.get(&hit.id).and_then(|_| hits.iter().position(|known| known.id == hit.id)) {
-                    if priority(&hits[at]) <= priority(&hit) {
-                        continue;
-                    }
-                    hits.swap_remove(at);
-                } else if !hit.is_possible() {
-                    full_hits += 1;
-                    if hit.overridden.is_none() {
-                        best.entry(hit.action).or_insert_with(|| Best::new(question.limit)).take(hit.id, hit.score);
-                    }
-                }
-                grounds.insert(hit.id, own);
-                hits.push(hit);
-                if hits.len() >= question.limit.saturating_add(HITS_HELD_MAX) {
-                    narrow(&mut hits, question.limit);
-                    grounds.retain(|id, _| hits.iter().any(|hit| hit.id == *id));
-                }
-            }
-        }
-        narrow(&mut hits, question.limit);
-        if hidden > 0 {
-            hits.truncate(question.limit.saturating_sub(hidden));
-        }
-        if !self.put_in_words(question, until, &mut hits, &grounds) {
-            return Ok(Err(self.too_slow()));
-        }
-        if planted(KnownBug::BearersCountedBeforeTheCut)
-            && let Some(search) = question.searches.first()
-        {
-            let bearers = self.candidates(kept, search, Vec::new(), &[])?.len();
-            let told = format!(" {bearers} records bear this number.");
-            hits.iter_mut().filter(|_| bearers > 1).for_each(|hit| hit.sentence.push_str(&told));
-        }
-        Ok(Ok(hits))
-    }
-
-    /// Whether a candidate need not be scored, because better hits with its action already fill the answer.
-    fn is_outranked(
-        &self,
-        record: &StoredRecord,
-        candidate: Candidate,
-        best: &BTreeMap<Action, Best>,
-    ) -> Result<bool, ApiError> {
-        // Decrypting costs much less than preparing and scoring the names.
-        let lookout = self.records.open(record)?;
-        let reports_a_document = lookout.documents.iter().any(|document| document.state.is_some());
-        Ok(!reports_a_document && best.get(&lookout.action).is_some_and(|best| !best.may_take(candidate)))
-    }
-
-    /// The records to look at, those first that may score highest, each once.
-    pub(super) fn candidates(
-        &self,
-        kept: &impl Kept,
-        search: &Search,
-        mut all: Vec<Candidate>,
-        queued: &[RecordId],
-    ) -> storage::Result<Vec<Candidate>> {
-        // What the index did not judge may be the best.
-        let best = |id| Candidate { id, most: Score::MAX };
-        let ring = self.records.keys().ring();
-        let reversed = search.query.plate.as_deref().map(reversed_plate_keys).unwrap_or_default();
-        for key in search.prepared.number_keys().iter().chain(&reversed) {
-            all.extend(kept.with_token(ring.token(key))?.into_iter().map(best));
-        }
-        all.extend(queued.iter().copied().map(best));
-        all.sort_unstable_by_key(|candidate| (Reverse(candidate.most), candidate.id));
-        let mut seen = BTreeSet::new();
-        all.retain(|candidate| seen.insert(candidate.id));
-        Ok(all)
+        let sources = [Source { judge: self, kept, queued, is_indexed: false }];
+        let mut selection = Selection::new(question, &sources, until);
+        Failure::split(selection.add_stored(&found).and_then(|()| Ok(selection.finish()?.0)))
     }
 
     /// What a record is for a question, if it is a hit.
     pub(super) fn judge(
         &self,
-        judging: &mut Judging<'_, '_>,
+        judging: &mut Judging<'_>,
         record: &StoredRecord,
+        queued: &[RecordId],
     ) -> Result<Option<Judged>, ApiError> {
-        let Judging { question, search, place, scorer, queued } = judging;
+        let Judging { question, search, place, scorer } = judging;
         let header = &record.header;
         let source = header.source.as_ref();
         let list = source.map(|source| &source.list);
@@ -296,29 +210,6 @@ impl Judge {
             wishes: opened.lookout.wishes(),
         };
         Ok(Some(Judged { hit, grounds: Grounds { search: *place, opened, name } }))
-    }
-
-    /// Tells the words of the hits that may be answered, and each in a sentence; false if its time is over.
-    fn put_in_words(
-        &self,
-        question: &Question,
-        until: Instant,
-        hits: &mut [Hit],
-        grounds: &BTreeMap<RecordId, Grounds>,
-    ) -> bool {
-        let tellers = question.searches.iter();
-        let tellers = tellers.map(|search| WordTeller::new(&search.query, &search.prepared, &self.tables));
-        let mut tellers: Vec<WordTeller<'_>> = tellers.collect();
-        for hit in hits {
-            if Instant::now() >= until {
-                return false;
-            }
-            if let Some(Grounds { search, opened, name }) = grounds.get(&hit.id) {
-                tellers[*search].tell(&opened.lookout, &opened.prepared, name.as_ref(), &mut hit.evidence);
-            }
-            hit.sentence = sentence(&hit.evidence);
-        }
-        true
     }
 
     /// A question met too much.

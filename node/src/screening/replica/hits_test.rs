@@ -26,11 +26,16 @@ use model::time::UnixMillis;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::{TestCaseError, TestRunner};
-use search::{Compartments, IndexChange, Place, Sought};
+use search::{Compartments, IndexChange, Place, Sought, sentence};
 
 use super::*;
 use crate::gate::cut::Cut;
 use crate::keys::Keys;
+use crate::screening::replica::denied::denied;
+use crate::screening::replica::joint::find_leads;
+
+#[path = "selection_test.rs"]
+mod selection;
 
 const NOW: UnixMillis = UnixMillis(1_800_000_000_000);
 const INNOCENT: &str = "INNOCENT7";
@@ -245,35 +250,45 @@ impl Ask {
         queued: &[RecordId],
     ) -> Vec<Hit> {
         let question = self.question(cut.clone());
-        let found = question.searches.iter().map(|search| match (index, &search.query.name) {
-            (Some(index), Some(_)) => {
-                index.views().met(&search.prepared, cut.sought(), &|| true).expect("answers").shown
-            }
-            _ => Vec::new(),
-        });
-        let until = Instant::now() + Duration::from_secs(600);
-        // As `Replica::answer` has it: a question without a name asks neither index nor feed.
-        let queued = if self.name.is_some() { queued } else { &[] };
-        let mut hits = judge.hits(world, &question, until, found.collect(), queued).expect("reads").expect("answers");
+        let (views, sources) = self.sources(judge, world, index, queued);
+        let (mut hits, _) = select_from(&question, &sources, &views);
         model::primary::shorten(&mut hits, self.limit);
         hits
     }
 
-    /// What the audit is told, as `Replica::denied` has it.
+    /// What the audit is told.
     fn denied(&self, judge: &Judge, world: &World, cut: &Cut, index: &Compartments, queued: &[RecordId]) -> Denied {
-        let (question, views) = (self.question(cut.clone()), index.views());
-        let found = question.searches.iter().map(|search| {
-            if search.query.name.is_none() {
-                return Vec::new();
-            }
-            let mut hidden = views.met(&search.prepared, cut.sought(), &|| true).expect("answers").hidden;
-            hidden.extend(views.hidden_of_level_4(&search.prepared, cut.sought(), &|| true).expect("answers"));
-            hidden
-        });
-        let until = Instant::now() + Duration::from_secs(600);
-        let queued = if self.name.is_some() { queued } else { &[] };
-        Denied::of(judge.denied(world, &question, until, found.collect(), queued).expect("reads"))
+        let (question, (views, sources)) =
+            (self.question(cut.clone()), self.sources(judge, world, Some(index), queued));
+        let leads = find_leads(&question, &views, far_off()).expect("answers");
+        Denied::of(denied(&question, (&sources, &views), &leads, far_off()).expect("reads"))
     }
+
+    /// As in `Replica::ask`, a question without a name uses neither index nor feed.
+    fn sources<'a>(
+        &self,
+        judge: &'a Judge,
+        world: &'a World,
+        index: Option<&Compartments>,
+        queued: &'a [RecordId],
+    ) -> (Vec<search::Views>, [Source<'a>; 1]) {
+        let (index, queued) = if self.name.is_some() { (index, queued) } else { (None, &[][..]) };
+        let source = Source { judge, kept: world, queued, is_indexed: index.is_some() };
+        (Vec::from_iter(index.map(Compartments::views)), [source])
+    }
+}
+
+fn far_off() -> Instant {
+    Instant::now() + Duration::from_secs(600)
+}
+
+/// The matches, and how many records were read for them.
+fn select_from(question: &Question, sources: &[Source<'_>], views: &[search::Views]) -> (Vec<Hit>, usize) {
+    let mut selection = Selection::new(question, sources, far_off());
+    selection.add_stored(&[]).expect("reads");
+    selection.add_leads(&mut find_leads(question, views, far_off()).expect("answers")).expect("reads");
+    let (hits, effort) = selection.finish().expect("answers");
+    (hits, effort.fetched)
 }
 
 #[derive(Debug, Clone)]

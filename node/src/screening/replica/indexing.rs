@@ -2,7 +2,7 @@
 //! searched as soon as the index has taken them, and committed some seconds later (decision 67); the feed is trimmed only up to what is committed.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use model::access::labels::Labels;
@@ -13,7 +13,7 @@ use model::record::{RecordKind, RecordState, StoredRecord};
 use model::storage::tables::FENCE;
 use raft::machine::{Fed, State};
 use raft::storage;
-use search::{IndexChange, IndexError, PreparedRecord};
+use search::{IndexError, RowChange};
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
@@ -22,8 +22,12 @@ use super::hits::Judge;
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 
-/// Changes that are read at a time, and records from which those that were taken are committed.
-const COMMIT_CHANGES_MAX: usize = 1_000;
+/// Changes that are read at a time.
+const STEP_CHANGES_MAX: usize = 1_000;
+/// Nobody waits longer for one step: the indexer may be stuck.
+const STEP_WAIT_MAX: Duration = Duration::from_millis(500);
+/// Records from which those that were taken are committed.
+const COMMIT_CHANGES_MAX: usize = 10_000;
 /// Fewer are committed when the first of them is so old: a restart takes them from the feed again.
 const COMMIT_AFTER: Duration = Duration::from_secs(5);
 /// Records read at a time when the index is built anew.
@@ -32,27 +36,42 @@ const REBUILD_PAGE: usize = 500;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 impl Replica {
+    /// Waits until the index lacks at most `slack` of the entries applied so far, as long as the indexer makes progress.
+    pub async fn catch_up(&self, slack: u64, within: Duration) {
+        let goal = self.0.group.machine().progress().borrow().applied.saturating_sub(slack);
+        let (mut stepped, until) = (self.0.stepped.subscribe(), Instant::now() + within);
+        while self.covered() < goal {
+            self.0.hurry.notify_one();
+            if tokio::time::timeout_at(until.min(Instant::now() + STEP_WAIT_MAX), stepped.changed()).await.is_err() {
+                return;
+            }
+        }
+    }
+
     /// Feeds the index until the node stops.
     pub async fn keep_indexed(self, stopping: CancellationToken) {
         let mut progress = self.0.group.machine().progress();
         // Of what is taken and not committed: when that is due, and how many records it is.
         let (mut due, mut taken) = (None, 0);
-        // The last purge whose records are gone from the index's files.
-        let mut expunged = 0;
         while !stopping.is_cancelled() {
             let (this, stop) = (self.clone(), stopping.clone());
             let is_due = due.is_some_and(|due| due <= Instant::now());
             let room = if is_due { 0 } else { COMMIT_CHANGES_MAX.saturating_sub(taken) };
-            let done = self.0.work.run(move || this.index_some(room, expunged, &stop)).await;
+            let done = self.0.work.run(move || this.index_some(room, &stop)).await;
+            self.0.stepped.send_replace(());
+            if !matches!(done, Some(Ok(Done::Nothing))) {
+                self.0.changed.notify_one();
+            }
+            let has_failed = !matches!(done, Some(Ok(_)));
             let more = match done.unwrap_or_else(|| Err(ApiError::Internal("indexing panicked".into()))) {
                 Ok(Done::Nothing) => Ok(false),
-                Ok(Done::Taken(records)) => {
+                Ok(Done::Taken { records, more }) => {
                     due.get_or_insert_with(|| Instant::now() + COMMIT_AFTER);
                     taken += records;
-                    Ok(false)
+                    Ok(more)
                 }
-                Ok(Done::Committed { installs, upto, more, purge }) => {
-                    (due, taken, expunged) = (None, 0, purge);
+                Ok(Done::Committed { installs, upto, more }) => {
+                    (due, taken) = (None, 0);
                     self.0.group.trim_feed(installs, upto).await.map(|()| more).map_err(ApiError::from)
                 }
                 Err(error) => Err(error),
@@ -75,13 +94,14 @@ impl Replica {
             tokio::select! {
                 () = stopping.cancelled() => return,
                 () = tokio::time::sleep(pause) => {}
+                () = self.0.hurry.notified(), if !has_failed => {}
             }
         }
     }
 
     /// One step's worth of work; a commit unless fewer records have changed than there is room for. Afterwards the index holds every record
     /// as of the log index that it covers, no older and no newer: so a state that replays the log after a crash meets an index of its own past or waits.
-    fn index_some(&self, room: usize, expunged: u64, stopping: &CancellationToken) -> Result<Done, ApiError> {
+    fn index_some(&self, room: usize, stopping: &CancellationToken) -> Result<Done, ApiError> {
         let group = &self.0.group;
         let installs = group.machine().progress().borrow().installs;
         let covered = self.0.index.covered();
@@ -92,15 +112,11 @@ impl Replica {
         }
         if due.trimmed > covered {
             let upto = self.rebuild(stopping)?;
-            return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed {
-                installs,
-                upto,
-                more: true,
-                purge: expunged,
-            }));
+            return Ok(upto.map_or(Done::Nothing, |upto| Done::Committed { installs, upto, more: true }));
         }
-        let purge = if due.more || due.applied < covered { expunged } else { due.purge };
-        let commits = due.more || due.records.len() >= room || purge != expunged;
+        let purged = self.0.purged.load(Ordering::Acquire);
+        let purge = if due.more || due.applied < covered { purged } else { due.purge };
+        let commits = due.records.len() >= room || purge != purged;
         if due.records.is_empty() && !commits {
             // Nothing is trimmed for it: the feed goes only as far as what the index has made durable.
             self.0.index.unchanged_to(due.applied);
@@ -108,33 +124,31 @@ impl Replica {
             return Ok(Done::Nothing);
         }
         let changes: Result<Vec<_>, _> = due.records.iter().map(|(id, record)| self.change(*id, record)).collect();
-        let changes = changes?;
+        let (records, more) = (due.records.len(), due.more);
         let done = if commits {
-            self.0.index.write(&changes, due.upto).map_err(failed)?;
-            if purge != expunged {
-                self.0.index.expunge(purge).map_err(failed)?;
-            }
-            Done::Committed { installs, upto: due.upto, more: due.more, purge }
+            self.0.index.write_rows(changes?, due.upto).map_err(failed)?;
+            self.0.purged.store(purge, Ordering::Release);
+            Done::Committed { installs, upto: due.upto, more }
         } else {
-            self.0.index.take(&changes, due.upto).map_err(failed)?;
-            Done::Taken(changes.len())
+            self.0.index.take_rows(changes?, due.upto).map_err(failed)?;
+            Done::Taken { records, more }
         };
-        self.0.metrics.indexed(group.id(), changes.len());
+        self.0.metrics.indexed(group.id(), records);
         self.0.metrics.held(group.id(), self.0.index.views().counts());
         Ok(done)
     }
 
     /// What the index must take over of a record.
-    fn change(&self, id: RecordId, record: &Option<StoredRecord>) -> Result<IndexChange, ApiError> {
+    fn change(&self, id: RecordId, record: &Option<StoredRecord>) -> Result<RowChange, ApiError> {
         let searched = |record: &&StoredRecord| {
             record.header.kind == RecordKind::Lookout && record.header.state == RecordState::Active
         };
         Ok(match record.as_ref().filter(searched) {
-            None => IndexChange::Delete(id),
+            None => RowChange::delete(id),
             Some(record) => {
                 let Judge { records, tables, .. } = &self.0.judge;
                 let lookout = records.open(record)?;
-                IndexChange::Put(id, Arc::new(PreparedRecord::new(&lookout, tables)), Labels::of(&record.header))
+                RowChange::put(id, &lookout, &Labels::of(&record.header), tables)
             }
         })
     }
@@ -145,6 +159,7 @@ impl Replica {
         let group = &self.0.group;
         tracing::info!(group = %group.id(), "building the search index from the records");
         self.0.index.clear().map_err(failed)?;
+        let mut rows = Vec::new();
         let built = group.read(|state| {
             let applied = state.position()?.applied.map_or(0, |id| id.index);
             let mut after = None;
@@ -155,18 +170,27 @@ impl Replica {
                 let page = state.records(DATASET, after, REBUILD_PAGE)?.rows;
                 let Some(last) = page.last().map(|record| record.header.id) else { return Ok(Ok(Some(applied))) };
                 after = Some(last);
-                let changes: Result<Vec<_>, _> =
-                    page.into_iter().map(|record| self.change(record.header.id, &Some(record))).collect();
-                // Covers nothing before all of it is there: a crash in between begins again.
-                if let Err(error) = changes.and_then(|changes| self.0.index.write(&changes, 0).map_err(failed)) {
+                if let Err(error) = self.rebuild_page(page, &mut rows) {
                     return Ok(Err(error));
                 }
             }
         });
         let Some(covers) = built?? else { return Ok(None) };
-        self.0.index.write(&[], covers).map_err(failed)?;
+        self.0.index.write_rows(rows, covers).map_err(failed)?;
         self.0.metrics.held(group.id(), self.0.index.views().counts());
         Ok(Some(covers))
+    }
+
+    fn rebuild_page(&self, page: Vec<StoredRecord>, rows: &mut Vec<RowChange>) -> Result<(), ApiError> {
+        for record in page.into_iter().filter(|record| record.header.kind == RecordKind::Lookout) {
+            rows.push(self.change(record.header.id, &Some(record))?);
+        }
+        if rows.len() >= COMMIT_CHANGES_MAX {
+            // Covers nothing before all of it is there: a crash in between begins again.
+            self.0.index.write_rows(std::mem::take(rows), 0).map_err(failed)?;
+            self.0.changed.notify_one();
+        }
+        Ok(())
     }
 }
 
@@ -195,8 +219,8 @@ impl Due {
         let applied = state.position()?.applied.map_or(0, |id| id.index);
         let trimmed = state.feed_trimmed()?;
         let purge = FENCE.get(state.0, &())?.map_or(0, |fence| fence.purge);
-        let mut fed = if trimmed > covered { Vec::new() } else { state.feed(covered, COMMIT_CHANGES_MAX)? };
-        let more = fed.len() >= COMMIT_CHANGES_MAX;
+        let mut fed = if trimmed > covered { Vec::new() } else { state.feed(covered, STEP_CHANGES_MAX)? };
+        let more = fed.len() >= STEP_CHANGES_MAX;
         let mut upto = applied;
         if more {
             // The last entry's changes may go on beyond the cut: leave it to the next commit, unless it is alone.
@@ -240,14 +264,15 @@ impl Due {
 enum Done {
     Nothing,
     /// So many records are searched as they are now, and not committed.
-    Taken(usize),
+    Taken {
+        records: usize,
+        more: bool,
+    },
     Committed {
         /// How often the state had been replaced when it was read.
         installs: u64,
         upto: u64,
         /// Whether there is more to index.
         more: bool,
-        /// The last purge that was expunged.
-        purge: u64,
     },
 }

@@ -36,7 +36,8 @@ impl Replica {
         copied: u64,
         until: Instant,
     ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
-        let GroupHits { applied, hits, .. } = self.ask(share, questions, until)?;
+        let GroupHits { positions, hits, .. } = self.ask(share, questions, until)?;
+        let applied = positions.first().map_or(0, |(_, applied)| *applied);
         let mut changes = share.read(|state| state.lookout_changes(copied, applied))?;
         let in_force = |hit: Hit| {
             let from = changes.get(&hit.id).and_then(|changes| changes.last()).map_or(0, |(index, _)| *index);

@@ -19,7 +19,7 @@ impl Judge {
     /// an innocent traveller pass, and not why or by whom.
     pub(super) fn mark(
         &self,
-        kept: &impl Kept,
+        kept: &dyn Kept,
         (question, query): (&Question, &Query),
         until: Instant,
         hits: &mut [Hit],

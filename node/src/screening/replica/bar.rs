@@ -1,0 +1,77 @@
+//! Tells whether another match could still change an answer, given those confirmed so far. It mirrors
+//! [`model::primary::shorten_both`].
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BinaryHeap};
+
+use model::known_bugs::{KnownBug, planted};
+use model::primary::{Cause, Priority, priority};
+use model::screen::Hit;
+use search::Lead;
+use search::grade::as_possible;
+
+/// What a match must beat.
+pub(super) struct Bar {
+    hits: Band,
+    /// None if possible matches are not wanted.
+    possible: Option<Band>,
+}
+
+/// The hits, or the possible matches.
+struct Band {
+    limit: usize,
+    /// The first in the answer's order. One beyond the limit shows that there are more.
+    first: BinaryHeap<Priority>,
+    /// The best of each cause is shown wherever it ranks.
+    best: BTreeMap<Cause, Priority>,
+}
+
+impl Band {
+    fn overflows(&self) -> bool {
+        self.first.len() > self.limit
+    }
+
+    fn admits(&self, own: Priority) -> bool {
+        let is_better = Some(&own) < self.first.peek() || self.best.get(&own.0).is_none_or(|best| own < *best);
+        !self.overflows() || is_better && !planted(KnownBug::NotTheBest)
+    }
+}
+
+impl Bar {
+    pub fn new(limit: usize, with_possible: bool) -> Self {
+        let band = || Band { limit, first: BinaryHeap::new(), best: BTreeMap::new() };
+        Self { hits: band(), possible: with_possible.then(band) }
+    }
+
+    /// Takes a record's final match, with its override marked.
+    pub fn raise(&mut self, hit: &Hit) {
+        let Some(band) = (if hit.is_possible() { self.possible.as_mut() } else { Some(&mut self.hits) }) else {
+            return;
+        };
+        band.first.push(priority(hit));
+        if band.first.len() - 1 > band.limit {
+            band.first.pop();
+        }
+        if hit.overridden.is_none() {
+            let own = (Cause::of(hit.action, hit.is_possible()), Reverse(hit.score), hit.id);
+            band.best.entry(own.0).and_modify(|best| *best = own.min(*best)).or_insert(own);
+        }
+    }
+
+    /// `false` is certain: the answer is the same without this lead.
+    pub fn admits(&self, lead: &Lead) -> bool {
+        // A number may be that of a reported document, which is a cause of its own.
+        if lead.by_number || lead.may_hit && self.hits.admits(best_case(lead, false)) {
+            return true;
+        }
+        let own = best_case(lead, true);
+        let warns = own.0 == Cause::PossiblyArmed && !self.hits.best.contains_key(&Cause::ArmedAndDangerous);
+        (warns || !self.hits.overflows()) && self.possible.as_ref().is_some_and(|band| band.admits(own))
+    }
+}
+
+/// The best position that a lead can have as a hit, or as a possible match.
+pub(super) fn best_case(lead: &Lead, is_possible: bool) -> Priority {
+    let score = if is_possible { as_possible(lead.most) } else { lead.most };
+    (Cause::of(lead.action, is_possible), Reverse(score), lead.id)
+}

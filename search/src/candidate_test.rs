@@ -363,7 +363,7 @@ proptest! {
     fn a_row_scores_like_its_record(
         (asked, name) in two_names(), alias in proptest::option::of(name()), flags in any::<[bool; 6]>(),
         birth_date in proptest::option::weighted(0.8, birth_date()), born in proptest::collection::vec(birth_date(), 0..3),
-        nationality in proptest::option::of("EGY|FRA|Egypt|ITA"), doublings in 13..22,
+        nationality in proptest::option::of("EGY|FRA|Egypt|ITA"), doublings in 13..22u32,
     ) {
         use crate::grade::{Grade, Grader, Issued};
         use model::lookout::{Country, CountryRole, Plate};
@@ -380,7 +380,7 @@ proptest! {
         let (name, plate, threshold) = (Some(asked), Some("XYZ9033".into()), THRESHOLD_DEFAULT);
         let query = Query { name, birth_date, nationality, plate, threshold, without_weak_aliases, ..Query::default() };
         let (plain, record) = (PreparedQuery::new(&query, tables).with_namesakes(), PreparedRecord::new(&lookout, tables));
-        let (prepared, list_size) = (&plain.clone().graded(), model::calibration::ListSize(1 << doublings));
+        let (prepared, list_size) = (&plain.clone().graded(), model::calibration::ListSize(1u64 << doublings));
         let scored = score(&query, &plain, &lookout, &record, tables);
         let grade = Grader { prepared, issued: &Issued::default(), list_size, tables }.grade(&lookout, &record, &scored);
 

@@ -139,6 +139,7 @@ impl Api {
             let routing = match freshness {
                 Freshness::Local => self.routing()?,
                 Freshness::Linearizable => {
+                    let _parked = admitted.park();
                     let barrier = self.0.groups.linearize(until.saturating_duration_since(Instant::now()));
                     barrier.instrument(debug_span!("barrier")).await?
                 }

@@ -44,7 +44,7 @@ impl Pipe for PipeService {
         let calls = calls.take_until(self.stopping.clone().cancelled_owned()).fuse().boxed();
         let session = Session { peers: self.peers.clone(), remote, calls, begun: FuturesUnordered::new() };
         let replies = unfold(session, |mut session| async move { Some((session.next_reply().await?, session)) });
-        Ok(Response::new(replies.boxed()))
+        Ok(Response::new(replies.fuse().boxed()))
     }
 }
 

@@ -53,7 +53,7 @@ pub(super) fn replicate<'a>(
         in_flight: FuturesOrdered::new(),
         bytes: 0,
     };
-    unfold(Some(window), step).boxed()
+    unfold(Some(window), step).fuse().boxed()
 }
 
 async fn step(window: Option<Window<'_>>) -> Option<(Answer, Option<Window<'_>>)> {

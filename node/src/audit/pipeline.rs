@@ -262,7 +262,8 @@ async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, metrics: 
                 None => return,
             },
         };
-        let busy = after(under_way.take()).await;
+        // One event that happens to overlap another is no sign that more will come.
+        let busy = after(under_way.take()).await && !waiting.is_empty();
         let least = Duration::from_millis(if busy { AUDIT_LINGER_MS } else { 0 });
         let until = Instant::now() + first.patience.max(least);
         let mut bytes = first.bytes;

@@ -393,8 +393,17 @@ fn issuers(zone: &mrz::Mrz) -> Vec<String> {
     let Some(issuer) = &zone.issuing_state else { return Vec::new() };
     // `UK<` is read as GBR, and may be UKR with a letter lost.
     let is_cut = |code: &str| code != issuer && code.get(..2).and_then(country::code_of) == Some(issuer.as_str());
-    let is_near =
-        |code: &&str| is_cut(code) || code.chars().zip(issuer.chars()).filter(|(one, other)| one != other).count() == 1;
+    // A dropped or added letter shifts the line: `AUT` before `GARCIA` is read as `ATG`.
+    let shifts_to = |from: &str, to: &str| {
+        let mut letters = from.chars();
+        to.chars().take(2).all(|kept| letters.any(|letter| letter == kept))
+    };
+    let is_shifted = |code: &str| code != issuer && (shifts_to(code, issuer) || shifts_to(issuer, code));
+    let is_near = |code: &&str| {
+        is_cut(code)
+            || is_shifted(code)
+            || code.chars().zip(issuer.chars()).filter(|(one, other)| one != other).count() == 1
+    };
     let near = country::all().map(|(code, _)| code).filter(|_| zone.nationality != zone.issuing_state).filter(is_near);
     std::iter::once(issuer.as_str()).chain(near).map(str::to_string).collect()
 }

@@ -167,6 +167,15 @@ fn a_letter_read_for_a_digit_is_repaired_and_other_errors_ask_again() {
 }
 
 #[test]
+fn a_dropped_or_added_letter_in_the_issuer_does_not_clear_a_listed_number() {
+    for (state, misread) in [("AUT", "AT"), ("USA", "AUSA"), ("IRN", "ISRN")] {
+        let [zone, ..] = zones(state, "GARCIA<<JOHN", "A4410273", "400201");
+        let stolen = person("Somebody Else", "", &format!("A4410273:{state}:stolen"));
+        assert!(!is_cleared(&stolen, scanned(&zone.replacen(state, misread, 1))), "{misread}");
+    }
+}
+
+#[test]
 fn a_partly_unknown_birth_date_keeps_its_year() {
     for born in ["74<<12", "74XXXX", "740000", "740941"] {
         let [zone, ..] = zones("XEC", "SIDIBE<<YACOUB", "H83178305", born);

@@ -281,9 +281,9 @@ pub(crate) fn letters(name: &str) -> Option<Letters> {
     Letters::of(&words)
 }
 
-/// The tokens of a piece of a name, which need not be a name by itself.
+/// The bare tokens of a piece of a name, which need not be a name by itself.
 pub(crate) fn piece(text: &str, tables: &Tables) -> Vec<Token> {
-    reading(&plain(text), &marked(text, tables), tables, split_first, Token::new)
+    reading(&plain(text), &marked(text, tables), tables, split_first, Token::bare)
 }
 
 /// A name that is made of particles and legal forms alone (`Du Bin`) is one word that stands in no other name: it is found by

@@ -111,7 +111,7 @@ impl Api {
     /// Works in rounds, each with at most one change of a record, until every item has a result.
     async fn store_items(&self, link: &Link, mut pending: Vec<(usize, Item)>, results: &mut Results) -> Result<()> {
         if pending.iter().any(|(_, item)| item.kind == ItemKind::Lookout) {
-            self.let_the_index_catch_up().await;
+            self.0.replicas.pace_import().await;
         }
         let (_turn, mut conflicts) = (self.0.admission.turn(&link.admitted).await, 0);
         while !pending.is_empty() {

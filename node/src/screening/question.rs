@@ -21,6 +21,14 @@ pub struct Rules {
     pub list_size: Option<ListSize>,
 }
 
+impl Rules {
+    /// Whether the default policy grades every record.
+    fn grade_all(&self) -> bool {
+        let mut lists = self.policies.policies.iter().flat_map(|policy| &policy.lists).map(Some).chain([None]);
+        self.list_size.is_some() && lists.all(|list| self.policies.is_default(list, &self.purpose))
+    }
+}
+
 /// A question, ready to be asked of every replica.
 pub struct Question {
     pub limit: usize,
@@ -62,10 +70,7 @@ impl Question {
         tables: &Tables,
     ) -> Self {
         let (passes, mut searches) = (rules.policies.passes(&rules.purpose, asked), Vec::new());
-        let mut lists = rules.policies.policies.iter().flat_map(|policy| &policy.lists).map(Some).chain([None]);
-        let is_graded = rules.list_size.is_some()
-            && asked.is_none()
-            && lists.all(|it| rules.policies.is_default(it, &rules.purpose));
+        let is_graded = asked.is_none() && rules.grade_all();
         for probe in std::iter::once(main).chain(others) {
             searches.extend(passes.iter().map(|pass| {
                 let query = pass.of(&probe.query);

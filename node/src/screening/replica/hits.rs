@@ -10,7 +10,6 @@ use model::known_bugs::{KnownBug, planted};
 use model::life::Presence;
 use model::lookout::Lookout;
 use model::overrides::StoredOverride;
-use model::primary::narrow;
 use model::record::{RecordKind, RecordState, StoredRecord};
 use model::screen::{Hit, Score};
 use model::written::reversed_plate_keys;

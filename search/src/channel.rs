@@ -174,6 +174,8 @@ impl Channel {
         // Per place, the forms of what was read so far, each with its likeliest spelling and the cost.
         let mut read: Vec<BTreeMap<String, (u32, String)>> = vec![BTreeMap::new(); ends.len()];
         read[0].insert(String::new(), (0, String::new()));
+        // What follows costs the same after any beginning, so one that is too far behind the cheapest never catches up.
+        let mut least = vec![u32::MAX; ends.len()];
         for at in 0..ends.len() - 1 {
             let mut best: Vec<(u32, String)> = std::mem::take(&mut read[at]).into_values().collect();
             best.sort_unstable();
@@ -183,13 +185,17 @@ impl Channel {
                     let runs = self.stand_for.get(&text[ends[at]..ends[to]]).map_or(&[][..], Vec::as_slice);
                     let skipped = [("", REPLACED as u16)];
                     let runs = if runs.is_empty() && to == at + 1 { &skipped[..] } else { runs };
-                    let longer = |(latin, more): &(&str, u16)| {
-                        let cost = cost + u32::from(*more);
-                        let spoken = self.abjad && latin.starts_with('h');
-                        let spoken = spoken.then(|| (cost + SPOKEN, [&so_far, "a", latin, "a"].concat()));
-                        [(cost, [&so_far, *latin].concat())].into_iter().chain(spoken)
+                    let ways = |&(latin, more): &(&'static str, u16)| {
+                        let cost = cost + u32::from(more);
+                        let spoken = (self.abjad && latin.starts_with('h')).then_some((cost + SPOKEN, latin, "a"));
+                        [(cost, latin, "")].into_iter().chain(spoken)
                     };
-                    for (cost, longer) in runs.iter().take(tried).flat_map(longer) {
+                    for (cost, latin, vowel) in runs.iter().take(tried).flat_map(ways) {
+                        least[to] = least[to].min(cost);
+                        if cost - least[to] > SPELLINGS_WITHIN {
+                            continue;
+                        }
+                        let longer = [&so_far, vowel, latin, vowel].concat();
                         let held = read[to].entry(form(&longer)).or_insert((u32::MAX, String::new()));
                         if cost < held.0 {
                             *held = (cost, longer);

@@ -21,6 +21,7 @@ use crate::candidate::{Candidate, Met, in_order};
 use crate::files::Payload;
 use crate::index::{Index, IndexChange, IndexError, Place, Rows, View};
 use crate::labelled::Sought;
+use crate::merging::{RATIO, RATIO_AT_REST};
 use crate::prepared::PreparedQuery;
 use crate::row::Row;
 use crate::tables::Tables;
@@ -171,7 +172,12 @@ impl Compartments {
 
     /// Runs one round of merges, beside queries and changes. Returns whether any was due.
     pub fn merge_due(&self) -> Result<bool, IndexError> {
-        Ok(self.named.merge_due()? | self.open.merge_due()?)
+        Ok(self.named.merge_due(RATIO)? | self.open.merge_due(RATIO)?)
+    }
+
+    /// The same once changes have paused, down to very few segments.
+    pub fn merge_at_rest(&self) -> Result<bool, IndexError> {
+        Ok(self.named.merge_due(RATIO_AT_REST)? | self.open.merge_due(RATIO_AT_REST)?)
     }
 
     /// Removes what is left of deleted records from the files, once for each purge number. Call it after a write.

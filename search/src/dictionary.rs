@@ -113,9 +113,9 @@ impl Dictionary {
     }
 
     /// Merges the key tables that are due, for [`Self::finish`].
-    pub fn merge_due(&self) -> Option<Merge> {
+    pub fn merge_due(&self, ratio: u64) -> Option<Merge> {
         let sizes: Vec<_> = self.keys.iter().map(|table| (table.entries() as u32, 0)).collect();
-        let due: Vec<_> = merging::to_merge(&sizes)?.into_iter().map(|at| self.keys[at].clone()).collect();
+        let due: Vec<_> = merging::to_merge(&sizes, ratio)?.into_iter().map(|at| self.keys[at].clone()).collect();
         let merged = KeyTable::merged(&due.iter().map(Arc::as_ref).collect::<Vec<_>>());
         Some(Merge(due, merged))
     }

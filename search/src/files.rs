@@ -94,7 +94,9 @@ impl Files {
         };
         for segment in self.index.searchable_segments()? {
             let reader = SegmentReader::open(&segment)?;
-            for document in reader.get_store_reader(1)?.iter::<TantivyDocument>(reader.alive_bitset()) {
+            for document in
+                reader.get_store_reader(1).map_err(TantivyError::from)?.iter::<TantivyDocument>(reader.alive_bitset())
+            {
                 let document = document?;
                 let bytes = |field| document.get_first(field)?.as_bytes();
                 let id = bytes(ID).and_then(|id| id.try_into().ok()).map(RecordId);
@@ -121,7 +123,7 @@ impl Files {
     /// Merges the segments that are due, beside commits. Returns whether there were any. One merge runs at a time.
     pub fn merge_due(&self) -> Result<bool, IndexError> {
         let segments = self.index.searchable_segment_metas()?;
-        let Some(due) = merging::to_merge(&merging::sizes(&segments)) else { return Ok(false) };
+        let Some(due) = merging::to_merge(&merging::sizes(&segments), merging::RATIO) else { return Ok(false) };
         let due: Vec<_> = due.into_iter().map(|at| segments[at].id()).collect();
         // Tantivy keeps a segment's files while its description is in use.
         drop(segments);

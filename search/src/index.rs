@@ -193,18 +193,19 @@ impl Index {
 
     /// Merges until nothing is due.
     pub(crate) fn merge(&self) -> Result<(), IndexError> {
-        while self.merge_due()? {}
+        while self.merge_due(merging::RATIO)? {}
         Ok(())
     }
 
     /// Runs one round of the merges that are due, and returns whether there were any. Queries and changes go on meanwhile.
-    pub(crate) fn merge_due(&self) -> Result<bool, IndexError> {
+    pub(crate) fn merge_due(&self, ratio: u64) -> Result<bool, IndexError> {
         let _merging = lock(&self.merging);
         let View { segments, vocabulary, .. } = self.view();
         let sizes: Vec<_> = segments.iter().map(|live| (live.segment.count(), live.deleted_count)).collect();
-        let due: Vec<_> = merging::to_merge(&sizes).into_iter().flatten().map(|at| segments[at].clone()).collect();
+        let due: Vec<_> =
+            merging::to_merge(&sizes, ratio).into_iter().flatten().map(|at| segments[at].clone()).collect();
         drop(segments);
-        let in_memory = self.merge_segments(due)? | vocabulary.merge_due();
+        let in_memory = self.merge_segments(due)? | vocabulary.merge_due(ratio);
         Ok(self.files.as_ref().map_or(Ok(false), Files::merge_due)? || in_memory)
     }
 

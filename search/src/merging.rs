@@ -1,19 +1,21 @@
 //! Which segments to merge, in memory and on disk.
 //!
-//! Each segment is kept [`RATIO`] times as large as all smaller ones together, so a lookup meets few of them and each record
+//! Each segment is kept some times as large as all smaller ones together, so a lookup meets few of them and each record
 //! is merged a logarithmic number of times; up to [`SMALL_MAX`] small ones wait for each other. A segment merges alone when a
 //! third of it is deleted.
 
 use tantivy::SegmentMeta;
 
 /// How many times larger a segment is than all smaller ones.
-const RATIO: u64 = 3;
+pub const RATIO: u64 = 3;
+/// The same in memory while nothing changes: every segment costs each query some time.
+pub const RATIO_AT_REST: u64 = 64;
 /// Segments of fewer records are small, and so many of them are left.
 const SMALL: u64 = 64;
 const SMALL_MAX: usize = 4;
 
 /// The positions of the segments to merge into one, if any. `sizes` are (records with the deleted ones, deleted records).
-pub fn to_merge(sizes: &[(u32, u32)]) -> Option<Vec<usize>> {
+pub fn to_merge(sizes: &[(u32, u32)], ratio: u64) -> Option<Vec<usize>> {
     let mut order: Vec<(u64, usize)> =
         sizes.iter().zip(0..).map(|((records, _), at)| ((*records).into(), at)).collect();
     order.sort_unstable();
@@ -24,7 +26,7 @@ pub fn to_merge(sizes: &[(u32, u32)]) -> Option<Vec<usize>> {
     let mut smaller: u64 = 0;
     // The largest that is not large enough is merged with all smaller ones.
     let due = order.iter().enumerate().filter(|(_, (records, _))| {
-        let due = smaller > 0 && *records < RATIO * smaller;
+        let due = smaller > 0 && *records < ratio * smaller;
         smaller += records;
         due
     });
@@ -46,12 +48,12 @@ mod tests {
 
     #[test]
     fn segments_of_like_size_merge_and_others_stay() {
-        assert_eq!(to_merge(&[(10, 0); 4]), None, "small ones wait");
-        assert_eq!(to_merge(&[(10, 0); 5]).map(|merged| merged.len()), Some(5));
-        assert_eq!(to_merge(&[(100_000, 0), (1_000, 0), (100, 0)]), None);
-        assert_eq!(to_merge(&[(100_000, 0), (1_000, 0), (400, 0)]), Some(vec![2, 1]));
-        assert_eq!(to_merge(&[(900, 0), (2_900, 900)]), None);
-        assert_eq!(to_merge(&[(90, 0), (900, 300)]), Some(vec![1]));
+        assert_eq!(to_merge(&[(10, 0); 4], RATIO), None, "small ones wait");
+        assert_eq!(to_merge(&[(10, 0); 5], RATIO).map(|merged| merged.len()), Some(5));
+        assert_eq!(to_merge(&[(100_000, 0), (1_000, 0), (100, 0)], RATIO), None);
+        assert_eq!(to_merge(&[(100_000, 0), (1_000, 0), (400, 0)], RATIO), Some(vec![2, 1]));
+        assert_eq!(to_merge(&[(900, 0), (2_900, 900)], RATIO), None);
+        assert_eq!(to_merge(&[(90, 0), (900, 300)], RATIO), Some(vec![1]));
     }
 
     #[test]
@@ -60,7 +62,7 @@ mod tests {
         let mut merged_records = 0u64;
         for commit in 0..5_000u32 {
             sizes.push((3 + commit % 40, 0));
-            while let Some(merged) = to_merge(&sizes) {
+            while let Some(merged) = to_merge(&sizes, RATIO) {
                 let records: u32 = merged.iter().map(|at| sizes[*at].0 - sizes[*at].1).sum();
                 merged_records += u64::from(records);
                 let mut at = 0;

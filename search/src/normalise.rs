@@ -334,6 +334,9 @@ fn marked(name: &str, tables: &Tables) -> Vec<String> {
 /// The text with case, marks and invisible characters away; breaks are blanks, `.`, `/` and `,` stay for the reader of words.
 fn plain(name: &str) -> String {
     let name = letters_by_case(name);
+    if name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b',')) {
+        return name.to_ascii_lowercase();
+    }
     let visible = name.chars().take(NAME_CHARS_MAX).filter(|c| !script::apostrophe(*c));
     let unmarked: String = if name.is_ascii() { visible.collect() } else { unmarked(visible) };
     let mut text = String::with_capacity(unmarked.len());

@@ -179,9 +179,14 @@ impl<'a> Plan<'a> {
     ) -> Result<(), IndexError> {
         let apart: Vec<Vec<DocId>> = self.meets.iter().map(|meets| written_apart(segment, meets)).collect();
         let mut records = self.by_words(segment)?;
+        let mut dated = Vec::new();
         for (_, some) in lists(segment, &self.by_date) {
             self.goes_on(some)?;
-            records.extend(some.iter().filter(|posting| self.born.may_gain(posting.born)).map(|it| it.record));
+            dated.extend(some.iter().filter(|posting| self.born.may_gain(posting.born)).map(|it| it.record));
+        }
+        for some in dated.chunks(FETCHED) {
+            segment.prefetch(some);
+            records.extend(some.iter().filter(|record| self.query.date_gain(segment.body(**record).born()) > Some(0)));
         }
         records.extend(apart.iter().flatten().chain(copies));
         records.sort_unstable();

@@ -49,14 +49,25 @@ impl Rule {
     }
 }
 
+/// The rules of one scheme, by their first letter.
+type Rules = [Vec<Rule>; 32];
+
+fn letter(byte: u8) -> usize {
+    usize::from(byte & 31)
+}
+
 /// The rules of each scheme.
 #[derive(Debug)]
-pub struct Schemes(Vec<Vec<Rule>>);
+pub struct Schemes(Vec<Rules>);
 
 impl Schemes {
     /// Those that the crate carries.
     pub fn standard() -> Self {
-        Self(rows().map(|rules| rules.filter_map(Rule::read).collect()).collect())
+        let add = |mut rules: Rules, rule: Rule| {
+            rules[letter(rule.written[0])].push(rule);
+            rules
+        };
+        Self(rows().map(|rules| rules.filter_map(Rule::read).fold(Rules::default(), add)).collect())
     }
 
     /// The folded forms of a word of `a` to `z` in other schemes, sorted.
@@ -76,10 +87,14 @@ fn rows() -> impl Iterator<Item = impl Iterator<Item = &'static str>> {
     SCHEMES.lines().filter(|row| !row.starts_with('#')).map(|row| row.split(' ').skip(1))
 }
 
-/// What the rules of one scheme make of a word.
-fn ways(rules: &[Rule], word: &str) -> Vec<String> {
+/// What the rules of one scheme make of a word; nothing if none applies.
+fn ways(rules: &Rules, word: &str) -> Vec<String> {
+    let fitting =
+        |at: usize| Some((at, rules[letter(word.as_bytes()[at])].iter().find(|rule| rule.fits(word.as_bytes(), at))?));
+    if (0..word.len()).find_map(fitting).is_none() {
+        return Vec::new();
+    }
     let (mut ways, mut done) = (vec![String::new()], 0);
-    let fitting = |at| Some((at, rules.iter().find(|rule| rule.fits(word.as_bytes(), at))?));
     while let Some((at, rule)) = (done..word.len()).find_map(fitting) {
         let (meant, kept) = (rule.instead.iter().take(WAYS_MAX / ways.len()), &word[done..at]);
         ways = meant.flat_map(|instead| ways.iter().map(move |way| [way, kept, instead].concat())).collect();

@@ -41,9 +41,9 @@ impl Vocabulary {
     }
 
     /// Merges the key tables that are due, beside readers and writers. Returns whether there were any.
-    pub fn merge_due(&self) -> bool {
+    pub fn merge_due(&self, ratio: u64) -> bool {
         let _merging = self.merging.lock().unwrap_or_else(PoisonError::into_inner);
-        let merge = self.snapshot().merge_due();
+        let merge = self.snapshot().merge_due(ratio);
         merge.map(|merge| self.change(|dictionary| Arc::make_mut(dictionary).finish(merge))).is_some()
     }
 
@@ -107,7 +107,7 @@ mod tests {
                 for words in [&apart, &merged] {
                     prop_assert_eq!(words.ids([&**text; 2].into_iter(), tables), [id; 2]);
                 }
-                merged.merge_due();
+                merged.merge_due(crate::merging::RATIO);
             }
             let (keys, merged) = (keys::of_asked(&Asked::new(Token::of(&asked, tables), false, tables), tables), merged.snapshot());
             prop_assert_eq!(apart.snapshot().found(&keys), merged.found(&keys));

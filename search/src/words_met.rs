@@ -203,10 +203,10 @@ fn spelt(asked: &Token, held: &Token, how: How, tables: &Tables) -> (WordHow, u3
     if asked.script != Script::Latin {
         return (WordHow::TypingError, edits());
     }
-    let (word, other) = (Asked::new(asked.clone(), false, tables), Shape::of(held));
+    let other = Shape::of(held);
     if asked.folded == held.folded || variant(asked, other, tables).is_some() {
         (WordHow::Spelling, 0)
-    } else if how == How::Spelt && word.is_spelt_like(other) {
+    } else if how == How::Spelt && Asked::new(asked.clone(), false, tables).is_spelt_like(other) {
         (WordHow::TypingError, edits())
     } else {
         (WordHow::SoundsAlike, 0)

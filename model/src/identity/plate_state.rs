@@ -3,6 +3,8 @@
 //! The table is `data/plate-states.csv`: code, country, name, without a header; no two rows have the same code. Assumes that
 //! whoever writes `CA` or `DE` of a plate means California and Delaware; who means the country writes `CAN` or `DEU`.
 
+use std::sync::LazyLock;
+
 use crate::identity::country;
 
 const TABLE: &str = include_str!("../../data/plate-states.csv");
@@ -16,10 +18,11 @@ pub struct PlateState {
 }
 
 pub(crate) fn rows() -> impl Iterator<Item = (&'static str, &'static str, &'static str)> {
-    TABLE.lines().filter_map(|line| {
-        let mut cells = line.splitn(3, ',');
-        Some((cells.next()?, cells.next()?, cells.next()?))
-    })
+    static ROWS: LazyLock<Vec<(&str, &str, &str)>> = LazyLock::new(|| {
+        let rows = TABLE.lines().map(|line| line.splitn(3, ','));
+        rows.filter_map(|mut cells| Some((cells.next()?, cells.next()?, cells.next()?))).collect()
+    });
+    ROWS.iter().copied()
 }
 
 impl PlateState {

@@ -125,12 +125,14 @@ impl Replica {
         }
         let changes: Result<Vec<_>, _> = due.records.iter().map(|(id, record)| self.change(*id, record)).collect();
         let (records, more) = (due.records.len(), due.more);
+        self.0.index.take_rows(changes?, due.upto).map_err(failed)?;
         let done = if commits {
-            self.0.index.write_rows(changes?, due.upto).map_err(failed)?;
+            // Queries need not wait for the syncs.
+            self.0.stepped.send_replace(());
+            self.0.index.write_rows(Vec::new(), due.upto).map_err(failed)?;
             self.0.purged.store(purge, Ordering::Release);
             Done::Committed { installs, upto: due.upto, more }
         } else {
-            self.0.index.take_rows(changes?, due.upto).map_err(failed)?;
             Done::Taken { records, more }
         };
         self.0.metrics.indexed(group.id(), records);

@@ -51,6 +51,8 @@ struct Pass<'a> {
 
 /// Searches those of the groups whose index is up to date. After a failure that is none: [`Replica::ask`] tells whose it is.
 pub fn ask_together(groups: &[(Replica, Share)], questions: &[Question], until: Instant) -> GroupHits {
+    // Half of the time is kept for that, so that one slow group does not cost the hits of all.
+    let until = until - until.saturating_duration_since(Instant::now()) / 2;
     // In the state a plate takes over a hundred lookups, because old records may have number and jurisdiction reversed.
     let by_index =
         questions.iter().flat_map(|it| &it.searches).any(|it| it.query.name.is_some() || it.query.plate.is_some());

@@ -3,32 +3,42 @@
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures_util::FutureExt;
 use tokio_util::sync::CancellationToken;
 
 use super::Replica;
 
 /// Between two rounds, so that an import's small segments are merged together.
 const PAUSE: Duration = Duration::from_millis(500);
+/// The pause doubles up to this while merges fail.
+const PAUSE_MAX: Duration = Duration::from_secs(30);
 
 impl Replica {
     /// Runs until the node stops.
     pub async fn keep_merged(self, stopping: CancellationToken) {
-        let mut expunged = 0;
+        let (mut expunged, mut pause) = (0, PAUSE);
         loop {
+            let is_at_rest = self.0.changed.notified().now_or_never().is_none();
             let (index, purge) = (self.0.index.clone(), self.0.purged.load(Ordering::Acquire));
-            let round = move || if purge == expunged { index.merge_due() } else { index.expunge(purge).map(|()| true) };
-            let (group, outcome) = (self.0.group.id(), self.0.work.run(round).await);
-            match &outcome {
-                Some(Ok(_)) => expunged = purge,
-                Some(Err(error)) => tracing::warn!(%group, %error, "an index merge failed; retrying"),
-                None => tracing::error!(%group, "an index merge panicked; retrying"),
+            let round = move || match is_at_rest {
+                _ if purge != expunged => index.expunge(purge).map(|()| true),
+                true => index.merge_at_rest(),
+                false => index.merge_due().map(|_| true),
+            };
+            let outcome = self.0.work.run(round).await;
+            let is_done = matches!(outcome, Some(Ok(false)));
+            match outcome.map_or(Err("it panicked".into()), |outcome| outcome.map_err(|error| error.to_string())) {
+                Ok(_) => (expunged, pause) = (purge, PAUSE),
+                Err(error) => {
+                    tracing::warn!(group = %self.0.group.id(), error, "an index merge failed; retrying");
+                    pause = (pause * 2).min(PAUSE_MAX);
+                }
             }
-            let is_idle = matches!(outcome, Some(Ok(false)));
             let wait = async {
-                if is_idle {
+                if is_done {
                     self.0.changed.notified().await;
                 }
-                tokio::time::sleep(PAUSE).await;
+                tokio::time::sleep(pause).await;
             };
             if stopping.run_until_cancelled(wait).await.is_none() {
                 return;

@@ -4,6 +4,7 @@
 mod guarded;
 pub(crate) mod observer;
 mod pass;
+mod recording;
 mod summary;
 
 use std::path::PathBuf;

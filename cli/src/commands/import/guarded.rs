@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use client::{Client, ClientError, ErrorKind, ImportSession, Previewable, v1};
+use client::{Client, ClientError, Entry, ErrorKind, ImportSession, Previewable, v1};
 use model::error::RefusalCode;
 
 use super::observer::{COMPARE, Observer, Terminal};
@@ -59,7 +59,7 @@ impl Job<'_> {
     }
 
     /// Previews the file and, unless that is all or the change is held, imports it.
-    async fn run<C: Content<Sent: Previewable>>(
+    async fn run<C: Content<Sent: Previewable + Default>>(
         &self,
         open: impl Fn(&ReadOptions) -> Result<Reader<C>, ImportError> + Clone + Send + 'static,
         begin: impl AsyncFnOnce(&str) -> Result<ImportSession<C::Sent>, ClientError>,
@@ -69,7 +69,7 @@ impl Job<'_> {
             blocking(move || open(&options))
         };
         let first = open().await?;
-        let (digest, findings) = (first.digest(), first.findings());
+        let (digest, findings, bytes) = (first.digest(), first.findings(), first.bytes_total());
         let mut finish = v1::PreviewFinish {
             removes: false,
             dry_run: self.guards.dry_run,
@@ -118,14 +118,23 @@ impl Job<'_> {
                 report(pass, &self.manner, self.guards.checks, self.observer)?
             }
             _ if !preview.held.is_empty() => return Err(held(preview.held)),
-            pass => {
+            mut pass => {
                 change.iter().try_for_each(|change| self.observer.allow(&change.counts))?;
                 if change.as_ref().is_some_and(|change| change.large) && !self.guards.yes && !preview.approved {
                     let notes =
                         pass.iter().flat_map(|pass| &pass.summary.notes).map(|text| format!("WARNING {text}\n"));
                     confirm(&format!("{}Apply this change?", notes.collect::<String>()))?;
                 }
-                apply(reader().await?, begin(&id).await?, &self.manner, self.guards.checks, self.observer).await?
+                let (manner, checks) = (&self.manner, self.guards.checks);
+                let recording = pass.as_mut().and_then(Pass::take_recording);
+                match pass.zip(recording) {
+                    Some((pass, recording)) => {
+                        let mut session = begin(&id).await?;
+                        let pass = pass.replay(recording, &mut session, self.observer.pass(manner.what, bytes)).await?;
+                        conclude(pass, session, manner, checks, self.observer).await?
+                    }
+                    None => apply(reader().await?, begin(&id).await?, manner, checks, self.observer).await?,
+                }
             }
         };
         report.summary.notes.extend(warnings);
@@ -229,7 +238,18 @@ async fn apply<C: Content>(
     observer: &dyn Observer,
 ) -> Result<Report, CliError> {
     let progress = observer.pass(manner.what, reader.bytes_total());
-    let mut pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+    let pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+    conclude(pass, session, manner, checks, observer).await
+}
+
+/// Ends the import if the whole list was sent.
+async fn conclude<E: Entry>(
+    mut pass: Pass,
+    mut session: ImportSession<E>,
+    manner: &Manner,
+    checks: Checks,
+    observer: &dyn Observer,
+) -> Result<Report, CliError> {
     pass.messages.drain(..).for_each(|text| observer.note(&text));
     if pass.ends(manner) {
         pass.summary.removed = session.finish().await?.removed;

@@ -5,6 +5,7 @@ use model::limits::{IMPORT_BATCH_MAX, REJECTIONS_SHOWN_MAX};
 use tokio::sync::mpsc;
 
 use super::observer::{Meter, WARNING};
+use super::recording::{self, Recording};
 use super::summary::Summary;
 use super::{Checks, Manner};
 use crate::error::CliError;
@@ -13,6 +14,9 @@ use crate::import::{Content, ImportError, Reader, Rejection};
 
 /// Where the batches go. A batch has entries or kept references.
 pub trait Destination<E> {
+    /// Whether the same batches are needed again afterwards.
+    const IS_PREVIEW: bool = false;
+
     /// May return the acknowledgement of this batch or of an earlier one.
     async fn put(&mut self, batch: Batch<E>) -> Result<Option<Acknowledged<E>>, ClientError>;
     /// The oldest acknowledgement that is outstanding.
@@ -30,6 +34,8 @@ impl<E: Entry> Destination<E> for ImportSession<E> {
 }
 
 impl<E: Previewable> Destination<E> for Preview {
+    const IS_PREVIEW: bool = true;
+
     async fn put(&mut self, batch: Batch<E>) -> Result<Option<Acknowledged<E>>, ClientError> {
         let entries = batch.entries.clone();
         let progress = v1::ImportProgress { rejected: self.send(batch).await?, ..Default::default() };
@@ -58,19 +64,22 @@ pub struct Pass {
     pub error: Option<ImportError>,
     /// Why the file seems to lack entries.
     incomplete: Option<String>,
+    /// The batches of a preview, unless they were too many.
+    recording: Option<Recording>,
 }
 
 impl Pass {
     /// Sends all that can be read, and waits until it is acknowledged.
-    pub async fn over<C: Content>(
+    pub async fn over<C: Content, D: Destination<C::Sent>>(
         mut reader: Reader<C>,
-        to: &mut impl Destination<C::Sent>,
+        to: &mut D,
         mut progress: Meter<'_>,
         (manner, checks): (&Manner, Checks),
     ) -> Result<Self, CliError> {
         let summary = Summary { source: manner.source.clone(), ..Summary::default() };
         let mut pass =
             Self { summary, file: reader.place().0, remove_missing: manner.remove_missing, ..Self::default() };
+        pass.recording = D::IS_PREVIEW.then(Recording::default);
         let (pieces, mut received) = mpsc::channel(8);
         let reading = tokio::task::spawn_blocking(move || (batches::read_from(&mut reader, &pieces), reader));
         while let Some(piece) = received.recv().await {
@@ -80,6 +89,7 @@ impl Pass {
                     pass.warn(&format!("{file}:{row}: {text} (entry {reference})"))
                 }
                 Piece::Batch { entries, bytes_read } => {
+                    pass.recording = pass.recording.take().and_then(|it| it.with(&entries, bytes_read));
                     if let Some(done) = to.put(Batch { entries, kept: Vec::new() }).await? {
                         pass.take(done);
                     }
@@ -100,6 +110,34 @@ impl Pass {
             (reader.entries_read(), findings.columns, findings.warnings);
         (pass.error, pass.incomplete) = (read.err(), findings.incomplete.filter(|_| !checks.assume_complete));
         Ok(pass)
+    }
+
+    /// The batches of a preview, if they are the whole file.
+    pub fn take_recording(&mut self) -> Option<Recording> {
+        let is_whole = self.error.is_none() && self.summary.rejected == 0;
+        self.recording.take().filter(|_| is_whole)
+    }
+
+    /// Imports what this preview recorded. Its findings about the file stay.
+    pub async fn replay<E: Entry + Default>(
+        mut self,
+        recorded: Recording,
+        to: &mut ImportSession<E>,
+        mut progress: Meter<'_>,
+    ) -> Result<Self, CliError> {
+        self.accepted = 0;
+        for (batch, position) in recorded.batches {
+            let entries = recording::entries::<E>(&batch)
+                .map_err(|error| CliError::Failed(format!("cannot decode a previewed batch: {error}")))?;
+            if let Some(done) = to.send(entries).await? {
+                self.take(done);
+            }
+            progress(position, format!("{} entries, {} rejected", self.accepted, self.summary.rejected));
+        }
+        self.drain::<E>(to).await?;
+        self.keep::<E>(to, 1).await?;
+        self.drain::<E>(to).await?;
+        Ok(self)
     }
 
     /// Whether the import is ended, which for a whole list removes the entries that it did not name.

@@ -13,6 +13,8 @@ const INDEXED: &str = "portcullis_index_records_total";
 const QUIET: Duration = Duration::from_millis(1_200);
 /// All nodes together use less than this at rest.
 const RESTING_CORES: f64 = 0.3;
+/// How long a node waits before it commits its index.
+const INDEX_COMMIT_DELAY: Duration = Duration::from_secs(5);
 /// It is measured then even so, and said.
 const MAX: Duration = Duration::from_secs(60);
 
@@ -46,4 +48,10 @@ pub async fn rest(cluster: &Cluster) -> Result<(), BenchError> {
     }
     note(format!("the nodes are still busy after {} s; measuring all the same", MAX.as_secs()));
     Ok(())
+}
+
+/// The same after lookouts were written, whose index commit would otherwise fall into a short measurement.
+pub async fn rest_after_writes(cluster: &Cluster) -> Result<(), BenchError> {
+    tokio::time::sleep(INDEX_COMMIT_DELAY).await;
+    rest(cluster).await
 }

@@ -6,11 +6,13 @@ use super::figures::Quantity::{ClientCpuMs, EtcdCpuMs, EtcdPerSecond, NodeCpuMs,
 use super::{Build, CLIENTS, Row};
 use crate::error::BenchError;
 use crate::phases::etcd::{Beside, Comparison, Work};
+use crate::settle::rest_after_writes;
 use crate::work::Supply;
 
 pub(super) async fn measure(build: &mut Build<'_>, supply: &Arc<Supply>) -> Result<(), BenchError> {
     let (cluster, dir) = (build.cluster("targets-records").await?, build.dir.join(build.named("targets-etcd")));
     let comparison = Comparison::start(&cluster, (&build.args.etcd, &dir), supply, CLIENTS).await?;
+    rest_after_writes(&cluster).await?;
     for (row, work, name) in [(Row::Reads, Work::Read, "read"), (Row::Writes, Work::Write, "write")] {
         if !build.wants(&[row]) {
             continue;

@@ -12,7 +12,7 @@ use crate::clients::client;
 use crate::error::BenchError;
 use crate::output::{figure, measuring, note};
 use crate::phases::lane::{LANES, at_rate, load_all, shuffled_calls};
-use crate::settle::rest;
+use crate::settle::{rest, rest_after_writes};
 
 /// Inspections a second.
 pub const CAPACITY_TARGET: u32 = 600;
@@ -27,7 +27,7 @@ pub(super) async fn measure(build: &mut Build<'_>) -> Result<(), BenchError> {
     let calls = shuffled_calls(args.small_border(), 1);
     let mut calls = calls.iter().cycle().cloned();
     let lanes = (0..LANES).map(|number| client(&cluster, number)).collect::<Result<Vec<_>, _>>()?;
-    rest(&cluster).await?;
+    rest_after_writes(&cluster).await?;
     at_rate(&lanes, &mut calls, LOW_RATE, args.warm_up).await?;
     if build.wants(&[Row::Latency]) {
         measuring(&build.named("latency"));

@@ -21,7 +21,7 @@ use crate::metrics::Scrape;
 use crate::output::{measuring, note};
 use crate::phases::import::Summary;
 use crate::phases::memory;
-use crate::settle::rest;
+use crate::settle::{rest, rest_after_writes};
 use crate::work::{Kind, Supply};
 
 /// Larger lists are not imported a second time.
@@ -149,7 +149,7 @@ async fn until_indexed(cluster: &Cluster, size: u32) -> Result<f64, BenchError> 
 
 async fn screens(build: &mut Build<'_>, cluster: &Cluster, part: &Part) -> Result<(), BenchError> {
     let (work, times) = (format!("screens-{}", part.entries.end), build.args.times());
-    rest(cluster).await?;
+    rest_after_writes(cluster).await?;
     let load = load::measure_as(&build.named(&work), cluster, &part.supply, Kind::Local, CLIENTS, times).await?;
     for (code, (count, example)) in &load.error_kinds {
         note(format!("{count} errors `{code}`, such as: {example}"));

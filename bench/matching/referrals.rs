@@ -6,7 +6,7 @@ use std::io::Write;
 use model::calibration::ListSize;
 use model::screen::{Query, THRESHOLD_DEFAULT};
 use search::grade::{Grade, Grader, Issued};
-use search::{PreparedQuery, Scorer, Sought};
+use search::{PreparedQuery, Scorer, Sought, is_candidate};
 
 use super::{Asked, Failure, Matcher};
 
@@ -34,6 +34,7 @@ impl Matcher<'_> {
     fn outcome(&self, asked: &Asked) -> Result<[bool; 3], Failure> {
         let (query, tables) = (Query { threshold: THRESHOLD_DEFAULT, ..self.query(asked)? }, &*self.tables);
         let prepared = &PreparedQuery::new(&query, tables).with_namesakes();
+        let graded = prepared.clone().graded();
         let list_size = ListSize::of(self.records.len() as u64);
         let grader = Grader { prepared, issued: &Issued::default(), list_size, tables };
         let (mut scorer, [mut hit, mut shown, mut above]) = (Scorer::new(&query, prepared, tables), [false; 3]);
@@ -42,8 +43,10 @@ impl Matcher<'_> {
             if asked.truth.as_deref().is_none_or(|truth| truth == *id) {
                 let scored = scorer.score(lookout, record);
                 let grade = grader.grade(lookout, record, &scored);
-                hit |= grade == Grade::Hit;
-                shown |= grade != Grade::Nothing;
+                // A node's query is graded, which narrows its candidates.
+                if grade != Grade::Nothing && is_candidate(&graded, record, tables) {
+                    (hit, shown) = (hit || grade == Grade::Hit, true);
+                }
                 above |= scored.score >= THRESHOLD_DEFAULT;
             }
         }

@@ -48,22 +48,22 @@ pub struct Token {
     /// Of how a Latin word sounds.
     pub(crate) sounds: Marks,
     /// See [`Token::bones`].
-    bones: Bones,
+    bones: Derived<Box<[Box<str>]>>,
     /// The classes of equal names that a Latin word is in.
     pub variants: Box<[Variant]>,
 }
 
 /// What follows from a word's text, and is made when it is asked for: two words are no less the same for it.
 #[derive(Debug, Clone, Default)]
-struct Bones(OnceLock<Box<[Box<str>]>>);
+pub(crate) struct Derived<T>(pub OnceLock<T>);
 
-impl PartialEq for Bones {
+impl<T> PartialEq for Derived<T> {
     fn eq(&self, _: &Self) -> bool {
         true
     }
 }
 
-impl Eq for Bones {}
+impl<T> Eq for Derived<T> {}
 
 impl Token {
     /// The consonants of a Latin word; of another script, those of the Latin words that it may stand for, or for Han these
@@ -127,9 +127,9 @@ impl Token {
                 let bones = [bones::bones(&folded).into_boxed_str()];
                 let confused = ["rn", "cl", "vv"].iter().any(|two| text.contains(two));
                 let print = confused.then(|| bones::fold_print(&text).into_boxed_str());
-                (folded.into(), print, Bones(OnceLock::from(Box::from(bones))))
+                (folded.into(), print, Derived(OnceLock::from(Box::from(bones))))
             }
-            _ => (text.clone(), None, Bones::default()),
+            _ => (text.clone(), None, Derived::default()),
         };
         let variants = if class == Class::Name { tables.variants(&text).collect() } else { Box::default() };
         let carries = class.carries();
@@ -139,7 +139,7 @@ impl Token {
 
     /// The same with its bones, where they are known.
     pub(crate) fn with_bones(self, bones: Box<[Box<str>]>) -> Self {
-        Self { bones: Bones(OnceLock::from(bones)), ..self }
+        Self { bones: Derived(OnceLock::from(bones)), ..self }
     }
 
     /// The folded form as a reader of print may have meant it.

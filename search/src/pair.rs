@@ -9,7 +9,7 @@ use crate::bones;
 use crate::channel::Target;
 use crate::copy;
 use crate::distance::Pattern;
-use crate::normalise::Token;
+use crate::normalise::{Derived, Token};
 use crate::script::Script;
 use crate::sound::{self, Marks};
 use crate::tables::{Class, Tables};
@@ -90,7 +90,8 @@ pub struct Likeness {
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Asked {
     pub token: Token,
-    target: Option<Target>,
+    /// Most joined words are near to none, and never need it.
+    target: Derived<Option<Target>>,
     /// Made of neighbours: of which a word that is one of them is no beginning.
     joined: bool,
     /// Whether it is a name in Latin letters, not made of neighbours, that nobody is known to bear.
@@ -105,13 +106,17 @@ pub struct Asked {
 impl Asked {
     /// Prepares a word.
     pub fn new(token: Token, joined: bool, tables: &Tables) -> Self {
-        let target = tables.channel(token.script).map(|channel| channel.target(&token.text));
+        let target = Derived::default();
         let is_name = token.script == Script::Latin && token.class == Class::Name && !joined;
         let strange = is_name && !tables.is_borne(&token.text);
         let respelt = if is_name { tables.schemes.respelt(&token.text) } else { Vec::new() };
         let Shape { text, folded, bones, .. } = Shape::of(&token);
         let patterns = Box::new([text, folded, bones].map(|form| Pattern::of(form.as_bytes())));
         Self { sounds: sound::sounds(text), token, target, joined, strange, respelt, patterns }
+    }
+
+    fn target(&self, tables: &Tables) -> Option<&Target> {
+        self.target.0.get_or_init(|| tables.channel(self.token.script).map(|it| it.target(&self.token.text))).as_ref()
     }
 
     /// Whether a Latin word is this one in another scheme.
@@ -169,8 +174,8 @@ pub fn likeness(asked: &Asked, held: &Token, tables: &Tables) -> Option<Likeness
     let channel = tables.channel(script)?;
     let rarity = u32::from(rarity);
     let (source, limit) = (channel.source(&source.text), rarity.saturating_sub(VARIANT) + DOUBT_MAX);
-    let cost = match &asked.target {
-        Some(target) if token.script == script => channel.cost(&source, target, limit),
+    let cost = match (token.script == script).then(|| asked.target(tables)).flatten() {
+        Some(target) => channel.cost(&source, target, limit),
         _ => channel.cost(&source, &channel.target(&held.text), limit),
     };
     let cost = cost.filter(|_| near(asked, held, tables));
@@ -218,7 +223,7 @@ pub fn likeness_in_latin(asked: &Asked, held: Shape<'_>, tables: &Tables) -> Opt
     let believed = u32::from(token.rarity);
     let rarity = believed + u32::from(token.letters_rarity).saturating_sub(believed) * LETTERS / 100;
     let limit = rarity.saturating_sub(VARIANT);
-    let cost = channel.cost_in_latin(held.text, asked.target.as_ref()?, limit + DOUBT_MAX);
+    let cost = channel.cost_in_latin(held.text, asked.target(tables)?, limit + DOUBT_MAX);
     let one_sound = equal(&token.folded, held.folded);
     let short = token.text.len().min(held.text.len()) <= SHORT && !one_sound;
     let short = if short { SHORT_COST } else { 0 };

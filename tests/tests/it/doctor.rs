@@ -174,7 +174,11 @@ async fn a_disk_that_hangs_is_named_with_what_lags_for_it_and_so_are_short_memor
 
     voter.hang("/indexes/");
     learner.hang("/node-4/");
-    for round in 0..40 {
+    for round in 0..41 {
+        if round == 1 {
+            // The indexer touches its files only when a commit is due.
+            tokio::time::sleep(std::time::Duration::from_secs(7)).await;
+        }
         let create = |number| {
             let lookout = Some(wanted("Persis Almqvist", &format!("H{round:03}{number:03}")));
             client.create_lookout(v1::CreateLookoutRequest { lookout, ..Default::default() })

@@ -1,6 +1,7 @@
 //! All group replicas of a node, and what runs beside each: delivery of its outbox, its snapshots.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -84,6 +85,8 @@ struct Inner {
     router: Router,
     /// A place for every group that there may be: one is added while the others are in use, and none ever goes.
     groups: BTreeMap<GroupId, OnceLock<Group>>,
+    /// The highest number of a records group here. Every request walks these groups, and most places are empty.
+    last_records: AtomicU16,
     routing: Mutex<Option<Arc<Routing>>>,
     engine: Arc<dyn Engine>,
     logs: Logs,
@@ -130,6 +133,7 @@ impl Groups {
         let groups = Self(Arc::new(Inner {
             router,
             groups: places.map(|id| (id, OnceLock::new())).collect(),
+            last_records: AtomicU16::new(0),
             routing: Mutex::default(),
             engine,
             logs,
@@ -189,6 +193,9 @@ impl Groups {
             let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
             let group = Group::new(raft.await.map_err(|error| failed(error.to_string()))?, machine, router.clone());
             own.get_or_init(|| group.downgrade());
+            if let GroupId::Records(number) = group.id() {
+                self.0.last_records.fetch_max(number, Ordering::SeqCst);
+            }
             Ok(place.get_or_init(|| group))
         })
     }
@@ -244,7 +251,8 @@ impl Groups {
 
     /// The replicas of records groups.
     pub fn records(&self) -> impl Iterator<Item = &Group> {
-        self.iter().filter(|group| group.id().is_records())
+        let last = GroupId::Records(self.0.last_records.load(Ordering::SeqCst));
+        self.0.groups.range(GroupId::Records(0)..=last).filter_map(|(_, place)| place.get())
     }
 
     /// The replicas of audit groups.

@@ -179,7 +179,7 @@ async fn t27_a_request_is_followed_by_its_id_through_trace_and_log_which_name_no
     let call = spans.clone().find(|span| format!("{:?}", span.attributes).contains(request)).unwrap();
     assert_eq!(
         (call.name.as_str(), steps(&call.span_id)),
-        ("screen", vec!["admission", "gate", "barrier", "search", "search", "audit"])
+        ("screen", vec!["admission", "gate", "barrier", "search", "audit"])
     );
     assert!(spans.clone().any(|span| span.name == "lookout_create" && steps(&span.span_id).contains(&"propose")));
     assert!(spans.clone().any(|span| format!("{:?}", span.attributes).contains("stale-version")));

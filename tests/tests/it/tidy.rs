@@ -72,9 +72,10 @@ const BANNED_IN_MODEL: [(&str, &str); 14] = [
 const WITHOUT_STATICS: [&str; 9] = ["model", "access", "raft", "search", "node", "proto", "client", "channel", "rest"];
 
 /// What is declared `static` all the same, with the reason.
-const STATICS: [(&str, &str); 5] = [
+const STATICS: [(&str, &str); 6] = [
     // The same table for everybody, never changed.
     ("model/src/identity/country.rs", "static COUNTRIES: "),
+    ("model/src/identity/plate_state.rs", "static ROWS: "),
     ("node/src/services/interfaces/json.rs", "static MESSAGES: "),
     // A bug is planted for the whole process, in programs that can be given one at all.
     ("model/src/base/known_bugs.rs", "static PLANTED: "),

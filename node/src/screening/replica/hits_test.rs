@@ -19,7 +19,7 @@ use model::limits::HITS_MAX;
 use model::lookout::{Action, Country, CountryRole, Document, DocumentKind, Name, NameKind, SubjectKind};
 use model::overrides::{Override, OverrideHeader};
 use model::policy::{Policies, Policy, Weighing};
-use model::record::{AccessLevel, Dataset, Source, Stamp};
+use model::record::{AccessLevel, Dataset, Stamp};
 use model::screen::Query;
 use model::seal::Keyring;
 use model::time::UnixMillis;
@@ -327,7 +327,7 @@ fn stored(judge: &Judge, n: u8, content: &Content, marked: &Marked) -> StoredRec
         state: None,
     }));
     let list = SourceList::new("list").expect("a code");
-    let source = content.listed.then(|| Source { list, reference: n.to_string() });
+    let source = content.listed.then(|| model::record::Source { list, reference: n.to_string() });
     let by = (marked.level, marked.labels.clone());
     let draft = judge.records.draft(id(n), &lookout, agency(marked.owner), by, source).expect("seals");
     StoredRecord::created(&draft, Stamp { by: user(marked.creator), at: NOW })

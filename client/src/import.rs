@@ -19,6 +19,7 @@ use proto::v1::{feed_request, import_request, load_request};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 use tokio_stream::wrappers::ReceiverStream;
+use tonic::metadata::MetadataValue;
 use tonic::transport::Channel;
 use tonic::{Request, Response, Status, Streaming};
 
@@ -371,7 +372,11 @@ impl<E: Entry> ImportSession<E> {
         for request in first {
             requests.try_send(request).map_err(|_| broken_off())?;
         }
-        let request = self.client.request(ReceiverStream::new(receiver), Duration::from_millis(DEADLINE_MAX_MS));
+        let mut request = self.client.request(ReceiverStream::new(receiver), Duration::from_millis(DEADLINE_MAX_MS));
+        if self.repeated {
+            // Acknowledged batches are not sent again, so this stream must not supersede a later import.
+            request.metadata_mut().insert("portcullis-resume", MetadataValue::from_static("1"));
+        }
         let begun = async {
             let mut answers = E::stream(channel, request).await?.into_inner();
             for _ in 0..answered {

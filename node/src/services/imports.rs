@@ -31,6 +31,9 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
 
+/// The metadata key of a stream that omits the batches acknowledged on an earlier one. The client library sets it.
+const RESUME: &str = "portcullis-resume";
+
 const IMPORT: Call = Call { name: "import", kind: EventKind::Import, need: Need::Function(Function::ListImport) };
 /// The level of what a list names.
 pub(super) const LEVEL: AccessLevel = AccessLevel::One;
@@ -96,6 +99,8 @@ pub(super) struct Running {
     pub tally: RunTally,
     /// Whether the last import had the same id, so that it pays to look for entries that have its mark.
     pub is_repeat: bool,
+    /// Whether the stream continues a broken one; see [`RESUME`].
+    pub resumes: bool,
 }
 
 impl Content {
@@ -157,7 +162,15 @@ impl Begin {
             let reason = "is the name of a feed of travel documents; give the list another one".into();
             return Err(Invalid::new("source", reason));
         }
-        Ok(Running { call, source, import, brings: self.brings, tally: RunTally::default(), is_repeat: false })
+        Ok(Running {
+            call,
+            source,
+            import,
+            brings: self.brings,
+            tally: RunTally::default(),
+            is_repeat: false,
+            resumes: false,
+        })
     }
 }
 
@@ -288,6 +301,7 @@ impl Api {
         step_of: fn(M) -> Option<Step>,
     ) -> Result<Response<Progress>, Status> {
         let (admitted, open) = self.admit_stream(call, &request).await?;
+        let resumes = request.metadata().contains_key(RESUME);
         let (api, mut steps) = (self.clone(), until_idle(request.into_inner()));
         let stream = async_stream::stream! {
             let _open = open;
@@ -314,7 +328,7 @@ impl Api {
                         if let Some(Step::Begin(begin)) = &step {
                             // What is wrong with it is said, and recorded, by the step itself.
                             let begun = begin.running(call).ok();
-                            running = begun.map(|it| Running { is_repeat: api.repeats_last_import(&it), ..it });
+                            running = begun.map(|it| Running { is_repeat: api.repeats_last_import(&it), resumes, ..it });
                         }
                         under_way.push_back(one_step(call, api.clone(), admitted.clone(), running.clone(), step));
                         // No batch may overtake a begin that is refused.

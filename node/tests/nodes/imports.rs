@@ -26,11 +26,18 @@ struct Import(mpsc::Sender<v1::ImportRequest>, Streaming<v1::ImportProgress>);
 
 impl Import {
     async fn begin(channel: &Channel, id: &str) -> Self {
+        Self::open(channel, id, false).await.unwrap()
+    }
+
+    async fn open(channel: &Channel, id: &str, resumes: bool) -> Result<Self, Status> {
         let (send, sent) = steps();
-        let answers = ImportsClient::new(channel.clone()).import(asked(sent)).await.unwrap().into_inner();
-        let mut import = Self(send, answers);
-        import.step(Step::Begin(v1::ImportBegin { source: SOURCE.into(), import_id: id.repeat(32) })).await.unwrap();
-        import
+        let mut request = asked(sent);
+        if resumes {
+            request.metadata_mut().insert("portcullis-resume", "1".parse().unwrap());
+        }
+        let mut import = Self(send, ImportsClient::new(channel.clone()).import(request).await?.into_inner());
+        import.step(Step::Begin(v1::ImportBegin { source: SOURCE.into(), import_id: id.repeat(32) })).await?;
+        Ok(import)
     }
 
     async fn send(&mut self, step: Step) {
@@ -141,5 +148,25 @@ fn lookouts_that_look_back_together_each_get_their_own_notices() {
             BTreeSet::from_iter(list.into_inner().notices.into_iter().map(|it| (it.record, it.kind))) == expected
         })
         .await;
+    });
+}
+
+#[test]
+fn a_resumed_import_goes_on_unless_another_has_begun() {
+    Cluster::start().run(1, async |channel| {
+        Import::begin(&channel, "a").await.step(batch(&[1, 2], NAME)).await.unwrap();
+        // The second time, only the answer to the finish was lost.
+        for _ in 0..2 {
+            let mut resumed = Import::open(&channel, "a", true).await.unwrap();
+            resumed.step(batch(&[3], NAME)).await.unwrap();
+            assert_eq!(resumed.step(Step::Finish(v1::ImportFinish {})).await.unwrap(), [0; 4]);
+        }
+
+        Import::begin(&channel, "b").await.step(batch(&[1, 2], NAME)).await.unwrap();
+        let mut later = Import::begin(&channel, "c").await;
+        later.step(batch(&[1, 2, 3], NAME)).await.unwrap();
+        let refusal = Import::open(&channel, "b", true).await.map(drop).unwrap_err();
+        assert_eq!(refusal.metadata().get(proto::metadata::CODE).unwrap(), "import-superseded");
+        assert_eq!(later.step(Step::Finish(v1::ImportFinish {})).await.unwrap(), [0; 4]);
     });
 }

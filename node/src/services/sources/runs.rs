@@ -7,6 +7,7 @@ use model::command::import::ImportBegin;
 use model::command::source::{ImportStep, TrackImport, held};
 use model::command::undo_import::BeginRun;
 use model::command::{Command, Outcome};
+use model::error::{Refusal, RefusalCode};
 use model::ids::{GroupId, SourceList};
 use model::level::Level;
 use model::source::{ImportChange, RunNumber, SourceState};
@@ -65,9 +66,12 @@ impl Api {
         undoes: Option<u64>,
     ) -> Result<(), ApiError> {
         self.check_source_owner(admitted, &running.source).await?;
+        let begun = if running.resumes { self.still_running(admitted, running).await? } else { Vec::new() };
         let run = self.track(admitted, running, ImportStep::Begin { undoes }).await?;
         let routing = self.routing()?;
-        for group in self.0.groups.ids().filter(|group| group.is_records()).collect::<Vec<_>>() {
+        for group in
+            self.0.groups.ids().filter(|group| group.is_records() && !begun.contains(group)).collect::<Vec<_>>()
+        {
             match routing.share(group) {
                 Some(_) => self.begin_in(group, admitted, running, run).await?,
                 // It may get slots before the import ends; if it does not answer now, it refuses the import then.
@@ -75,6 +79,21 @@ impl Api {
             }
         }
         Ok(())
+    }
+
+    /// The groups in which a resumed import has begun. It must not supersede a later import: its sweep would then remove the
+    /// entries that it sent earlier and the other one marked again.
+    async fn still_running(&self, admitted: &Admitted, running: &Running) -> Result<Vec<GroupId>, ApiError> {
+        let mut begun = Vec::new();
+        for share in self.current(admitted).await?.shares() {
+            let Some(last) = share.group().read(|state| state.import(&running.source))? else { continue };
+            if last.import != running.import {
+                let text = format!("another import of `{}` began while this one was interrupted", running.source);
+                return Err(Refusal::new(RefusalCode::ImportSuperseded, text).into());
+            }
+            begun.push(share.id());
+        }
+        Ok(begun)
     }
 
     async fn begin_in(

@@ -50,8 +50,15 @@ impl Api {
             return Err(Invalid::new("run", "another import has changed the source since; start again".into()).into());
         }
         let import = ImportId(u128::from(run).to_be_bytes());
-        let running =
-            Running { call, source, import, brings: Brings::Lookouts, tally: Default::default(), is_repeat: false };
+        let running = Running {
+            call,
+            source,
+            import,
+            brings: Brings::Lookouts,
+            tally: Default::default(),
+            is_repeat: false,
+            resumes: false,
+        };
         let mut answer = message::UndoImportResponse { run, ..Default::default() };
         let is_planned = resumed.is_some() && state.plan.as_ref().is_some_and(|plan| plan.import == import);
         if request.run == 0 || !is_planned {

@@ -190,7 +190,8 @@ impl Api {
         let progress = match step {
             None => return Err(Invalid::new("step", "is missing".into()).into()),
             Some(Step::Begin(begin)) => {
-                let running = begin.running(call)?;
+                let running =
+                    Running { resumes: running.as_ref().is_some_and(|it| it.resumes), ..begin.running(call)? };
                 if let Some(name) = interface_of(&running.source)
                     && self.directory(admitted, |state| INTERFACES.get(state.0, &name.to_string())).await?.is_some()
                 {

@@ -44,6 +44,8 @@ pub(super) enum Screen {
     Until(Instant),
     /// An incomplete screening that finds nothing new leaves the earlier result.
     Again,
+    /// The same with one search for each entry. Those that get no turn are listed in [`Amended::postponed`].
+    AgainSeparately,
 }
 
 /// A change of one flight. Both edits may run several times.
@@ -79,6 +81,8 @@ pub(super) struct Amended {
     pub restated: bool,
     pub replanned: bool,
     pub incomplete: bool,
+    /// Entries that were neither screened nor written, and need another amendment.
+    pub postponed: Vec<RecordId>,
 }
 
 struct Edit {
@@ -149,14 +153,16 @@ impl Api {
         let until = match amendment.screen {
             Screen::No => return Ok(edits),
             Screen::Until(until) => until,
-            Screen::Again => Instant::now() + admitted.left()? / 2,
+            Screen::Again | Screen::AgainSeparately => Instant::now() + admitted.left()? / 2,
         };
         let entries: Vec<&Passenger> = edits.iter().map(|edit| &edit.after).collect();
-        let screened = self.screen_entries(admitted, &entries, until).await?;
+        let screened =
+            self.screen_entries(admitted, &entries, until, amendment.screen == Screen::AgainSeparately).await?;
+        done.postponed.extend(edits.drain(screened.len()..).map(|edit| edit.id));
         for (edit, Screened { screening, mut hits }) in edits.iter_mut().zip(screened) {
             let new = &screening.findings - &edit.after.vetting.screening.findings;
             done.incomplete |= !screening.is_complete;
-            if screening.is_complete || amendment.screen != Screen::Again || !new.is_empty() {
+            if screening.is_complete || matches!(amendment.screen, Screen::Until(_)) || !new.is_empty() {
                 hits.retain(|hit| new.iter().any(|finding| finding.lookout == Some(hit.id)));
                 edit.new_hits = hits;
                 edit.after.vetting.screened(screening);

@@ -1,6 +1,7 @@
 //! Screens entries by the rules of a lane, against everything on primary. The sender's own sight plays no part.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use model::access::function::Function;
 use model::access::grants::Grants;
@@ -26,6 +27,8 @@ use crate::services::input::{Asks, Freshness};
 
 /// Travellers in one search. Lanes get their turn between two searches.
 const TOGETHER: usize = 16;
+/// Separate searches start only within this time, so that each has its full deadline and results are stored soon.
+const SEPARATELY_FOR: Duration = Duration::from_secs(1);
 
 /// What is looked up for one traveller.
 pub(super) struct Lookups {
@@ -94,18 +97,22 @@ impl Api {
 
     /// Screens entries against every write that was acknowledged before. What fails, or is not reached by `until`, is
     /// returned as incomplete.
+    ///
+    /// With `separately`, each entry has its own search, and the result may cover only the first entries, at least one.
     pub(super) async fn screen_entries(
         &self,
         admitted: &Admitted,
         entries: &[&Passenger],
         until: Instant,
+        separately: bool,
     ) -> Result<Vec<Screened>> {
         let left = || until.saturating_duration_since(Instant::now());
         // A stale replica clears nobody, but what it finds counts.
         let is_current =
             !entries.is_empty() && !left().is_zero() && self.0.store.catch_up(None, left() / 2).await.is_ok();
         let (rules, cut, mut all) = (self.boarding_rules()?, any_lane(admitted), Vec::new());
-        for entries in entries.chunks(TOGETHER) {
+        let begun = Instant::now();
+        for entries in entries.chunks(if separately { 1 } else { TOGETHER }) {
             let (mut questions, mut travellers) = (Vec::new(), Vec::new());
             for entry in entries {
                 let traveller = entry.traveller();
@@ -125,6 +132,9 @@ impl Api {
                 let noted = Box::pin(self.note_findings(&mut screened, &documents, &cut, admitted.at)).await;
                 screened.screening.is_complete = is_searched && noted.is_ok();
                 all.push(screened);
+            }
+            if separately && begun.elapsed() >= SEPARATELY_FOR {
+                break;
             }
             tokio::task::yield_now().await;
         }

@@ -117,8 +117,8 @@ impl Api {
                 return Ok(());
             }
             // One traveller whose search never finishes must not keep those beside it unchecked.
-            let together = if failed.contains(&id) { 1 } else { ENTRIES_MAX };
-            match self.watch_flight(node, (id, screened.get(&id).copied().unwrap_or(0)), &news, together).await {
+            let retry = if failed.contains(&id) { Screen::AgainSeparately } else { Screen::Again };
+            match self.watch_flight(node, (id, screened.get(&id).copied().unwrap_or(0)), &news, retry).await {
                 Ok(version) => {
                     watch.screened.insert(id, version);
                 }
@@ -178,7 +178,7 @@ impl Api {
         node: &Caller,
         (id, screened): (RecordId, u64),
         news: &Arc<News>,
-        together: usize,
+        retry: Screen,
     ) -> Result<u64> {
         let Some(record) = self.0.store.get(APIS, id).await? else { return Ok(0) };
         let (version, sender) = (record.header.version, &record.header.owner);
@@ -192,13 +192,16 @@ impl Api {
             let (api, news, entries) = (self.clone(), news.clone(), self.flight_entries(&admitted, id).await?);
             let due = self.0.work.run(move || api.entries_due(&admitted, (&flight, screened), &entries, &news)).await;
             let (unchecked, others) = due.unwrap_or_else(|| Err(ApiError::Internal("a comparison panicked".into())))?;
-            let batches =
-                Vec::from_iter(unchecked.chunks(together).chain(others.chunks(ENTRIES_MAX)).map(<[RecordId]>::to_vec));
             let mut incomplete = false;
-            for batch in batches {
-                self.0.store.catch_up(None, BARRIER).await?;
-                let amendment = Amendment { screen: Screen::Again, ..Amendment::of(id, sender) };
-                incomplete |= self.amend_flight(&self.watch_step(node)?, amendment, batch).await?.incomplete;
+            for (mut waiting, screen) in [(unchecked, retry), (others, Screen::Again)] {
+                while !waiting.is_empty() {
+                    self.0.store.catch_up(None, BARRIER).await?;
+                    let batch = Vec::from_iter(waiting.drain(..waiting.len().min(ENTRIES_MAX)));
+                    let amendment = Amendment { screen, ..Amendment::of(id, sender) };
+                    let done = self.amend_flight(&self.watch_step(node)?, amendment, batch).await?;
+                    incomplete |= done.incomplete;
+                    waiting.extend(done.postponed);
+                }
             }
             if incomplete && now < watched_until {
                 return Err(ApiError::Deadline);

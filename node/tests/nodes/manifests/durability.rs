@@ -31,11 +31,11 @@ fn try_at(cluster: &Cluster, node: u64, call: &str, request: Value) -> Option<Va
 
 /// Repeats a call until the cluster answers.
 #[track_caller]
-fn at(cluster: &Cluster, node: u64, call: &str, request: Value) -> Value {
+pub(super) fn at(cluster: &Cluster, node: u64, call: &str, request: Value) -> Value {
     eventually(|| try_at(cluster, node, call, request.clone()))
 }
 
-fn voyage(number: &str, people: impl IntoIterator<Item = (usize, &'static str)>) -> v1::Manifest {
+pub(super) fn voyage(number: &str, people: impl IntoIterator<Item = (usize, &'static str)>) -> v1::Manifest {
     let traveller = |(place, name): (usize, &str)| v1::ManifestTraveller {
         surname: name.into(),
         given_names: "Ivo".into(),
@@ -53,7 +53,7 @@ fn voyage(number: &str, people: impl IntoIterator<Item = (usize, &'static str)>)
     }
 }
 
-async fn send(person: &Person, manifest: v1::Manifest) -> v1::ManifestReceipt {
+pub(super) async fn send(person: &Person, manifest: v1::Manifest) -> v1::ManifestReceipt {
     let request =
         v1::SubmitManifestRequest { request_id: new_id().to_string(), manifest: Some(manifest), ..Default::default() };
     let mut request = person.asked(request);
@@ -81,24 +81,34 @@ fn draft(id: RecordId, kind: RecordKind, body: &impl Stored, keys: &[CaseKey]) -
     (draft, 0)
 }
 
-/// Stores an entry as a slow submission would: with a screening that found nothing, and may not have finished.
+/// A flight and its entries as a slow submission would leave them: screening found nothing, and may not have finished.
+pub(super) fn late_records(manifest: v1::Manifest, is_complete: bool) -> Vec<(Draft, u64)> {
+    let (now, sender, mut flight) = (new_id().time(), caller("ann").agency, Flight::default());
+    let message = message_from(v1::Manifest { revision: 2, ..manifest }, now).unwrap();
+    let (id, mut records) = (message.journey.id(&sender), Vec::new());
+    flight.merge(&message, now);
+    for traveller in &message.travellers {
+        let mut entry = Passenger::new(&sender, &message.journey);
+        entry.history.add(&message.sent, traveller);
+        (entry.vetting.screening.is_complete, entry.vetting.acknowledged) = (is_complete, 1);
+        entry.settle(&flight, &flight.plan(), now);
+        entry.counts().into_iter().for_each(|count| flight.counts.add(count, 1));
+        records.push(draft(RecordId::of_note(id, new_id()), RecordKind::Manifest, &entry, &entry.keys()));
+    }
+    records.insert(0, draft(id, RecordKind::Flight, &flight, &flight.keys()));
+    records
+}
+
 fn store_late(cluster: &Cluster, name: &'static str, is_complete: bool) {
-    let (request, caller, mut flight) = (new_id(), caller("ann"), Flight::default());
-    let message = message_from(v1::Manifest { revision: 2, ..voyage(name, [(0, name)]) }, request.time()).unwrap();
-    let mut entry = Passenger::new(&caller.agency, &message.journey);
-    flight.merge(&message, request.time());
-    entry.history.add(&message.sent, &message.travellers[0]);
-    (entry.vetting.screening.is_complete, entry.vetting.acknowledged) = (is_complete, 1);
-    entry.settle(&flight, &flight.plan(), request.time());
-    entry.counts().into_iter().for_each(|count| flight.counts.add(count, 1));
-    let records = vec![
-        draft(entry.flight, RecordKind::Flight, &flight, &flight.keys()),
-        draft(RecordId::of_note(entry.flight, request), RecordKind::Manifest, &entry, &entry.keys()),
-    ];
+    store(cluster, late_records(voyage(name, [(0, name)]), is_complete));
+}
+
+pub(super) fn store(cluster: &Cluster, records: Vec<(Draft, u64)>) {
+    let (request, caller, slot) = (new_id(), caller("ann"), records[0].0.id.slot());
     let command = Command::WriteManifest(WriteManifest { records, event: event(request, &caller, request.time()) });
     let envelope = Envelope { request, caller: Some(caller), ..raft::outbox::of_the_cluster(command) };
     let routing = cluster.node(1).groups().routing().unwrap();
-    let group = routing.holder(entry.flight.slot()).unwrap().group();
+    let group = routing.holder(slot).unwrap().group();
     let [_, repeated] = [(); 2].map(|()| cluster.run(1, async |_| group.propose(&envelope, DEADLINE).await).unwrap());
     assert!(matches!(repeated, Outcome::Refused(_)), "{repeated:?}");
 }

@@ -9,9 +9,12 @@ use futures_util::future::join_all;
 use model::audit::found_by::FoundBy;
 use model::audit::leaf::StoredLeaf;
 use model::ids::GroupId;
+use model::storage;
+use model::storage::tables::LEAVES;
 use model::time::UnixMillis;
 use raft::error::GroupError;
 use raft::group::Group;
+use raft::machine::State;
 
 use super::Api;
 use crate::audit::is_in_reach;
@@ -20,6 +23,8 @@ use crate::runtime::error::ApiError;
 
 /// Rows that are read at a time.
 const ROWS: usize = 512;
+/// A token with more rows than these is read backwards.
+const FORWARD_ROWS_MAX: usize = 16;
 /// One log among several is waited for so long, and for half of a call's time at most.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 
@@ -160,10 +165,7 @@ impl Part<'_> {
         if self.found.is_empty() && !self.is_last && !left.is_empty() {
             let (rows, more) = self.group.read(|state| match order {
                 Order::OldestFirst => state.leaves_found(ways, left.start, ROWS).map(|page| (page.rows, page.cut)),
-                Order::NewestFirst => state.newest_found(ways, left.end, ROWS).map(|rows| {
-                    let more = rows.len() == ROWS;
-                    (rows, more)
-                }),
+                Order::NewestFirst => newest_rows(state, ways, &left),
             })?;
             self.is_last = !more || rows.last().is_none_or(|last| !left.contains(last));
             self.found = rows.into_iter().filter(|index| left.contains(index)).collect();
@@ -173,9 +175,23 @@ impl Part<'_> {
 
     fn leaf(&self, index: u64, timed: bool) -> Result<(u64, u64, StoredLeaf), ApiError> {
         let damaged = |reason: String| ApiError::Internal(format!("leaf {index} of {}: {reason}", self.group.id()));
-        let row = self.group.read(|state| state.leaves(index, 1))?.rows.pop().filter(|(at, _)| *at == index);
-        let (_, stored) = row.ok_or_else(|| damaged("is missing".into()))?;
+        let row = self.group.read(|state| LEAVES.get(state.0, &index))?;
+        let stored = row.ok_or_else(|| damaged("is missing".into()))?;
         let opened = timed.then(|| stored.open(index)).transpose().map_err(|error| damaged(error.to_string()))?;
         Ok((opened.map_or(0, |leaf| leaf.recorded_ms), index, stored))
     }
+}
+
+/// The newest leaves before the end of a range that the ways find, and whether the range may hold more.
+fn newest_rows(state: State<'_>, ways: &[FoundBy], range: &Range<u64>) -> storage::Result<(Vec<u64>, bool)> {
+    // Most tokens have few rows or none, and only a forward scan can use the store's Bloom filters.
+    if let [FoundBy::Token(_)] = ways {
+        let page = state.leaves_found(ways, range.start, FORWARD_ROWS_MAX)?;
+        if !page.cut {
+            return Ok((page.rows.into_iter().rev().filter(|index| range.contains(index)).collect(), false));
+        }
+    }
+    let rows = state.newest_found(ways, range.end, ROWS)?;
+    let more = rows.len() == ROWS;
+    Ok((rows, more))
 }

@@ -43,6 +43,8 @@ pub enum Behaviour {
 pub struct Node {
     pub script: VecDeque<Behaviour>,
     pub calls: Vec<String>,
+    /// For each import stream, whether it had the resume header.
+    pub resumes: Vec<bool>,
 }
 
 impl Node {
@@ -66,7 +68,7 @@ impl Fake {
     pub fn new<const N: usize>(scripts: [&[Behaviour]; N]) -> Self {
         let fake = Self::default();
         for (at, script) in scripts.into_iter().enumerate() {
-            let node = Node { script: script.iter().cloned().collect(), calls: Vec::new() };
+            let node = Node { script: script.iter().cloned().collect(), ..Node::default() };
             fake.nodes.lock().expect("lock").insert(format!("n{}:1", at + 1), node);
         }
         fake
@@ -289,6 +291,8 @@ impl StreamingService<v1::ImportRequest> for Imports {
 
     fn call(&mut self, request: Request<Streaming<v1::ImportRequest>>) -> Self::Future {
         let served = self.0.clone();
+        let resumes = request.metadata().contains_key(proto::metadata::RESUME);
+        served.fake.nodes.lock().expect("lock").get_mut(&served.node).expect("node").resumes.push(resumes);
         let mut steps = request.into_inner();
         let stream = async_stream::try_stream! {
             let mut batches = 0;

@@ -166,7 +166,7 @@ pub fn entry_bytes<E: Entry>(entry: &E) -> usize {
 }
 
 /// Batches on their way at a time: enough that the cluster never waits for the reader, few enough to bound memory.
-const WINDOW: usize = 4;
+pub(crate) const WINDOW: usize = 4;
 /// A batch is acknowledged within this time, or the stream counts as broken.
 pub(crate) const BATCH_TIMEOUT: Duration = Duration::from_secs(10);
 /// The end of an import sweeps every records group.
@@ -375,7 +375,7 @@ impl<E: Entry> ImportSession<E> {
         let mut request = self.client.request(ReceiverStream::new(receiver), Duration::from_millis(DEADLINE_MAX_MS));
         if self.repeated {
             // Acknowledged batches are not sent again, so this stream must not supersede a later import.
-            request.metadata_mut().insert("portcullis-resume", MetadataValue::from_static("1"));
+            request.metadata_mut().insert(proto::metadata::RESUME, MetadataValue::from_static("1"));
         }
         let begun = async {
             let mut answers = E::stream(channel, request).await?.into_inner();
@@ -434,6 +434,19 @@ mod tests {
             session.acknowledged().await.expect("acknowledged");
             session.finish().await.expect("finishes");
             assert_eq!(session.repeated(), repeated);
+        }
+    }
+
+    #[tokio::test]
+    async fn the_resume_header_is_sent_on_reconnect_only() {
+        for (first, expected) in [(Work, vec![false]), (BreakAfter(1), vec![false, true])] {
+            let fake = Fake::new([&[first], &[Work]]);
+            let mut session = client(&fake, Duration::from_secs(5)).begin_import("list", "id").await.expect("begins");
+            session.send(vec![entry(1)]).await.expect("sends");
+            session.acknowledged().await.expect("acknowledged");
+            session.finish().await.expect("finishes");
+            let nodes = fake.nodes.lock().expect("lock");
+            assert_eq!(nodes.values().flat_map(|node| node.resumes.clone()).collect::<Vec<_>>(), expected);
         }
     }
 

@@ -57,6 +57,8 @@ pub mod metadata {
     pub const CLIENT: &str = "portcullis-client";
     /// The caller's signature under a statement of what he asks for, where it gives rights (`model::signed`).
     pub const SIGNATURE: &str = "portcullis-signature";
+    /// Present on an import stream that omits the batches acknowledged on an earlier one.
+    pub const RESUME: &str = "portcullis-resume";
     /// Stable code of an error.
     pub const CODE: &str = "portcullis-code";
     /// The field at fault.

@@ -3,6 +3,7 @@
 
 mod batch;
 mod sweep;
+mod unchanged;
 
 use std::pin::Pin;
 use std::time::Duration;
@@ -19,6 +20,7 @@ use model::limits::DEADLINE_MAX_MS;
 use model::record::{AccessLevel, Draft};
 use model::storage::tables::INTERFACES;
 use model::travel_document::{feed_of, source_of};
+use proto::metadata::RESUME;
 use proto::v1 as message;
 use proto::v1::{feed_request, import_request};
 use tonic::{Request, Response, Status, Streaming};
@@ -31,14 +33,11 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
 
-/// The metadata key of a stream that omits the batches acknowledged on an earlier one. The client library sets it.
-const RESUME: &str = "portcullis-resume";
-
 const IMPORT: Call = Call { name: "import", kind: EventKind::Import, need: Need::Function(Function::ListImport) };
 /// The level of what a list names.
 pub(super) const LEVEL: AccessLevel = AccessLevel::One;
 /// Batches of a stream that are under way at a time.
-const PIPELINE: usize = 4;
+pub(super) const PIPELINE: usize = 4;
 /// Sealed bytes of the drafts of one command.
 const DRAFT_BYTES_MAX: usize = 384 * 1024;
 
@@ -192,17 +191,21 @@ impl Api {
             Some(Step::Begin(begin)) => {
                 let running =
                     Running { resumes: running.as_ref().is_some_and(|it| it.resumes), ..begin.running(call)? };
-                if let Some(name) = interface_of(&running.source)
-                    && self.directory(admitted, |state| INTERFACES.get(state.0, &name.to_string())).await?.is_some()
-                {
-                    return Err(Invalid::new("source", format!("is reserved for the interface {name}")).into());
-                }
                 self.begin(admitted, &running).await
             }
             Some(Step::Batch { entries, kept }) => self.import_batch(admitted, begun()?, (entries, kept)).await,
             Some(Step::Load(entries)) => self.load(admitted, &begun()?.source, entries).await,
             Some(Step::Finish) => self.finish(admitted, begun()?).await,
         }?;
+        self.release_step(call, admitted, progress).await
+    }
+
+    async fn release_step(
+        &self,
+        call: Call,
+        admitted: &Admitted,
+        progress: message::ImportProgress,
+    ) -> Result<Released<message::ImportProgress>, ApiError> {
         let mut header = admitted.event(call.kind);
         let changed = progress.created + progress.updated + progress.removed > 0;
         header.verdict = if changed { Verdict::Changed } else { Verdict::Unchanged }.number();
@@ -212,6 +215,11 @@ impl Api {
     }
 
     async fn begin(&self, admitted: &Admitted, running: &Running) -> Result<message::ImportProgress, ApiError> {
+        if let Some(name) = interface_of(&running.source)
+            && self.directory(admitted, |state| INTERFACES.get(state.0, &name.to_string())).await?.is_some()
+        {
+            return Err(Invalid::new("source", format!("is reserved for the interface {name}")).into());
+        }
         self.may_enter(admitted, LEVEL)?;
         if running.brings != Brings::Records {
             self.begin_run(admitted, running, None).await?;

@@ -8,7 +8,9 @@ use proto::v1::import_request::Step;
 use proto::v1::imports_client::ImportsClient;
 use proto::v1::lookouts_client::LookoutsClient;
 use proto::v1::notices_client::NoticesClient;
+use proto::v1::preview_request::Step as PreviewStep;
 use proto::v1::primary_client::PrimaryClient;
+use proto::v1::sources_client::SourcesClient;
 use tokio::sync::mpsc;
 use tonic::transport::Channel;
 use tonic::{Status, Streaming};
@@ -33,7 +35,7 @@ impl Import {
         let (send, sent) = steps();
         let mut request = asked(sent);
         if resumes {
-            request.metadata_mut().insert("portcullis-resume", "1".parse().unwrap());
+            request.metadata_mut().insert(proto::metadata::RESUME, "1".parse().unwrap());
         }
         let mut import = Self(send, ImportsClient::new(channel.clone()).import(request).await?.into_inner());
         import.step(Step::Begin(v1::ImportBegin { source: SOURCE.into(), import_id: id.repeat(32) })).await?;
@@ -127,6 +129,77 @@ fn a_repeated_import_skips_the_log_and_still_restores_delists_and_yields_to_a_la
         let counts = racing.answer().await.unwrap();
         let name = stored(&channel, rest[0]).await.lookout.unwrap().names.remove(0).full;
         assert!(matches!((counts, name.as_str()), ([10, 1, 0, 0], NAME) | ([10, 0, 1, 0], OTHER)), "{counts:?} {name}");
+    });
+}
+
+/// A preview of the import `a`, with all rows compared.
+struct Preview(mpsc::Sender<v1::PreviewRequest>, Streaming<v1::PreviewResponse>);
+
+impl Preview {
+    async fn of(channel: &Channel, rows: &[u64]) -> Self {
+        let (send, sent) = steps();
+        let mut answers = SourcesClient::new(channel.clone()).preview_list(asked(sent)).await.unwrap().into_inner();
+        let begin = v1::ImportBegin { source: SOURCE.into(), import_id: "a".repeat(32) };
+        send.send(v1::PreviewRequest { step: Some(PreviewStep::Begin(begin)) }).await.unwrap();
+        for &row in rows {
+            let Step::Batch(entries) = batch(&[row], NAME) else { unreachable!() };
+            send.send(v1::PreviewRequest { step: Some(PreviewStep::Lookouts(entries)) }).await.unwrap();
+        }
+        for _ in 0..=rows.len() {
+            assert!(answers.message().await.unwrap().unwrap().rejected.is_empty());
+        }
+        Self(send, answers)
+    }
+
+    async fn completes(mut self, finish: &v1::PreviewFinish) -> bool {
+        self.0.send(v1::PreviewRequest { step: Some(PreviewStep::Finish(finish.clone())) }).await.unwrap();
+        self.1.message().await.unwrap().unwrap().completed
+    }
+}
+
+#[test]
+fn a_preview_completes_an_import_only_if_the_source_still_equals_the_list() {
+    Cluster::start().run(1, async |channel| {
+        let rows = Vec::from_iter(0..8);
+        let finish = v1::PreviewFinish { removes: true, complete_unchanged: true, ..Default::default() };
+        import(&channel, "a", &rows, 8).await;
+        assert!(Preview::of(&channel, &rows).await.completes(&finish).await);
+        let list = SourcesClient::new(channel.clone()).list(asked(v1::ListSourcesRequest::default())).await.unwrap();
+        let last = list.into_inner().sources.remove(0).last.unwrap();
+        assert_eq!((last.result.as_str(), last.change.unwrap().unchanged), ("imported", 8));
+
+        for other in [
+            v1::PreviewFinish { dry_run: true, ..finish.clone() },
+            v1::PreviewFinish { removes: false, ..finish.clone() },
+            v1::PreviewFinish { complete_unchanged: false, ..finish.clone() },
+        ] {
+            assert!(!Preview::of(&channel, &rows).await.completes(&other).await, "{other:?}");
+        }
+        for count in [0, 7, 9] {
+            assert!(!Preview::of(&channel, &Vec::from_iter(0..count)).await.completes(&finish).await, "{count} rows");
+        }
+
+        let (request_id, id) = (new_id().to_string(), stored(&channel, 3).await.id);
+        let edit = v1::UpdateLookoutRequest { request_id, id, expected_version: 1, lookout: create(OTHER).lookout };
+        LookoutsClient::new(channel.clone()).update(asked(edit)).await.unwrap();
+        assert!(!Preview::of(&channel, &rows).await.completes(&finish).await);
+        assert_eq!(import(&channel, "a", &rows, 8).await, [0, 1, 7, 0]);
+
+        // Another import changes a compared row. Then `a` begins again, so only the row's mark shows it.
+        let preview = Preview::of(&channel, &rows).await;
+        Import::begin(&channel, "b").await.step(batch(&[3], OTHER)).await.unwrap();
+        Import::begin(&channel, "a").await;
+        assert!(!preview.completes(&finish).await);
+        assert_eq!(import(&channel, "a", &rows, 8).await, [0, 1, 7, 0]);
+
+        // A compared row is removed, and all others have the right mark.
+        let preview = Preview::of(&channel, &rows).await;
+        for id in ["b", "a"] {
+            import(&channel, id, &rows[1..], 8).await;
+        }
+        assert!(!preview.completes(&finish).await);
+        assert_eq!(import(&channel, "a", &rows, 8).await, [1, 0, 7, 0]);
+        assert!(Preview::of(&channel, &rows).await.completes(&finish).await);
     });
 }
 

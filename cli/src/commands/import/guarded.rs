@@ -76,6 +76,7 @@ impl Job<'_> {
             // Sources in these formats may be fed by scripts that expect no approval.
             default_limit: !matches!(first.format(), Format::OfacSdn | Format::UnXml | Format::Csv | Format::Ndjson),
             fields: findings.fields,
+            complete_unchanged: true,
         };
         findings.columns.iter().for_each(|columns| self.observer.note(&columns.to_string()));
         let mut unread = Some(first);
@@ -115,6 +116,10 @@ impl Job<'_> {
                 } else {
                     "dry run: nothing is changed; the import would be held for approval"
                 });
+                report(pass, &self.manner, self.guards.checks, self.observer)?
+            }
+            Some(mut pass) if preview.completed => {
+                pass.summary.unchanged = preview.change.unwrap_or_default().unchanged;
                 report(pass, &self.manner, self.guards.checks, self.observer)?
             }
             _ if !preview.held.is_empty() => return Err(held(preview.held)),

@@ -33,17 +33,15 @@ impl<E: Entry> Destination<E> for ImportSession<E> {
     }
 }
 
-impl<E: Previewable> Destination<E> for Preview {
+impl<E: Previewable> Destination<E> for Preview<E> {
     const IS_PREVIEW: bool = true;
 
     async fn put(&mut self, batch: Batch<E>) -> Result<Option<Acknowledged<E>>, ClientError> {
-        let entries = batch.entries.clone();
-        let progress = v1::ImportProgress { rejected: self.send(batch).await?, ..Default::default() };
-        Ok(Some(Acknowledged { entries, progress }))
+        self.send(batch).await
     }
 
     async fn outstanding(&mut self) -> Result<Option<Acknowledged<E>>, ClientError> {
-        Ok(None)
+        self.acknowledged().await
     }
 }
 

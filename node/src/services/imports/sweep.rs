@@ -23,12 +23,21 @@ impl Api {
         admitted: &Admitted,
         running: &Running,
     ) -> Result<message::ImportProgress, ApiError> {
-        let mut progress = message::ImportProgress::default();
         if self.named(admitted, running).await? == 0 {
             let text = "the list names none: nothing is removed; an empty list is taken for a broken one";
             return Err(Invalid::new("entries", text.into()).into());
         }
         self.count_sweep(admitted, running).await?;
+        self.sweep_groups(admitted, running).await
+    }
+
+    /// Removes the records without the import's mark, and ends the import in every group.
+    pub(super) async fn sweep_groups(
+        &self,
+        admitted: &Admitted,
+        running: &Running,
+    ) -> Result<message::ImportProgress, ApiError> {
+        let mut progress = message::ImportProgress::default();
         // A sweep passes over what is on its way to another group: a slot is swept once it has stood still through one.
         let (mut left, renewed) = (SlotSet::all(), || admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS)));
         while let Some(first) = left.iter().next() {

@@ -284,7 +284,7 @@ impl Api {
         self.visit_marks(source, limit, &mut |_, _| {}).await
     }
 
-    async fn visit_marks(
+    pub(in crate::services) async fn visit_marks(
         &self,
         source: &SourceList,
         limit: u64,

@@ -13,6 +13,7 @@ use model::source::{FIELDS_MAX, LARGE_PERCENT};
 use proto::v1 as message;
 use proto::v1::PreviewResponse;
 use proto::v1::preview_request::Step;
+use tokio::sync::oneshot;
 use tonic::{Request, Response, Status, Streaming};
 
 use super::compare::{COUNT_MAX, Tally};
@@ -20,7 +21,7 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::asked::Asked;
-use crate::services::imports::{Begin, Brings, Entry, LEVEL, Running};
+use crate::services::imports::{Begin, Brings, Entry, LEVEL, PIPELINE, Running};
 use crate::services::{Api, Call, until_idle};
 
 pub type Answers = Pin<Box<dyn Stream<Item = Result<Released<PreviewResponse>, Status>> + Send>>;
@@ -33,6 +34,12 @@ struct Preview {
     named: BTreeSet<RecordId>,
 }
 
+/// Passes the preview from step to step. Steps compare in order, and only their waits for the audit log overlap.
+struct Handover {
+    previous: Option<oneshot::Receiver<Option<Preview>>>,
+    next: oneshot::Sender<Option<Preview>>,
+}
+
 impl Api {
     pub(super) async fn preview(
         &self,
@@ -41,34 +48,46 @@ impl Api {
         request: Request<Streaming<message::PreviewRequest>>,
     ) -> Result<Response<Answers>, Status> {
         let (admitted, open) = self.admit_stream(call, &request).await?;
-        let (api, mut requests) = (self.clone(), until_idle(request.into_inner()));
+        let (api, mut last) = (self.clone(), None);
+        let steps = until_idle(request.into_inner()).map(move |request| {
+            let (next, receiver) = oneshot::channel();
+            let handover = Handover { previous: last.replace(receiver), next };
+            api.clone().serve_preview_step(call, brings, admitted.clone(), handover, request)
+        });
+        let mut answers: Answers = Box::pin(steps.buffered(PIPELINE));
         Ok(Response::new(Box::pin(async_stream::try_stream! {
-            let (_open, mut preview) = (open, None);
-            while let Some(request) = requests.next().await {
-                yield api.serve_preview_step(call, brings, &admitted, &mut preview, request?).await?;
+            let _open = open;
+            while let Some(answer) = answers.next().await {
+                yield answer?;
             }
         })))
     }
 
     async fn serve_preview_step(
-        &self,
+        self,
         call: Call,
         brings: Brings,
-        admitted: &Admitted,
-        preview: &mut Option<Preview>,
-        request: message::PreviewRequest,
-    ) -> Result<Released<PreviewResponse>, ApiError> {
-        let place = self.0.admission.turn(admitted).await;
-        let mut admitted = self.for_step(admitted, request.terms(), preview.as_ref().map(|it| &it.running));
+        admitted: Admitted,
+        Handover { previous, next }: Handover,
+        request: Result<message::PreviewRequest, Status>,
+    ) -> Result<Released<PreviewResponse>, Status> {
+        let request = request?;
+        let preview = match previous {
+            Some(previous) => previous.await.map_err(|_| Status::aborted("an earlier step of the preview failed"))?,
+            None => None,
+        };
+        let place = self.0.admission.turn(&admitted).await;
+        let mut admitted = self.for_step(&admitted, request.terms(), preview.as_ref().map(|it| &it.running));
         admitted.hold(&place);
         let step = async |admitted: &Admitted, request: message::PreviewRequest| {
-            let mut payload = admitted.payload();
-            let answer = self.preview_step((call, brings), admitted, preview, request.step, &mut payload).await?;
+            let (mut preview, mut payload) = (preview, admitted.payload());
+            let answer = self.preview_step((call, brings), admitted, &mut preview, request.step, &mut payload).await?;
+            drop(next.send(preview));
             let mut header = admitted.event(call.kind);
             header.verdict = Verdict::Unchanged.number();
             self.release(admitted, Unreleased::new(answer, None, header, payload)).await
         };
-        self.run(call, admitted, request, step).await
+        self.run(call, admitted, request, step).await.map_err(Status::from)
     }
 
     async fn preview_step(
@@ -116,7 +135,7 @@ impl Api {
         &self,
         admitted: &Admitted,
         Preview { running, mut tally, named }: Preview,
-        message::PreviewFinish { removes, dry_run, default_limit, fields }: message::PreviewFinish,
+        message::PreviewFinish { removes, dry_run, default_limit, fields, complete_unchanged }: message::PreviewFinish,
         payload: &mut EventPayload,
     ) -> Result<PreviewResponse, ApiError> {
         if fields.len() > FIELDS_MAX {
@@ -134,6 +153,8 @@ impl Api {
         }
         let mut state = self.source_state(admitted, source).await?;
         state.limit_percent = state.limit_percent.or((dry_run && default_limit).then_some(LARGE_PERCENT));
+        let may_complete = complete_unchanged && removes && !dry_run;
+        let completed = may_complete && self.complete_unchanged(admitted, &running, &named, change).await?;
         let (ids, examples) = tally.examples.into_iter().unzip();
         payload.beside = Beside::of(ids, Vec::new());
         payload.terms.push(Term { field: "change".into(), value: change.to_string() });
@@ -148,6 +169,7 @@ impl Api {
                 .collect(),
             reports_kept: tally.reports_kept,
             examples,
+            completed,
             ..PreviewResponse::default()
         })
     }

@@ -17,7 +17,6 @@ use model::life::NoticeKind;
 use model::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX, LOOK_BACK_NOTICES_MAX, NOTICES_QUEUE_MAX};
 use model::record::{RecordKind, StoredRecord};
 use model::screen::Query;
-use model::time::UnixMillis;
 use prometheus::IntGauge;
 use proto::v1 as message;
 use search::PreparedRecord;
@@ -29,7 +28,6 @@ use super::{Alike, Findings, NEWEST_QUERIES, NO_CROSSING_KEY, OLDER_PASSAGES, Pa
 use crate::audit::Released;
 use crate::gate::{Admitted, Need, PRIMARY};
 use crate::records::DATASET;
-use crate::records::walk::Walk;
 use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
 use crate::services::lookouts::sighted;
@@ -52,12 +50,6 @@ const TURN: Duration = Duration::from_millis(50);
 
 /// A lookout that was written, and by whom.
 pub struct Written(RecordId, Admitted);
-
-/// What there is to search. The look-backs of one turn share it.
-struct History {
-    period: Period,
-    has_crossings: bool,
-}
 
 /// What a look-back has to tell the writer.
 struct Missed {
@@ -101,8 +93,8 @@ impl Api {
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_cut) = self
             .aside(admitted, move |api, admitted| async move {
-                let history = api.look_back_history(admitted.at.before(u64::from(days) * DAY_MS)).await?;
-                api.missed(&admitted, &record, &history).await
+                let period = api.period_from(admitted.at.before(u64::from(days) * DAY_MS))?;
+                api.missed(&admitted, &record, &period).await
             })
             .await?;
         let rows = missed.into_iter().map(|(_, row)| row).collect();
@@ -117,24 +109,16 @@ impl Api {
         self.release_page((LOOK_BACK, admitted), findings, page).await
     }
 
-    async fn look_back_history(&self, from: UnixMillis) -> Result<History, ApiError> {
-        // If the scan fails, crossings are searched anyway.
-        let first = self.0.store.scan(&Walk::all(RecordKind::Crossing, 1), None).await;
-        let is_empty = first.is_ok_and(|(records, next)| records.is_empty() && next.is_none());
-        Ok(History { period: self.period_from(from)?, has_crossings: !is_empty })
-    }
-
     /// The encounters of a period that a lookout would have hit and did not, each by its crossing where there is
     /// one; and whether there were more than were looked at.
     async fn missed(
         &self,
         reader: &Admitted,
         record: &StoredRecord,
-        History { period, has_crossings }: &History,
+        period: &Period,
     ) -> Result<(Vec<(RequestId, Row)>, bool), ApiError> {
         let lookout = self.0.records.open(record)?;
-        let crossings =
-            if *has_crossings { self.crossings_like(reader, &lookout, period.from).await? } else { Default::default() };
+        let crossings = self.crossings_like(reader, &lookout, period.from).await?;
         let queries = self.queries_like(reader, &lookout, period).await?;
         let is_cut = crossings.is_cut || queries.is_cut;
         if crossings.all.is_empty() && queries.all.is_empty() {
@@ -197,9 +181,9 @@ impl Api {
         while let Some(Written(_, first)) = batch.get(next) {
             let (all, from) = (batch.clone(), first.at.before(u64::from(LOOK_BACK_DAYS) * DAY_MS));
             let turn = move |api: Self, _: Admitted| async move {
-                let (history, begun, mut looks) = (api.look_back_history(from).await?, Instant::now(), Vec::new());
+                let (period, begun, mut looks) = (api.period_from(from)?, Instant::now(), Vec::new());
                 for written in all[next..].iter().take(TURN_MAX) {
-                    looks.push(api.find_missed(written, &history).await);
+                    looks.push(api.find_missed(written, &period).await);
                     if begun.elapsed() >= TURN {
                         break;
                     }
@@ -224,7 +208,7 @@ impl Api {
     }
 
     /// Notices go to a lookout's creator, so they cover only that user's own writes and what that user may read.
-    async fn find_missed(&self, Written(id, writer): &Written, history: &History) -> Result<Option<Missed>, ApiError> {
+    async fn find_missed(&self, Written(id, writer): &Written, period: &Period) -> Result<Option<Missed>, ApiError> {
         let Some(reader) = self.0.gate.also_as(&writer.renewed(DEADLINE), Function::QueryHistory) else {
             return Ok(None);
         };
@@ -233,7 +217,7 @@ impl Api {
         if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {
             return Ok(None);
         }
-        let (mut encounters, is_cut) = self.missed(&reader, &record, history).await?;
+        let (mut encounters, is_cut) = self.missed(&reader, &record, period).await?;
         if encounters.is_empty() && !is_cut {
             return Ok(None);
         }

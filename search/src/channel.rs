@@ -6,6 +6,7 @@
 //! division of the Latin word alone. Assumes Latin words of `a` to `z`.
 
 mod latin;
+mod spellings;
 
 use std::collections::BTreeMap;
 
@@ -28,15 +29,6 @@ const ALIKE: &str = "rn>m m>rn nn>m cl>d d>cl vv>w w>vv li>h h>li l>i i>l u>v v>
 const KEYBOARD: [&[u8]; 3] = [b"qwertyuiop", b"asdfghjkl", b"zxcvbnm"];
 /// Letters of a word that are compared; no name is longer.
 const LETTERS_MAX: usize = 32;
-/// Spellings of a word of another script, and Latin runs tried for a run of its letters; beyond so many hundredths of a bit
-/// from the likeliest one they are not tried.
-const SPELLINGS_MAX: usize = 14;
-const RUNS_MAX: usize = 12;
-/// The same for a script of which a letter is a syllable or a word: few letters, many readings.
-const READINGS_MAX: usize = 30;
-const SPELLINGS_WITHIN: u32 = 1_100;
-/// An `h` between vowels that are not written, which would else be taken for a part of the consonant before it: `Shehata`, `Bahadori`.
-const SPOKEN: u32 = 100;
 /// The longest runs of a pair.
 const SOURCE_RUN: usize = 6;
 const TARGET_RUN: usize = 2;
@@ -164,51 +156,6 @@ impl Channel {
     /// What runs cost together.
     fn pair(&self, source: u16, target: u16) -> Option<u32> {
         self.pairs.get(&(source, target)).copied().map(u32::from)
-    }
-
-    /// The likeliest Latin words that a word may stand for, in the form that a caller compares them by, each form once, the
-    /// likeliest first. For that alone: letters that nobody writes (vowels of Arabic) are not guessed, but around an `h`.
-    pub fn spellings(&self, text: &str, form: impl Fn(&str) -> String) -> Vec<String> {
-        let ends: Vec<usize> = text.char_indices().map(|(at, _)| at).chain([text.len()]).take(LETTERS_MAX).collect();
-        let (most, tried) = if self.target_max == 1 { (READINGS_MAX, READINGS_MAX) } else { (SPELLINGS_MAX, RUNS_MAX) };
-        // Per place, the forms of what was read so far, each with its likeliest spelling and the cost.
-        let mut read: Vec<BTreeMap<String, (u32, String)>> = vec![BTreeMap::new(); ends.len()];
-        read[0].insert(String::new(), (0, String::new()));
-        // What follows costs the same after any beginning, so one that is too far behind the cheapest never catches up.
-        let mut least = vec![u32::MAX; ends.len()];
-        for at in 0..ends.len() - 1 {
-            let mut best: Vec<(u32, String)> = std::mem::take(&mut read[at]).into_values().collect();
-            best.sort_unstable();
-            best.truncate(most);
-            for (cost, so_far) in best {
-                for to in at + 1..=(at + self.target_max).min(ends.len() - 1) {
-                    let runs = self.stand_for.get(&text[ends[at]..ends[to]]).map_or(&[][..], Vec::as_slice);
-                    let skipped = [("", REPLACED as u16)];
-                    let runs = if runs.is_empty() && to == at + 1 { &skipped[..] } else { runs };
-                    let ways = |&(latin, more): &(&'static str, u16)| {
-                        let cost = cost + u32::from(more);
-                        let spoken = (self.abjad && latin.starts_with('h')).then_some((cost + SPOKEN, latin, "a"));
-                        [(cost, latin, "")].into_iter().chain(spoken)
-                    };
-                    for (cost, latin, vowel) in runs.iter().take(tried).flat_map(ways) {
-                        least[to] = least[to].min(cost);
-                        if cost - least[to] > SPELLINGS_WITHIN {
-                            continue;
-                        }
-                        let longer = [&so_far, vowel, latin, vowel].concat();
-                        let held = read[to].entry(form(&longer)).or_insert((u32::MAX, String::new()));
-                        if cost < held.0 {
-                            *held = (cost, longer);
-                        }
-                    }
-                }
-            }
-        }
-        let last = read.pop().unwrap_or_default();
-        let mut all: Vec<(u32, String)> = last.into_iter().map(|(form, (cost, _))| (cost, form)).collect();
-        all.sort_unstable();
-        let within = all.first().map_or(0, |(cost, _)| cost + SPELLINGS_WITHIN);
-        all.into_iter().filter(|(cost, _)| *cost <= within).take(most).map(|(_, form)| form).collect()
     }
 
     /// A Latin word, ready to be compared.

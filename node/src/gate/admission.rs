@@ -33,8 +33,8 @@ use crate::runtime::error::ApiError;
 
 /// Calls about people, sessions and the cluster that are served at a time.
 const CONTROL_PLACES: usize = 64;
-/// Changes that are under way at a time: they wait for the log, which takes many at once.
-const WRITE_PLACES: usize = 512;
+/// Changes that work at a time. As many again may be parked.
+const WRITE_PLACES: usize = 256;
 /// Calls of gateways at a time. Most only wait, so they take no place from queries; heavy work also takes a turn.
 const EXCHANGE_PLACES: usize = 1_024;
 /// Between two attempts of a row at a queue that is full.

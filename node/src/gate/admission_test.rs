@@ -217,6 +217,18 @@ async fn a_permit_serves_others_until_the_last_quorum_wait_of_its_request_ends()
 }
 
 #[tokio::test]
+async fn writes_and_administration_release_their_permits_during_quorum_waits() {
+    for (function, priority) in [(Function::LookoutCreate, Priority::Write), (Function::UserSuspend, Priority::Control)]
+    {
+        let (admission, mut request) = (admission(1, None), asks("clerk", "desk"));
+        let place = admission.enter(Need::Function(function), &request).await.expect("free");
+        request.hold(&place);
+        let (_parked, gauges) = (request.park(), &admission.0.metrics.permits);
+        assert_eq!([&gauges.in_service, &gauges.parked].map(|by| by[priority as usize].get()), [0, 1]);
+    }
+}
+
+#[tokio::test]
 async fn so_many_streams_and_no_more() {
     let admission = admission(1, Some(100));
     let user = |number: usize| asks(&format!("user-{number}"), "batch");

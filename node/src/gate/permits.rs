@@ -234,11 +234,14 @@ impl Drop for Parked {
 }
 
 impl Admitted {
-    /// Names the permit that [`Self::park`] releases. Writes and administration keep theirs: their pools exist to bound
-    /// quorum waits, and take nothing from queries.
+    /// Names the permit that [`Self::park`] releases.
     pub fn hold(&mut self, place: &Place) {
-        let shared = place.held.as_ref().filter(|held| held.priority >= Priority::Primary);
-        self.permit = shared.map_or_else(Weak::new, Arc::downgrade);
+        self.permit = place.held.as_ref().map_or_else(Weak::new, Arc::downgrade);
+    }
+
+    /// The priority of the request's permit; the lowest if it has none.
+    pub(crate) fn permit_priority(&self) -> Priority {
+        self.permit.upgrade().map_or(Priority::Batch, |held| held.priority)
     }
 
     /// Lets others use the request's permit while it waits for a quorum.

@@ -4,9 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::admission::Priority;
 use prometheus::IntGauge;
 use raft::metrics::Registry;
-use tokio::sync::{OwnedSemaphorePermit, Semaphore};
+use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
+use tokio::time::timeout;
 
 use crate::runtime::error::{ApiError, BUSY};
 
@@ -17,6 +19,8 @@ pub const WAITING_MAX: i64 = 2_048;
 #[derive(Clone)]
 pub struct Searches {
     places: Arc<Semaphore>,
+    /// Held by the one search of low priority that may queue for a place.
+    turnstile: Arc<Mutex<()>>,
     waiting: IntGauge,
 }
 
@@ -25,19 +29,30 @@ impl Searches {
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
         let waiting = IntGauge::new("portcullis_searches_waiting", "Group searches waiting for a CPU.")?;
         registry.register(Box::new(waiting.clone()))?;
-        Ok(Self { places: Arc::new(Semaphore::new(places.max(1))), waiting })
+        Ok(Self { places: Arc::new(Semaphore::new(places.max(1))), turnstile: Arc::default(), waiting })
     }
 
-    /// A place, held until it is dropped.
+    /// A place at low priority, held until it is dropped.
     pub async fn enter(&self, within: Duration) -> Result<OwnedSemaphorePermit, ApiError> {
+        self.enter_as(Priority::Subject, within).await
+    }
+
+    /// Lanes overtake the other searches, except the first and those that have waited a quarter of their time.
+    pub async fn enter_as(&self, priority: Priority, within: Duration) -> Result<OwnedSemaphorePermit, ApiError> {
         if self.waiting.get() >= WAITING_MAX {
             return Err(ApiError::Overloaded { again: BUSY });
         }
         self.waiting.inc();
         // Counted down however the wait ends, also when whoever asked goes away.
         let _waits = Waits(&self.waiting);
-        let place = tokio::time::timeout(within, self.places.clone().acquire_owned()).await;
-        place.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })
+        let place = async {
+            let _turn = match priority {
+                Priority::Primary | Priority::Secondary => None,
+                _ => timeout(within / 4, self.turnstile.lock()).await.ok(),
+            };
+            self.places.clone().acquire_owned().await
+        };
+        timeout(within, place).await.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })
     }
 }
 
@@ -52,6 +67,19 @@ impl Drop for Waits<'_> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[tokio::test]
+    async fn a_lane_overtakes_all_but_one_search_of_low_priority() {
+        let (searches, order) = (Searches::new(1, &Registry::default()).expect("registers"), Mutex::new(Vec::new()));
+        let place = searches.enter(Duration::from_secs(60)).await.expect("free");
+        let search = async |priority| {
+            let _place = searches.enter_as(priority, Duration::from_secs(60)).await.expect("in time");
+            order.lock().await.push(priority);
+        };
+        let all = futures_util::future::join_all([Priority::Batch, Priority::Subject, Priority::Primary].map(&search));
+        tokio::join!(all, async { drop(place) });
+        assert_eq!(order.into_inner(), [Priority::Batch, Priority::Primary, Priority::Subject]);
+    }
 
     #[tokio::test]
     async fn who_waits_too_long_is_refused_and_no_longer_counted() {

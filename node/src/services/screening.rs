@@ -234,15 +234,17 @@ impl Api {
             }
         }
         let (all, questions) = (groups.clone(), asked.clone());
-        let together = self.run_search(until, move || Ok(ask_together(&all, &questions, until))).await?;
+        let together = self.run_search(admitted, until, move || Ok(ask_together(&all, &questions, until))).await?;
         groups.retain(|(_, share)| together.positions.iter().all(|(group, _)| *group != share.id()));
-        let alone = join_all(groups.into_iter().map(|group| self.ask_group(group, asked.clone(), until))).await;
+        let alone =
+            join_all(groups.into_iter().map(|group| self.ask_group(admitted, group, asked.clone(), until))).await;
         answers.extend(alone.into_iter().chain([Ok(together)]).map(|found| Ok((found?, age))));
         Ok(answers)
     }
 
     async fn ask_group(
         &self,
+        admitted: &Admitted,
         (replica, share): (Replica, Share),
         asked: Arc<Vec<Question>>,
         until: Instant,
@@ -256,15 +258,17 @@ impl Api {
         if asked.iter().any(Question::has_name) {
             replica.catch_up(0, left() / 2).await;
         }
-        self.run_search(until, move || replica.ask(&share, &asked, until)).await
+        self.run_search(admitted, until, move || replica.ask(&share, &asked, until)).await
     }
 
     async fn run_search(
         &self,
+        admitted: &Admitted,
         until: Instant,
         search: impl FnOnce() -> Result<GroupHits, ApiError> + Send + 'static,
     ) -> Result<GroupHits, ApiError> {
-        let permit = self.0.searches.enter(until.saturating_duration_since(Instant::now())).await?;
+        let left = until.saturating_duration_since(Instant::now());
+        let permit = self.0.searches.enter_as(admitted.permit_priority(), left).await?;
         let found = self.0.work.run(move || {
             let _permit = permit;
             search()

@@ -41,6 +41,8 @@ struct Window {
 pub(super) struct Pace {
     /// What an answer at the lane takes on an idle node; 0: not known yet, and nobody pauses.
     usual: Nanos,
+    /// What the last two answers at the lane took.
+    latest: [Nanos; 2],
     window: Window,
     /// The pause by which they come a half more often than in the last window.
     growing: Nanos,
@@ -62,7 +64,7 @@ impl Pace {
         if !self.is_flood(now) {
             return 0;
         }
-        self.left_of_slowing(now).max(self.growing.min(self.opening())).min(PAUSE_MAX)
+        self.left_of_slowing(now).max(self.growing.min(self.opening())).max(self.backlog()).min(PAUSE_MAX)
     }
 
     /// After which time the next one may be served.
@@ -81,6 +83,7 @@ impl Pace {
     /// The lane was answered.
     pub(super) fn answered(&mut self, took: Nanos, usual: Nanos, now: Nanos) {
         self.usual = usual;
+        self.latest = [self.latest[1], took];
         self.window.answers += 1;
         self.window.late += u64::from(usual > 0 && took > usual.saturating_mul(SLOWER_MAX));
         self.window.took = self.window.took.saturating_add(took);
@@ -94,6 +97,12 @@ impl Pace {
         if beside_the_lane {
             self.rested_at = self.rested_at.max(now).saturating_add(self.pause(now));
         }
+    }
+
+    /// The latency of the lane after two late answers in a row. A queue for the CPU grows too fast to wait for a window's end.
+    fn backlog(&self) -> Nanos {
+        let took = self.latest[0].min(self.latest[1]);
+        if self.usual > 0 && took > self.usual.saturating_mul(SLOWER_MAX) { took } else { 0 }
     }
 
     fn opening(&self) -> Nanos {
@@ -183,6 +192,14 @@ mod tests {
         assert!((80..90).contains(&served), "{served}");
         flood.served(5_000, |_, _| USUAL);
         assert_eq!(flood.served(1_000, |_, _| USUAL), 10_000);
+    }
+
+    #[test]
+    fn two_late_answers_slow_a_flood_at_once() {
+        let mut flood = Flood::after_a_quiet_time();
+        flood.served(3_000, |_, _| USUAL);
+        assert_eq!(flood.served(40, |_, _| 10 * USUAL), 400);
+        assert!(flood.served(20, |_, _| 10 * USUAL) <= BURST);
     }
 
     #[test]

@@ -123,7 +123,7 @@ impl Files {
     /// Merges the segments that are due, beside commits. Returns whether there were any. One merge runs at a time.
     pub fn merge_due(&self) -> Result<bool, IndexError> {
         let segments = self.index.searchable_segment_metas()?;
-        let Some(due) = merging::to_merge(&merging::sizes(&segments), merging::RATIO) else { return Ok(false) };
+        let Some(due) = merging::to_merge_on_disk(&merging::sizes(&segments)) else { return Ok(false) };
         let due: Vec<_> = due.into_iter().map(|at| segments[at].id()).collect();
         // Tantivy keeps a segment's files while its description is in use.
         drop(segments);

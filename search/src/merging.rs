@@ -1,6 +1,6 @@
 //! Which segments to merge, in memory and on disk.
 //!
-//! Each segment is kept some times as large as all smaller ones together, so a lookup meets few of them and each record
+//! In memory, each segment is kept some times as large as all smaller ones together, so a lookup meets few of them and each record
 //! is merged a logarithmic number of times; up to [`SMALL_MAX`] small ones wait for each other. A segment merges alone when a
 //! third of it is deleted.
 
@@ -10,6 +10,8 @@ use tantivy::SegmentMeta;
 pub const RATIO: u64 = 3;
 /// The same in memory while nothing changes: every segment costs each query some time.
 pub const RATIO_AT_REST: u64 = 64;
+/// On disk, so many segments of a similar size are merged at a time.
+const TIER: u32 = 8;
 /// Segments of fewer records are small, and so many of them are left.
 const SMALL: u64 = 64;
 const SMALL_MAX: usize = 4;
@@ -33,6 +35,19 @@ pub fn to_merge(sizes: &[(u32, u32)], ratio: u64) -> Option<Vec<usize>> {
     if let Some((last, _)) = due.last() {
         return Some(order[..=last].iter().map(|(_, at)| *at).collect());
     }
+    worn(sizes)
+}
+
+/// The same for files. No query reads them, so they wait for a full tier and rows are rewritten less often.
+pub fn to_merge_on_disk(sizes: &[(u32, u32)]) -> Option<Vec<usize>> {
+    let tier = |at: &usize| sizes[*at].0.max(SMALL as u32).ilog(TIER);
+    let mut order: Vec<usize> = (0..sizes.len()).collect();
+    order.sort_by_key(tier);
+    let full = order.chunk_by(|one, next| tier(one) == tier(next)).find(|all| all.len() >= TIER as usize);
+    full.map(<[usize]>::to_vec).or_else(|| worn(sizes))
+}
+
+fn worn(sizes: &[(u32, u32)]) -> Option<Vec<usize>> {
     let worn = |(records, deleted): &(u32, u32)| *deleted > 0 && *deleted >= records / 3;
     sizes.iter().position(worn).map(|at| vec![at])
 }
@@ -45,6 +60,23 @@ pub fn sizes(segments: &[SegmentMeta]) -> Vec<(u32, u32)> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn on_disk_segments_stay_few_and_rows_are_rewritten_seldom() {
+        let (mut sizes, mut rewritten) = (Vec::new(), 0);
+        for _ in 0..128 {
+            sizes.push((1_000, 0));
+            while let Some(mut due) = to_merge_on_disk(&sizes) {
+                due.sort_unstable();
+                let merged: u32 = due.iter().rev().map(|at| sizes.remove(*at).0).sum();
+                sizes.push((merged, 0));
+                rewritten += merged;
+            }
+            assert!(sizes.len() <= 15, "{sizes:?}");
+        }
+        assert_eq!(rewritten, 2 * 128_000);
+        assert_eq!(to_merge_on_disk(&[(90, 0), (900, 300)]), Some(vec![1]));
+    }
 
     #[test]
     fn segments_of_like_size_merge_and_others_stay() {

@@ -34,19 +34,29 @@ impl Prints {
 
     /// The records with a name that has one of these sums, each with its print.
     pub fn of_sums(&self, sums: &[u32]) -> impl Iterator<Item = (DocId, Print)> {
-        let of_sum = |sum: &u32| {
-            let at = bucket(*sum, self.begins.len() - 1);
-            (*sum, &self.prints[self.begins[at] as usize..self.begins[at + 1] as usize])
+        let of_sum = |sum: u32| {
+            let at = bucket(sum, self.filter.len());
+            (sum, &self.prints[self.begins[at] as usize..self.begins[at + 1] as usize])
         };
-        let may_be_here = |sum: &&u32| !self.filter[bucket(**sum, self.filter.len())] & marks(**sum) == 0;
         // Buckets, then their prints are fetched together, as each by itself would be waited for.
-        let buckets: Vec<_> = sums.iter().filter(may_be_here).map(of_sum).collect();
+        let buckets: Vec<_> = passing(&self.filter, sums).into_iter().map(of_sum).collect();
         let firsts = buckets.iter().map(|(_, prints)| prints.first().map_or(0, |(_, record)| *record));
         std::hint::black_box(firsts.fold(0, |all, record| all ^ record));
         buckets.into_iter().flat_map(|(sum, prints)| {
             prints.iter().filter(move |(print, _)| print.sum == sum).map(|(print, record)| (*record, *print))
         })
     }
+}
+
+/// The sums that pass the filter. The loop has no unpredictable branch, so its cache misses overlap.
+fn passing(filter: &[u32], sums: &[u32]) -> Vec<u32> {
+    let (mut kept, mut count) = (vec![0; sums.len()], 0);
+    for &sum in sums {
+        kept[count] = sum;
+        count += usize::from(!filter[bucket(sum, filter.len())] & marks(sum) == 0);
+    }
+    kept.truncate(count);
+    kept
 }
 
 fn marks(sum: u32) -> u32 {

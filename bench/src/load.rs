@@ -66,6 +66,8 @@ pub struct Load {
     pub error_kinds: BTreeMap<String, (u64, String)>,
     /// Of the questions about listed travellers, the share whose answer held the right entry.
     pub listed_found: Option<f64>,
+    /// The further share that was [`Answer::Flagged`].
+    pub listed_flagged: Option<f64>,
     /// Of the questions about unlisted travellers, the share with a hit. Possible matches do not count.
     pub unlisted_hit: Option<f64>,
     pub bounds: Bounds,
@@ -85,6 +87,7 @@ struct Count {
     slowest_error: Duration,
     listed: u64,
     found: u64,
+    flagged: u64,
     unlisted: u64,
     hit: u64,
 }
@@ -98,6 +101,7 @@ impl Count {
             slowest_error: Duration::ZERO,
             listed: 0,
             found: 0,
+            flagged: 0,
             unlisted: 0,
             hit: 0,
         })
@@ -113,6 +117,7 @@ impl Count {
         self.slowest_error = self.slowest_error.max(other.slowest_error);
         self.listed += other.listed;
         self.found += other.found;
+        self.flagged += other.flagged;
         self.unlisted += other.unlisted;
         self.hit += other.hit;
         other.errors.into_iter().for_each(|(code, (count, text))| self.failed(code, count, text));
@@ -171,6 +176,7 @@ pub async fn measure_as(
         slowest_error_ms: count.slowest_error.as_secs_f64() * 1e3,
         error_kinds: count.errors,
         listed_found: (count.listed > 0).then(|| count.found as f64 / count.listed as f64),
+        listed_flagged: (count.listed > 0).then(|| count.flagged as f64 / count.listed as f64),
         unlisted_hit: (count.unlisted > 0).then(|| count.hit as f64 / count.unlisted as f64),
         bounds: Bounds::between(&before, &after, count.operations, &nodes),
     })
@@ -208,6 +214,9 @@ async fn one_client(
             if let Answer::Listed(found) = answer {
                 count.listed += 1;
                 count.found += u64::from(found);
+            } else if answer == Answer::Flagged {
+                count.listed += 1;
+                count.flagged += 1;
             } else if let Answer::Unlisted(hit) = answer {
                 count.unlisted += 1;
                 count.hit += u64::from(hit);

@@ -53,6 +53,8 @@ pub enum Answer {
     Done,
     /// A listed traveller was found, or not.
     Listed(bool),
+    /// A listed traveller's entry is not among the hits, but is a possible match, or the list of hits was shortened.
+    Flagged,
     /// An unlisted traveller got a hit, or not.
     Unlisted(bool),
 }
@@ -124,7 +126,13 @@ impl Operation<'_> {
                 }
                 Ok(match &traveller.truth.expected {
                     None => Answer::Unlisted(!answer.hits.is_empty()),
-                    Some(expected) => Answer::Listed(answer.hits.iter().any(|hit| hit.source_ref == *expected)),
+                    Some(expected) if answer.hits.iter().any(|hit| hit.source_ref == *expected) => Answer::Listed(true),
+                    Some(expected)
+                        if answer.more_hits || answer.possible.iter().any(|hit| hit.source_ref == *expected) =>
+                    {
+                        Answer::Flagged
+                    }
+                    Some(_) => Answer::Listed(false),
                 })
             }
         }

@@ -105,7 +105,8 @@ async fn span(
     for (kind, question, took, told) in done.into_iter().flatten() {
         if kind == Kind::Write { &mut writes } else { &mut questions }.saturating_record(took.as_micros() as u64);
         match told {
-            Ok(Answer::Listed(is_found)) => {
+            Ok(answer @ (Answer::Listed(_) | Answer::Flagged)) => {
+                let is_found = answer == Answer::Listed(true);
                 missed += u64::from(*found.entry(question).or_insert(is_found) && !is_found)
             }
             Ok(Answer::Done | Answer::Unlisted(_)) => {}

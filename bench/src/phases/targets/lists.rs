@@ -163,6 +163,7 @@ async fn screens(build: &mut Build<'_>, cluster: &Cluster, part: &Part) -> Resul
         (Candidates, load.bounds.candidates_per_query),
         (Fetched, load.bounds.fetched_per_query),
         (ListedFoundPercent, load.listed_found.map(|share| share * 100.0)),
+        (ListedFlaggedPercent, load.listed_flagged.map(|share| share * 100.0)),
         (UnlistedHitPercent, load.unlisted_hit.map(|share| share * 100.0)),
     ];
     build.record(&work, values.into_iter().filter_map(|(quantity, value)| Some((quantity, value?))))?;

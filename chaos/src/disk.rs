@@ -232,6 +232,9 @@ impl Engine for Disk {
         self.sight.opened(self.node, group, &*store);
         Ok(Arc::new(State { disk: self.clone(), group, store }))
     }
+    fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
+        self.memory.mirror(group, side)
+    }
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.memory.read_file(name)
     }

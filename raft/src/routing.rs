@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures_util::future::try_join_all;
+use futures_util::future::{join_all, try_join_all};
 use model::ids::{GroupId, SlotId};
+use model::known_bugs::{KnownBug, planted};
 use model::scale::{Holdings, Moved};
 use model::slot_move::Claim;
 use model::slots::SlotSet;
@@ -16,6 +17,7 @@ use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
 use crate::machine::{Among, State};
+use crate::remote::Query;
 use crate::storage;
 
 /// Where the slots were at one moment.
@@ -87,6 +89,13 @@ impl Routing {
         self.lacking.map_or(Ok(()), |group| Err(behind(group)))
     }
 
+    /// Runs a query on every share at once. It fails, naming the group, unless every slot is covered.
+    pub async fn query_all<Q: Query>(&self, query: &Q) -> Result<Vec<Q::Output>, GroupError> {
+        self.whole()?;
+        let answers = join_all(Vec::from_iter(self.shares().map(|share| share.query(query)))).await;
+        answers.into_iter().filter(|answer| answer.is_ok() || !planted(KnownBug::SkippedShard)).collect()
+    }
+
     /// The share that has a slot.
     pub fn holder(&self, slot: SlotId) -> Result<&Share, GroupError> {
         let holder = self.holders.get(usize::from(slot.0)).copied().flatten();
@@ -122,7 +131,21 @@ impl Share {
 
     /// Reads the replica's state at one moment, without the rows of other slots; an error where it has let one of these go since.
     pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
-        let read = self.group.read(|state| {
+        self.read_as(false, read)
+    }
+
+    /// The same as [`Group::read_watch`].
+    pub fn read_watch<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
+        self.read_as(true, read)
+    }
+
+    /// Runs a query on these slots, here or on a node that has a replica.
+    pub async fn query<Q: Query>(&self, query: &Q) -> Result<Q::Output, GroupError> {
+        self.group.query_among(query, Some(self.slots), || self.read(|state| query.run(state, &self.slots))).await
+    }
+
+    fn read_as<T>(&self, is_watch: bool, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
+        let read = self.group.read_as(is_watch, |state| {
             let is_lost = |slot, claim, adopted| {
                 self.slots.contains(slot) && (adopted || !matches!(claim, Claim::Owns(_) | Claim::Keeps(_)))
             };

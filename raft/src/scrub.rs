@@ -28,11 +28,17 @@ pub(crate) async fn keep(group: Group, node: NodeId, engine: Arc<dyn Engine>, lo
 
 async fn scrub(group: &Group, node: NodeId, engine: &dyn Engine, log: &dyn Store) -> Result<(), GroupError> {
     let Some(fence) = group.read(|state| state.0.get(FENCE.tag))? else { return Ok(()) };
-    let (marker, applied) = (format!("scrubbed-{}", group.id()), group.status().applied);
+    let mirror = group.machine().serving_mirror();
+    let suffix = if mirror.is_some() { "-mirror" } else { "" };
+    let (marker, applied) = (format!("scrubbed-{}{suffix}", group.id()), group.status().applied);
     if engine.read_file(&marker)?.as_ref() == Some(&fence) {
         return Ok(());
     }
     sleep(INTERVAL * (node.0 % TURNS) as u32).await;
+    if let Some(mirror) = mirror {
+        mirror.store.compact().await?;
+        return Ok(engine.write_file(&marker, &fence)?);
+    }
     group.machine().store().compact().await?;
     if group.status().snapshot >= group.status().applied {
         // A snapshot of this very entry would be reused, with the files from before the compaction.

@@ -248,6 +248,15 @@ impl Position {
         Self { applied: None, time: UnixMillis(0), members: None, members_at: None }
     }
 
+    /// The index of the last applied entry, or 0.
+    pub fn index(&self) -> u64 {
+        self.applied.map_or(0, |id| id.index)
+    }
+
+    pub(crate) fn has_member(&self, node: model::ids::NodeId) -> bool {
+        self.members.as_ref().is_some_and(|members| members.addresses.contains_key(&node.0))
+    }
+
     /// The members as openraft knows them.
     pub fn membership(&self) -> Result<StoredMembership, CodecError> {
         match &self.members {

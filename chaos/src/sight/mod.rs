@@ -58,7 +58,7 @@ fn hash_of(parts: [&[u8]; 2]) -> u64 {
 
 /// Rows that are a replica's own: how far its search index has come.
 fn is_local(key: &[u8]) -> bool {
-    key.starts_with(keys::FEED) || key.starts_with(keys::FEED_TRIMMED)
+    key.starts_with(keys::FEED) || key.starts_with(keys::FEED_TRIMMED) || key == model::storage::tables::WATCH_HEAD.tag
 }
 
 impl Sight {

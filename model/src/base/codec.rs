@@ -66,7 +66,7 @@ pub fn encode<T: Stored>(value: &T) -> Result<Vec<u8>, CodecError> {
 }
 
 /// A value's bytes without a frame: what a digest of it is made of.
-pub(crate) fn bytes_of<T: Serialize>(value: &T) -> Result<Vec<u8>, CodecError> {
+pub fn bytes_of<T: Serialize>(value: &T) -> Result<Vec<u8>, CodecError> {
     bincode::serde::encode_to_vec(value, config()).map_err(|error| CodecError::Encode(error.to_string()))
 }
 
@@ -85,7 +85,7 @@ pub fn decode<T: Stored>(bytes: &[u8]) -> Result<T, CodecError> {
 }
 
 /// The value of a whole payload, for `Stored::of_version`: an earlier layout is a type of its own.
-pub(crate) fn payload<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
+pub fn payload<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, CodecError> {
     let (value, used) = bincode::serde::decode_from_slice(bytes, config()).map_err(unreadable)?;
     if used != bytes.len() {
         return Err(CodecError::Payload(format!("{} bytes left over", bytes.len() - used)));

@@ -209,6 +209,12 @@ bugs! {
     "hits-cut-by-score" => HitsCutByScore,
     /// A client forgets which nodes were silent and tries them in list order.
     "silent-nodes-retried" => SilentNodesRetried,
+    /// A read of all groups leaves out one that does not answer, and does not say so.
+    "skipped-shard" => SkippedShard,
+    /// A replica answers a peer's query for a slot that it no longer has.
+    "stale-route" => StaleRoute,
+    /// A copy counts as fresh before it has reached its group's watch mark.
+    "watch-mark-ignored" => WatchMarkIgnored,
 }
 
 impl std::fmt::Display for KnownBug {

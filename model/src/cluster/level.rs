@@ -41,8 +41,10 @@ impl Level {
     pub const INTERFACES: Self = Self(9);
     /// Storage layouts and messages that make queries and writes cheaper.
     pub const LEAN: Self = Self(10);
+    /// Partial replication, splits and the audit archive.
+    pub const SHARDS: Self = Self(11);
     /// This program's.
-    pub const NEWEST: Self = Self::LEAN;
+    pub const NEWEST: Self = Self::SHARDS;
 
     /// The level that a node has told.
     pub fn told(number: u32) -> Self {

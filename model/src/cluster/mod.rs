@@ -4,6 +4,7 @@ pub mod ailment;
 pub mod backup;
 pub mod info;
 pub mod island;
+pub mod layout;
 pub mod level;
 pub mod outbox;
 pub mod placement;

@@ -140,6 +140,8 @@ fn dispatch(view: &dyn View, context: Context, envelope: &Envelope) -> Read<Effe
         Command::SettleDeliveries(command) => island::delivery::settle(view, context, command),
         Command::PutPlacement(command) => place::put(view, command),
         Command::PlacementReached(id) => place::reached(view, *id),
+        Command::EnableMirrors(()) => super::mirror::enable(view, context),
+        Command::MarkWatch(mark) => super::mirror::mark(view, *mark),
         Command::AddGroup(command) => scale::add_group(view, context, command),
         Command::AddAuditGroup(command) => scale::add_audit_group(view, context, command),
         Command::OrderMove(command) => scale::order(view, command),

@@ -25,6 +25,7 @@ pub mod load;
 mod log_changes;
 pub mod make_key;
 pub mod matching;
+pub mod mirror;
 pub mod move_slots;
 pub mod notices;
 pub mod people;
@@ -152,6 +153,8 @@ crate::numbered! {
         211 => SettleDeliveries(island::delivery::SettleDeliveries),
         140 => PutPlacement(place::PutPlacement),
         141 => PlacementReached(RequestId),
+        247 => EnableMirrors(()),
+        248 => MarkWatch((crate::base::ids::GroupId, u64)),
         150 => AddGroup(scale::AddGroup),
         151 => OrderMove(scale::OrderMove),
         152 => StopMove(RequestId),

@@ -176,6 +176,8 @@ specify! { it;
     SettleDeliveries: Level::CASES, Reapplied, Small, [], unsigned;
     PutPlacement: Level::ISLANDS, Reapplied, Small, [], unsigned;
     PlacementReached: Level::ISLANDS, Reapplied, Small, [], unsigned;
+    EnableMirrors: Level::SHARDS, Reapplied, Small, [], unsigned;
+    MarkWatch: Level::SHARDS, Reapplied, Small, [], unsigned;
     AddGroup: Level::SCALE, Reapplied, Small, [], unsigned;
     OrderMove: Level::SCALE, Reapplied, Small, [], unsigned;
     StopMove: Level::SCALE, Reapplied, Small, [], unsigned;

@@ -32,7 +32,7 @@ impl Stored for HistoryRow {
 }
 
 /// The start of a timeline, still encrypted and not filtered by visibility.
-#[derive(Debug, Clone, Default, PartialEq, Eq)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Recent {
     /// Newest first, without gaps.
     pub crossings: Vec<StoredRecord>,

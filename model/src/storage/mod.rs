@@ -18,6 +18,7 @@ pub mod tables;
 #[cfg(test)]
 mod tables_test;
 pub mod view;
+pub mod watch;
 mod writes;
 
 pub use encoding::{Key, Opaque, Prefix, Slotted, Unterminated, Value};

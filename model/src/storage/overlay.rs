@@ -22,6 +22,7 @@ const CACHED: &[&[u8]] = &[
     tables::PURGES.tag,
     tables::ROOT_REGISTER.tag,
     tables::SCALE.tag,
+    tables::LAYOUT.tag,
     tables::AUDIT_GROUPS.tag,
 ];
 
@@ -47,7 +48,12 @@ impl<'a> Overlay<'a> {
 
     /// Whether a table that nodes cache has changed.
     pub fn changes_powers(&self) -> bool {
-        CACHED.iter().any(|tag| self.changes.range(tag.to_vec()..after_prefix(tag)).next().is_some())
+        Self::are_cached(&self.changes)
+    }
+
+    /// Whether any of these rows is in a table that nodes cache.
+    pub fn are_cached(changes: &super::watch::Changes) -> bool {
+        CACHED.iter().any(|tag| changes.range(tag.to_vec()..after_prefix(tag)).next().is_some())
     }
 
     /// The changes to what the group keeps about slots.

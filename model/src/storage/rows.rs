@@ -31,6 +31,9 @@ pub enum StorageError {
     Snapshot(String),
     #[error("snapshot {0} is not here any more")]
     NoSnapshot(String),
+    /// Not a fault of the store: the rows must be read on a node with a replica.
+    #[error("table {0} is not mirrored on this node")]
+    NotMirrored(&'static str),
 }
 
 impl StorageError {

@@ -23,7 +23,7 @@ pub struct RowChange {
 }
 
 /// Rows of a list, limited by count and by bytes.
-#[derive(Debug, Clone)]
+#[derive(Debug, Clone, serde::Serialize, serde::Deserialize)]
 pub struct Page<T> {
     pub rows: Vec<T>,
     /// Whether more rows follow.

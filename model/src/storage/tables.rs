@@ -34,6 +34,7 @@ use crate::base::ids::{
 use crate::base::time::UnixMillis;
 use crate::cluster::info::{ClusterInfo, NodeInfo};
 use crate::cluster::island::{Authorisation, Chain, Drill, Episode, Unjudged};
+use crate::cluster::layout::{Layout, WatchMarks};
 use crate::cluster::level::Level;
 use crate::cluster::outbox::{Destination, Lane, Posted};
 use crate::cluster::placement::Applied;
@@ -161,6 +162,14 @@ declare! {
     [0x5e] SCALE: () => Scale, Group, Plain, Always;
     [0x5f] AUDIT_GROUPS: () => AuditGroups, Group, Plain, Always;
 
+    // Partial replication. From feature level 11.
+    [0xd3] LAYOUT: () => Layout, Group, Plain, UntilRestore;
+    [0xd4] WATCH_MARKS: () => WatchMarks, Group, Plain, UntilRestore;
+    /// The log index from which the group feeds mirrors.
+    [0xd5] MIRRORED: () => u64, Group, Plain, UntilRestore;
+    /// A log index above which this copy has no change to the watch set. Not replicated.
+    [0x32] WATCH_HEAD: () => u64, Group, Plain, UntilRestore;
+
     // Islands.
     [0x56] AUTHORISATIONS: PortId => Authorisation, Group, Plain, Always;
     [0x57] DRILL: () => Drill, Group, Plain, UntilRestore;
@@ -240,7 +249,7 @@ fn version_body(StoredRecord { header, sealed }: StoredRecord) -> Vec<(Body, Sea
     vec![(Body::Version((header.dataset, header.id, header.version)), sealed)]
 }
 
-fn token_keys(record: &RecordHeader) -> Vec<Vec<u8>> {
+pub(super) fn token_keys(record: &RecordHeader) -> Vec<Vec<u8>> {
     let tokens = record.indexed_tokens().iter().filter(|_| Timed::of(record).is_none());
     tokens.map(|token| TOKENS.key(&(*token, record.dataset, record.id))).collect()
 }

@@ -138,7 +138,7 @@ pub trait View: PeopleView + SlotView {
 }
 
 /// The place of a record among those that are found newest first.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct Timed {
     /// When the record was made, by log time.
     pub at: UnixMillis,

@@ -9,6 +9,7 @@ pub mod gauges;
 pub mod identity;
 pub mod journal;
 pub mod node_error;
+pub(crate) mod queries;
 pub mod searches;
 pub mod steps;
 pub mod topology;

@@ -1,6 +1,7 @@
 //! Configures, starts and stops a node.
 
 pub mod config;
+mod host;
 pub mod join;
 pub mod listener;
 pub mod node;

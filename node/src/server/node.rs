@@ -11,9 +11,11 @@ use model::command::root_key::HoldRootKeys;
 use model::ids::{GroupId, RequestId};
 use raft::groups::Groups;
 use raft::network::Router;
+use raft::remote::Host;
 use tokio_util::sync::CancellationToken;
 use tokio_util::task::TaskTracker;
 
+use super::host::PeerHost;
 use super::join::{ground, identify};
 use super::listener::{STORED_EVERY, listen, serve};
 use crate::audit::Pipeline;
@@ -52,6 +54,7 @@ const LAST_WORDS: Duration = Duration::from_secs(3);
 pub struct Node {
     groups: Groups,
     api: Api,
+    _host: Arc<dyn Host>,
     stopping: CancellationToken,
     tasks: TaskTracker,
     /// Cancelled once no call is served any more, and what writes down then what calls left.
@@ -128,6 +131,8 @@ impl Node {
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
         refuse_other_root_keys(&keys)?;
         let records = Records::new(keys.clone());
+        let host: Arc<dyn Host> = Arc::new(PeerHost { records: records.clone(), work: env.work });
+        groups.serve_peers(&host);
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
         let tables = env.tables.clone();
@@ -326,7 +331,7 @@ impl Node {
         }
         let version = env!("CARGO_PKG_VERSION");
         tracing::info!(event = "start", version, node = %config.node, cluster = %identity.cluster, %address, "node started");
-        Ok(Self { groups, api, stopping, tasks, served, keepers, address, unserved })
+        Ok(Self { groups, api, _host: host, stopping, tasks, served, keepers, address, unserved })
     }
 
     /// Where the node listens.

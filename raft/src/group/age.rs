@@ -81,8 +81,12 @@ impl Heard {
     }
 }
 
+fn silence((fresh_at, round_trip): (Instant, Duration)) -> Duration {
+    fresh_at.elapsed().saturating_sub(round_trip.saturating_mul(2).min(DISTANCE_MAX))
+}
+
 impl Group {
-    fn applied_now(&self) -> u64 {
+    pub(crate) fn applied_now(&self) -> u64 {
         self.0.machine.progress().borrow().applied
     }
 
@@ -110,7 +114,7 @@ impl Group {
 
     /// Leading: when it sent what a quorum has confirmed, and up to where all lies that was committed until then.
     fn led(&self) -> Option<(Instant, u64)> {
-        let metrics = self.0.raft.metrics();
+        let metrics = self.raft().metrics();
         let metrics = metrics.borrow_watched();
         // A new leader knows all that was committed once an entry of its own is applied. Its term alone does not tell: one
         // term may see two leaders, of which the second takes the place of the first.
@@ -131,6 +135,11 @@ impl Group {
     /// here; leading, since a quorum's word. None: never since the start. A replica that was removed from its group learns
     /// of it by this alone.
     pub fn staleness(&self) -> Option<Duration> {
+        Some(self.fresh_at()?.0.elapsed())
+    }
+
+    /// When the copy last had all that was committed, and the round trip to its source.
+    pub(crate) fn fresh_at(&self) -> Option<(Instant, Duration)> {
         let led = self.led();
         let applied = self.applied_now();
         let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
@@ -142,13 +151,42 @@ impl Group {
             // Kept: when it leads no more, the copy is as old as it was then, and not unknown until the next leader speaks.
             heard.heard(confirmed, committed, applied);
         }
-        heard.take(applied).map(|fresh| fresh.elapsed())
+        Some((heard.take(applied)?, heard.round_trip))
     }
 
     /// The staleness beyond what the distance to the leader explains. It tells a cut line from a long one.
     pub fn silence(&self) -> Option<Duration> {
-        let round_trip = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner).round_trip;
-        Some(self.staleness()?.saturating_sub(round_trip.saturating_mul(2).min(DISTANCE_MAX)))
+        self.fresh_at().map(silence)
+    }
+
+    /// [`Self::staleness`] of the watch set alone. It stays low while the group is down, if the directory is in reach.
+    pub fn watch_staleness(&self) -> Option<Duration> {
+        self.watch_fresh_at().map(|(at, _)| at.elapsed()).min()
+    }
+
+    /// The same for [`Self::silence`].
+    pub fn watch_silence(&self) -> Option<Duration> {
+        self.watch_fresh_at().map(silence).min()
+    }
+
+    fn watch_fresh_at(&self) -> impl Iterator<Item = (Instant, Duration)> {
+        let (own, applied) = (self.fresh_at(), self.applied_now());
+        let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
+        own.into_iter().chain(vouched.take(applied).map(|at| (at, vouched.round_trip)))
+    }
+
+    /// A pull that was sent at a moment has confirmed that nothing was committed beyond an index.
+    pub(crate) fn pulled(&self, sent: Instant, index: u64, round_trip: Duration) {
+        let mut heard = self.0.heard.lock().unwrap_or_else(PoisonError::into_inner);
+        heard.round_trip = round_trip;
+        heard.heard(sent, index, self.applied_now());
+    }
+
+    /// The directory had this watch mark at a moment.
+    pub(crate) fn vouched(&self, at: Instant, mark: u64, round_trip: Duration) {
+        let mut vouched = self.0.vouched.lock().unwrap_or_else(PoisonError::into_inner);
+        vouched.round_trip = round_trip;
+        vouched.heard(at, if planted(KnownBug::WatchMarkIgnored) { 0 } else { mark }, self.applied_now());
     }
 
     /// What a member was seen to have of the committed log while this replica led; it must never have less again.

@@ -50,12 +50,19 @@ impl Group {
             return Ok(self.status().applied);
         }
         let begun = Instant::now();
-        let index = self.at_leader(deadline, ATTEMPT, false, async |leader, left| match leader {
+        let left = || deadline.saturating_sub(begun.elapsed());
+        if self.is_mirror() {
+            let pulled = tokio::time::timeout(deadline, Box::pin(self.pulled_read_index())).await;
+            if let Some(index) = pulled.map_err(|_| self.unavailable("no leader answered in time"))? {
+                return self.applied(index, left()).await.map(|()| index);
+            }
+        }
+        let index = self.at_leader(left(), ATTEMPT, false, async |leader, left| match leader {
             None => self.read_index_here().await,
             Some((node, address)) => self.requests_to(node).share(self.read_index_at(node, &address, left)).await,
         });
         let index = index.await?;
-        self.applied(index, deadline.saturating_sub(begun.elapsed())).await?;
+        self.applied(index, left()).await?;
         Ok(index)
     }
 
@@ -78,7 +85,7 @@ impl Group {
                 // Other groups need the heartbeat round: it refreshes the directory's age, and carries an audit group's
                 // delayed commit index. The vote is not taken from the metrics, which may lag behind one that was granted.
                 let vote = match self.0.id.is_records() {
-                    true => self.0.raft.with_raft_state(|state| vote_to(state.vote_ref())).await.ok(),
+                    true => self.raft().with_raft_state(|state| vote_to(state.vote_ref())).await.ok(),
                     false => None,
                 };
                 let expected = |body| if let reply::Body::ReadIndex(reply) = body { Some(reply) } else { None };
@@ -99,7 +106,8 @@ impl Group {
     pub(crate) async fn read_index_for(&self, follower: NodeId, vote: Option<Vote>) -> Result<u64, GroupError> {
         let Some(vote) = vote else { return self.read_index_here().await };
         let pair = [self.0.router.me().0, follower.0];
-        let confirmed = self.0.raft.with_raft_state(move |state| {
+        let raft = self.raft();
+        let confirmed = raft.with_raft_state(move |state| {
             let is_confirmed = state.server_state.is_leader()
                 && *state.vote_ref() == vote
                 && is_quorum(state.membership_state.effective().membership(), pair);
@@ -119,7 +127,7 @@ impl Group {
             return Ok(self.status().applied);
         }
         let (answer, index) = oneshot::channel();
-        self.0.barrier.try_send(answer).map_err(|_| GroupError::Busy { group: self.0.id })?;
+        self.running().barrier.try_send(answer).map_err(|_| GroupError::Busy { group: self.0.id })?;
         index.await.unwrap_or_else(|_| Err(self.unavailable("the replica has stopped")))
     }
 }

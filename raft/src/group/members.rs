@@ -71,7 +71,7 @@ impl Group {
             return Err(GroupError::NotLeader { group: self.0.id, leader: status.leader });
         }
         let _one = self.0.changes.try_lock().map_err(|_| self.unavailable("another change of members is under way"))?;
-        let raft = &self.0.raft;
+        let raft = self.raft();
         if status.joint {
             self.settle().await?;
             status = self.status();
@@ -138,7 +138,7 @@ impl Group {
         changes: ChangeMembers<u64, Member>,
         retain: bool,
     ) -> Result<(), RaftError<Config, ClientWriteError<Config>>> {
-        let raft = self.0.raft.clone();
+        let raft = self.raft();
         let changed = tokio::spawn(async move { raft.change_membership(changes, retain).await.map(drop) });
         match changed.await {
             Ok(changed) => changed,
@@ -167,7 +167,7 @@ impl Group {
     /// Waits until a member has what is in the log now, but for a tail.
     async fn caught_up(&self, node: NodeId) -> Result<(), GroupError> {
         let goal = self.status().last_log.saturating_sub(CATCH_UP_ENTRIES);
-        let mut metrics = self.0.raft.metrics();
+        let mut metrics = self.raft().metrics();
         let waited = tokio::time::timeout(CATCH_UP, async {
             loop {
                 {
@@ -223,8 +223,8 @@ impl Group {
     }
 
     async fn hand_over(&self, to: NodeId) -> Result<(), GroupError> {
-        self.0.raft.trigger().transfer_leader(to.0).await.map_err(|error| self.unavailable(error.to_string()))?;
-        let mut metrics = self.0.raft.metrics();
+        self.raft().trigger().transfer_leader(to.0).await.map_err(|error| self.unavailable(error.to_string()))?;
+        let mut metrics = self.raft().metrics();
         let changed = async {
             loop {
                 if metrics.borrow_watched().current_leader == Some(to.0) {

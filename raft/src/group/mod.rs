@@ -1,4 +1,5 @@
-//! A replica of one group, as the rest of the node uses it: propose, read, change members, ask how it stands.
+//! One group, as the rest of the node uses it: propose, read, change members, ask how it stands. The node has either a
+//! replica of it or a mirror of its watch set.
 
 mod age;
 mod barrier;
@@ -7,6 +8,7 @@ mod members;
 mod proposer;
 mod purge;
 mod roots;
+mod running;
 mod status;
 
 pub(crate) use age::WeakGroup;
@@ -15,11 +17,13 @@ pub use status::{Role, Status};
 
 use std::collections::BTreeMap;
 use std::future::Future;
-use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, RwLock};
 use std::time::Duration;
 
 use model::ailment::{Ailment, is_bulk};
 use model::codec;
+use model::command::mirror::may_change_watch_set;
 use model::command::{Command, Outcome};
 use model::envelope::Envelope;
 use model::error::{Refusal, RefusalCode};
@@ -35,8 +39,10 @@ use tokio::time::Instant;
 
 use crate::error::GroupError;
 use crate::machine::{Machine, State};
+use crate::mirror::{Marking, Upstream};
 use crate::network::{PIPED_BYTES_MAX, Router};
-use crate::storage;
+use crate::remote::Shared;
+use crate::storage::{self, StorageError};
 use crate::types::{Proposal, Raft};
 
 /// Proposals of a group that wait for their outcome on its leader.
@@ -49,6 +55,8 @@ pub const BARRIERS_MAX: usize = 8_192;
 const RETRY_PAUSE: Duration = Duration::from_millis(25);
 /// A single attempt at the leader; a leader that died silently costs no more than this.
 const ATTEMPT: Duration = Duration::from_millis(2_000);
+/// How long an acknowledged write waits for this node's mirror to show it.
+const MIRRORED_WITHIN: Duration = Duration::from_millis(250);
 /// A snapshot is asked for again after this time: openraft ignores the wish while it makes another one.
 const SNAPSHOT_AGAIN: Duration = Duration::from_secs(1);
 
@@ -61,18 +69,21 @@ pub struct Group(Arc<Inner>);
 
 struct Inner {
     id: GroupId,
-    raft: Raft,
+    running: RwLock<Arc<running::Running>>,
+    shared: Arc<Shared>,
+    upstream: Upstream,
+    marking: Marking,
     machine: Machine,
     router: Router,
     proposals: Arc<Semaphore>,
     proposals_kib: Arc<Semaphore>,
-    proposer: mpsc::Sender<proposer::Waiting>,
-    barrier: mpsc::Sender<barrier::Waiting>,
     read_requests: std::sync::Mutex<BTreeMap<NodeId, Arc<barrier::Requests>>>,
     company: mpsc::Sender<company::Waiting>,
     transfer: Arc<Mutex<()>>,
     changes: Mutex<()>,
     heard: std::sync::Mutex<age::Heard>,
+    /// The same from the directory's watch marks.
+    vouched: std::sync::Mutex<age::Heard>,
     catching_up: std::sync::Mutex<purge::CatchingUp>,
     /// The last entry that this node's backup has, and when it said so.
     backed_up: std::sync::Mutex<Option<(u64, Instant)>>,
@@ -81,22 +92,20 @@ struct Inner {
 }
 
 impl Group {
-    pub(crate) fn new(raft: Raft, machine: Machine, router: Router) -> Self {
-        let (barrier, waiting) = mpsc::channel(BARRIERS_MAX);
+    pub(crate) fn new(raft: Raft, machine: Machine, router: Router, shared: Arc<Shared>) -> Self {
         let id = machine.group();
-        tokio::spawn(barrier::worker(id, raft.clone(), waiting));
-        let (proposer, proposals) = mpsc::channel(PROPOSALS_MAX);
-        tokio::spawn(proposer::worker(id, raft.clone(), proposals));
         let (company, events) = mpsc::channel(PROPOSALS_MAX);
         let group = Self(Arc::new(Inner {
             id,
-            raft,
+            running: RwLock::new(running::Running::start(id, raft)),
+            shared,
+            upstream: Upstream::default(),
+            marking: Marking::default(),
+            vouched: std::sync::Mutex::default(),
             machine,
             router,
             proposals: Arc::new(Semaphore::new(PROPOSALS_MAX)),
             proposals_kib: Arc::new(Semaphore::new(PROPOSALS_KIB_MAX)),
-            proposer,
-            barrier,
             read_requests: std::sync::Mutex::default(),
             company,
             transfer: Arc::default(),
@@ -117,8 +126,35 @@ impl Group {
         self.0.id
     }
 
-    pub(crate) fn raft(&self) -> &Raft {
-        &self.0.raft
+    pub(crate) fn router(&self) -> &Router {
+        &self.0.router
+    }
+
+    pub(crate) fn shared(&self) -> &Shared {
+        &self.0.shared
+    }
+
+    pub(crate) fn upstream(&self) -> &Upstream {
+        &self.0.upstream
+    }
+
+    pub(crate) fn marking(&self) -> &Marking {
+        &self.0.marking
+    }
+
+    /// Whether this node reads a mirror of the watch set instead of a replica.
+    pub fn is_mirror(&self) -> bool {
+        self.0.machine.serving_mirror().is_some()
+    }
+
+    /// Whether [`Self::read_watch`] finds every travel document, and not only the reported ones.
+    pub fn has_all_documents(&self) -> bool {
+        self.0.machine.serving_mirror().is_none_or(|mirror| mirror.has_all_documents)
+    }
+
+    /// The mirror's position, unless this node's Raft instance knows better.
+    fn mirrored(&self) -> Option<Arc<crate::Position>> {
+        Some(self.0.machine.serving_mirror().filter(|_| !self.leads())?.journal.position())
     }
 
     /// The state machine.
@@ -126,9 +162,29 @@ impl Group {
         &self.0.machine
     }
 
-    /// Reads this replica's state at one moment.
+    /// Reads this node's copy at one moment. On a mirror, a table that it does not have whole gives
+    /// [`GroupError::NoReplica`]; use [`Self::query`] for those.
     pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
-        Ok(self.0.machine.read(read)?)
+        self.read_as(false, read)
+    }
+
+    /// The same for a reader that needs only lookouts and reported documents: other records and their tokens may be missing.
+    pub fn read_watch<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
+        self.read_as(true, read)
+    }
+
+    pub(crate) fn read_as<T>(
+        &self,
+        is_watch_read: bool,
+        read: impl FnOnce(State<'_>) -> storage::Result<T>,
+    ) -> Result<T, GroupError> {
+        self.0.machine.read_as(is_watch_read, read).map_err(|error| self.read_failed(error))
+    }
+
+    fn read_failed(&self, error: StorageError) -> GroupError {
+        let StorageError::NotMirrored(table) = error else { return error.into() };
+        tracing::warn!(group = %self.0.id, table, "a local read needed rows that are not mirrored");
+        GroupError::NoReplica { group: self.0.id }
     }
 
     /// Forgets the feed up to a log index that the search index has committed, unless the state was replaced since the
@@ -142,36 +198,44 @@ impl Group {
         self.0.transfer.clone().try_lock_owned().map_err(busy)
     }
 
-    fn unavailable(&self, reason: impl Into<String>) -> GroupError {
+    pub(crate) fn unavailable(&self, reason: impl Into<String>) -> GroupError {
         GroupError::Unavailable { group: self.0.id, reason: reason.into() }
     }
 
     /// How the group stands.
     pub fn status(&self) -> Status {
-        status::status(&self.0.raft.metrics().borrow_watched())
+        match self.mirrored() {
+            Some(position) => status::of_mirror(&position, self.0.upstream.leader()),
+            None => status::status(&self.raft().metrics().borrow_watched()),
+        }
     }
 
     /// Proposals and linearizable reads that wait here now.
     pub fn waiting(&self) -> (usize, usize) {
-        let barrier = &self.0.barrier;
+        let barrier = &self.running().barrier;
         let proposals = PROPOSALS_MAX - self.0.proposals.available_permits();
         (proposals, barrier.max_capacity() - barrier.capacity())
     }
 
     /// Whether this replica may lead and knows so.
     pub fn leads(&self) -> bool {
-        self.0.raft.metrics().borrow_watched().state.is_leader()
+        self.raft().metrics().borrow_watched().state.is_leader()
     }
 
     /// The leader, if one is known. Unlike [`Self::status`], this allocates nothing.
     pub fn leader(&self) -> Option<NodeId> {
-        self.0.raft.metrics().borrow_watched().current_leader.map(NodeId)
+        match self.mirrored() {
+            Some(_) => self.0.upstream.leader(),
+            None => self.raft().metrics().borrow_watched().current_leader.map(NodeId),
+        }
     }
 
     /// None if the node is no member.
     pub(crate) fn address_of(&self, node: NodeId) -> Option<String> {
-        self.0
-            .raft
+        if let Some(position) = self.mirrored() {
+            return position.members.as_ref()?.addresses.get(&node.0).cloned();
+        }
+        self.raft()
             .metrics()
             .borrow_watched()
             .membership_config
@@ -182,20 +246,29 @@ impl Group {
 
     /// Whether the group has reached this replica at all: until then it knows nobody to ask.
     pub fn knows_members(&self) -> bool {
-        self.0.raft.metrics().borrow_watched().membership_config.membership().nodes().next().is_some()
+        self.is_mirror()
+            || self.raft().metrics().borrow_watched().membership_config.membership().nodes().next().is_some()
     }
 
     /// Why the replica stopped, if it did: storage that failed, above all.
     pub fn failure(&self) -> Option<String> {
-        let stopped = self.0.raft.metrics().borrow_watched().running_state.as_ref().err().map(ToString::to_string);
-        stopped.or_else(|| self.0.machine.damage())
+        let running = self.running();
+        let stopped = running.raft.metrics().borrow_watched().running_state.as_ref().err().map(ToString::to_string);
+        stopped.filter(|_| !running.is_dismissed.load(Ordering::SeqCst)).or_else(|| self.0.machine.damage())
     }
 
     /// Proposes as the leader. Events of the audit may share an entry.
     pub async fn propose_here(&self, envelope: Envelope) -> Result<(Outcome, u64), GroupError> {
+        if self.mirrored().is_some() {
+            return Err(GroupError::NotLeader { group: self.0.id, leader: self.leader() });
+        }
         match (self.0.id, envelope) {
             (GroupId::Audit(_), Envelope { command: Command::AppendEvents(append), .. }) => {
                 self.append_here(append.events).await
+            }
+            (GroupId::Records(_), envelope) if may_change_watch_set(&envelope.command) => {
+                let written = self.enter(envelope).await?;
+                self.await_mark().await.map(|()| written)
             }
             (_, envelope) => self.enter(envelope).await,
         }
@@ -238,7 +311,7 @@ impl Group {
         let (places, (done, written)) = (self.places(bytes.len())?, oneshot::channel());
         let (proposal, piggybacks) = (Proposal(bytes.into()), crate::outbox::piggybacks(&envelope.command));
         let waiting = proposer::Waiting { proposal, piggybacks, places, done };
-        self.0.proposer.try_send(waiting).map_err(|_| GroupError::Busy { group })?;
+        self.running().proposer.try_send(waiting).map_err(|_| GroupError::Busy { group })?;
         written.await.unwrap_or_else(|_| Err(GroupError::Unknown { group, reason: "the replica has stopped".into() }))
     }
 
@@ -248,7 +321,7 @@ impl Group {
     }
 
     fn clock_ahead_ms(&self) -> Option<u64> {
-        let metrics = self.0.raft.metrics();
+        let metrics = self.raft().metrics();
         let metrics = metrics.borrow_watched();
         self.0.router.clock_ahead_ms(metrics.membership_config.membership().voter_ids().map(NodeId))
     }
@@ -283,7 +356,7 @@ impl Group {
         left: Duration,
     ) -> BoxFuture<'a, Result<Outcome, GroupError>> {
         Box::pin(async move {
-            let (router, to) = (&self.0.router, (address, Some(leader)));
+            let (router, to, sent) = (&self.0.router, (address, Some(leader)), Instant::now());
             let bytes = codec::encode(envelope).map_err(|error| self.refused(error.to_string()))?;
             let request = peer::ProposeRequest { route: Some(router.route(self.0.id, leader)), envelope: bytes.into() };
             let reply = if self.0.machine.level() >= Level::LEAN && request.envelope.len() <= PIPED_BYTES_MAX {
@@ -294,6 +367,12 @@ impl Group {
             };
             let reply = reply.map_err(|status| self.lost(status))?;
             self.fault(reply.fault)?;
+            self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
+            if self.is_mirror() && envelope.caller.is_some() && may_change_watch_set(&envelope.command) {
+                // The caller's next request is likely to come here. The write stands either way.
+                self.0.upstream.hurry();
+                drop(self.applied(reply.index, MIRRORED_WITHIN.min(left.saturating_sub(sent.elapsed()) / 2)).await);
+            }
             codec::decode(&reply.outcome)
                 .map_err(|error| GroupError::Unknown { group: self.0.id, reason: error.to_string() })
         })
@@ -312,10 +391,13 @@ impl Group {
     /// Takes a snapshot now, up to which the log may be purged. Returns its index.
     pub async fn snapshot(&self, deadline: Duration) -> Result<u64, GroupError> {
         let wanted = self.status().applied;
-        let mut metrics = self.0.raft.metrics();
+        if self.is_mirror() {
+            return Err(GroupError::NoReplica { group: self.0.id });
+        }
+        let mut metrics = self.raft().metrics();
         let taken = async {
             loop {
-                self.0.raft.trigger().snapshot().await.map_err(|error| self.unavailable(error.to_string()))?;
+                self.raft().trigger().snapshot().await.map_err(|error| self.unavailable(error.to_string()))?;
                 let reached = async {
                     loop {
                         let index = metrics.borrow_watched().snapshot.map_or(0, |id| id.index);
@@ -339,7 +421,7 @@ impl Group {
     /// Stops: ends the replica and makes its state durable, so that nothing is left to replay. Whoever leads steps down
     /// before.
     pub async fn stop(&self) -> Result<(), GroupError> {
-        if let Err(error) = self.0.raft.shutdown().await {
+        if let Err(error) = self.raft().shutdown().await {
             tracing::warn!(group = %self.0.id, %error, "the replica did not end cleanly");
         }
         Ok(self.0.machine.flush().await?)
@@ -353,7 +435,7 @@ impl Group {
         GroupError::Unknown { group: self.0.id, reason: format!("{}: {}", status.code(), status.message()) }
     }
 
-    fn fault(&self, fault: Option<peer::Fault>) -> Result<(), GroupError> {
+    pub(crate) fn fault(&self, fault: Option<peer::Fault>) -> Result<(), GroupError> {
         let Some(fault) = fault else { return Ok(()) };
         let group = self.0.id;
         Err(match fault.kind() {
@@ -419,6 +501,9 @@ impl Group {
                     Some(error) if writes => error,
                     _ => self.unavailable("no leader answered in time"),
                 });
+            }
+            if self.is_mirror() {
+                self.0.upstream.hurry();
             }
             tokio::time::sleep(pause).await;
         }

@@ -69,7 +69,7 @@ impl Group {
         if upto <= status.purged {
             return Ok(());
         }
-        self.0.raft.trigger().purge_log(upto).await.map_err(|error| self.unavailable(error.to_string()))
+        self.raft().trigger().purge_log(upto).await.map_err(|error| self.unavailable(error.to_string()))
     }
 }
 

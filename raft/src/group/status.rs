@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use model::ids::NodeId;
 use openraft::ServerState;
 
-use crate::types::Metrics;
+use crate::types::{Metrics, Position};
 
 /// What a replica is in its group.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -77,5 +77,29 @@ pub(super) fn status(metrics: &Metrics) -> Status {
         learners: membership.non_write_voter_ids().map(NodeId).collect(),
         addresses: membership.nodes().map(|(id, member)| (NodeId(*id), member.address.clone())).collect(),
         matched: matched.map(|(id, at)| (NodeId(*id), at.map_or(0, |id| id.index))).collect(),
+    }
+}
+
+/// A mirror reports as a learner without a log, and is not among the members.
+pub(super) fn of_mirror(position: &Position, leader: Option<NodeId>) -> Status {
+    let (index, members) = (position.index(), position.members.as_ref());
+    let sets = members.map_or(&[][..], |members| &members.voters);
+    let voters: BTreeSet<NodeId> = sets.iter().flatten().copied().map(NodeId).collect();
+    let addresses: BTreeMap<NodeId, String> =
+        members.iter().flat_map(|it| &it.addresses).map(|(id, address)| (NodeId(*id), address.clone())).collect();
+    Status {
+        role: Role::Learner,
+        leader,
+        term: position.applied.map_or(0, |id| id.term),
+        last_log: index,
+        committed: index,
+        applied: index,
+        snapshot: index,
+        purged: index,
+        joint: sets.len() > 1,
+        learners: addresses.keys().filter(|node| !voters.contains(node)).copied().collect(),
+        voters,
+        addresses,
+        matched: BTreeMap::new(),
     }
 }

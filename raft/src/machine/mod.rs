@@ -1,6 +1,7 @@
 //! The state machine of a group replica: `model::decide` on each entry, one batch with the data and the applied index,
 //! and only then the answers.
 
+mod copies;
 mod hot;
 mod reached;
 mod state;
@@ -25,6 +26,7 @@ use model::ids::{GroupId, SlotId};
 use model::known_bugs::{KnownBug, planted};
 use model::level::Level;
 use model::scale::{Held, Moved};
+use model::storage::tables::MIRRORED;
 use model::view::{View, Write};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
@@ -32,6 +34,7 @@ use tokio::sync::{Mutex, watch};
 use tokio::time::Instant;
 
 use crate::metrics::GroupMetrics;
+use crate::mirror::Journal;
 use crate::outbox::Posts;
 use crate::storage::{Check, Engine, Op, Result, StateStore, StorageError, deletion, keys};
 use crate::types::{
@@ -40,6 +43,8 @@ use crate::types::{
 
 /// Entries decided into one batch at most.
 const BATCH_ENTRIES_MAX: usize = 256;
+/// In a mirrored group a batch also ends after this many writes or bytes of commands, so that its changes fit a message.
+const MIRRORED_BATCH: (usize, usize) = (512, 128 * 1024);
 /// Checkpoints kept, newest first, besides those that are being sent.
 const CHECKPOINTS_KEPT: usize = 2;
 
@@ -64,6 +69,9 @@ struct Inner {
     group: GroupId,
     store: Arc<dyn StateStore>,
     hot: hot::HotRows,
+    /// Of the replica.
+    journal: Journal,
+    copies: copies::Copies,
     engine: Arc<dyn Engine>,
     metrics: GroupMetrics,
     /// Held while a batch is applied, and while a snapshot takes position and checkpoint of one moment.
@@ -103,6 +111,8 @@ impl Machine {
         Ok(Self(Arc::new(Inner {
             group,
             hot: hot::HotRows::new(store.clone()),
+            journal: Journal::open(State(&*store))?,
+            copies: Default::default(),
             store,
             engine,
             metrics,
@@ -148,8 +158,8 @@ impl Machine {
         Level(self.0.level.load(Ordering::SeqCst))
     }
 
-    fn reread_level(&self) -> io::Result<()> {
-        self.0.level.store(State(&*self.0.store).level().map_err(io::Error::other)?.0, Ordering::SeqCst);
+    fn reread_level(&self) -> Result<()> {
+        self.0.level.store(State(&*self.serving_store()).level()?.0, Ordering::SeqCst);
         Ok(())
     }
 
@@ -171,12 +181,16 @@ impl Machine {
         self.0.progress.subscribe()
     }
 
-    /// Reads the state at one moment.
+    /// Reads the state at one moment. A mirror fails on any table that it does not have whole.
     pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> Result<T>) -> Result<T> {
+        self.read_as(false, read)
+    }
+
+    pub(crate) fn read_as<T>(&self, is_watch_read: bool, read: impl FnOnce(State<'_>) -> Result<T>) -> Result<T> {
         let (mut read, mut result) = (Some(read), None);
-        let viewed = self.0.store.view(&mut |reader| {
+        let viewed = self.view(is_watch_read, &mut |state| {
             if let Some(read) = read.take() {
-                result = Some(read(State(reader))?);
+                result = Some(read(state)?);
             }
             Ok(())
         });
@@ -222,7 +236,7 @@ impl Machine {
 
     /// Where the members of the group are reached, as far as this state knows.
     pub async fn addresses(&self) -> Vec<String> {
-        let position = self.0.position.lock().await;
+        let position = self.with_journal(Journal::position);
         position.members.iter().flat_map(|members| members.addresses.values().cloned()).collect()
     }
 
@@ -238,6 +252,9 @@ impl Machine {
 
     /// Makes everything applied so far durable.
     pub async fn flush(&self) -> Result<()> {
+        if let Some(mirror) = self.mirror() {
+            mirror.store.sync().await?;
+        }
         self.0.store.sync().await
     }
 
@@ -270,11 +287,19 @@ impl Machine {
         let (mut held, known) = (overlay.held_anew().clone(), self.moved().1);
         // Each part of a copy changes its digest, which no reader asks for; each change that counts has all of them look again.
         held.retain(|slot, held| known.get(slot).is_none_or(|known| Held { staged: known.staged, ..*held } != *known));
+        let (is_read, changes_powers) = (self.serving_mirror().is_none(), overlay.changes_powers());
+        held.retain(|_, _| is_read);
         self.0.moves.fetch_add((!held.is_empty()).into(), Ordering::SeqCst);
         let mut batch = overlay.into_batch();
         let posted = Posts::among(&batch);
         let raises_level = batch.iter().any(|op| matches!(op, Op::Put(key, _) if key == keys::LEVEL));
+        let enables_mirrors = || batch.iter().any(|op| matches!(op, Op::Put(key, _) if key == MIRRORED.tag));
+        let watched = match self.watch_head().is_some() || enables_mirrors() {
+            true => model::storage::watch::project(self.0.group, &batch).map_err(io::Error::other)?,
+            false => Default::default(),
+        };
         self.0.hot.note(&batch);
+        batch.extend((!watched.is_empty()).then(|| Journal::head_row(position)));
         let stored = codec::encode(position).map_err(io::Error::other)?;
         if planted(KnownBug::AppliedIndexOutsideTheBatch) {
             self.0.store.write(std::mem::take(&mut batch)).map_err(io::Error::other)?;
@@ -282,8 +307,9 @@ impl Machine {
         batch.push(Op::Put(keys::APPLIED.to_vec(), stored));
         self.0.store.write(batch).map_err(io::Error::other)?;
         self.0.posts.record(posted);
-        if raises_level {
-            self.reread_level()?;
+        self.0.journal.record(position.clone(), watched);
+        if raises_level && is_read {
+            self.reread_level().map_err(io::Error::other)?;
         }
         if !held.is_empty() {
             // Not read again: it is one row of a thousand, which all have a long history in the store.
@@ -291,22 +317,30 @@ impl Machine {
             moved.extend(held);
             self.take_note_of_moves(moved);
         }
+        if is_read {
+            self.announce(position, changes_powers, false);
+        }
         Ok(())
     }
 
     /// Forgets the feed up to an index, unless a snapshot replaced the state since `installs` was read: the new state's feed
     /// is another one, and what it lacks must not look as if it were indexed.
     pub async fn trim_feed(&self, installs: u64, upto: u64) -> Result<()> {
+        if let Some(mirror) = self.serving_mirror() {
+            // After a crash, an index that is ahead of the mirror would not answer until the next pull.
+            mirror.store.sync().await?;
+        }
         let _unchanged = self.0.position.lock().await;
-        let trimmed = State(&*self.0.store).feed_trimmed()?;
+        let store = self.serving_store();
+        let trimmed = State(&*store).feed_trimmed()?;
         if self.0.progress.borrow().installs != installs || trimmed >= upto {
             return Ok(());
         }
         let gone = if planted(KnownBug::FeedTrimmedTooFar) { self.0.progress.borrow().applied } else { upto };
         let (from, to) = (keys::feed(trimmed + 1, 0), keys::feed(gone.saturating_add(1), 0));
-        let mut batch = deletion(&*self.0.store, from, to)?;
+        let mut batch = deletion(&*store, from, to)?;
         batch.push(Op::Put(keys::FEED_TRIMMED.to_vec(), upto.to_be_bytes().to_vec()));
-        self.0.store.write(batch)
+        store.write(batch)
     }
 
     /// Keeps a checkpoint until the guard is dropped.
@@ -459,7 +493,8 @@ impl RaftStateMachine<Config> for Machine {
             let slot_map = self.0.hot.slot_map().map_err(io::Error::other)?;
             let mut overlay = Overlay::new(&self.0.hot).with_slot_map(slot_map.as_deref());
             let (mut answers, mut count) = (Vec::new(), 0u64);
-            while (count as usize) < BATCH_ENTRIES_MAX {
+            let mut room = if self.watch_head().is_some() { MIRRORED_BATCH } else { (usize::MAX, usize::MAX) };
+            while (count as usize) < BATCH_ENTRIES_MAX && room.0 > 0 && room.1 > 0 {
                 let Some((entry, responder)) = entries.try_next().await? else {
                     // The stream must not be asked again.
                     more = false;
@@ -503,6 +538,7 @@ impl RaftStateMachine<Config> for Machine {
                         let context = Context { group: self.0.group, index: entry.log_id.index, time: next.time };
                         let effects = decide(&overlay, context, &envelope).map_err(io::Error::other)?;
                         self.count(&effects.writes);
+                        room = (room.0.saturating_sub(effects.writes.len()), room.1.saturating_sub(proposal.0.len()));
                         overlay.write((entry.log_id.index, level), effects.writes).map_err(io::Error::other)?;
                         self.alarm(entry.log_id.index, &effects.outcome);
                         Some(effects.outcome)
@@ -514,15 +550,8 @@ impl RaftStateMachine<Config> for Machine {
             if count == 0 {
                 break;
             }
-            let powers = u64::from(overlay.changes_powers());
             self.commit(overlay, &next)?;
             *position = next;
-            let (applied, time) = (position.applied.map_or(0, |id| id.index), position.time);
-            self.0.progress.send_modify(|progress| {
-                progress.applied = applied;
-                progress.powers += powers;
-                progress.reached = progress.reached.with(time, Instant::now());
-            });
             answers.into_iter().for_each(|(responder, applied)| responder.send(applied));
             self.0.metrics.applied_entries.with_label_values(&[&label]).inc_by(count);
             self.0.metrics.apply_seconds.with_label_values(&[&label]).observe(begun.elapsed().as_secs_f64());
@@ -540,26 +569,22 @@ impl RaftStateMachine<Config> for Machine {
         };
         {
             let mut position = self.0.position.lock().await;
-            self.0.moves.fetch_add(1, Ordering::SeqCst);
+            let is_read = self.serving_mirror().is_none();
+            self.0.moves.fetch_add(is_read.into(), Ordering::SeqCst);
             self.0.hot.clear();
             // Whoever received it has read every row already.
             self.0.store.install(&manifest).await.map_err(io::Error::other)?;
-            self.take_note_of_moves(State(&*self.0.store).moved().map_err(io::Error::other)?);
+            self.0.journal.reopen(State(&*self.0.store)).map_err(io::Error::other)?;
             self.0.posts.reset();
-            self.reread_level()?;
             let installed = State(&*self.0.store).position().map_err(io::Error::other)?;
             if planted(KnownBug::RequestIdsNotInSnapshot) {
                 let forgotten = Op::DeleteRange(vec![0x14], vec![0x16]);
                 self.0.store.write(vec![forgotten]).map_err(io::Error::other)?;
             }
-            let (applied, time) = (installed.applied.map_or(0, |id| id.index), installed.time);
             *position = installed;
-            self.0.progress.send_modify(|progress| {
-                progress.applied = applied;
-                progress.installs += 1;
-                progress.powers += 1;
-                progress.reached = progress.reached.with(time, Instant::now());
-            });
+            if is_read {
+                self.announce_replaced().map_err(io::Error::other)?;
+            }
         }
         tracing::info!(group = %self.0.group, applied = ?meta.last_log_id.map(|id| id.index), "snapshot installed");
         self.take_snapshot().await.map(drop).map_err(io::Error::other)

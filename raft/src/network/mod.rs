@@ -78,7 +78,8 @@ struct Channels {
 struct Open {
     number: u64,
     channel: Channel,
-    pipe: Option<Arc<Pipe>>,
+    /// One for small calls, and one for those with large replies.
+    pipes: [Option<Arc<Pipe>>; 2],
     link: Link,
 }
 
@@ -89,9 +90,10 @@ impl Open {
             .max_encoding_message_size(PEER_MESSAGE_BYTES_MAX)
     }
 
-    fn pipe(&mut self) -> Arc<Pipe> {
-        self.pipe.take_if(|pipe| !pipe.is_open());
-        self.pipe.get_or_insert_with(|| Arc::new(Pipe::open(self.channel.clone()))).clone()
+    fn pipe(&mut self, is_bulk: bool) -> Arc<Pipe> {
+        let pipe = &mut self.pipes[usize::from(is_bulk)];
+        pipe.take_if(|pipe| !pipe.is_open());
+        pipe.get_or_insert_with(|| Arc::new(Pipe::open(self.channel.clone()))).clone()
     }
 }
 
@@ -318,6 +320,16 @@ impl Router {
             .unwrap_or_else(|| Err(late(address, deadline)))
     }
 
+    /// The quickest call to a peer on the current connection; zero before the first reply.
+    pub(crate) fn round_trip(&self, (node, address): &(NodeId, String)) -> Duration {
+        self.link(address, Some(*node)).round_trip.unwrap_or_default()
+    }
+
+    /// What connecting to a peer may add to a call.
+    pub(crate) fn patience(&self, (node, address): &(NodeId, String)) -> Duration {
+        self.link(address, Some(*node)).patience
+    }
+
     /// The timing of the connection to a peer, or of one that would be opened now.
     fn link(&self, address: &str, node: Option<NodeId>) -> Link {
         let channels = self.channels();
@@ -330,7 +342,7 @@ impl Router {
         &self,
         address: &str,
         node: Option<NodeId>,
-        client: fn(&mut Open) -> T,
+        client: impl FnOnce(&mut Open) -> T,
     ) -> Result<(u64, T), tonic::Status> {
         let mut channels = self.channels();
         let key = (address.to_string(), node);
@@ -345,7 +357,7 @@ impl Router {
         channels.made += 1;
         let (number, mut link) = (channels.made, Link::new(Instant::now(), connect_timeout));
         link.sent(Instant::now());
-        Ok((number, client(channels.open.entry(key).or_insert(Open { number, channel, pipe: None, link }))))
+        Ok((number, client(channels.open.entry(key).or_insert(Open { number, channel, pipes: [None, None], link }))))
     }
 
     /// Notes how a call ended, and drops a connection that is broken or may be half-open.
@@ -398,7 +410,8 @@ impl Router {
         expected: fn(reply::Body) -> Option<T>,
     ) -> Result<T, tonic::Status> {
         self.refuse_cut_off()?;
-        let (number, pipe) = self.peer(address, node, Open::pipe)?;
+        let is_bulk = matches!(&body, call::Body::Shard(request) if request.is_bulk);
+        let (number, pipe) = self.peer(address, node, |open| open.pipe(is_bulk))?;
         let sent = Instant::now();
         let (ending, answer) = match tokio::time::timeout(deadline, pipe.call(body)).await {
             Err(_) => (Ending::TimedOut, Err(late(address, deadline))),

@@ -85,6 +85,7 @@ async fn answer(peers: &PeerService, remote: Option<&Remote>, body: Option<call:
     match body.ok_or_else(|| Status::unimplemented("the call is unknown"))? {
         call::Body::Append(request) => peers.on_append(remote, request).await.map(reply::Body::Append),
         call::Body::Propose(request) => peers.on_propose(remote, request).await.map(reply::Body::Propose),
+        call::Body::Shard(request) => peers.on_shard(remote, request).await.map(reply::Body::Shard),
         call::Body::ReadIndex(request) => peers.on_read_index(remote, request).await.map(reply::Body::ReadIndex),
     }
 }

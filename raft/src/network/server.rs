@@ -96,8 +96,13 @@ impl PeerService {
     /// new member yet, whom it must hear.
     fn was_removed(&self, node: NodeId) -> bool {
         let Ok(directory) = self.groups.get(GroupId::Directory) else { return false };
-        let known = directory.read(|state| state.nodes()).unwrap_or_default();
-        !is_member(directory, node) && known.iter().any(|known| known.node == node)
+        let known = || directory.read(|state| state.nodes()).unwrap_or_default();
+        !self.is_in_cluster(node) && known().iter().any(|known| known.node == node)
+    }
+
+    fn is_in_cluster(&self, node: NodeId) -> bool {
+        self.groups.get(GroupId::Directory).is_ok_and(|directory| is_member(directory, node))
+            || self.groups.layout().ok().flatten().is_some_and(|layout| layout.ports.contains_key(&node))
     }
 }
 
@@ -126,7 +131,7 @@ impl PeerService {
 
     fn require_member(&self, remote: Option<&Remote>, group: &Group, from: NodeId) -> Result<(), Status> {
         self.refuse_removed(remote, group, from)?;
-        if is_certified(remote) && group.leads() && !is_member(group, from) {
+        if is_certified(remote) && group.leads() && !is_member(group, from) && !self.is_in_cluster(from) {
             tracing::warn!(%from, group = %group.id(), "refused a node that is no member");
             return Err(Status::permission_denied(format!("node {from} is no member of {}", group.id())));
         }
@@ -242,6 +247,24 @@ impl PeerService {
         })
     }
 
+    /// Any replica returns rows here, so each checks that the caller is a member of the cluster.
+    pub(super) async fn on_shard(
+        &self,
+        remote: Option<&Remote>,
+        request: peer::ShardRequest,
+    ) -> Result<peer::ShardReply, Status> {
+        let (group, from) = self.admit(remote, request.route.as_ref())?;
+        if !self.is_in_cluster(from) {
+            return Err(Status::permission_denied(format!("node {from} is not a member of the cluster")));
+        }
+        let answer = match request.name.as_str() {
+            crate::mirror::PULL => Box::pin(group.answer_pull(&request.body)).await,
+            name => Box::pin(group.answer_query(name, &request.body)).await,
+        };
+        let (fault, clock_ms) = (answer.as_ref().err().map(fault_of), self.groups.router().clock().now().0);
+        Ok(peer::ShardReply { body: answer.unwrap_or_default().into(), fault, clock_ms })
+    }
+
     pub(super) async fn on_read_index(
         &self,
         remote: Option<&Remote>,
@@ -267,6 +290,11 @@ impl Peer for PeerService {
         let (group, from) = self.admit(remote.as_ref(), request.route.as_ref())?;
         self.saw_clock(from, request.route.as_ref());
         let mut rpc = VoteRequest::new(required_vote(request.vote)?, request.last_log.map(log_id_from));
+        // A node that has deleted its replica has no log to compare, but its mirror knows what was committed.
+        let committed = group.machine().mirror().and_then(|mirror| mirror.journal.position().applied);
+        if rpc.last_log_id < committed.map(LogId::from) {
+            return Err(Status::failed_precondition("the candidate lacks committed entries"));
+        }
         let raft = group.raft();
         // An older node does not name the leader that asked it to take over. No read relies on the lease that this ends.
         let followed = || request.leader_transfer.then(|| raft.metrics().borrow_watched().vote);
@@ -390,7 +418,10 @@ impl Peer for PeerService {
         let Presence { site, has_spools, spooled, ailments, .. } =
             if ours { router.presence() } else { Presence::default() };
         let drill = self.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.drill()));
+        let such = |is: fn(&Group) -> bool| self.groups.iter().filter(|it| is(it)).map(|it| it.id().number()).collect();
         Ok(Response::new(peer::DescribeReply {
+            mirrors: such(|group| group.machine().mirror().is_some()),
+            replicas: such(|group| !group.is_mirror() && group.knows_members()),
             region: site.region,
             zone: site.zone,
             port: site.port.unwrap_or_default(),

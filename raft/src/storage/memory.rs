@@ -68,6 +68,7 @@ pub struct MemoryEngine {
 struct Disk {
     log: Option<Arc<MemoryStore>>,
     states: BTreeMap<GroupId, Arc<MemoryStore>>,
+    mirrors: BTreeMap<(GroupId, u8), Arc<MemoryStore>>,
     files: BTreeMap<String, Vec<u8>>,
 }
 
@@ -87,6 +88,9 @@ impl MemoryEngine {
             (group, Arc::new(survivor))
         });
         disk.states = survivors.collect();
+        for ((group, _), store) in &mut disk.mirrors {
+            *store = Arc::new(store.survivor(Which::State(*group), loss));
+        }
     }
 
     /// A process that ends without the machine losing power: the operating system still writes what it was given.
@@ -140,6 +144,10 @@ impl Engine for MemoryEngine {
     fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>> {
         let mut disk = lock(&self.disk);
         Ok(disk.states.entry(group).or_default().clone())
+    }
+
+    fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
+        Ok(lock(&self.disk).mirrors.entry((group, side)).or_default().clone())
     }
 
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {

@@ -2,7 +2,8 @@
 //!
 //! Layout below the data directory: `raft-log/` (WAL on, fdatasync by `sync`), `groups/<group>/CURRENT` (names the directory of
 //! the state in force), `groups/<group>/state-N/` (WAL off: the Raft log is its WAL), `groups/<group>/checkpoints/<name>/`,
-//! `groups/<group>/incoming/<digest>/`, and small files of the node. Every rename is followed by an fsync of its directory.
+//! `groups/<group>/incoming/<digest>/`, `mirrors/<group>.<side>/` (WAL on), and small files of the node.
+//! Every rename is followed by an fsync of its directory.
 
 use std::fs::{self, File};
 use std::io::{Read, Seek, SeekFrom, Write};
@@ -199,6 +200,22 @@ impl Engine for RocksEngine {
         options.set_max_open_files(-1);
         let db = open_state(&options, &home.join(&current))?;
         Ok(Arc::new(RocksState { home, options, open: RwLock::new(Open { db: Arc::new(db), number }) }))
+    }
+
+    fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
+        let home = self.root.join("mirrors");
+        make_dir(&home)?;
+        let path = home.join(format!("{group}.{side}"));
+        let mut options = self.options((self.limits.write_buffer_bytes / 3).min(16 << 20))?;
+        options.set_prefix_extractor(SliceTransform::create_fixed_prefix(PREFIX_BYTES));
+        options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::PointInTime);
+        // With one column family this only limits what is preallocated for the WAL.
+        options.set_max_total_wal_size(256 << 10);
+        options.set_manifest_preallocation_size(64 << 10);
+        let db = DB::open(&options, &path).map_err(|error| broken("opening a mirror", &path, error))?;
+        sync_dir(&home)?;
+        sync_dir(&self.root)?;
+        Ok(Arc::new(RocksLog { db: Arc::new(db), path }))
     }
 
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {

@@ -101,6 +101,9 @@ impl Engine for Disk {
     fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>> {
         self.memory.state(group)
     }
+    fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
+        self.memory.mirror(group, side)
+    }
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.memory.read_file(name)
     }

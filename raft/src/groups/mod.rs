@@ -1,4 +1,6 @@
-//! All group replicas of a node, and what runs beside each: delivery of its outbox, its snapshots.
+//! All groups of a node, replicated or mirrored, and what runs beside each: its outbox, its snapshots, its mirror.
+
+mod discard;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU16, Ordering};
@@ -6,9 +8,11 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use model::cluster::layout::Layout;
 use model::ids::{GroupId, NodeId};
 use model::known_bugs::{KnownBug, planted};
 use model::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
+use model::storage::tables::LAYOUT;
 use openraft::SnapshotPolicy;
 use openraft::storage::{RaftLogReader, RaftLogStorage};
 use tokio_util::sync::CancellationToken;
@@ -17,15 +21,16 @@ use tokio_util::task::TaskTracker;
 use crate::backup::Replica;
 use crate::beat::Beat;
 use crate::error::GroupError;
-use crate::group::Group;
+use crate::group::{Group, WeakGroup};
 use crate::log_store::{LogStore, Logs};
 use crate::machine::Machine;
 use crate::metrics::{GroupMetrics, LogMetrics};
 use crate::network::{CONNECT_TIMEOUT, GroupNetworks, Router};
+use crate::remote::{Host, Shared};
 use crate::routing::Routing;
 use crate::storage::{Engine, StorageError};
 use crate::types::{Member, Raft};
-use crate::{outbox, succession};
+use crate::{mirror, outbox, succession};
 
 /// Timings of all groups of a cluster.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -88,6 +93,9 @@ struct Inner {
     /// The highest number of a records group here. Every request walks these groups, and most places are empty.
     last_records: AtomicU16,
     routing: Mutex<Option<Arc<Routing>>>,
+    /// With the directory's `powers` when it was read.
+    layout: Mutex<Option<(u64, Option<Arc<Layout>>)>>,
+    shared: Arc<Shared>,
     engine: Arc<dyn Engine>,
     logs: Logs,
     config: Arc<openraft::Config>,
@@ -122,6 +130,8 @@ impl Groups {
             // A leader that lost what it had not synced must not go on in its old term: followers may hold the lost entries
             // under the same ids as those that it would write next.
             enable_leader_restore: Some(planted(KnownBug::LeaderRestored)),
+            // A node may delete a replica just as it is added again. A voter that lost entries refuses to start.
+            allow_log_reversion: Some(true),
             ..openraft::Config::default()
         };
         let config = Arc::new(config.validate().map_err(|error| StartError::Timings(error.to_string()))?);
@@ -135,6 +145,8 @@ impl Groups {
             groups: places.map(|id| (id, OnceLock::new())).collect(),
             last_records: AtomicU16::new(0),
             routing: Mutex::default(),
+            layout: Mutex::default(),
+            shared: Arc::new(Shared::new(Duration::from_millis(timings.heartbeat_ms))),
             engine,
             logs,
             config,
@@ -179,25 +191,60 @@ impl Groups {
         let machine = Machine::open(id, engine.clone(), metrics.clone())?.knowing(router.level())?;
         let mut log = logs.group(id);
         refuse_lost_log(id, &machine, &mut log).await?;
+        machine.open_mirror()?;
         Ok((machine, log))
     }
 
     // Boxed, so that openraft is compiled in this crate and not in each one that awaits it.
     fn run(&self, machine: Machine, log: LogStore) -> BoxFuture<'_, Result<&Group, StartError>> {
         Box::pin(async move {
-            let Inner { router, groups, config, beat, .. } = &*self.0;
+            let Inner { router, groups, shared, .. } = &*self.0;
             let failed = |reason: String| StartError::Group { group: machine.group(), reason };
             let place = groups.get(&machine.group()).ok_or_else(|| failed("no cluster has such a group".into()))?;
             let own = Arc::new(OnceLock::new());
-            let network = GroupNetworks { router: router.clone(), machine: machine.clone(), group: own.clone() };
-            let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
-            let group = Group::new(raft.await.map_err(|error| failed(error.to_string()))?, machine, router.clone());
+            let raft = self.start_raft(&machine, log, own.clone()).await.map_err(failed)?;
+            let group = Group::new(raft, machine, router.clone(), shared.clone());
             own.get_or_init(|| group.downgrade());
             if let GroupId::Records(number) = group.id() {
                 self.0.last_records.fetch_max(number, Ordering::SeqCst);
             }
             Ok(place.get_or_init(|| group))
         })
+    }
+
+    fn start_raft(
+        &self,
+        machine: &Machine,
+        log: LogStore,
+        group: Arc<OnceLock<WeakGroup>>,
+    ) -> BoxFuture<'static, Result<Raft, String>> {
+        let Inner { router, config, beat, .. } = &*self.0;
+        let network = GroupNetworks { router: router.clone(), machine: machine.clone(), group };
+        let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
+        Box::pin(async move { raft.await.map_err(|error| error.to_string()) })
+    }
+
+    /// Serves the queries and mirrors of peers for as long as the caller keeps the host.
+    pub fn serve_peers(&self, host: &Arc<dyn Host>) {
+        self.0.shared.host.get_or_init(|| Arc::downgrade(host));
+    }
+
+    /// The layout in this node's copy of the directory. None: every node has every group.
+    pub fn layout(&self) -> Result<Option<Arc<Layout>>, GroupError> {
+        let directory = self.get(GroupId::Directory)?;
+        let powers = directory.machine().progress().borrow().powers;
+        let mut known = self.0.layout.lock().unwrap_or_else(PoisonError::into_inner);
+        match known.as_ref().filter(|(read_at, _)| *read_at == powers) {
+            Some((_, layout)) => Ok(layout.clone()),
+            None => Ok(known.insert((powers, directory.read(|it| LAYOUT.get(it.0, &()))?.map(Arc::new))).1.clone()),
+        }
+    }
+
+    /// The members of the cluster with their addresses: those of the directory, and the ports.
+    pub fn members(&self) -> Result<BTreeMap<NodeId, String>, GroupError> {
+        let mut members = self.get(GroupId::Directory)?.status().addresses;
+        members.extend(self.layout()?.iter().flat_map(|layout| layout.ports.clone()));
+        Ok(members)
     }
 
     fn look_after(&self, group: &Group) {
@@ -208,6 +255,13 @@ impl Groups {
             crate::scrub::keep(group.clone(), self.router().me(), self.0.engine.clone(), self.0.logs.store().clone());
         tasks.spawn(stopping.clone().run_until_cancelled_owned(scrub));
         tasks.spawn(watch(group.clone(), stopping.clone(), metrics.clone()));
+        let spawn = |task: BoxFuture<'static, ()>| drop(tasks.spawn(stopping.clone().run_until_cancelled_owned(task)));
+        spawn(Box::pin(mirror::follow(self.clone(), group.clone())));
+        spawn(Box::pin(mirror::keep_marking(self.clone(), group.clone())));
+        spawn(Box::pin(self.clone().keep_discarding(group.clone())));
+        if group.id() == GroupId::Directory {
+            spawn(Box::pin(mirror::keep_vouching(self.clone(), group.clone())));
+        }
     }
 
     /// The connections to the peers.
@@ -215,7 +269,7 @@ impl Groups {
         &self.0.router
     }
 
-    /// The replica of a group.
+    /// A group.
     pub fn get(&self, id: GroupId) -> Result<&Group, GroupError> {
         self.0.groups.get(&id).and_then(OnceLock::get).ok_or(GroupError::NoReplica { group: id })
     }
@@ -230,12 +284,12 @@ impl Groups {
         self.0.logs.longest_sync()
     }
 
-    /// All replicas.
+    /// All groups, whether this node has a replica or a mirror.
     pub fn iter(&self) -> impl Iterator<Item = &Group> {
         self.0.groups.values().filter_map(OnceLock::get)
     }
 
-    /// The groups that this node has replicas of.
+    /// Their ids.
     pub fn ids(&self) -> impl Iterator<Item = GroupId> {
         self.iter().map(Group::id)
     }
@@ -249,13 +303,13 @@ impl Groups {
         }
     }
 
-    /// The replicas of records groups.
+    /// The records groups.
     pub fn records(&self) -> impl Iterator<Item = &Group> {
         let last = GroupId::Records(self.0.last_records.load(Ordering::SeqCst));
         self.0.groups.range(GroupId::Records(0)..=last).filter_map(|(_, place)| place.get())
     }
 
-    /// The replicas of audit groups.
+    /// The audit groups.
     pub fn audit(&self) -> impl Iterator<Item = &Group> {
         self.0.groups.range(GroupId::Audit(0)..).filter_map(|(_, place)| place.get())
     }
@@ -274,7 +328,7 @@ impl Groups {
     /// Makes these nodes the first members of a group, if it is new here. Whoever else does so must name the same.
     pub async fn found(group: &Group, members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
         let failed = |reason: String| StartError::Group { group: group.id(), reason };
-        if group.raft().is_initialized().await.map_err(|error| failed(error.to_string()))? {
+        if group.is_mirror() || group.raft().is_initialized().await.map_err(|error| failed(error.to_string()))? {
             return Ok(());
         }
         let nodes: BTreeMap<u64, Member> =

@@ -1,0 +1,178 @@
+//! The watch set of a group: the rows that nodes without a replica mirror.
+
+use std::collections::BTreeMap;
+
+use super::table::Range;
+use super::tables::*;
+use super::{Batch, Op, Reader, Result, State, StorageError, Value, Visit, after_prefix};
+use crate::base::ids::GroupId;
+use crate::records::record::{Dataset, RecordKind, StoredRecord};
+
+/// New values by key. None deletes the row.
+pub type Changes = BTreeMap<Vec<u8>, Option<Vec<u8>>>;
+
+/// Rows that one page of a copy examines, and the bytes that it returns.
+const PAGE_ROWS: usize = 4_096;
+const PAGE_BYTES: usize = 256 * 1024;
+
+/// Rows that each copy maintains itself.
+const OWN: &[&[u8]] = &[APPLIED.tag, FEED_TRIMMED.tag, WATCH_HEAD.tag];
+/// The tables of a records group that are mirrored whole. None may grow with history.
+const OF_RECORDS: &[&[u8]] = &[
+    LEVEL.tag,
+    MIRRORED.tag,
+    FENCE.tag,
+    SLOT_MAP.tag,
+    HELD.tag,
+    OVERRIDES.tag,
+    IMPORTS.tag,
+    IMPORT_RUNS.tag,
+    SOURCE_MARKS.tag,
+    JOURNAL.tag,
+    LOOKOUT_CHANGES.tag,
+    FEED.tag,
+];
+/// The same of an audit group.
+const OF_AUDIT: &[&[u8]] = &[LEVEL.tag, MIRRORED.tag, FENCE.tag, CHAINS.tag];
+
+fn whole_tables(group: GroupId) -> &'static [&'static [u8]] {
+    match group {
+        GroupId::Directory => &[&[]],
+        GroupId::Records(_) => OF_RECORDS,
+        GroupId::Audit(_) => OF_AUDIT,
+    }
+}
+
+fn is_in(tags: &[&[u8]], key: &[u8]) -> bool {
+    tags.iter().any(|tag| key.starts_with(tag))
+}
+
+/// The prefixes under which lookouts and documents lie among other records.
+fn mixed_prefixes() -> [Vec<u8>; 2] {
+    [RECORDS.prefix(&(Dataset::Tecs,)), [VERSIONS.tag, &RECORDS.prefix(&(Dataset::Tecs,))[1..]].concat()]
+}
+
+fn is_mixed(key: &[u8]) -> bool {
+    is_in(&[RECORDS.tag, VERSIONS.tag], key) && mixed_prefixes().iter().any(|prefix| key.starts_with(prefix))
+}
+
+fn is_document(record: &StoredRecord) -> bool {
+    matches!(record.header.kind, RecordKind::TravelDocument | RecordKind::EnhancedDocument)
+}
+
+/// Whether a mirror may need a change. The status of a document is encrypted, so all documents count.
+fn is_watched(group: GroupId, key: &[u8], value: Option<&[u8]>) -> Result<bool> {
+    if !is_mixed(key) {
+        return Ok(is_in(whole_tables(group), key) && !is_in(OWN, key));
+    }
+    let Some(value) = value else { return Ok(true) };
+    let record = StoredRecord::from_row(key, value)?;
+    Ok(record.header.kind == RecordKind::Lookout || (is_document(&record) && key.starts_with(RECORDS.tag)))
+}
+
+/// The part of a batch of log entries that mirrors need.
+pub fn project(group: GroupId, batch: &Batch) -> Result<Changes> {
+    let mut changes = Changes::new();
+    for op in batch {
+        let (key, value) = match op {
+            Op::Put(key, value) => (key, Some(value)),
+            Op::Delete(key) => (key, None),
+            Op::DeleteRange(from, _) => return Err(super::rows::damaged(from, "a log entry deleted a range")),
+        };
+        if is_watched(group, key, value.map(Vec::as_slice))? {
+            changes.insert(key.clone(), value.cloned());
+        }
+    }
+    Ok(changes)
+}
+
+/// The watched rows from a key on, and the key to continue with. The search feed is left out: a new copy starts its own.
+pub fn page(group: GroupId, state: &State<'_>, from: &[u8]) -> Result<(Changes, Option<Vec<u8>>)> {
+    let whole = whole_tables(group).iter().filter(|tag| **tag != FEED.tag).map(|tag| tag.to_vec());
+    let mut prefixes: Vec<_> = whole.chain(mixed_prefixes().into_iter().filter(|_| group.is_records())).collect();
+    prefixes.sort();
+    let (mut rows, mut examined, mut bytes, mut next) = (Changes::new(), 0, 0, None);
+    for prefix in prefixes {
+        let range = Range { state, to: after_prefix(&prefix), from: prefix.max(from.to_vec()), reversed: false };
+        range.visit(&mut |key, value| {
+            examined += 1;
+            if examined > PAGE_ROWS || bytes > PAGE_BYTES {
+                next = Some(key.to_vec());
+            } else if is_watched(group, key, Some(value))? {
+                verify_row(key, value)?;
+                bytes += key.len() + value.len();
+                rows.insert(key.to_vec(), Some(value.to_vec()));
+            }
+            Ok(next.is_none())
+        })?;
+        if next.is_some() {
+            break;
+        }
+    }
+    Ok((rows, next))
+}
+
+/// Turns the documents that are not reported into deletions.
+pub fn keep_reported(changes: &mut Changes, is_reported: impl Fn(&StoredRecord) -> bool) -> Result<()> {
+    for (key, value) in changes.iter_mut().filter(|(key, _)| key.starts_with(RECORDS.tag)) {
+        let record = value.as_ref().map(|value| StoredRecord::from_row(key, value)).transpose()?;
+        if record.is_some_and(|record| is_document(&record) && !is_reported(&record)) {
+            *value = None;
+        }
+    }
+    Ok(())
+}
+
+/// The batch that applies changes to a mirror. It derives the token index from the records.
+pub fn to_batch(mirror: &State<'_>, changes: &Changes) -> Result<Batch> {
+    let mut batch = Batch::new();
+    for (key, value) in changes {
+        let is_record = key.starts_with(RECORDS.tag);
+        let old = if is_record || value.is_none() { mirror.get(key)? } else { None };
+        let tokens = |row: &Option<Vec<u8>>| match row {
+            Some(row) if is_record => StoredRecord::from_row(key, row).map(|record| token_keys(&record.header)),
+            _ => Ok(Vec::new()),
+        };
+        batch.extend(tokens(&old)?.into_iter().map(Op::Delete));
+        batch.extend(tokens(value)?.into_iter().map(|token| Op::Put(token, Vec::new())));
+        match value {
+            Some(value) => batch.push(Op::Put(key.clone(), value.clone())),
+            None => batch.extend(old.map(|_| Op::Delete(key.clone()))),
+        }
+    }
+    Ok(batch)
+}
+
+/// A mirror that fails on the rows that it may lack, so that no read mistakes them for absent.
+pub struct Guarded<'a> {
+    pub rows: &'a dyn Reader,
+    pub group: GroupId,
+    /// Whether the reader looks only for lookouts and mirrored documents among the records and tokens.
+    pub is_watch_read: bool,
+}
+
+impl Guarded<'_> {
+    fn check(&self, from: &[u8], to: &[u8]) -> Result<()> {
+        let within = |tag: &&[u8]| from.starts_with(tag) && (to.starts_with(tag) || to <= &after_prefix(tag)[..]);
+        let is_allowed = whole_tables(self.group).iter().chain(OWN).any(within)
+            || (self.is_watch_read && (within(&TOKENS.tag) || is_mixed(from)));
+        is_allowed.then_some(()).ok_or_else(|| StorageError::NotMirrored(of(from).map_or("", |table| table.name)))
+    }
+}
+
+impl Reader for Guarded<'_> {
+    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>> {
+        self.check(key, key)?;
+        self.rows.get(key)
+    }
+
+    fn scan(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
+        self.check(from, to)?;
+        self.rows.scan(from, to, visit)
+    }
+
+    fn scan_back(&self, from: &[u8], to: &[u8], visit: &mut Visit<'_>) -> Result<()> {
+        self.check(from, to)?;
+        self.rows.scan_back(from, to, visit)
+    }
+}

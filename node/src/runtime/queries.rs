@@ -1,0 +1,35 @@
+//! The macro that declares reads which can run on another node.
+
+/// Declares a struct and a [`raft::remote::Query`] for each row, and `QUERIES`, which `server::host` must list.
+/// In a body, the fields are references.
+macro_rules! queries {
+    (@heavy light) => { false };
+    (@heavy heavy) => { true };
+    ($($(#[$doc:meta])* $weight:ident $name:ident { $($field:ident: $type:ty),* $(,)? } -> $output:ty
+        = |$state:pat_param, $slots:pat_param| $body:expr;)+) => {
+        $(
+            $(#[$doc])*
+            #[derive(serde::Serialize, serde::Deserialize)]
+            pub(crate) struct $name { $(pub $field: $type),* }
+
+            impl raft::remote::Query for $name {
+                const NAME: &'static str = stringify!($name);
+                const IS_HEAVY: bool = queries!(@heavy $weight);
+                type Output = $output;
+
+                fn run(
+                    &self,
+                    $state: raft::machine::State<'_>,
+                    $slots: &model::slots::SlotSet,
+                ) -> raft::storage::Result<$output> {
+                    let Self { $($field),* } = self;
+                    $body
+                }
+            }
+        )+
+
+        pub(crate) const QUERIES: &[raft::remote::Handler] = &[$(raft::remote::Handler::of::<$name>()),+];
+    };
+}
+
+pub(crate) use queries;

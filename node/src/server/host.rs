@@ -1,0 +1,42 @@
+//! Serves the queries and mirrors of other nodes.
+
+use model::record::StoredRecord;
+use model::travel_document::{DocumentStatus, TravelDocument};
+use raft::remote::{Handler, Host};
+
+use crate::records::Records;
+use crate::runtime::env::{BoxFuture, Work};
+
+/// Every query that a peer may send.
+const QUERIES: &[&[Handler]] = &[];
+
+pub(super) struct PeerHost {
+    pub records: Records,
+    pub work: Work,
+}
+
+impl Host for PeerHost {
+    fn handler(&self, name: &str) -> Option<Handler> {
+        QUERIES.iter().copied().flatten().find(|handler| handler.name == name).copied()
+    }
+
+    fn is_reported(&self, document: &StoredRecord) -> bool {
+        !self.records.open_as::<TravelDocument>(document).is_ok_and(|it| it.status == DocumentStatus::Valid)
+    }
+
+    fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()> {
+        // The caller notices a panic by the missing result.
+        Box::pin(async move { self.work.run(work).await.unwrap_or_default() })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn every_query_has_a_name_of_its_own() {
+        let mut names = std::collections::BTreeSet::new();
+        for handler in super::QUERIES.concat() {
+            assert!(names.insert(handler.name), "{}", handler.name);
+        }
+    }
+}

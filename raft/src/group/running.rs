@@ -1,0 +1,51 @@
+//! The Raft instance of a group with its workers. It is replaced when the node deletes its replica.
+
+use std::sync::atomic::{AtomicBool, Ordering};
+use std::sync::{Arc, PoisonError};
+
+use model::ids::GroupId;
+use tokio::sync::mpsc;
+
+use super::{BARRIERS_MAX, Group, PROPOSALS_MAX, barrier, proposer};
+use crate::types::Raft;
+
+pub(super) struct Running {
+    pub raft: Raft,
+    pub proposer: mpsc::Sender<proposer::Waiting>,
+    pub barrier: mpsc::Sender<barrier::Waiting>,
+    /// Whether it was stopped on purpose while the node runs.
+    pub is_dismissed: AtomicBool,
+}
+
+impl Running {
+    pub fn start(id: GroupId, raft: Raft) -> Arc<Self> {
+        let (barrier, waiting) = mpsc::channel(BARRIERS_MAX);
+        tokio::spawn(barrier::worker(id, raft.clone(), waiting));
+        let (proposer, proposals) = mpsc::channel(PROPOSALS_MAX);
+        tokio::spawn(proposer::worker(id, raft.clone(), proposals));
+        Arc::new(Self { raft, proposer, barrier, is_dismissed: AtomicBool::new(false) })
+    }
+}
+
+impl Group {
+    pub(super) fn running(&self) -> Arc<Running> {
+        self.0.running.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn raft(&self) -> Raft {
+        self.running().raft.clone()
+    }
+
+    /// Stops Raft without that counting as a failure.
+    pub(crate) async fn stop_raft(&self) {
+        let running = self.running();
+        running.is_dismissed.store(true, Ordering::SeqCst);
+        if let Err(error) = running.raft.shutdown().await {
+            tracing::warn!(group = %self.0.id, %error, "the replica did not end cleanly");
+        }
+    }
+
+    pub(crate) fn replace_raft(&self, raft: Raft) {
+        *self.0.running.write().unwrap_or_else(PoisonError::into_inner) = Running::start(self.0.id, raft);
+    }
+}

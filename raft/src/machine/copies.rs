@@ -1,0 +1,254 @@
+//! Which copy of a group this node reads: its replica, or a mirror of the watch set. Only the group's follower task changes
+//! that, and it holds the replica's position lock meanwhile.
+
+use std::sync::atomic::Ordering;
+use std::sync::{Arc, Mutex, PoisonError, RwLock};
+
+use model::ids::NodeId;
+use model::storage::watch::{Changes, Guarded};
+use tokio::time::Instant;
+
+use super::{Machine, Overlay, State};
+use crate::mirror::{Journal, Mirror};
+use crate::storage::{Op, Result, StorageError, Store, keys};
+use crate::types::Position;
+
+#[derive(Default)]
+pub(super) struct Copies {
+    current: RwLock<Current>,
+    /// The stores of the two sides, once they are open.
+    stores: Mutex<[Option<Arc<dyn Store>>; 2]>,
+}
+
+#[derive(Clone, Default)]
+struct Current {
+    /// Changes whenever reads turn to another copy.
+    number: u64,
+    /// The complete mirror, if there is one.
+    mirror: Option<Arc<Mirror>>,
+    reads_mirror: bool,
+}
+
+impl Current {
+    fn serving(self) -> Option<Arc<Mirror>> {
+        self.mirror.filter(|_| self.reads_mirror)
+    }
+}
+
+/// Deletes every row, also from the files.
+async fn wipe(store: &dyn Store) -> Result<()> {
+    if store.get(keys::APPLIED)?.is_some() {
+        store.write(vec![Op::DeleteRange(vec![0], vec![0xff])])?;
+        store.sync().await?;
+        store.compact().await?;
+    }
+    Ok(())
+}
+
+impl Machine {
+    fn current(&self) -> Current {
+        self.0.copies.current.read().unwrap_or_else(PoisonError::into_inner).clone()
+    }
+
+    pub(crate) fn copy_number(&self) -> u64 {
+        self.current().number
+    }
+
+    /// The complete mirror, whether or not it is read.
+    pub(crate) fn mirror(&self) -> Option<Arc<Mirror>> {
+        self.current().mirror
+    }
+
+    /// The mirror, if reads go to it.
+    pub(crate) fn serving_mirror(&self) -> Option<Arc<Mirror>> {
+        self.current().serving()
+    }
+
+    pub(super) fn serving_store(&self) -> Arc<dyn Store> {
+        self.serving_mirror().map_or_else(|| self.0.store.clone() as Arc<dyn Store>, |mirror| mirror.store.clone())
+    }
+
+    /// Reads the journal of the copy that serves.
+    pub(crate) fn with_journal<T>(&self, read: impl FnOnce(&Journal) -> T) -> T {
+        read(self.serving_mirror().as_ref().map_or(&self.0.journal, |mirror| &mirror.journal))
+    }
+
+    pub(crate) fn replica_position(&self) -> Arc<Position> {
+        self.0.journal.position()
+    }
+
+    /// An index that covers the replica's changes to the watch set. None until mirrors are enabled.
+    pub(crate) fn watch_head(&self) -> Option<u64> {
+        self.0.journal.head()
+    }
+
+    /// Runs `read` once, on one moment of the copy that serves.
+    pub(super) fn view(&self, is_watch_read: bool, read: &mut dyn FnMut(State<'_>) -> Result<()>) -> Result<()> {
+        let mut is_done = false;
+        while !is_done {
+            let current = self.current();
+            let (number, mirror) = (current.number, current.serving());
+            let store: &dyn Store = mirror.as_ref().map_or(&*self.0.store, |mirror| &*mirror.store);
+            store.view(&mut |rows| {
+                // A copy that was replaced before the view opened may have been wiped, and would look empty.
+                is_done = self.copy_number() == number;
+                match (is_done, &mirror) {
+                    (false, _) => Ok(()),
+                    (true, None) => read(State(rows)),
+                    (true, Some(_)) => read(State(&Guarded { rows, group: self.0.group, is_watch_read })),
+                }
+            })?;
+        }
+        Ok(())
+    }
+
+    /// Holds the side of the complete mirror and whether it has all documents, or nothing.
+    fn mirror_file(&self) -> String {
+        format!("mirror-{}", self.0.group)
+    }
+
+    fn side(&self, side: u8) -> Result<Arc<dyn Store>> {
+        let mut stores = self.0.copies.stores.lock().unwrap_or_else(PoisonError::into_inner);
+        match &mut stores[usize::from(side)] {
+            Some(store) => Ok(store.clone()),
+            none => Ok(none.insert(self.0.engine.mirror(self.0.group, side)?).clone()),
+        }
+    }
+
+    /// Opens the stored mirror, if there is one, and reads it if it is ahead of the replica.
+    pub(crate) fn open_mirror(&self) -> Result<()> {
+        let mirror = match self.0.engine.read_file(&self.mirror_file())?.as_deref() {
+            None | Some([]) => return Ok(()),
+            Some([side @ 0..=1, documents @ 0..=1]) => Mirror::open(self.side(*side)?, *side, *documents == 1)?,
+            Some(_) => return Err(self.damaged(format!("{} is unreadable", self.mirror_file()))),
+        };
+        if mirror.index() == 0 {
+            return Err(self.damaged("its mirror is missing".into()));
+        }
+        self.must_know(State(&*mirror.store).level()?)?;
+        let is_ahead = mirror.index() > self.replica_position().index();
+        self.serve(Some(Arc::new(mirror)), is_ahead)
+    }
+
+    fn serve(&self, mirror: Option<Arc<Mirror>>, reads_mirror: bool) -> Result<()> {
+        let mut current = self.0.copies.current.write().unwrap_or_else(PoisonError::into_inner);
+        let is_another = reads_mirror || current.reads_mirror;
+        self.0.moves.fetch_add(is_another.into(), Ordering::SeqCst);
+        *current = Current { number: current.number + u64::from(is_another), mirror, reads_mirror };
+        drop(current);
+        if is_another { self.announce_replaced() } else { Ok(()) }
+    }
+
+    /// Tells readers that the state is another one. `moves` was raised before it changed.
+    pub(super) fn announce_replaced(&self) -> Result<()> {
+        let store = self.serving_store();
+        self.take_note_of_moves(State(&*store).moved()?);
+        self.reread_level()?;
+        self.announce(&State(&*store).position()?, true, true);
+        Ok(())
+    }
+
+    pub(super) fn announce(&self, position: &Position, changes_powers: bool, is_replaced: bool) {
+        self.0.progress.send_modify(|progress| {
+            progress.applied = position.index();
+            progress.powers += u64::from(changes_powers);
+            progress.installs += u64::from(is_replaced);
+            progress.reached = progress.reached.with(position.time, Instant::now());
+        });
+    }
+
+    /// Turns to the mirror once this node has left the group, and to the replica once it has joined and caught up.
+    pub(crate) async fn switch_copy(&self, me: NodeId) -> Result<()> {
+        let Current { mirror: Some(mirror), reads_mirror, .. } = self.current() else { return Ok(()) };
+        let mirrored = mirror.journal.position();
+        let is_due = |replica: &Position| match reads_mirror {
+            true => replica.has_member(me) && replica.index() >= mirrored.index(),
+            false => !mirrored.has_member(me) && mirrored.index() >= replica.index(),
+        };
+        if is_due(&self.replica_position()) {
+            let replica = self.0.position.lock().await;
+            if is_due(&replica) {
+                let copy = if reads_mirror { "replica" } else { "mirror" };
+                tracing::info!(event = "placement", group = %self.0.group, copy, "reads turn to another copy");
+                self.serve(Some(mirror), !reads_mirror)?;
+            }
+        }
+        Ok(())
+    }
+
+    /// An empty mirror beside the complete one.
+    pub(crate) async fn empty_mirror(&self, has_all_documents: bool) -> Result<Arc<Mirror>> {
+        let side = self.mirror().map_or(0, |mirror| 1 - mirror.side);
+        let store = self.side(side)?;
+        wipe(&*store).await?;
+        Ok(Arc::new(Mirror::open(store, side, has_all_documents)?))
+    }
+
+    /// Replaces the complete mirror by one that is no older.
+    pub(crate) async fn adopt_mirror(&self, mirror: Arc<Mirror>) -> Result<()> {
+        // Its journal holds pages, which are no changes.
+        mirror.store.write(vec![Journal::head_row(&mirror.journal.position())])?;
+        mirror.journal.reopen(State(&*mirror.store))?;
+        mirror.store.sync().await?;
+        self.0.engine.write_file(&self.mirror_file(), &[mirror.side, mirror.has_all_documents.into()])?;
+        let (locked, old) = (self.0.position.lock().await, self.current());
+        self.serve(Some(mirror), old.reads_mirror)?;
+        drop(locked);
+        match old.mirror {
+            Some(old) => wipe(&*old.store).await,
+            None => Ok(()),
+        }
+    }
+
+    /// Deletes the mirrors of a group whose replica serves.
+    pub(crate) async fn drop_mirrors(&self) -> Result<()> {
+        self.flush().await?;
+        self.0.engine.write_file(&self.mirror_file(), &[])?;
+        self.serve(None, false)?;
+        let stores = self.0.copies.stores.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        for store in stores.into_iter().flatten() {
+            wipe(&*store).await?;
+        }
+        Ok(())
+    }
+
+    /// Applies changes to a mirror, and tells its readers.
+    pub(crate) fn write_mirror(&self, mirror: &Mirror, position: Position, changes: Changes) -> Result<()> {
+        let level = changes.get(keys::LEVEL).and_then(Option::as_ref);
+        let level = level.map(|row| model::storage::Value::from_row(keys::LEVEL, row)).transpose()?;
+        level.into_iter().try_for_each(|level| self.must_know(level))?;
+        if self.serving_mirror().is_none_or(|serving| serving.side != mirror.side) {
+            return mirror.write(position, changes);
+        }
+        let moves_slots = changes.keys().any(|key| key.starts_with(keys::HELD));
+        let changes_powers = Overlay::are_cached(&changes);
+        self.0.moves.fetch_add(moves_slots.into(), Ordering::SeqCst);
+        mirror.write(position, changes)?;
+        if moves_slots {
+            self.take_note_of_moves(State(&*mirror.store).moved()?);
+        }
+        if level.is_some() {
+            self.reread_level()?;
+        }
+        self.announce(&mirror.journal.position(), changes_powers, false);
+        Ok(())
+    }
+
+    /// Deletes the state and the snapshots of a replica that is stopped and not read.
+    pub(crate) async fn wipe_replica(&self) -> Result<()> {
+        let mut position = self.0.position.lock().await;
+        for name in self.0.store.checkpoints()? {
+            self.0.store.remove_checkpoint(&name).await?;
+        }
+        wipe(&*self.0.store).await?;
+        self.0.hot.clear();
+        self.0.posts.reset();
+        *position = Position::start();
+        self.0.journal.reopen(State(&*self.0.store))
+    }
+
+    /// Stops the node.
+    pub(crate) fn fail(&self, error: &StorageError) {
+        self.0.damage.get_or_init(|| error.to_string());
+    }
+}

@@ -1,0 +1,269 @@
+//! Keeps this node's copy of a group in line with the layout: builds and updates its mirror, switches between mirror and
+//! replica without going back in time, and deletes the one that is no longer needed.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::time::Duration;
+
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
+use model::cluster::layout::Layout;
+use model::ids::{GroupId, NodeId};
+use proto::transport::BoxFuture;
+use tokio::sync::{Notify, watch};
+use tokio::time::{Instant, sleep, sleep_until, timeout};
+
+use super::Mirror;
+use super::pull::{PULL, Pull, Update};
+use crate::error::GroupError;
+use crate::group::Group;
+use crate::groups::Groups;
+use crate::remote::{Call, decode, encode};
+
+/// A port polls a records group once in this many heartbeats. The watch mark tells it of a change at once.
+const PORT_BEATS: u32 = 4;
+/// Pulls that overlap on a long link.
+const OVERLAP_MAX: u128 = 5;
+/// The next source is asked after this time, plus what the last pull took.
+const HEDGE_AFTER: Duration = Duration::from_millis(150);
+/// A pull's deadline. It doubles after a failure while the directory is in reach, because the link may only be slow.
+const DEADLINE: Duration = Duration::from_secs(2);
+const DEADLINE_MAX: Duration = Duration::from_secs(16);
+const RETRY_PAUSE: Duration = Duration::from_millis(50);
+
+/// What the users of a mirror share with its follower.
+#[derive(Default)]
+pub(crate) struct Upstream {
+    /// The number of the last pull that was sent, and the number that a read waits for.
+    sent: AtomicU64,
+    awaited: AtomicU64,
+    /// The number of the last confirmed pull, and its index.
+    confirmed: watch::Sender<(u64, u64)>,
+    wake: Notify,
+    /// 0: unknown.
+    leader: AtomicU64,
+    /// The last entry that this node has proposed. Its remote reads include it.
+    pub written: AtomicU64,
+}
+
+impl Upstream {
+    pub fn leader(&self) -> Option<NodeId> {
+        Some(self.leader.load(Ordering::Relaxed)).filter(|id| *id > 0).map(NodeId)
+    }
+
+    /// Asks for a new pull at once, and returns its number.
+    pub fn hurry(&self) -> u64 {
+        let number = self.sent.load(Ordering::SeqCst) + 1;
+        self.awaited.fetch_max(number, Ordering::SeqCst);
+        self.wake.notify_one();
+        number
+    }
+
+    fn is_awaited(&self) -> bool {
+        self.awaited.load(Ordering::SeqCst) > self.sent.load(Ordering::SeqCst)
+    }
+}
+
+impl Group {
+    /// The read index, from a pull that is sent after this call. None once a replica has taken over.
+    pub(crate) async fn pulled_read_index(&self) -> Option<u64> {
+        let (number, mut confirmed) = (self.upstream().hurry(), self.upstream().confirmed.subscribe());
+        while self.is_mirror() {
+            if let Ok(Ok(pull)) = timeout(HEDGE_AFTER, confirmed.wait_for(|pull| pull.0 >= number)).await {
+                return Some(pull.1);
+            }
+            self.upstream().hurry();
+        }
+        None
+    }
+}
+
+/// A mirror that is being copied.
+struct Building {
+    mirror: Arc<Mirror>,
+    page_from: Option<Vec<u8>>,
+    /// The index of its newest page. It is consistent from there on.
+    complete_at: u64,
+}
+
+struct Pulled {
+    number: u64,
+    sent: Instant,
+    update: Option<Update>,
+    /// Whether a source no longer had the changes.
+    met_gap: bool,
+}
+
+struct Follower {
+    groups: Groups,
+    group: Group,
+    building: Option<Building>,
+    /// All are for the current target, and are dropped when it changes.
+    pulls: FuturesUnordered<BoxFuture<'static, Pulled>>,
+    due: Instant,
+    /// What the last two pulls took.
+    took: [Duration; 2],
+    deadline: Duration,
+}
+
+/// Runs until it is dropped, or storage fails.
+pub(crate) async fn follow(groups: Groups, group: Group) {
+    let (building, pulls, took) = Default::default();
+    let mut follower = Follower { groups, group, building, pulls, took, due: Instant::now(), deadline: DEADLINE };
+    loop {
+        match follower.step().await {
+            Ok(()) => {}
+            Err(GroupError::Storage(error)) => return follower.group.machine().fail(&error),
+            Err(error) => {
+                tracing::debug!(group = %follower.group.id(), %error, "the mirror was not updated");
+                sleep(follower.group.shared().heartbeat).await;
+            }
+        }
+    }
+}
+
+impl Follower {
+    async fn step(&mut self) -> Result<(), GroupError> {
+        let group = self.group.clone();
+        let (machine, me, shared) = (group.machine(), group.router().me(), group.shared());
+        machine.switch_copy(me).await?;
+        // After a crash the directory may not have the layout yet.
+        let layout = self.groups.layout()?.or_else(|| group.is_mirror().then(Arc::default));
+        let is_member = || group.id() == GroupId::Directory || machine.replica_position().has_member(me);
+        let is_wanted =
+            |layout: &&Arc<Layout>| group.is_mirror() || layout.holds(me, group.id()) == Some(false) || !is_member();
+        let Some(layout) = layout.as_ref().filter(is_wanted) else {
+            self.pulls.clear();
+            if layout.is_some() && (self.building.take().is_some() || machine.mirror().is_some()) {
+                machine.drop_mirrors().await?;
+            }
+            sleep_until(shared.next_beat(shared.heartbeat * 2)).await;
+            return Ok(());
+        };
+        let wants_documents = group.id().is_records() && layout.documents.contains(&me);
+        let Some(target) = self.target().filter(|target| target.has_all_documents == wants_documents) else {
+            return self.rebuild(wants_documents).await;
+        };
+        let is_port = layout.ports.contains_key(&me);
+        // A records group sends large updates, and its freshness comes from the directory.
+        let is_serial = self.building.is_some() || group.id().is_records();
+        let overlap = if is_serial { 0 } else { self.round_trip().as_millis() / shared.heartbeat.as_millis().max(1) };
+        let has_room = self.pulls.len() as u128 <= overlap.min(OVERLAP_MAX);
+        if has_room && (Instant::now() >= self.due || (self.pulls.is_empty() && group.upstream().is_awaited())) {
+            let beats = if is_port && group.id().is_records() && group.is_mirror() { PORT_BEATS } else { 1 };
+            self.due = shared.next_beat(shared.heartbeat * beats);
+            let pull = self.pull(&target, layout, is_port)?;
+            self.pulls.push(pull);
+            return Ok(());
+        }
+        tokio::select! {
+            biased;
+            Some(pulled) = self.pulls.next() => return self.take(&target, pulled).await,
+            () = group.upstream().wake.notified() => {}
+            () = sleep_until(self.due), if has_room => {}
+        }
+        Ok(())
+    }
+
+    /// The mirror that pulls are for.
+    fn target(&self) -> Option<Arc<Mirror>> {
+        self.building.as_ref().map(|building| building.mirror.clone()).or_else(|| self.group.machine().mirror())
+    }
+
+    fn round_trip(&self) -> Duration {
+        self.took[0].min(self.took[1])
+    }
+
+    async fn rebuild(&mut self, has_all_documents: bool) -> Result<(), GroupError> {
+        tracing::info!(group = %self.group.id(), "copying the watch set");
+        self.pulls.clear();
+        let mirror = self.group.machine().empty_mirror(has_all_documents).await?;
+        self.building = Some(Building { mirror, page_from: Some(Vec::new()), complete_at: 0 });
+        self.due = Instant::now();
+        Ok(())
+    }
+
+    fn pull(&self, target: &Mirror, layout: &Layout, is_port: bool) -> Result<BoxFuture<'static, Pulled>, GroupError> {
+        let group = self.group.clone();
+        let pull = Pull {
+            after: Some(target.index()).filter(|index| *index > 0),
+            page_from: self.building.as_ref().and_then(|building| building.page_from.clone()),
+            wants_all_documents: target.has_all_documents,
+            is_port,
+            is_urgent: group.upstream().is_awaited(),
+        };
+        let (number, sent) = (group.upstream().sent.fetch_add(1, Ordering::SeqCst) + 1, Instant::now());
+        let sources = group.sources(self.groups.get(GroupId::Directory)?, layout, number);
+        let call = Call {
+            name: PULL,
+            body: encode(group.id(), &pull)?.into(),
+            is_bulk: group.id().is_records() || pull.page_from.is_some(),
+            hedge_after: HEDGE_AFTER + self.round_trip(),
+            deadline: self.deadline,
+        };
+        Ok(Box::pin(async move {
+            // A replica that is about to be dropped is copied without the network.
+            if pull.page_from.is_some()
+                && !group.is_mirror()
+                && group.silence().is_some_and(|silence| silence < DEADLINE)
+                && let Ok(Some(update)) = group.feed(pull.clone()).await
+                && (update.page.is_some() || update.has_more)
+            {
+                return Pulled { number, sent, update: Some(update), met_gap: false };
+            }
+            let met_gap = AtomicBool::new(false);
+            let accept = |reply: &[u8]| {
+                let update: Option<Update> = decode(group.id(), reply)?;
+                met_gap.fetch_or(update.is_none(), Ordering::Relaxed);
+                update
+                    .filter(|it| it.confirmed.is_some() || it.page.is_some() || Some(it.position.index()) > pull.after)
+                    .ok_or_else(|| group.unavailable("the source has nothing new"))
+            };
+            let update = group.hedged(sources, call, &accept).await.ok();
+            Pulled { number, sent, update, met_gap: met_gap.into_inner() }
+        }))
+    }
+
+    async fn take(&mut self, target: &Mirror, pulled: Pulled) -> Result<(), GroupError> {
+        let (group, Pulled { number, sent, update, met_gap }) = (self.group.clone(), pulled);
+        let (machine, upstream) = (group.machine(), group.upstream());
+        let Some(mut update) = update else {
+            let is_connected = self.groups.get(GroupId::Directory)?.silence().is_some_and(|it| it < DEADLINE / 2);
+            let is_slow = is_connected && sent.elapsed() >= self.deadline;
+            self.deadline = if is_slow { DEADLINE_MAX.min(self.deadline * 2) } else { DEADLINE };
+            if group.silence().is_none_or(|silence| silence > DEADLINE) {
+                upstream.leader.store(0, Ordering::Relaxed);
+            }
+            sleep(RETRY_PAUSE).await;
+            return if met_gap { self.rebuild(target.has_all_documents).await } else { Ok(()) };
+        };
+        self.took = [sent.elapsed(), self.took[0]];
+        self.deadline = (sent.elapsed() * 2).clamp(DEADLINE, DEADLINE_MAX);
+        upstream.leader.store(update.leader.map_or(0, |leader| leader.0), Ordering::Relaxed);
+        let changes = update.take_changes();
+        let needs_sync = !changes.is_empty() && self.building.is_none();
+        if update.position.index() > target.index() || update.page.is_some() {
+            machine.write_mirror(target, update.position, changes)?;
+        }
+        if update.has_more || update.page.is_some() {
+            self.due = Instant::now();
+        }
+        if let Some((building, (index, next))) = self.building.as_mut().zip(update.page) {
+            (building.complete_at, building.page_from) = (building.complete_at.max(index), next);
+        }
+        let old = machine.mirror().map_or(0, |old| old.index());
+        let is_complete = |it: &mut Building| it.page_from.is_none() && target.index() >= it.complete_at.max(old);
+        if let Some(built) = self.building.take_if(is_complete) {
+            machine.adopt_mirror(built.mirror).await?;
+        }
+        machine.switch_copy(group.router().me()).await?;
+        if let Some(index) = update.confirmed.filter(|_| group.is_mirror()) {
+            group.pulled(sent, index, self.round_trip());
+            upstream.confirmed.send_modify(|last| *last = (*last).max((number, index)));
+        }
+        if needs_sync {
+            target.store.sync().await?;
+        }
+        Ok(())
+    }
+}

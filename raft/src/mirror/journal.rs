@@ -1,0 +1,148 @@
+//! The latest changes to a copy's watch set, kept in memory for the mirrors that it feeds.
+
+use std::collections::VecDeque;
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use model::storage::tables::WATCH_HEAD;
+use model::storage::watch::Changes;
+
+use crate::machine::State;
+use crate::storage::{Op, Result};
+use crate::types::Position;
+
+/// A mirror that is further behind than this is copied again.
+const BYTES_MAX: usize = 16 << 20;
+/// A larger step does not fit a message, and also causes a new copy.
+const STEP_BYTES_MAX: usize = 2 << 20;
+/// A reply holds this much, unless one step is larger.
+const REPLY_BYTES: usize = 256 * 1024;
+/// The approximate memory of a step and of a row, besides keys and values.
+const STEP_OVERHEAD: usize = 1_024;
+const ROW_OVERHEAD: usize = 64;
+
+pub(crate) struct Journal(Mutex<Steps>);
+
+struct Steps {
+    position: Arc<Position>,
+    /// No change lies above this index. None until mirrors are enabled.
+    head: Option<u64>,
+    /// Every change above this index is in `steps`.
+    floor: u64,
+    steps: VecDeque<Arc<Step>>,
+    bytes: usize,
+}
+
+struct Step {
+    position: Arc<Position>,
+    changes: Changes,
+    bytes: usize,
+}
+
+impl Steps {
+    fn of(state: State<'_>) -> Result<Self> {
+        let (position, head) = (Arc::new(state.position()?), WATCH_HEAD.get(state.0, &())?);
+        Ok(Self { position, head, floor: head.unwrap_or(u64::MAX), steps: VecDeque::new(), bytes: 0 })
+    }
+}
+
+impl Journal {
+    pub fn open(state: State<'_>) -> Result<Self> {
+        Ok(Self(Mutex::new(Steps::of(state)?)))
+    }
+
+    /// Starts again after the state was replaced.
+    pub fn reopen(&self, state: State<'_>) -> Result<()> {
+        *self.lock() = Steps::of(state)?;
+        Ok(())
+    }
+
+    fn lock(&self) -> MutexGuard<'_, Steps> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn position(&self) -> Arc<Position> {
+        self.lock().position.clone()
+    }
+
+    pub fn head(&self) -> Option<u64> {
+        self.lock().head
+    }
+
+    /// The row to store with any changes. It lets a restarted copy feed a mirror that missed none.
+    pub fn head_row(position: &Position) -> Op {
+        Op::Put(WATCH_HEAD.tag.to_vec(), position.index().to_be_bytes().to_vec())
+    }
+
+    /// Adds the changes that led to a position, after they were stored.
+    pub fn record(&self, position: Position, changes: Changes) {
+        let (mut all, position) = (self.lock(), Arc::new(position));
+        all.position = position.clone();
+        if changes.is_empty() {
+            return;
+        }
+        let rows = changes.iter().map(|(key, value)| key.len() + value.as_ref().map_or(0, Vec::len) + ROW_OVERHEAD);
+        let bytes = STEP_OVERHEAD + rows.sum::<usize>();
+        (all.head, all.floor) = (Some(position.index()), all.floor.min(position.index()));
+        all.bytes += bytes;
+        all.steps.push_back(Arc::new(Step { position, changes, bytes }));
+        while (all.bytes > BYTES_MAX || bytes > STEP_BYTES_MAX)
+            && let Some(oldest) = all.steps.pop_front()
+        {
+            all.bytes -= oldest.bytes;
+            all.floor = oldest.position.index();
+        }
+    }
+
+    /// The next changes after an index, the position that they lead to, and whether more follow. None if some are gone.
+    /// A step that began before the index is sent whole: it holds final values, so the overlap does no harm.
+    pub fn since(&self, index: u64) -> Option<(Changes, Arc<Position>, bool)> {
+        let all = Some(self.lock()).filter(|all| index >= all.floor)?;
+        let first = all.steps.partition_point(|step| step.position.index() <= index);
+        let (mut taken, mut bytes) = (Vec::new(), 0);
+        for step in all.steps.range(first..) {
+            bytes += step.bytes;
+            if bytes > REPLY_BYTES && !taken.is_empty() {
+                break;
+            }
+            taken.push(step.clone());
+        }
+        let has_more = first + taken.len() < all.steps.len();
+        let position = taken.last().filter(|_| has_more).map_or(&all.position, |last| &last.position).clone();
+        drop(all);
+        let mut changes = Changes::new();
+        taken.iter().for_each(|step| changes.extend(step.changes.clone()));
+        Some((changes, position, has_more))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use model::storage::MemoryRows;
+
+    use super::*;
+    use crate::StoredLogId;
+
+    #[test]
+    fn a_journal_gives_every_change_after_an_index_or_none() {
+        let journal = Journal::open(State(MemoryRows::EMPTY)).expect("opens");
+        let record = |index, bytes: Option<usize>| {
+            let position = Position { applied: Some(StoredLogId { term: 1, node: 1, index }), ..Position::start() };
+            journal
+                .record(position, bytes.map(|bytes| (vec![index as u8], Some(vec![0; bytes]))).into_iter().collect());
+        };
+        let since = |index| {
+            let (changes, position, has_more) = journal.since(index)?;
+            Some((changes.into_keys().flatten().collect::<Vec<_>>(), position.index(), has_more))
+        };
+        record(1, None);
+        assert_eq!(since(1), None, "mirrors are not enabled");
+        for (index, bytes) in [(2, Some(1)), (5, Some(1)), (6, Some(REPLY_BYTES)), (9, None)] {
+            record(index, bytes);
+        }
+        assert_eq!(since(1), None);
+        assert_eq!(since(3), Some((vec![5], 5, true)));
+        assert_eq!(since(5), Some((vec![6], 9, false)));
+        record(10, Some(STEP_BYTES_MAX));
+        assert_eq!((since(9), since(10)), (None, Some((vec![], 10, false))));
+    }
+}

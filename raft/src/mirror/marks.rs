@@ -1,0 +1,104 @@
+//! Watch marks. A records group acknowledges a change to its watch set only after the directory has noted its log index.
+//! So a copy that has reached the mark lacks no acknowledged lookout, and lanes go on while the group is down.
+
+use std::time::Duration;
+
+use model::command::{Command, Outcome};
+use model::ids::GroupId;
+use model::level::Level;
+use model::storage::tables::WATCH_MARKS;
+use tokio::sync::{Notify, watch};
+use tokio::time::{sleep_until, timeout_at};
+
+use crate::error::GroupError;
+use crate::group::Group;
+use crate::groups::Groups;
+use crate::outbox::of_the_cluster;
+
+const DEADLINE: Duration = Duration::from_secs(3);
+
+/// What a leader's writes share with the task that marks them.
+#[derive(Default)]
+pub(crate) struct Marking {
+    marked: watch::Sender<u64>,
+    wake: Notify,
+}
+
+impl Group {
+    /// Waits until the directory has a mark for every change so far, including that of an earlier attempt.
+    pub(crate) async fn await_mark(&self) -> Result<(), GroupError> {
+        let (Marking { marked, wake }, head) = (self.marking(), self.machine().watch_head().unwrap_or(0));
+        if *marked.borrow() >= head {
+            return Ok(());
+        }
+        wake.notify_one();
+        let mut marked = marked.subscribe();
+        let waited = tokio::time::timeout(DEADLINE, marked.wait_for(|marked| *marked >= head)).await.is_ok();
+        let reason = "the directory has not noted the change yet";
+        waited.then_some(()).ok_or_else(|| GroupError::Unknown { group: self.id(), reason: reason.into() })
+    }
+}
+
+/// As the leader, enables mirrors once there is a layout, and then keeps the group's mark up to date.
+pub(crate) async fn keep_marking(groups: Groups, group: Group) {
+    loop {
+        let next = group.shared().next_beat(group.shared().heartbeat * 2);
+        let is_awaited = timeout_at(next, group.marking().wake.notified()).await.is_ok();
+        if (is_awaited || group.leads())
+            && let Err(error) = mark(&groups, &group).await
+        {
+            tracing::debug!(group = %group.id(), %error, "the watch mark was not raised");
+        }
+    }
+}
+
+async fn mark(groups: &Groups, group: &Group) -> Result<(), GroupError> {
+    let (directory, marked) = (groups.get(GroupId::Directory)?, *group.marking().marked.borrow());
+    match group.machine().watch_head() {
+        None if groups.layout()?.is_some() => {
+            if group.machine().level() < Level::SHARDS {
+                group.propose(&of_the_cluster(Command::RaiseLevel(Level::SHARDS)), DEADLINE).await?;
+            }
+            group.propose(&of_the_cluster(Command::EnableMirrors(())), DEADLINE).await?;
+        }
+        Some(head) if group.id().is_records() && head > marked => {
+            let mark = of_the_cluster(Command::MarkWatch((group.id(), head)));
+            if directory.propose(&mark, DEADLINE).await? == Outcome::Done(()) {
+                group.marking().marked.send_replace(head);
+            }
+        }
+        _ => {}
+    }
+    Ok(())
+}
+
+/// Passes the directory's freshness on to the copies that have reached their marks, and hurries the others.
+pub(crate) async fn keep_vouching(groups: Groups, directory: Group) {
+    let shared = directory.shared();
+    loop {
+        // An unreadable directory is reported by its own group.
+        let has_marks = vouch(&groups, &directory).unwrap_or(false);
+        sleep_until(shared.next_beat(if has_marks { shared.heartbeat / 5 } else { shared.heartbeat * 2 })).await;
+    }
+}
+
+fn vouch(groups: &Groups, directory: &Group) -> Result<bool, GroupError> {
+    // In this order, so that the marks are at least as new as the moment.
+    let Some((at, round_trip)) = directory.fresh_at() else { return Ok(false) };
+    let Some(marks) = directory.read(|state| WATCH_MARKS.get(state.0, &()))? else { return Ok(false) };
+    let (routing, mut may_lack_a_slot) = (groups.routing()?, false);
+    for (id, mark) in &marks.0 {
+        let group = groups.get(*id).ok();
+        if group.is_none_or(|group| group.applied_now() < *mark) {
+            // A group that queries do not ask yet may have taken a slot, with new lookouts in it.
+            may_lack_a_slot |= routing.share(*id).is_none();
+            if let Some(group) = group {
+                group.upstream().hurry();
+            }
+        }
+    }
+    for (id, mark) in marks.0.into_iter().filter(|_| !may_lack_a_slot) {
+        groups.get(id)?.vouched(at, mark, round_trip);
+    }
+    Ok(true)
+}

@@ -1,0 +1,16 @@
+//! Mirrors: the watch set of a group on a node that has no replica of it (decision 87).
+//!
+//! A mirror pulls changed rows from a replica or from another mirror, and always equals the watch set at one log index.
+//! The leader does not know of it.
+
+mod copy;
+mod follow;
+mod journal;
+mod marks;
+mod pull;
+
+pub(crate) use copy::Mirror;
+pub(crate) use follow::{Upstream, follow};
+pub(crate) use journal::Journal;
+pub(crate) use marks::{Marking, keep_marking, keep_vouching};
+pub(crate) use pull::PULL;

@@ -1,0 +1,123 @@
+//! One pull: what a mirror asks, whom it asks, and how a source answers.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use model::cluster::layout::Layout;
+use model::ids::NodeId;
+use model::storage::watch::{self, Changes};
+use serde::{Deserialize, Serialize};
+use serde_bytes::ByteBuf;
+
+use crate::error::GroupError;
+use crate::group::Group;
+use crate::remote::{Peer, decode, encode};
+use crate::types::Position;
+
+/// The name of the call.
+pub(crate) const PULL: &str = "pull";
+/// How long a source waits for the leader's confirmation.
+const CONFIRM_DEADLINE: Duration = Duration::from_millis(1_500);
+/// Nodes besides the holders that one pull tries.
+const OTHERS_MAX: usize = 2;
+
+#[derive(Clone, Serialize, Deserialize)]
+pub(super) struct Pull {
+    /// The mirror's log index. None starts a new copy.
+    pub after: Option<u64>,
+    /// Where a new copy continues.
+    pub page_from: Option<Vec<u8>>,
+    pub wants_all_documents: bool,
+    /// Only a port may make a mirror pull in turn, so pulls never form a cycle.
+    pub is_port: bool,
+    /// Whether a read is waiting. Other pulls of ports wait for the source's beat, and share one request to the leader.
+    pub is_urgent: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Update {
+    pub position: Position,
+    rows: Vec<(ByteBuf, Option<ByteBuf>)>,
+    pub has_more: bool,
+    /// The log index at which the page among the rows was read, and the start of the next page.
+    pub page: Option<(u64, Option<Vec<u8>>)>,
+    /// An index that covers all that was committed when the pull arrived.
+    pub confirmed: Option<u64>,
+    pub leader: Option<NodeId>,
+}
+
+impl Update {
+    pub fn take_changes(&mut self) -> Changes {
+        self.rows.drain(..).map(|(key, value)| (key.into_vec(), value.map(ByteBuf::into_vec))).collect()
+    }
+}
+
+impl Group {
+    /// Answers an encoded pull.
+    pub(crate) async fn answer_pull(&self, request: &[u8]) -> Result<Vec<u8>, GroupError> {
+        encode(self.id(), &self.feed(decode(self.id(), request)?).await?)
+    }
+
+    /// None if the journal no longer reaches back to the mirror.
+    pub(super) async fn feed(&self, pull: Pull) -> Result<Option<Update>, GroupError> {
+        if self.machine().with_journal(|journal| journal.head()).is_none() {
+            return Err(self.unavailable("it does not feed mirrors yet"));
+        }
+        let is_heard = self.silence().is_some_and(|silence| silence < CONFIRM_DEADLINE);
+        let mut confirmed = None;
+        if is_heard && pull.page_from.is_none() && (pull.is_port || !self.is_mirror()) {
+            if pull.is_port && !pull.is_urgent {
+                tokio::time::sleep_until(self.shared().next_beat(self.shared().heartbeat / 5)).await;
+            }
+            confirmed = self.linearize(CONFIRM_DEADLINE).await.ok();
+        }
+        let (is_heavy, group) = (pull.page_from.is_some(), self.clone());
+        self.work(is_heavy, move || group.read_update(&pull, confirmed)).await
+    }
+
+    fn read_update(&self, pull: &Pull, confirmed: Option<u64>) -> Result<Option<Update>, GroupError> {
+        let (machine, host) = (self.machine(), self.host()?);
+        let (copy, has_documents) = (machine.copy_number(), self.has_all_documents());
+        let since = machine.with_journal(|journal| journal.since(pull.after.unwrap_or(u64::MAX)));
+        let Some((mut changes, position, has_more)) = since else { return Ok(None) };
+        let mut page = None;
+        // A page is read after the changes, and is at least as new. Later changes then bring both to one index.
+        if let Some(from) = pull.page_from.as_ref().filter(|_| !has_more && Some(position.index()) >= pull.after) {
+            let (index, (rows, next)) =
+                self.read_watch(|state| Ok((state.position()?.index(), watch::page(self.id(), state.0, from)?)))?;
+            changes.extend(rows);
+            page = Some((index, next));
+        }
+        if machine.copy_number() != copy || (pull.wants_all_documents && !has_documents) {
+            return Err(self.unavailable("this node lacks some of the rows"));
+        }
+        if !pull.wants_all_documents {
+            watch::keep_reported(&mut changes, |record| host.is_reported(record))?;
+        }
+        let rows = changes.into_iter().map(|(key, value)| (key.into(), value.map(Into::into))).collect();
+        let position = Arc::unwrap_or_clone(position);
+        Ok(Some(Update { position, rows, has_more, page, confirmed, leader: self.leader() }))
+    }
+
+    /// The nodes to pull from, best first. A port prefers the nearest node, even if that only relays. The last ones vary
+    /// with `turn`, so that a group is found again after all its replicas have moved or failed.
+    pub(super) fn sources(&self, directory: &Group, layout: &Layout, turn: u64) -> Vec<Peer> {
+        let (status, me) = (self.status(), self.router().me());
+        let mut all = directory.status().addresses;
+        all.retain(|node, _| *node != me && !layout.ports.contains_key(node));
+        let holds = |node: &NodeId| match status.voters.is_empty() {
+            true => layout.holds(*node, self.id()) == Some(true),
+            false => status.voters.contains(node),
+        };
+        let mut all = Vec::from_iter(all);
+        all.sort_by_cached_key(|peer| {
+            (self.distance(peer), Some(peer.0) == status.leader, !holds(&peer.0), self.spread(peer.0))
+        });
+        let nearest = if layout.ports.contains_key(&me) { OTHERS_MAX.min(all.len()) } else { 0 };
+        let (holders, mut others): (Vec<_>, Vec<_>) = all.drain(nearest..).partition(|(node, _)| holds(node));
+        let by = turn.checked_rem(others.len() as u64).unwrap_or(0);
+        others.rotate_left(by as usize);
+        all.extend(holders.into_iter().chain(others.into_iter().take(OTHERS_MAX)));
+        all
+    }
+}

@@ -1,0 +1,102 @@
+//! Reads of groups that may be on other nodes. A [`Query`] runs where the rows are and returns them still encrypted; the
+//! node that answers the user filters and audits.
+
+mod call;
+mod shard;
+
+use std::collections::BTreeMap;
+use std::sync::{Mutex, OnceLock, Weak};
+use std::time::Duration;
+
+use model::codec;
+use model::ids::{GroupId, NodeId};
+use model::record::StoredRecord;
+use model::slots::SlotSet;
+use proto::transport::BoxFuture;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use tokio::sync::Semaphore;
+use tokio::time::Instant;
+
+pub(crate) use call::{Call, Peer};
+pub use shard::{Catalogue, LocalReplica, RemoteGroup, Shard};
+
+use crate::error::GroupError;
+use crate::machine::State;
+use crate::storage;
+
+/// Heavy queries of peers that run at once.
+const HEAVY_MAX: usize = 4;
+
+/// A read of one group at one moment. Its output must stay below 3 MiB.
+pub trait Query: Serialize + DeserializeOwned + Send + Sync + 'static {
+    /// Its name between nodes. A change to its fields or its output needs a new name.
+    const NAME: &'static str;
+    /// Whether it may scan or return much. If so, it stays off the threads and streams that serve lanes.
+    const IS_HEAVY: bool;
+    type Output: Serialize + DeserializeOwned + Send + 'static;
+
+    /// `state` has only the rows of `slots`.
+    fn run(&self, state: State<'_>, slots: &SlotSet) -> storage::Result<Self::Output>;
+}
+
+/// Runs one type of query for a peer.
+#[derive(Clone, Copy)]
+pub struct Handler {
+    pub name: &'static str,
+    is_heavy: bool,
+    run: Run,
+}
+
+type Run = fn(GroupId, State<'_>, &SlotSet, &[u8]) -> storage::Result<Result<Vec<u8>, GroupError>>;
+
+impl Handler {
+    pub const fn of<Q: Query>() -> Self {
+        let run: Run = |group, state, slots, query| match decode::<Q>(group, query) {
+            Ok(query) => Ok(encode(group, &query.run(state, slots)?)),
+            Err(error) => Ok(Err(error)),
+        };
+        Self { name: Q::NAME, is_heavy: Q::IS_HEAVY, run }
+    }
+}
+
+/// What the groups need from their node to serve its peers.
+pub trait Host: Send + Sync {
+    fn handler(&self, name: &str) -> Option<Handler>;
+    /// Whether a travel document is reported lost, stolen or revoked. True if that cannot be told.
+    fn is_reported(&self, document: &StoredRecord) -> bool;
+    /// Runs work off the threads that carry Raft.
+    fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()>;
+}
+
+/// What all groups of a node share.
+pub(crate) struct Shared {
+    /// Weak, because the host holds groups.
+    pub host: OnceLock<Weak<dyn Host>>,
+    pub heartbeat: Duration,
+    started: Instant,
+    heavy: Semaphore,
+    /// When each peer was last late or unreachable.
+    suspects: Mutex<BTreeMap<NodeId, Instant>>,
+}
+
+impl Shared {
+    pub fn new(heartbeat: Duration) -> Self {
+        let (host, suspects) = Default::default();
+        Self { host, heartbeat, started: Instant::now(), heavy: Semaphore::new(HEAVY_MAX), suspects }
+    }
+
+    /// The next multiple of a period. Tasks that wake together share one write to each peer.
+    pub fn next_beat(&self, period: Duration) -> Instant {
+        let period = (period.as_millis() as u64).max(1);
+        self.started + Duration::from_millis((self.started.elapsed().as_millis() as u64 / period + 1) * period)
+    }
+}
+
+pub(crate) fn encode(group: GroupId, value: &impl Serialize) -> Result<Vec<u8>, GroupError> {
+    codec::bytes_of(value).map_err(|error| GroupError::Unavailable { group, reason: error.to_string() })
+}
+
+pub(crate) fn decode<T: DeserializeOwned>(group: GroupId, bytes: &[u8]) -> Result<T, GroupError> {
+    codec::payload(bytes).map_err(|error| GroupError::Unavailable { group, reason: error.to_string() })
+}

@@ -1,0 +1,179 @@
+//! The groups of a cluster by where their rows are, and queries of either kind.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+use std::sync::atomic::Ordering;
+use std::time::Duration;
+
+use model::ids::GroupId;
+use model::known_bugs::{KnownBug, planted};
+use model::limits::MESSAGE_BYTES_MAX;
+use model::scale::Moved;
+use model::slot_move::Claim;
+use model::slots::SlotSet;
+use proto::transport::BoxFuture;
+use serde::{Deserialize, Serialize};
+
+use super::{Call, Query, decode, encode};
+use crate::error::GroupError;
+use crate::group::Group;
+use crate::groups::Groups;
+use crate::machine::{Among, State};
+use crate::storage;
+
+/// When a second replica is asked, and when one is given up.
+const LIGHT: (Duration, Duration) = (Duration::from_millis(25), Duration::from_secs(2));
+const HEAVY: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(10));
+/// How long a replica may take to catch up with the node that asks.
+const CATCH_UP: Duration = Duration::from_secs(1);
+
+/// Every group that the directory lists. It cannot be built from a subset.
+pub struct Catalogue(BTreeMap<GroupId, Shard>);
+
+/// A group, as this node reaches it.
+#[derive(Clone)]
+pub enum Shard {
+    Local(LocalReplica),
+    Remote(RemoteGroup),
+}
+
+/// A group whose rows are all on this node. Its reads fail once the replica has moved away.
+#[derive(Clone)]
+pub struct LocalReplica(Group);
+
+/// A group whose replicas are on other nodes.
+#[derive(Clone)]
+pub struct RemoteGroup(Group);
+
+#[derive(Serialize, Deserialize)]
+struct Request {
+    /// The replica must have applied this entry, so a remote read is never older than the mirror.
+    at_least: u64,
+    /// The slots that the asking node routes here. None: the rows as they are stored.
+    slots: Option<SlotSet>,
+    #[serde(with = "serde_bytes")]
+    query: Vec<u8>,
+}
+
+impl Groups {
+    /// Fails while a listed group has not started on this node.
+    pub fn catalogue(&self) -> Result<Catalogue, GroupError> {
+        let added = self.get(GroupId::Directory)?.read(|state| state.added())?;
+        let shards = self.ids().chain(added.into_keys()).map(|id| Ok((id, self.get(id)?.shard())));
+        shards.collect::<Result<_, _>>().map(Catalogue)
+    }
+}
+
+impl Catalogue {
+    /// The directory, the records groups and the audit groups, in that order.
+    pub fn shards(&self) -> impl Iterator<Item = &Shard> {
+        self.0.values()
+    }
+}
+
+impl Shard {
+    pub fn group(&self) -> &Group {
+        match self {
+            Self::Local(LocalReplica(group)) | Self::Remote(RemoteGroup(group)) => group,
+        }
+    }
+}
+
+impl LocalReplica {
+    pub fn group(&self) -> &Group {
+        &self.0
+    }
+
+    /// Reads any rows at one moment.
+    pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T, GroupError> {
+        self.0.read(read)
+    }
+}
+
+impl RemoteGroup {
+    /// Runs a query on the nearest replica that answers. With `slots`, that replica must still have all of them.
+    pub async fn query<Q: Query>(&self, query: &Q, slots: Option<SlotSet>) -> Result<Q::Output, GroupError> {
+        decode(self.0.id(), &self.send((Q::NAME, Q::IS_HEAVY), encode(self.0.id(), query)?, slots).await?)
+    }
+
+    // Boxed and not generic, so that it is compiled once.
+    fn send(
+        &self,
+        (name, is_bulk): (&'static str, bool),
+        query: Vec<u8>,
+        slots: Option<SlotSet>,
+    ) -> BoxFuture<'_, Result<Vec<u8>, GroupError>> {
+        Box::pin(async move {
+            let (group, status) = (&self.0, self.0.status());
+            let at_least = status.applied.max(group.upstream().written.load(Ordering::Relaxed));
+            let body = encode(group.id(), &Request { at_least, slots, query })?.into();
+            let mut peers = Vec::from_iter(status.addresses);
+            peers.retain(|(node, _)| *node != group.router().me() && status.voters.contains(node));
+            peers.sort_by_cached_key(|peer| (group.distance(peer), group.spread(peer.0)));
+            let (hedge_after, deadline) = if is_bulk { HEAVY } else { LIGHT };
+            let call = Call { name, body, is_bulk, hedge_after, deadline };
+            group.hedged(peers, call, &|reply| Ok(reply.to_vec())).await
+        })
+    }
+}
+
+impl Group {
+    /// How this node reaches the group's rows now.
+    pub fn shard(&self) -> Shard {
+        match self.is_mirror() {
+            true => Shard::Remote(RemoteGroup(self.clone())),
+            false => Shard::Local(LocalReplica(self.clone())),
+        }
+    }
+
+    /// Runs a query here or on another node, on a state that is no older than this node's copy. To read records, use
+    /// [`Share::query`](crate::routing::Share::query), which leaves out the slots that are moving.
+    pub async fn query<Q: Query>(&self, query: &Q) -> Result<Q::Output, GroupError> {
+        self.query_among(query, None, || self.read(|state| query.run(state, &SlotSet::all()))).await
+    }
+
+    pub(crate) async fn query_among<Q: Query>(
+        &self,
+        query: &Q,
+        slots: Option<SlotSet>,
+        locally: impl FnOnce() -> Result<Q::Output, GroupError>,
+    ) -> Result<Q::Output, GroupError> {
+        match (!self.is_mirror()).then(locally) {
+            // The replica may have left just now.
+            None | Some(Err(GroupError::NoReplica { .. })) => {}
+            Some(answer) => return answer,
+        }
+        RemoteGroup(self.clone()).query(query, slots).await
+    }
+
+    /// Answers a peer's encoded query.
+    pub(crate) async fn answer_query(&self, name: &str, request: &[u8]) -> Result<Vec<u8>, GroupError> {
+        let (id, Request { at_least, slots, query }) = (self.id(), decode(self.id(), request)?);
+        let handler =
+            self.host()?.handler(name).ok_or_else(|| self.unavailable("this node does not know the query"))?;
+        let Shard::Local(replica) = self.shard() else { return Err(GroupError::NoReplica { group: id }) };
+        self.applied(at_least, CATCH_UP).await?;
+        let run = move || {
+            let known = replica.0.machine().moved();
+            replica.read(|state| match &slots {
+                None => (handler.run)(id, state, &SlotSet::all(), &query),
+                Some(slots) if replica.0.has_lost(state, &known, slots)? => {
+                    Ok(Err(replica.0.unavailable("slots have moved")))
+                }
+                Some(slots) => (handler.run)(id, State(&Among(state.0, slots)), slots, &query),
+            })?
+        };
+        let output = self.work(handler.is_heavy, run).await?;
+        // A larger message would end the stream, with the other calls on it.
+        (output.len() <= MESSAGE_BYTES_MAX).then_some(output).ok_or_else(|| self.unavailable("the answer is too large"))
+    }
+
+    /// Whether a route is stale: the state no longer has one of the slots.
+    /// `known` was read before the state.
+    fn has_lost(&self, state: State<'_>, known: &(u64, Arc<Moved>), slots: &SlotSet) -> storage::Result<bool> {
+        let moved = if self.machine().moves() == known.0 { known.1.clone() } else { state.moved()?.into() };
+        let is_lost = |claim| !matches!(claim, Claim::Owns(_) | Claim::Keeps(_));
+        let lost = moved.iter().any(|(slot, held)| slots.contains(*slot) && is_lost(held.holding.claim()));
+        Ok(lost && !planted(KnownBug::StaleRoute))
+    }
+}

@@ -1,7 +1,7 @@
 //! The audit groups of a cluster, and which of them takes the events of a node (decision 64).
 //!
-//! Each is a log of its own, with its own tree, key and numbers. [`FIRST`] has the events of changes, what islands hand over, and the
-//! answers of regions that have no other.
+//! Each is a log of its own, with its own tree, key and numbers. [`FIRST`] has the directory's changes and what islands
+//! hand over. Without a layout it also has all other changes, and the answers of regions that have no log.
 
 use std::collections::BTreeMap;
 
@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::codec::Stored;
 use crate::base::ids::{GroupId, NodeId};
+use crate::cluster::layout::Layout;
 
 /// The one that every cluster has.
 pub const FIRST: GroupId = GroupId::Audit(0);
@@ -54,6 +55,27 @@ impl AuditGroups {
         };
         [spread(true), vec![FIRST], spread(false)].concat()
     }
+
+    /// The order under a layout, and how many groups at its head take turns. A node uses all that it holds, except those
+    /// of other regions. A node that holds none picks one by its id, in its region if it can.
+    pub fn preferred_under(&self, layout: &Layout, node: NodeId, region: &str) -> (Vec<GroupId>, usize) {
+        let foreign = Vec::from_iter(self.regions().filter(|(_, of)| !of.is_empty() && *of != region).map(|it| it.0));
+        let (mut held, mut near, mut far) = (Vec::new(), Vec::new(), Vec::new());
+        for group in self.all() {
+            match group {
+                _ if foreign.contains(&group) => far.push(group),
+                _ if layout.holds(node, group) == Some(true) => held.push(group),
+                FIRST if !foreign.is_empty() => far.push(group),
+                _ => near.push(group),
+            }
+        }
+        for groups in [&mut near, &mut far] {
+            let by = node.0.checked_rem(groups.len() as u64).unwrap_or(0);
+            groups.rotate_left(by as usize);
+        }
+        let turns = held.len().max(1);
+        ([held, near, far].concat(), turns)
+    }
 }
 
 /// How a message names the log of an event: the first by nothing, as programs do that know no other.
@@ -88,6 +110,26 @@ mod tests {
             prop_assert!(order.iter().map(distance).is_sorted());
             order.sort();
             prop_assert_eq!(order, groups.all().collect::<Vec<_>>());
+        }
+    }
+
+    #[test]
+    fn under_a_layout_holders_and_ports_use_every_group() {
+        let holders = [(0, [1, 2]), (1, [2, 3]), (2, [1, 3])];
+        let holders = holders.map(|(log, nodes)| (GroupId::Audit(log), nodes.map(NodeId).into()));
+        let layout = Layout { holders: BTreeMap::from(holders), ..Layout::default() };
+        let cases = [
+            ([0, 0], 1, [0, 2, 1], 2),
+            ([0, 0], 3, [1, 2, 0], 2),
+            ([0, 0], 6, [0, 1, 2], 1),
+            ([0, 0], 7, [1, 2, 0], 1),
+            ([1, 0], 3, [2, 1, 0], 1),
+            ([1, 0], 6, [2, 0, 1], 1),
+            ([1, 1], 8, [2, 0, 1], 1),
+        ];
+        for (regions, node, order, turns) in cases {
+            let expected = (order.map(GroupId::Audit).to_vec(), turns);
+            assert_eq!(of(&regions).preferred_under(&layout, NodeId(node), "r0"), expected, "{regions:?} {node}");
         }
     }
 

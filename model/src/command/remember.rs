@@ -13,6 +13,7 @@ use crate::cluster::slot_move::Answer;
 use crate::command::decide::{Context, outdated};
 use crate::command::envelope::Envelope;
 use crate::command::signed::{self, SignatureFault};
+use crate::command::spread_events::home_log;
 use crate::command::{Changed, Outcome, Remembered, notices};
 use crate::records::change::ChangeKind;
 use crate::records::feed::Change;
@@ -37,7 +38,7 @@ impl Decided {
     }
 }
 
-/// Where events of changes go.
+/// The address of change events. Posting replaces it with the home log of the slot.
 pub const AUDIT: GroupId = GroupId::Audit(0);
 
 /// The effects of a change of one record, under the request that asked for it: refused when too old, answered from
@@ -222,6 +223,7 @@ fn in_lanes(view: &dyn View, from: SlotId, messages: impl Iterator<Item = (Desti
     let mut last: BTreeMap<Lane, u64> = BTreeMap::new();
     let mut writes = Vec::new();
     for (to, message) in messages {
+        let to = if matches!(message, Message::Audit(_)) { Destination::Group(home_log(view, from)?) } else { to };
         let lane = Lane { from, to };
         let posted = match last.get(&lane) {
             Some(posted) => *posted,

@@ -1,5 +1,6 @@
-//! Which audit group takes a node's events: that of its region, and another while that one is lost (decision 64).
+//! Which audit group takes a node's events: one that it holds or its region's, and another while that one is lost (decision 64).
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use model::audit::event::EventDraft;
@@ -36,8 +37,10 @@ pub(super) struct Home {
     pub region: String,
     /// Events that another group took than the node's own.
     pub diverted: IntCounter,
-    /// The audit groups, by this node's preference.
-    pub order: Cached<Vec<GroupId>>,
+    /// The audit groups, by this node's preference, and how many of the first take turns.
+    pub order: Cached<(Vec<GroupId>, usize)>,
+    /// Counts appends.
+    pub turn: AtomicUsize,
 }
 
 fn unavailable(error: GroupError) -> AuditError {
@@ -83,7 +86,15 @@ impl Home {
     /// Without one that is just being started here.
     fn preferred(&self) -> Result<Vec<&Group>, GroupError> {
         let (directory, me) = (self.groups.get(GroupId::Directory)?, self.groups.router().me());
-        let order = self.order.read(directory, |state| Ok(state.audit_groups()?.preferred_by(me, &self.region)))?;
+        let layout = self.groups.layout()?;
+        let known = self.order.read(directory, |state| {
+            Ok(match &layout {
+                Some(layout) => state.audit_groups()?.preferred_under(layout, me, &self.region),
+                None => (state.audit_groups()?.preferred_by(me, &self.region), 1),
+            })
+        })?;
+        let (mut order, turns) = (known.0.clone(), known.1);
+        order[..turns].rotate_left(self.turn.fetch_add(1, Ordering::Relaxed) % turns);
         Ok(order.iter().flat_map(|group| self.groups.get(*group)).collect())
     }
 }

@@ -1,28 +1,25 @@
 //! The scan behind previews and purges: which records have reached the end of their term, and what still keeps them.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::command::reseal::Body;
 use model::crossing::Crossing;
-use model::ids::{RecordId, RequestId};
+use model::ids::{RecordId, Token};
 use model::image::Image;
-use model::known_bugs::{KnownBug, planted};
-use model::limits::{PAGE_MAX, SLOTS};
+use model::limits::PAGE_MAX;
 use model::link::Link;
 use model::record::{Dataset, RecordHeader, RecordKind, RecordState, StoredRecord};
 use model::records::biometric::Biometric;
 use model::records::case::{Case, CaseKey, Day};
-use model::records::retention::{Basis, Holds, Schedule, is_lookout_in_force};
+use model::records::retention::{Basis, Schedule, is_lookout_in_force};
 use model::screening::manifest::Passenger;
-use model::storage::tables::{LEGAL_HOLDS, LINKED, RECORDS, VERSIONS};
-use model::storage::{self, BodyRow, Slotted};
 use model::subject::Discrepancy;
 use model::travel_document::TravelDocument;
-use raft::machine::State;
 use raft::routing::Routing;
 
 use super::Records;
 use super::store::Result;
+use super::survey_reads::{BATCH, Surveyed};
 use crate::runtime::error::ApiError;
 
 /// The record after which a scan continues.
@@ -65,9 +62,25 @@ pub struct Assessment {
     pub status: Status,
 }
 
-type Sees<'a> = &'a dyn Fn(&RecordHeader) -> bool;
+/// What an attachment or link belongs to.
+pub enum Parent {
+    Purged(RecordId),
+    /// A record that stays, with the id of its key.
+    Kept(u32),
+    Unreadable,
+}
 
-/// Reads this node's replicas. Its calls block.
+/// Where to look for another record that may keep one that is due.
+enum Keeper {
+    /// A hold on a flight keeps its whole manifest.
+    Flight(RecordId),
+    /// A crossing's links, and the cases that have this token of its encounter.
+    Matter(Token),
+}
+
+type Sees<'a> = &'a (dyn Fn(&RecordHeader) -> bool + Sync);
+
+/// Reads all records groups, here or on other nodes. Its calls decrypt, so they belong in `Work::drive`.
 #[derive(Clone)]
 pub struct Survey {
     pub routing: Arc<Routing>,
@@ -76,100 +89,53 @@ pub struct Survey {
     pub on: Day,
 }
 
-fn start_of(slot: u16) -> RecordId {
-    RecordId((u128::from(slot) << 112).to_be_bytes())
+/// None if a body cannot be decrypted.
+fn readable<T>(opened: Result<T>) -> Result<Option<T>> {
+    match opened {
+        Err(ApiError::Internal(error)) => {
+            tracing::error!(%error, "cannot tell whether a record is due");
+            Ok(None)
+        }
+        opened => opened.map(Some),
+    }
 }
 
 impl Survey {
-    fn read<T>(&self, id: RecordId, read: impl FnOnce(State<'_>) -> storage::Result<T>) -> Result<T> {
-        Ok(self.routing.holder(id.slot())?.read(read)?)
-    }
-
-    /// A record of any dataset.
-    pub fn record(&self, id: RecordId) -> Result<Option<StoredRecord>> {
-        self.read(id, |state| Dataset::in_use().find_map(|dataset| state.record(dataset, id).transpose()).transpose())
-    }
-
-    /// Visits up to `limit` records, in an order that slot moves do not change, until `visit` declines one. Returns where
-    /// to continue.
-    pub fn walk(
-        &self,
-        (mut dataset, mut after): Cursor,
-        mut limit: usize,
-        visit: &mut dyn FnMut(&StoredRecord) -> Result<bool>,
-    ) -> Result<Option<Cursor>> {
-        while limit > 0 {
-            let next_slot = Some(after.slot().0 + 1).filter(|slot| *slot < SLOTS).map(start_of);
-            let page = self.read(after, |state| {
-                let rest = RECORDS.under(state.0, &(dataset,)).after(Some((dataset, Slotted(after))));
-                match next_slot {
-                    Some(end) => rest.before(&(dataset, Slotted(end))).page(limit),
-                    None => rest.page(limit),
-                }
-            })?;
-            for record in &page.rows {
-                if !visit(record)? {
-                    return Ok(Some((dataset, after)));
-                }
-                (after, limit) = (record.header.id, limit - 1);
-            }
-            if !page.cut {
-                let next_dataset = || Dataset::in_use().find(|next| *next > dataset).map(|next| (next, START.1));
-                let Some(next) = next_slot.map(|slot| (dataset, slot)).or_else(next_dataset) else { return Ok(None) };
-                (dataset, after) = next;
+    /// Assesses those records that `sees` accepts and that have a term of their own. Only matters that it accepts keep a
+    /// crossing. The answers are in the order of the page.
+    pub async fn assess(&self, page: &[Surveyed], sees: Sees<'_>) -> Result<Vec<Option<Assessment>>> {
+        let (mut assessed, mut passengers, mut crossings) = (Vec::new(), Vec::new(), Vec::new());
+        for row in page {
+            let header = &row.record.header;
+            let Some(basis) = Basis::of(header).filter(|_| sees(header)) else {
+                assessed.push(None);
+                continue;
+            };
+            let (assessment, keeper) = readable(self.assess_alone(row, basis))?.unwrap_or_else(|| {
+                (Assessment { basis, due: self.schedule.due(basis, &header.owner), status: Status::Unreadable }, None)
+            });
+            assessed.push(Some(assessment));
+            match keeper {
+                Some(Keeper::Flight(flight)) => passengers.push((header.id, flight)),
+                Some(Keeper::Matter(token)) => crossings.push((header.id, token)),
+                None => {}
             }
         }
-        Ok(Some((dataset, after)))
-    }
-
-    /// The legal holds of one record, or of the next records that ever had one.
-    pub fn holds(&self, of: Option<RecordId>, after: RecordId, limit: usize) -> Result<Vec<(RecordId, Holds)>> {
-        if let Some(id) = of {
-            let holds = self.read(id, |state| LEGAL_HOLDS.get(state.0, &Slotted(id)))?;
-            return Ok(holds.map(|holds| (id, holds)).into_iter().collect());
-        }
-        let mut all = Vec::new();
-        for share in self.routing.shares() {
-            all.extend(share.read(|state| {
-                LEGAL_HOLDS.scan(state.0).after(Some(Slotted(after))).rows(limit, |Slotted(id), holds| (id, holds))
-            })?);
-        }
-        all.sort_by_key(|(id, _)| (id.slot(), *id));
-        all.truncate(limit);
-        Ok(all)
-    }
-
-    fn is_held(&self, header: &RecordHeader) -> Result<bool> {
-        Ok(self.read(header.id, |state| state.is_held(header))? && !planted(KnownBug::PurgeIgnoresHold))
-    }
-
-    /// A hold on a flight keeps its whole manifest.
-    fn is_on_held_flight(&self, record: &StoredRecord) -> Result<bool> {
-        if record.header.kind != RecordKind::Manifest {
-            return Ok(false);
-        }
-        let flight = self.record(self.records.open_as::<Passenger>(record)?.flight)?;
-        flight.map_or(Ok(false), |flight| self.is_held(&flight.header))
-    }
-
-    /// Assesses a record that has a term of its own. Only matters that `sees` accepts keep a crossing.
-    pub fn assess(&self, record: &StoredRecord, sees: Sees<'_>) -> Result<Option<Assessment>> {
-        let Some(basis) = Basis::of(&record.header) else { return Ok(None) };
-        match self.assess_body(record, basis, sees) {
-            Err(ApiError::Internal(error)) => {
-                tracing::error!(%error, "cannot tell whether a record is due");
-                Ok(Some(Assessment {
-                    basis,
-                    due: self.schedule.due(basis, &record.header.owner),
-                    status: Status::Unreadable,
-                }))
+        let flights = Vec::from_iter(passengers.iter().map(|(_, flight)| *flight));
+        let flights = self.find(flights).await?;
+        let mut kept = self.kept_by_matters(crossings, sees).await?;
+        passengers.retain(|(_, flight)| flights.get(flight).is_some_and(|flight| flight.is_held));
+        kept.extend(passengers.into_iter().map(|(id, _)| (id, Status::Held)));
+        for (row, assessment) in page.iter().zip(&mut assessed) {
+            if let (Some(assessment), Some(status)) = (assessment, kept.get(&row.record.header.id)) {
+                assessment.status = *status;
             }
-            assessed => assessed.map(Some),
         }
+        Ok(assessed)
     }
 
-    fn assess_body(&self, record: &StoredRecord, plain: Basis, sees: Sees<'_>) -> Result<Assessment> {
-        let (header, mut encounter) = (&record.header, None);
+    fn assess_alone(&self, row: &Surveyed, plain: Basis) -> Result<(Assessment, Option<Keeper>)> {
+        let (record, header, mut encounter) = (&row.record, &row.record.header, None);
         let is_active = header.state == RecordState::Active;
         let (basis, is_in_force) = match header.kind {
             RecordKind::Crossing => {
@@ -188,69 +154,86 @@ impl Survey {
             _ => (plain, is_lookout_in_force(header, self.on)),
         };
         let due = self.schedule.due(basis, &header.owner);
-        let status = match encounter {
-            _ if due > self.on => Status::WithinTerm,
-            _ if self.is_held(header)? || self.is_on_held_flight(record)? => Status::Held,
-            _ if is_in_force => Status::InForce,
-            Some(encounter) if self.has_active_matter(header.id, encounter, sees)? => Status::Linked,
-            _ => Status::Due,
+        let (status, keeper) = match header.kind {
+            _ if due > self.on => (Status::WithinTerm, None),
+            _ if row.is_held => (Status::Held, None),
+            _ if is_in_force => (Status::InForce, None),
+            RecordKind::Manifest => {
+                (Status::Due, Some(Keeper::Flight(self.records.open_as::<Passenger>(record)?.flight)))
+            }
+            _ => (Status::Due, encounter.map(|it| Keeper::Matter(self.records.case_token(&CaseKey::encounter(it))))),
         };
-        Ok(Assessment { basis, due, status })
+        Ok((Assessment { basis, due, status }, keeper))
     }
 
-    /// Whether a crossing's links or encounter lead to a held record, a lookout in force or an open case.
-    fn has_active_matter(&self, id: RecordId, encounter: RequestId, sees: Sees<'_>) -> Result<bool> {
-        let linked = |id: RecordId| self.read(id, |it| LINKED.under(it.0, &(Slotted(id),)).keys(PAGE_MAX, |key| key.1));
-        let (mut related, token) = (Vec::new(), self.records.case_token(&CaseKey::encounter(encounter)));
-        for link in linked(id)? {
-            related.extend(linked(link)?);
-        }
-        for share in self.routing.shares() {
-            related.extend(share.read(|state| state.timed(token, None, PAGE_MAX))?.iter().map(|case| case.id));
-        }
-        for other in related.iter().filter(|other| **other != id) {
-            let Some(other) = self.record(*other)?.filter(|other| sees(&other.header)) else { continue };
-            let header = &other.header;
-            // An open I-94 is a stay, not an enforcement matter.
-            let is_case =
-                header.kind.is_case() && header.kind != RecordKind::I94 && header.state == RecordState::Active;
-            let is_open = is_case && self.records.open_as::<Case>(&other)?.state.is_open();
-            if is_open || is_lookout_in_force(header, self.on) || self.is_held(header)? {
-                return Ok(true);
+    /// The crossings whose links or encounter lead to an active matter, or to one that cannot be read.
+    async fn kept_by_matters(
+        &self,
+        crossings: Vec<(RecordId, Token)>,
+        sees: Sees<'_>,
+    ) -> Result<BTreeMap<RecordId, Status>> {
+        let (ids, tokens): (Vec<RecordId>, Vec<Token>) = crossings.into_iter().unzip();
+        let links = self.linked(ids.clone()).await?;
+        let all_links = Vec::from_iter(links.values().flatten().copied());
+        let ends = self.linked(all_links).await?;
+        let cases = self.cases(tokens).await?;
+        let (mut kept, mut pairs) = (BTreeMap::new(), Vec::new());
+        for (id, mut related) in ids.into_iter().zip(cases) {
+            related.extend(links.get(&id).into_iter().flatten().filter_map(|link| ends.get(link)).flatten());
+            // With more than can be checked, the crossing stays.
+            if related.len() >= PAGE_MAX {
+                kept.insert(id, Status::Linked);
+            } else {
+                pairs.extend(related.into_iter().filter(|other| *other != id).map(|other| (id, other)));
             }
         }
-        // With more than can be checked, the crossing stays.
-        Ok(related.len() >= PAGE_MAX)
-    }
-
-    /// The purged record that an attachment or link belongs to. A link stays while it or its other end is held.
-    pub fn orphan_of(&self, record: &StoredRecord) -> Result<Option<RecordId>> {
-        let mut purged = None;
-        for parent in self.records.parents(record)? {
-            if self.read(parent, |state| state.is_orphan(&record.header, parent))? {
-                purged = Some(parent);
-            } else if self.record(parent)?.map(|it| self.is_held(&it.header)).transpose()? == Some(true) {
-                return Ok(None);
+        for pairs in pairs.chunks(BATCH) {
+            let others = Vec::from_iter(pairs.iter().map(|(_, other)| *other));
+            let others = self.find(others).await?;
+            for (id, other) in pairs {
+                let Some(other) = others.get(other).filter(|other| sees(&other.record.header)) else { continue };
+                let status = match readable(self.is_active_matter(other))? {
+                    Some(false) => continue,
+                    Some(true) => Status::Linked,
+                    None => Status::Unreadable,
+                };
+                kept.entry(*id).or_insert(status);
             }
         }
-        Ok(purged)
+        Ok(kept)
     }
 
-    /// The ciphertexts of a record's newest versions, and of its image.
-    pub fn bodies(&self, &RecordHeader { dataset, id, .. }: &RecordHeader) -> Result<Vec<BodyRow>> {
-        self.read(id, |state| {
-            let mut versions = Vec::from_iter(state.record(dataset, id)?);
-            versions.extend(VERSIONS.under(state.0, &(dataset, Slotted(id))).reversed().values(PAGE_MAX)?);
-            versions.dedup_by_key(|record| record.header.version);
-            let row = |StoredRecord { header, sealed }| BodyRow {
-                body: Body::Version((dataset, id, header.version)),
-                sealed,
-            };
-            let mut rows = Vec::from_iter(versions.into_iter().map(row));
-            let image = state.image(dataset, id)?;
-            rows.extend(image.map(|image| BodyRow { body: Body::Image((dataset, id)), sealed: image.sealed }));
-            Ok(rows)
-        })
+    /// Whether a record is held, a lookout in force or an open case.
+    fn is_active_matter(&self, Surveyed { record, is_held }: &Surveyed) -> Result<bool> {
+        let header = &record.header;
+        // An open I-94 is a stay, not an enforcement matter.
+        let is_case = header.kind.is_case() && header.kind != RecordKind::I94 && header.state == RecordState::Active;
+        let is_open = is_case && self.records.open_as::<Case>(record)?.state.is_open();
+        Ok(is_open || is_lookout_in_force(header, self.on) || *is_held)
+    }
+
+    /// The parent of each attachment and link, in the order of the page. A link stays while its other end is held.
+    pub async fn parents(&self, page: &[Surveyed]) -> Result<Vec<Option<Parent>>> {
+        let (mut named, mut pairs) = (Vec::new(), Vec::new());
+        for Surveyed { record, .. } in page {
+            let parents = readable(self.records.parents(record))?;
+            pairs.extend(parents.iter().flatten().map(|parent| (*parent, record.header.clone())));
+            named.push((record.header.id, parents));
+        }
+        let ids = Vec::from_iter(pairs.iter().map(|(parent, _)| *parent));
+        let orphaned = self.orphaned(pairs).await?;
+        let found = self.find(ids).await?;
+        let parent_of = |(id, parents): (RecordId, Option<Vec<RecordId>>)| {
+            let Some(parents) = parents else { return Some(Parent::Unreadable) };
+            let (purged, kept): (Vec<RecordId>, Vec<RecordId>) =
+                parents.into_iter().partition(|parent| orphaned.contains(&[*parent, id]));
+            let is_held = kept.iter().filter_map(|parent| found.get(parent)).any(|parent| parent.is_held);
+            match purged.last() {
+                Some(parent) if !is_held => Some(Parent::Purged(*parent)),
+                _ => Some(Parent::Kept(found.get(kept.last()?)?.record.sealed.key)),
+            }
+        };
+        Ok(named.into_iter().map(parent_of).collect())
     }
 }
 

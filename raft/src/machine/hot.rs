@@ -5,13 +5,13 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use model::slots::SlotMap;
 use model::storage::tables::{
-    CHANGE_HEADS, CURSORS, FENCE, FLOORS, HELD, LEVEL, POSTED, PUBLISHED, REQUESTS_BY_TIME, SLOT_MAP,
+    CHANGE_HEADS, CURSORS, FENCE, FLOORS, HELD, HOME_LOGS, LEVEL, POSTED, PUBLISHED, REQUESTS_BY_TIME, SLOT_MAP,
 };
 
 use crate::storage::{Op, Reader, Result, Visit, after_prefix};
 
-const TABLES: [&[u8]; 8] =
-    [LEVEL.tag, FENCE.tag, HELD.tag, FLOORS.tag, POSTED.tag, CURSORS.tag, CHANGE_HEADS.tag, PUBLISHED.tag];
+const TABLES: [&[u8]; 9] =
+    [LEVEL.tag, FENCE.tag, HELD.tag, FLOORS.tag, POSTED.tag, CURSORS.tag, CHANGE_HEADS.tag, PUBLISHED.tag, HOME_LOGS.tag];
 /// A full cache starts again empty.
 const ROWS_MAX: usize = 16_384;
 /// A tag and a slot.

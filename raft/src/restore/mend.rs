@@ -3,7 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::backup::{mend_lane, mend_slot};
+use model::audit::groups::FIRST;
+use model::backup::{Mended, mend_lane, mend_slot};
 use model::ids::{GroupId, SlotId};
 use model::known_bugs::{KnownBug, planted};
 use model::outbox::{Destination, Lane, Posted};
@@ -44,10 +45,12 @@ impl Restoring {
             forgotten.entry(posted.lane).or_default().insert(posted.sequence, posted);
         }
         let mut losses = Losses::default();
+        // Lanes sort by destination, so a slot's lane to the first log is mended before its lanes to the others.
+        let mut to_first: BTreeMap<Lane, Mended> = BTreeMap::new();
         for (lane, Known { cursor, posted, waiting }) in self.lanes(&owner)? {
             let mut known = forgotten.remove(&lane).unwrap_or_default();
             known.extend(waiting.iter().map(|(_, posted)| (posted.sequence, posted.clone())));
-            let mended = mend_lane(cursor, posted, known);
+            let mut mended = mend_lane(cursor, posted, known);
             match lane.to {
                 Destination::Group(GroupId::Audit(_)) => {
                     (losses.events, losses.undone) = (losses.events + mended.lost, losses.undone + mended.ahead);
@@ -56,6 +59,15 @@ impl Restoring {
                 // Floors: a decision that one would have refused has lapsed long since.
                 _ => {}
             }
+            let first = Lane { to: Destination::Group(FIRST), ..lane };
+            if lane == first {
+                to_first.insert(first, mended.clone());
+            } else if matches!(lane.to, Destination::Group(to @ GroupId::Audit(_)) if !self.groups.contains_key(&to)) {
+                // The log was added after the restored directory's time. Its events would wait forever.
+                let heir = to_first.entry(first).or_insert_with(|| mend_lane(0, 0, BTreeMap::new()));
+                heir.take_over(first, &mut mended);
+                self.write_lane(owner(lane.from), first, heir)?;
+            }
             if (cursor == posted && waiting.is_empty()) || planted(KnownBug::LanesNotMended) {
                 continue;
             }
@@ -63,13 +75,17 @@ impl Restoring {
                 let all = keys::outbox_lane(lane);
                 self.machine(group)?.store().write(vec![Op::DeleteRange(all.clone(), after_prefix(&all))])?;
             }
-            let mut batch = vec![Op::Put(keys::posted(lane), mended.posted.to_be_bytes().to_vec())];
-            for posted in &mended.outbox {
-                batch.push(Op::Put(keys::outbox(lane, posted.sequence), encoded(posted)?));
-            }
-            self.machine(owner(lane.from))?.store().write(batch)?;
+            self.write_lane(owner(lane.from), lane, &mended)?;
         }
         Ok(losses)
+    }
+
+    fn write_lane(&self, sender: GroupId, lane: Lane, mended: &Mended) -> Result<()> {
+        let mut batch = vec![Op::Put(keys::posted(lane), mended.posted.to_be_bytes().to_vec())];
+        for posted in &mended.outbox {
+            batch.push(Op::Put(keys::outbox(lane, posted.sequence), encoded(posted)?));
+        }
+        Ok(self.machine(sender)?.store().write(batch)?)
     }
 
     /// Returns the group that each slot has then.

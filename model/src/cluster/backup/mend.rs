@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use crate::base::ids::GroupId;
-use crate::cluster::outbox::Posted;
+use crate::cluster::outbox::{Lane, Posted};
 use crate::cluster::scale::Held;
 use crate::cluster::slot_move::{Holding, Role};
 use crate::crypto::merkle::Hash;
@@ -66,6 +66,17 @@ pub struct Mended {
     pub ahead: u64,
 }
 
+impl Mended {
+    /// Appends to this lane the messages of one whose receiver is not restored. That one starts again from nothing.
+    pub fn take_over(&mut self, lane: Lane, stranded: &mut Self) {
+        for posted in stranded.outbox.drain(..) {
+            self.posted += 1;
+            self.outbox.push(Posted { lane, sequence: self.posted, ..posted });
+        }
+        stranded.posted = 0;
+    }
+}
+
 /// Makes a lane go on where its receiver stands. `known` are its messages that are still to be had, by their numbers. Else a sender that is
 /// behind would post what is dropped as seen, and one that is ahead what is never taken, for the gap before it.
 pub fn mend_lane(cursor: u64, posted: u64, mut known: BTreeMap<u64, Posted>) -> Mended {
@@ -79,5 +90,23 @@ pub fn mend_lane(cursor: u64, posted: u64, mut known: BTreeMap<u64, Posted>) -> 
         posted: cursor + count,
         lost: last.saturating_sub(cursor + count),
         ahead: cursor.saturating_sub(last),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cluster::outbox::Destination;
+    use crate::command::testing::posted;
+
+    #[test]
+    fn events_for_a_log_that_is_not_restored_follow_those_of_the_first() {
+        let (first, to) = (posted(3), Destination::Group(GroupId::Audit(1)));
+        let event = Posted { lane: Lane { to, ..first.lane }, sequence: 7, ..first.clone() };
+        let mut stranded = mend_lane(0, 7, [(7, event)].into());
+        let mut mended = mend_lane(2, 3, [(3, first.clone())].into());
+        mended.take_over(first.lane, &mut stranded);
+        assert_eq!((mended.posted, mended.outbox), (4, vec![first.clone(), Posted { sequence: 4, ..first }]));
+        assert_eq!(stranded, Mended { outbox: Vec::new(), posted: 0, lost: 6, ahead: 0 });
     }
 }

@@ -8,11 +8,22 @@ use model::command::retention::order::Finished;
 use model::data_key::Bucket;
 use model::keys::retired::RetiredKey;
 use model::records::retention::Fence;
+use raft::machine::BodyRow;
 use raft::routing::Share;
 
 use super::{DEADLINE, RETRY, Result, RetentionWorker, paced};
+use crate::runtime::queries::queries;
 
 const PAGE: usize = 256;
+
+queries! {
+    /// The ciphertexts of one page that are under these keys, and where the next page starts.
+    heavy BodiesUnderKeys { from: Vec<u8>, keys: BTreeSet<u32> } -> (Vec<BodyRow>, Option<Vec<u8>>) = |state, _| {
+        let (mut rows, next) = state.bodies(from, PAGE)?;
+        rows.retain(|row| keys.contains(&row.sealed.key));
+        Ok((rows, next))
+    };
+}
 
 impl RetentionWorker {
     /// Makes one pass over all records for these keys.
@@ -41,8 +52,9 @@ impl RetentionWorker {
         let (mut next, mut used) = (Some(Vec::new()), BTreeSet::new());
         while let Some(from) = next {
             let (reader, mut found) = (share.clone(), Vec::new());
-            let rows;
-            (rows, next) = self.scan(move || Ok(reader.read(|state| state.bodies(&from, PAGE))?)).await?;
+            let query = BodiesUnderKeys { from, keys: keys.iter().map(|key| key.id).collect() };
+            let rows: Vec<BodyRow>;
+            (rows, next) = self.scan(async move { Ok(reader.query(&query).await?) }).await?;
             for row in rows {
                 if let Some(key) = keys.iter().find(|key| key.id == row.sealed.key) {
                     used.insert(key.id);

@@ -1,7 +1,7 @@
 //! Carries out retention orders on the directory's leader. Every step can be repeated, so a new leader just starts over.
 
-mod destroy;
-mod manifests;
+pub(crate) mod destroy;
+pub(crate) mod manifests;
 mod purge;
 
 use std::sync::Arc;
@@ -21,6 +21,7 @@ use raft::group::Group;
 use raft::groups::Groups;
 use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
+use raft::remote::Shard;
 use tokio::time::{Instant, sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
@@ -119,9 +120,10 @@ impl RetentionWorker {
     }
 
     /// Scans a page off the threads that serve lanes.
-    async fn scan<T: Send + 'static>(&self, scan: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
+    async fn scan<T: Send + 'static>(&self, scan: impl Future<Output = Result<T>> + Send + 'static) -> Result<T> {
         self.metrics.scanned.inc();
-        paced(self.work.run(scan)).await.ok_or_else(|| ApiError::Internal("a retention scan panicked".into()))?
+        let scanned = paced(self.work.drive(Box::pin(scan))).await;
+        scanned.ok_or_else(|| ApiError::Internal("a retention scan panicked".into()))?
     }
 
     /// The earliest expiry of a key that records are moved to.
@@ -136,13 +138,16 @@ impl RetentionWorker {
         Ok(pipeline.draft(header, &EventPayload { terms: terms.collect(), ..EventPayload::default() })?)
     }
 
-    /// Raises the fence of every records group that the directory knows.
+    /// Every records group that the directory lists.
+    fn records_groups(&self) -> Result<Vec<Group>> {
+        let catalogue = self.groups.catalogue()?;
+        Ok(catalogue.shards().map(Shard::group).filter(|group| group.id().is_records()).cloned().collect())
+    }
+
+    /// Raises the fence of every records group.
     async fn fence(&self, fence: &Fence) -> Result<()> {
-        for group in self.directory.read(|state| state.added())?.into_keys() {
-            self.groups.get(group)?;
-        }
-        for group in Vec::from_iter(self.groups.records()) {
-            propose(group, Command::RaiseFence(fence.clone())).await?;
+        for group in self.records_groups()? {
+            propose(&group, Command::RaiseFence(fence.clone())).await?;
         }
         Ok(())
     }

@@ -10,15 +10,16 @@ use model::command::retention::order::Finished;
 use model::command::retention::purge::{Candidate, Cause, PurgeRecords};
 use model::data_key::{Bucket, KeySet, Month};
 use model::ids::{GroupId, RecordId};
-use model::limits::PAGE_BYTES_MAX;
 use model::record::{Dataset, StoredRecord};
 use model::records::retention::{Class, Fence, Purge, PurgeScope};
 use model::storage::tables::PROFILES;
 use raft::machine::BodyRow;
+use raft::routing::Share;
 
 use super::{DEADLINE, Result, RetentionWorker, manifests, paced, propose};
 use crate::records::CROSSINGS;
-use crate::records::survey::{Cursor, START, Status, Survey};
+use crate::records::survey::{Assessment, Cursor, Parent, START, Status, Survey};
+use crate::records::survey_reads::SurveyBodies;
 use crate::runtime::error::ApiError;
 
 /// Records that are scanned at a time.
@@ -50,37 +51,27 @@ struct Page {
     scope: PurgeScope,
     next_month: Month,
     purge: BTreeMap<GroupId, Vec<(RecordId, Candidate)>>,
-    rekey: BTreeMap<GroupId, Vec<(BodyRow, Bucket)>>,
-    bytes: usize,
+    rekey: BTreeMap<GroupId, Vec<(RecordId, Bucket)>>,
     incomplete: bool,
 }
 
 impl Page {
     /// Returns where the purge continues.
-    fn scan(&mut self, pass: Pass) -> Result<Pass> {
+    async fn scan(&mut self, pass: Pass) -> Result<Pass> {
         let (Pass::Records(from) | Pass::Dependents(from)) = pass else { return Ok(pass) };
-        let is_first = matches!(pass, Pass::Records(_));
-        let next = self.survey.clone().walk(from, PAGE, &mut |record| {
-            if self.bytes > PAGE_BYTES_MAX {
-                return Ok(false);
-            }
-            match if is_first { self.take_record(record) } else { self.take_dependent(record) } {
-                Err(ApiError::Internal(error)) => {
-                    tracing::error!(%error, "a purge left a record that it cannot decrypt");
-                    self.incomplete = true;
-                }
-                taken => taken?,
-            }
-            Ok(true)
-        })?;
-        Ok(match is_first {
-            true => next.map_or(Pass::Dependents(START), Pass::Records),
-            false => next.map_or(Pass::Done, Pass::Dependents),
-        })
+        let (rows, next) = self.survey.page(from, PAGE).await?;
+        if matches!(pass, Pass::Records(_)) {
+            let assessed = self.survey.assess(&rows, &|_| true).await?;
+            rows.iter().zip(assessed).try_for_each(|(row, it)| self.take_record(&row.record, it))?;
+            return Ok(next.map_or(Pass::Dependents(START), Pass::Records));
+        }
+        let parents = self.survey.parents(&rows).await?;
+        rows.iter().zip(parents).try_for_each(|(row, it)| self.take_dependent(&row.record, it))?;
+        Ok(next.map_or(Pass::Done, Pass::Dependents))
     }
 
-    fn take_record(&mut self, record: &StoredRecord) -> Result<()> {
-        match self.survey.assess(record, &|_| true)? {
+    fn take_record(&mut self, record: &StoredRecord, assessment: Option<Assessment>) -> Result<()> {
+        match assessment {
             Some(it) if it.status == Status::Due && self.scope.includes(it.basis.class) => {
                 self.add(record, Cause::Expired(it.basis))
             }
@@ -93,21 +84,20 @@ impl Page {
         }
     }
 
-    fn take_dependent(&mut self, record: &StoredRecord) -> Result<()> {
-        if let Some(parent) = self.survey.orphan_of(record)? {
-            return self.add(record, Cause::Orphan(parent));
+    fn take_dependent(&mut self, record: &StoredRecord, parent: Option<Parent>) -> Result<()> {
+        match parent {
+            Some(Parent::Purged(parent)) => self.add(record, Cause::Orphan(parent)),
+            Some(Parent::Kept(key)) => self.bucket_of(key).map_or(Ok(()), |it| self.expire_by(record, it.expires)),
+            Some(Parent::Unreadable) => {
+                self.incomplete = true;
+                Ok(())
+            }
+            None => Ok(()),
         }
-        if record.header.dataset == CROSSINGS
-            && let Some(parent) = self.survey.records.parents(record)?.pop()
-            && let Some(bucket) = self.survey.record(parent)?.and_then(|parent| self.bucket_of(&parent))
-        {
-            self.expire_by(record, bucket.expires)?;
-        }
-        Ok(())
     }
 
-    fn bucket_of(&self, record: &StoredRecord) -> Option<Bucket> {
-        self.survey.records.keys().ring().bucket(record.sealed.key)
+    fn bucket_of(&self, key: u32) -> Option<Bucket> {
+        self.survey.records.keys().ring().bucket(key)
     }
 
     fn add(&mut self, StoredRecord { header, .. }: &StoredRecord, cause: Cause) -> Result<()> {
@@ -120,12 +110,9 @@ impl Page {
     /// Re-encrypts a crossing or its attachment if its key outlives the year in which its term ends.
     fn expire_by(&mut self, record: &StoredRecord, month: Month) -> Result<()> {
         let wanted = Bucket { set: KeySet::Bci, expires: month.max(self.next_month) };
-        if record.header.dataset == CROSSINGS && self.bucket_of(record).is_none_or(|it| it > wanted.at_year_end()) {
-            let rows = self.rekey.entry(self.survey.routing.holder(record.header.id.slot())?.id()).or_default();
-            for row in self.survey.bodies(&record.header)? {
-                self.bytes += row.sealed.ciphertext.len();
-                rows.push((row, wanted));
-            }
+        let StoredRecord { header, sealed } = record;
+        if header.dataset == CROSSINGS && self.bucket_of(sealed.key).is_none_or(|it| it > wanted.at_year_end()) {
+            self.rekey.entry(self.survey.routing.holder(header.id.slot())?.id()).or_default().push((header.id, wanted));
         }
         Ok(())
     }
@@ -161,10 +148,9 @@ impl RetentionWorker {
             next_month: self.next_month(),
             purge: BTreeMap::new(),
             rekey: BTreeMap::new(),
-            bytes: 0,
             incomplete: false,
         };
-        let (next, page) = self.scan(move || Ok((page.scan(pass)?, page))).await?;
+        let (next, page): (Pass, Page) = self.scan(async move { Ok((page.scan(pass).await?, page)) }).await?;
         for (group, candidates) in &page.purge {
             for batch in candidates.chunks(BATCH) {
                 let event = self.event(EventKind::Purge, &[("purge", number.to_string())])?;
@@ -174,12 +160,32 @@ impl RetentionWorker {
                 paced(propose(self.groups.get(*group)?, command)).await?;
             }
         }
-        for (group, rows) in &page.rekey {
-            for batch in rows.chunks(BATCH) {
-                paced(self.records.keys().move_to(self.groups.get(*group)?, batch)).await?;
+        for share in Vec::from_iter(page.survey.routing.shares()) {
+            if let Some(records) = page.rekey.get(&share.id()) {
+                self.rekey(share, records).await?;
             }
         }
         (progress.pass, progress.incomplete) = (next, progress.incomplete || page.incomplete);
+        Ok(())
+    }
+
+    /// Re-encrypts crossings and their attachments, a page of ciphertexts at a time.
+    async fn rekey(&self, share: &Share, mut records: &[(RecordId, Bucket)]) -> Result<()> {
+        while !records.is_empty() {
+            let query = SurveyBodies { records: records.iter().map(|(id, _)| (CROSSINGS, *id)).collect() };
+            let (reader, mut rows) = (share.clone(), Vec::new());
+            let bodies: Vec<Vec<BodyRow>> = self.scan(async move { Ok(reader.query(&query).await?) }).await?;
+            let Some(rest) = records.get(bodies.len()..).filter(|_| !bodies.is_empty()) else {
+                return Err(ApiError::Internal(format!("{} sent the wrong number of ciphertexts", share.id())));
+            };
+            for (bodies, (_, bucket)) in bodies.into_iter().zip(records) {
+                rows.extend(bodies.into_iter().map(|row| (row, *bucket)));
+            }
+            for batch in rows.chunks(BATCH) {
+                paced(self.records.keys().move_to(share.group(), batch)).await?;
+            }
+            records = rest;
+        }
         Ok(())
     }
 

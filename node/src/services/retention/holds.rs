@@ -1,5 +1,7 @@
 //! Places, releases and lists legal holds.
 
+use std::collections::BTreeMap;
+
 use model::audit::event::ResultRef;
 use model::command::Command;
 use model::command::retention::hold::{ChangeAccountHold, ChangeLegalHold};
@@ -16,6 +18,7 @@ use super::{CHANGE_HOLD, Change, Result, check_reason};
 use crate::audit::Released;
 use crate::gate::Admitted;
 use crate::records::survey::Survey;
+use crate::records::survey_reads::BATCH;
 use crate::runtime::error::ApiError;
 use crate::services::people::result_of;
 use crate::services::writing::change_answer;
@@ -25,18 +28,29 @@ fn record_of(text: &str) -> Result<RecordId> {
     Ok(text.trim().parse().map_err(|error: Invalid| Invalid::new("record", error.reason))?)
 }
 
-/// The record that bears the holds on an id, if the caller sees it: for an attachment, its parent.
-fn bearer(survey: &Survey, sight: &Sight, id: RecordId) -> Result<Option<RecordHeader>> {
-    let Some(record) = survey.record(id)?.filter(|record| sight.sees(&record.header)) else { return Ok(None) };
-    let mut parents = Vec::new();
-    for parent in survey.records.parents(&record)? {
-        parents.extend(survey.record(parent)?.map(|parent| parent.header));
+/// The record that bears the holds on each id, if the caller sees it: for an attachment, its parent.
+async fn bearers(survey: &Survey, sight: &Sight, ids: Vec<RecordId>) -> Result<BTreeMap<RecordId, RecordHeader>> {
+    let (mut seen, mut ids_of_parents) = (Vec::new(), Vec::new());
+    for found in survey.find(ids).await?.into_values() {
+        if sight.sees(&found.record.header) {
+            let parents = survey.records.parents(&found.record)?;
+            ids_of_parents.extend_from_slice(&parents);
+            seen.push((found.record.header, parents));
+        }
     }
-    Ok(match record.header.kind {
-        _ if !parents.iter().all(|parent| sight.sees(parent)) => None,
-        RecordKind::Link => Some(record.header),
-        _ => parents.pop().or(Some(record.header)),
-    })
+    let (found, mut bearers) = (survey.find(ids_of_parents).await?, BTreeMap::new());
+    for (header, parents) in seen {
+        let mut parents = Vec::from_iter(parents.iter().filter_map(|id| found.get(id)).map(|it| &it.record.header));
+        if parents.iter().all(|parent| sight.sees(parent)) {
+            let parent = parents.pop().filter(|_| header.kind != RecordKind::Link);
+            bearers.insert(header.id, parent.cloned().unwrap_or(header));
+        }
+    }
+    Ok(bearers)
+}
+
+async fn bearer(survey: &Survey, sight: &Sight, id: RecordId) -> Result<RecordHeader> {
+    bearers(survey, sight, vec![id]).await?.remove(&id).ok_or(ApiError::NoRecord)
 }
 
 /// Another agency's matter may be secret, so only the fact of its hold is shown.
@@ -72,8 +86,9 @@ impl Api {
             return self.change_powers(CHANGE_HOLD, admitted, &asked.request_id, command).await;
         }
         let (request, id) = (request_id(&asked.request_id)?, record_of(&asked.record)?);
-        let found = self.survey_retention(admitted, Day::of(admitted.at), move |survey| bearer(survey, &sight, id));
-        let RecordHeader { dataset, id, .. } = found.await?.ok_or(ApiError::NoRecord)?;
+        let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
+        let found = self.run_survey(async move { bearer(&survey, &sight, id).await });
+        let RecordHeader { dataset, id, .. } = found.await?;
         let event = self.change_event(admitted, CHANGE_HOLD.kind, request)?;
         let command = Command::ChangeLegalHold(ChangeLegalHold { dataset, id, matter, release: asked.release, event });
         change_answer(self.propose_about(id, admitted, request, command).await?, Vec::new())
@@ -105,27 +120,33 @@ impl Api {
         let of = (!request.record.is_empty()).then(|| record_of(&request.record)).transpose()?;
         let (size, mut cursor) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
         let (sight, own) = (Sight::of(self, admitted), admitted.caller.agency.clone());
-        let page = self.survey_retention(admitted, Day::of(admitted.at), move |survey| {
-            let of = of.map(|id| bearer(survey, &sight, id)?.ok_or(ApiError::NoRecord)).transpose()?;
-            let rows = survey.holds(of.map(|header| header.id), cursor.1, LIST_LOOKED_AT_MAX)?;
+        let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
+        let page = self.run_survey(async move {
+            let of = match of {
+                Some(id) => Some(bearer(&survey, &sight, id).await?.id),
+                None => None,
+            };
+            let mut rows = survey.holds(of, cursor.1, LIST_LOOKED_AT_MAX).await?;
             let (mut more, mut holds, mut results) = (rows.len() == LIST_LOOKED_AT_MAX, Vec::new(), Vec::new());
-            for (id, mut row) in rows {
+            for (_, row) in &mut rows {
                 row.holds.retain(|(agency, matter), _| wanted.as_ref().is_none_or(|it| it == matter && *agency == own));
-                if !row.holds.is_empty()
-                    && let Some(header) = bearer(survey, &sight, id)?
-                {
-                    if results.len() == size || holds.len() >= LIST_LOOKED_AT_MAX {
-                        more = true;
-                        break;
+            }
+            'list: for rows in rows.chunks(BATCH) {
+                let held = Vec::from_iter(rows.iter().filter(|(_, row)| !row.holds.is_empty()).map(|(id, _)| *id));
+                let headers = bearers(&survey, &sight, held).await?;
+                for (id, row) in rows {
+                    if let Some(header) = headers.get(id) {
+                        if results.len() == size || holds.len() >= LIST_LOOKED_AT_MAX {
+                            more = true;
+                            break 'list;
+                        }
+                        results.push(result_of(*id, header.version));
+                        for (key, hold) in &row.holds {
+                            holds.push(hold_message((header.id.to_string(), header.kind.code()), key, hold, &own));
+                        }
                     }
-                    results.push(result_of(id, header.version));
-                    holds.extend(
-                        row.holds.iter().map(|(key, hold)| {
-                            hold_message((header.id.to_string(), header.kind.code()), key, hold, &own)
-                        }),
-                    );
+                    cursor.1 = *id;
                 }
-                cursor.1 = id;
             }
             Ok((holds, results, more.then_some(cursor)))
         });

@@ -5,7 +5,7 @@ mod evidence;
 mod holds;
 mod preview;
 mod sight;
-mod status;
+pub(crate) mod status;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
@@ -89,16 +89,15 @@ impl Api {
         Ok(schedule)
     }
 
-    /// Runs a scan over all acknowledged records, off the threads that serve lanes.
-    async fn survey_retention<T: Send + 'static>(
-        &self,
-        admitted: &Admitted,
-        on: Day,
-        scan: impl FnOnce(&Survey) -> Result<T> + Send + 'static,
-    ) -> Result<T> {
+    /// A survey of all acknowledged records.
+    async fn retention_survey(&self, admitted: &Admitted, on: Day) -> Result<Survey> {
         let schedule = self.current_schedule(admitted).await?;
-        let survey = Survey { routing: self.current(admitted).await?, records: self.0.records.clone(), schedule, on };
-        let scanned = self.0.work.run(move || scan(&survey)).await;
+        Ok(Survey { routing: self.current(admitted).await?, records: self.0.records.clone(), schedule, on })
+    }
+
+    /// Runs a scan off the threads that serve lanes.
+    async fn run_survey<T: Send + 'static>(&self, scan: impl Future<Output = Result<T>> + Send + 'static) -> Result<T> {
+        let scanned = self.0.work.drive(Box::pin(scan)).await;
         scanned.ok_or_else(|| ApiError::Internal("a retention scan panicked".into()))?
     }
 

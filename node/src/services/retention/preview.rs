@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::audit::event::ResultRef;
-use model::limits::LIST_LOOKED_AT_MAX;
+use model::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
 use model::records::case::Day;
 use model::records::retention::{Class, PurgeScope};
 use proto::v1 as message;
@@ -42,32 +42,39 @@ impl Api {
     ) -> Result<(message::PreviewPurgeResponse, Vec<ResultRef>)> {
         let sight = Sight::of(self, admitted);
         let (size, from) = (page_size(request.page_size)?, self.survey_cursor(&request.page_token)?);
-        let counts_only = request.counts_only;
-        let page = self.survey_retention(admitted, scope.on, move |survey| {
+        let (counts_only, survey) = (request.counts_only, self.retention_survey(admitted, scope.on).await?);
+        let page = self.run_survey(async move {
             let (mut records, mut results, mut counts) = (Vec::new(), Vec::new(), BTreeMap::<_, u64>::new());
-            let next = survey.walk(from, LIST_LOOKED_AT_MAX, &mut |record| {
-                let header = &record.header;
-                let found = if sight.sees(header) { survey.assess(record, &|it| sight.sees(it))? } else { None };
-                let found = found.filter(|it| it.status != Status::WithinTerm && scope.includes(it.basis.class));
-                let Some(Assessment { basis, due, status }) = found else { return Ok(true) };
-                if records.len() == size {
-                    return Ok(false);
+            let (mut next, mut left) = (Some(from), LIST_LOOKED_AT_MAX);
+            'scan: while let Some(after) = next
+                && left > 0
+            {
+                let (rows, end) = survey.page(after, left.min(PAGE_MAX)).await?;
+                let assessed = survey.assess(&rows, &|it| sight.sees(it)).await?;
+                for (row, found) in rows.iter().zip(assessed) {
+                    let found = found.filter(|it| it.status != Status::WithinTerm && scope.includes(it.basis.class));
+                    if found.is_some() && records.len() == size {
+                        break 'scan;
+                    }
+                    next = Some(row.cursor());
+                    let Some(Assessment { basis, due, status }) = found else { continue };
+                    *counts.entry((basis.class, status)).or_default() += 1;
+                    if !counts_only {
+                        let header = &row.record.header;
+                        results.push(result_of(header.id, header.version));
+                        records.push(message::ExpiredRecord {
+                            id: header.id.to_string(),
+                            kind: header.kind.to_string(),
+                            class: basis.class.to_string(),
+                            owner: header.owner.to_string(),
+                            counted_from: basis.from.to_string(),
+                            due: due.to_string(),
+                            status: status.code().into(),
+                        });
+                    }
                 }
-                *counts.entry((basis.class, status)).or_default() += 1;
-                if !counts_only {
-                    results.push(result_of(header.id, header.version));
-                    records.push(message::ExpiredRecord {
-                        id: header.id.to_string(),
-                        kind: header.kind.to_string(),
-                        class: basis.class.to_string(),
-                        owner: header.owner.to_string(),
-                        counted_from: basis.from.to_string(),
-                        due: due.to_string(),
-                        status: status.code().into(),
-                    });
-                }
-                Ok(true)
-            })?;
+                (next, left) = (end, left - rows.len());
+            }
             let counts = counts.into_iter().map(|((class, status), records)| message::RetentionCount {
                 class: class.to_string(),
                 status: status.code().into(),

@@ -4,8 +4,11 @@ use std::collections::BTreeMap;
 
 use model::data_key::Bucket;
 use model::error::Invalid;
-use model::ids::AgencyId;
-use model::records::retention::{Class, Purge, Schedule, Term};
+use model::ids::{AgencyId, GroupId, Token};
+use model::limits::PAGE_MAX;
+use model::records::retention::{Class, Purge, Schedule, Tally, Term};
+use model::storage::Page;
+use model::storage::ledger::TallyKey;
 use model::storage::tables::{PROPOSED_TERM, PURGE_TALLIES, PURGES, SCHEDULES};
 use proto::v1 as message;
 
@@ -13,7 +16,19 @@ use super::Result;
 use super::sight::Sight;
 use crate::audit::Released;
 use crate::gate::Admitted;
+use crate::runtime::queries::queries;
 use crate::services::{Api, page_size};
+
+type Counts = BTreeMap<Class, u64>;
+
+queries! {
+    /// The tallies of the purges from `first` to just before `end`.
+    heavy PurgeTallies { first: u64, end: u64, after: Option<TallyKey> } -> Page<(TallyKey, Tally)> = |state, _| {
+        let start_of = |purge: u64| (purge, GroupId::Directory, Token(Default::default()));
+        let tallies = PURGE_TALLIES.scan(state.0).from(&start_of(*first)).before(&start_of(*end));
+        tallies.after(*after).page_of(PAGE_MAX, |key, tally| (key, tally))
+    };
+}
 
 fn or_empty(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
@@ -32,6 +47,26 @@ fn term_message(class: Class, owner: Option<&AgencyId>, term: Term) -> message::
 fn key_message(key: u32, bucket: Bucket, state: &str) -> message::ExpiredKey {
     let (set, expires) = (bucket.set.to_string(), bucket.expires.to_string());
     message::ExpiredKey { key, set, expires, state: state.into(), ..Default::default() }
+}
+
+fn certificate(purge: &Purge, counts: Counts) -> message::PurgeCertificate {
+    let count = |(class, records): (Class, u64)| message::RetentionCount {
+        class: class.to_string(),
+        status: "purged".into(),
+        records,
+    };
+    message::PurgeCertificate {
+        number: purge.number,
+        state: purge.state().into(),
+        on: purge.scope.on.to_string(),
+        schedule_version: purge.schedule,
+        classes: purge.scope.classes.iter().map(Class::to_string).collect(),
+        ordered_by: purge.ordered.by.to_string(),
+        ordered_at: purge.ordered.at.rfc3339(),
+        finished_at: or_empty(purge.finished),
+        counts: counts.into_iter().map(count).collect(),
+        request_id: purge.request.to_string(),
+    }
 }
 
 impl Api {
@@ -72,41 +107,33 @@ impl Api {
             self.directory(admitted, |state| PURGES.scan(state.0).before(&end).reversed().values(size)).await?;
         // After the directory, so that the counts of a finished purge are final.
         self.current(admitted).await?;
-        let certificates = purges.iter().map(|purge| self.purge_certificate(purge, &sight)).collect::<Result<_>>()?;
+        let mut counts = match purges.last() {
+            Some(oldest) => self.purge_counts(oldest.number, end, &sight).await?,
+            None => BTreeMap::new(),
+        };
+        let certificates =
+            purges.iter().map(|it| certificate(it, counts.remove(&it.number).unwrap_or_default())).collect();
         let body = message::ListPurgeCertificatesResponse { certificates, audit: None };
         self.release_retention(admitted, body, Vec::new()).await
     }
 
-    fn purge_certificate(&self, purge: &Purge, sight: &Sight) -> Result<message::PurgeCertificate> {
-        let mut counts = BTreeMap::<Class, u64>::new();
+    /// By purge, the purged records that a caller may know of.
+    async fn purge_counts(&self, first: u64, end: u64, sight: &Sight) -> Result<BTreeMap<u64, Counts>> {
+        let mut counts = BTreeMap::<u64, Counts>::new();
+        let mut groups = Vec::from_iter(self.0.groups.catalogue()?.shards().map(|shard| shard.group().clone()));
         // A restore leaves the counts of a group that it lacks in the directory.
-        for group in self.0.groups.iter() {
-            group.read(|state| {
-                PURGE_TALLIES.under(state.0, &(purge.number,)).each(|_, tally| {
-                    if sight.counts(&tally) {
-                        *counts.entry(tally.class).or_default() += tally.records;
-                    }
-                    true
-                })
-            })?;
+        groups.retain(|group| !matches!(group.id(), GroupId::Audit(_)));
+        for group in groups {
+            let (mut after, mut more) = (None, true);
+            while more {
+                let page = group.query(&PurgeTallies { first, end, after }).await?;
+                (after, more) = (page.rows.last().map(|(key, _)| *key), page.cut);
+                for (key, tally) in page.rows.iter().filter(|(_, tally)| sight.counts(tally)) {
+                    *counts.entry(key.0).or_default().entry(tally.class).or_default() += tally.records;
+                }
+            }
         }
-        let count = |(class, records): (Class, u64)| message::RetentionCount {
-            class: class.to_string(),
-            status: "purged".into(),
-            records,
-        };
-        Ok(message::PurgeCertificate {
-            number: purge.number,
-            state: purge.state().into(),
-            on: purge.scope.on.to_string(),
-            schedule_version: purge.schedule,
-            classes: purge.scope.classes.iter().map(Class::to_string).collect(),
-            ordered_by: purge.ordered.by.to_string(),
-            ordered_at: purge.ordered.at.rfc3339(),
-            finished_at: or_empty(purge.finished),
-            counts: counts.into_iter().map(count).collect(),
-            request_id: purge.request.to_string(),
-        })
+        Ok(counts)
     }
 
     pub(super) async fn list_expired_keys(

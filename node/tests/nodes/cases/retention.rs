@@ -10,7 +10,7 @@ use proto::v1::{self, load_request::Step};
 use super::*;
 use crate::cluster::{asked, until};
 
-const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJ";
+pub const PNG: &str = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAYAAAAfFcSJ";
 
 /// Sets every clock to noon of a future day, and waits until each group takes writes again.
 pub fn travel_to(cluster: &Cluster, day: &str) {
@@ -30,12 +30,12 @@ pub fn eventually<T>(mut look: impl FnMut() -> Option<T>) -> T {
     std::iter::repeat_with(pause).take(1_200).find_map(|()| look()).expect("it happens within a minute")
 }
 
-fn crossing_id(number: usize) -> Value {
+pub fn crossing_id(number: usize) -> Value {
     json!(RecordId::of_source("crossing CBP old", &number.to_string()))
 }
 
 /// Loads crossings by day, class and nationality. Returns how many were created.
-fn load(cluster: &Cluster, rows: &[[&str; 3]]) -> u64 {
+pub fn load(cluster: &Cluster, rows: &[[&str; 3]]) -> u64 {
     let entries = rows.iter().enumerate().map(|(number, row)| {
         let [at, class_of_admission, nationality] = row.map(String::from);
         let traveller = Some(v1::Traveller { name: "Mia Solano".into(), nationality, ..Default::default() });
@@ -86,16 +86,16 @@ fn key_of(cluster: &Cluster, id: &Value) -> (u32, String) {
     (key, stored.bucket.expires.to_string())
 }
 
-fn counts(answer: &Value) -> Vec<String> {
+pub fn counts(answer: &Value) -> Vec<String> {
     let line = |it: &Value| format!("{} {} {}", it["records"], it["class"], it["status"]).replace('"', "");
     answer["counts"].as_array().unwrap().iter().map(line).collect()
 }
 
-fn hold(record: &Value, release: bool) -> Value {
+pub fn hold(record: &Value, release: bool) -> Value {
     json!({"record": record, "matter": "24-cv-1187", "release": release, "reason": "Court order"})
 }
 
-fn order(preview: &Value) -> Value {
+pub fn order(preview: &Value) -> Value {
     json!({"on": preview["on"], "schedule_version": preview["schedule_version"], "reason": "Disposal"})
 }
 

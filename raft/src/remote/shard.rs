@@ -112,7 +112,12 @@ impl RemoteGroup {
             peers.sort_by_cached_key(|peer| (group.distance(peer), group.spread(peer.0)));
             let (hedge_after, deadline) = if is_bulk { HEAVY } else { LIGHT };
             let call = Call { name, body, is_bulk, hedge_after, deadline };
-            group.hedged(peers, call, &|reply| Ok(reply.to_vec())).await
+            let mut reply = group.hedged(peers, call, &|reply| Ok(reply.to_vec())).await?;
+            let index = *reply.last_chunk::<8>().ok_or_else(|| group.unavailable("the answer is too short"))?;
+            // The next query may go to another replica, and must not see an older state.
+            group.upstream().written.fetch_max(u64::from_be_bytes(index), Ordering::Relaxed);
+            reply.truncate(reply.len() - index.len());
+            Ok(reply)
         })
     }
 }
@@ -146,22 +151,24 @@ impl Group {
         RemoteGroup(self.clone()).query(query, slots).await
     }
 
-    /// Answers a peer's encoded query.
+    /// Answers a peer's encoded query. The answer ends with a log index that is no older than the state that was read.
     pub(crate) async fn answer_query(&self, name: &str, request: &[u8]) -> Result<Vec<u8>, GroupError> {
         let (id, Request { at_least, slots, query }) = (self.id(), decode(self.id(), request)?);
         let handler =
             self.host()?.handler(name).ok_or_else(|| self.unavailable("this node does not know the query"))?;
         let Shard::Local(replica) = self.shard() else { return Err(GroupError::NoReplica { group: id }) };
         self.applied(at_least, CATCH_UP).await?;
-        let run = move || {
+        let run = move || -> Result<Vec<u8>, GroupError> {
             let known = replica.0.machine().moved();
-            replica.read(|state| match &slots {
+            let mut output = replica.read(|state| match &slots {
                 None => (handler.run)(id, state, &SlotSet::all(), &query),
                 Some(slots) if replica.0.has_lost(state, &known, slots)? => {
                     Ok(Err(replica.0.unavailable("slots have moved")))
                 }
                 Some(slots) => (handler.run)(id, State(&Among(state.0, slots)), slots, &query),
-            })?
+            })??;
+            output.extend(replica.read(|state| state.position())?.index().to_be_bytes());
+            Ok(output)
         };
         let output = self.work(handler.is_heavy, run).await?;
         // A larger message would end the stream, with the other calls on it.

@@ -19,6 +19,8 @@ pub mod tables;
 mod tables_test;
 pub mod view;
 pub mod watch;
+#[cfg(test)]
+mod watch_test;
 mod writes;
 
 pub use encoding::{Key, Opaque, Prefix, Slotted, Unterminated, Value};

@@ -1,7 +1,9 @@
 //! Reads the change logs of all slots as one stream, oldest first (decision 82). It applies no access rule.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
+use futures_util::future::try_join_all;
 use model::codec::Stored;
 use model::error::{Refusal, RefusalCode};
 use model::ids::{Epoch, RecordId, SlotId};
@@ -14,11 +16,28 @@ use model::storage::Page;
 use model::storage::tables::{CHANGE_HEADS, CHANGES};
 use model::time::UnixMillis;
 use raft::groups::Groups;
-use raft::routing::Routing;
+use raft::routing::{Routing, Share};
 use serde::{Deserialize, Serialize};
 
-use super::store::Result;
+use super::batches;
+use super::store::{Result, Wanted};
 use crate::runtime::error::ApiError;
+use crate::runtime::queries::queries;
+
+/// Changes that are read ahead: of every slot at first, and of one slot that has run out.
+const FIRST_READ: u64 = 4;
+const NEXT_READ: u64 = 64;
+/// Changes whose records are read together.
+const RECORDS_AHEAD: usize = 64;
+
+queries! {
+    heavy ChangeHeads {} -> Vec<(SlotId, u64)>
+        = |state, _| CHANGE_HEADS.scan(state.0).rows(usize::MAX, |slot, head| (slot, head));
+    heavy ChangeRows { wanted: Vec<(SlotId, u64)> } -> Vec<Option<LoggedChange>>
+        = |state, _| wanted.iter().map(|(slot, sequence)| CHANGES.get(state.0, &ring_key(*slot, *sequence))).collect();
+    heavy ExistingRecords { dataset: Dataset, after: Option<RecordId>, limit: usize } -> Page<StoredRecord>
+        = |state, _| state.records(*dataset, *after, *limit);
+}
 
 /// A position in the change log. It is valid on every node, wherever the slots are, and encodes to 1 to 5 kB.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -70,30 +89,28 @@ pub struct Watched {
     pub gap: bool,
 }
 
-/// The change log in this node's replicas, which may be stale unless `RecordStore::catch_up` came first.
+/// The change log, which may be stale unless `RecordStore::catch_up` came first.
 pub struct ChangeLog<'a>(pub &'a Groups);
 
 impl ChangeLog<'_> {
     /// The cursor after all changes so far. Take it before reading the records that it is to keep up to date.
-    pub fn head(&self) -> Result<ChangeCursor> {
+    pub async fn head(&self) -> Result<ChangeCursor> {
         for group in self.0.records() {
             if group.read(|state| state.level())? < Level::INTERFACES {
                 let text = format!("the change log needs feature level {} in {}", Level::INTERFACES, group.id());
                 return Err(Refusal::new(RefusalCode::WrongState, text).into());
             }
         }
-        self.head_in(&*self.0.routing()?)
+        let routing = self.0.routing()?;
+        self.head_in(&routing).await
     }
 
-    fn head_in(&self, routing: &Routing) -> Result<ChangeCursor> {
-        routing.whole()?;
+    async fn head_in(&self, routing: &Routing) -> Result<ChangeCursor> {
         let mut read = vec![0; usize::from(SLOTS)];
-        for share in routing.shares() {
-            share.read(|state| {
-                CHANGE_HEADS
-                    .scan(state.0)
-                    .each(|slot, head| read.get_mut(usize::from(slot.0)).map(|read| *read = head).is_some())
-            })?;
+        for (slot, head) in routing.query_all(&ChangeHeads {}).await?.concat() {
+            if let Some(read) = read.get_mut(usize::from(slot.0)) {
+                *read = head;
+            }
         }
         Ok(ChangeCursor { epoch: self.0.router().epoch(), read })
     }
@@ -104,43 +121,54 @@ impl ChangeLog<'_> {
     }
 
     /// The changes after a cursor, up to now.
-    pub fn after(&self, mut cursor: ChangeCursor) -> Result<Changes> {
+    pub async fn after(&self, mut cursor: ChangeCursor) -> Result<Changes> {
         let routing = self.0.routing()?;
-        let head = self.head_in(&routing)?;
+        let head = self.head_in(&routing).await?;
         let gap = cursor.skip_gap(&head);
-        let mut changes = Changes { routing, head, cursor, gap, next: BTreeMap::new() };
-        SlotSet::all().iter().try_for_each(|slot| changes.load(slot))?;
+        let (next, loaded, records) = Default::default();
+        let mut changes = Changes { routing: routing.clone(), head, cursor, gap, next, loaded, records };
+        let mut asked = Vec::new();
+        for share in routing.shares() {
+            let mut wanted = Vec::new();
+            for slot in share.slots().iter() {
+                wanted.extend(std::iter::repeat(slot).zip(changes.unread(slot, FIRST_READ)));
+            }
+            asked.push(load(share, wanted));
+        }
+        changes.loaded = try_join_all(asked).await?.into_iter().flatten().collect();
+        SlotSet::all().iter().try_for_each(|slot| changes.queue(slot))?;
         Ok(changes)
     }
 
     /// Up to `limit` changed lookouts and travel documents, including enhanced ones.
-    pub fn watched(&self, cursor: &ChangeCursor, limit: usize) -> Result<Watched> {
+    pub async fn watched(&self, cursor: &ChangeCursor, limit: usize) -> Result<Watched> {
         use RecordKind::{EnhancedDocument, Lookout, TravelDocument};
-        let mut changes = self.after(cursor.clone())?;
-        let (mut records, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut changes = self.after(cursor.clone()).await?;
+        let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
         if changes.gap.is_some() {
-            return Ok(Watched { records, cursor: changes.head, more: false, gap: true });
+            return Ok(Watched { records: Vec::new(), cursor: changes.head, more: false, gap: true });
         }
         for _ in 0..LIST_LOOKED_AT_MAX {
-            let Some(LoggedChange { dataset, id, kind, .. }) = changes.pop()? else { break };
+            let Some(LoggedChange { dataset, id, kind, .. }) = changes.pop().await? else { break };
             if matches!(kind, Lookout | TravelDocument | EnhancedDocument) && seen.insert(id) {
-                records.extend(changes.routing.holder(id.slot())?.read(|state| state.record(dataset, id))?);
+                wanted.push((dataset, id, None));
             }
             if seen.len() >= limit {
                 break;
             }
         }
+        // Not from a mirror: it may be behind the cursor, and it lacks valid documents.
+        let records = batches::records(&changes.routing, &wanted).await?.into_iter().flatten().collect();
         Ok(Watched { records, more: changes.oldest().is_some(), cursor: changes.cursor, gap: false })
     }
 
     /// The next existing records of a dataset, by slot and id: an order that slot moves do not affect.
-    pub fn existing(&self, dataset: Dataset, after: Option<RecordId>, limit: usize) -> Result<Page<StoredRecord>> {
+    pub async fn existing(&self, dataset: Dataset, after: Option<RecordId>, limit: usize) -> Result<Page<StoredRecord>> {
         let routing = self.0.routing()?;
-        routing.whole()?;
+        let pages = routing.query_all(&ExistingRecords { dataset, after, limit }).await?;
         let place = |record: &StoredRecord| (record.header.id.slot(), record.header.id);
         let (mut rows, mut ends) = (Vec::new(), Vec::new());
-        for share in routing.shares() {
-            let page = share.read(|state| state.records(dataset, after, limit))?;
+        for page in pages {
             ends.extend(page.rows.last().filter(|_| page.cut).map(place));
             rows.extend(page.rows);
         }
@@ -151,12 +179,25 @@ impl ChangeLog<'_> {
     }
 }
 
+/// Changes by slot and sequence number.
+type Loaded = BTreeMap<(SlotId, u64), Option<LoggedChange>>;
+
+async fn load(share: &Share, wanted: Vec<(SlotId, u64)>) -> Result<Loaded> {
+    let query = ChangeRows { wanted };
+    let rows = if query.wanted.is_empty() { Vec::new() } else { share.query(&query).await? };
+    Ok(query.wanted.into_iter().zip(rows).collect())
+}
+
 /// Unread changes, merged by log time.
 pub struct Changes {
     routing: std::sync::Arc<Routing>,
     head: ChangeCursor,
     /// The first unread change of each slot.
     next: BTreeMap<(UnixMillis, SlotId), LoggedChange>,
+    /// Changes that follow those.
+    loaded: Loaded,
+    /// Records that were read ahead.
+    records: BTreeMap<Wanted, Option<StoredRecord>>,
     /// The position after the changes that were taken.
     pub cursor: ChangeCursor,
     pub gap: Option<Gap>,
@@ -164,11 +205,32 @@ pub struct Changes {
 
 impl Changes {
     /// Takes the oldest change.
-    pub fn pop(&mut self) -> Result<Option<LoggedChange>> {
+    pub async fn pop(&mut self) -> Result<Option<LoggedChange>> {
         let Some(((_, slot), change)) = self.next.pop_first() else { return Ok(None) };
         self.cursor.read[usize::from(slot.0)] = change.sequence;
-        self.load(slot)?;
+        if !self.loaded.contains_key(&(slot, change.sequence + 1)) {
+            let wanted = std::iter::repeat(slot).zip(self.unread(slot, NEXT_READ)).collect();
+            let more = load(self.routing.holder(slot)?, wanted).await?;
+            self.loaded.extend(more);
+        }
+        self.queue(slot)?;
         Ok(Some(change))
+    }
+
+    /// The newest version of a changed record. Those of the next changes come in the same round trip.
+    pub async fn newest(&mut self, change: &LoggedChange) -> Result<Option<StoredRecord>> {
+        let key = (change.dataset, change.id, None);
+        if !self.records.contains_key(&key) {
+            let mut wanted = vec![key];
+            wanted.extend(self.next.values().take(RECORDS_AHEAD).map(|it| (it.dataset, it.id, None)));
+            wanted.retain(|it| !self.records.contains_key(it));
+            let records = batches::records(&self.routing, &wanted).await?;
+            if self.records.len() > 4 * RECORDS_AHEAD {
+                self.records.clear();
+            }
+            self.records.extend(wanted.into_iter().zip(records));
+        }
+        Ok(self.records.remove(&key).flatten())
     }
 
     /// The time of the oldest unread change.
@@ -176,15 +238,19 @@ impl Changes {
         self.next.first_key_value().map(|((at, _), _)| *at)
     }
 
-    fn load(&mut self, slot: SlotId) -> Result<()> {
+    /// The next sequence numbers of a slot.
+    fn unread(&self, slot: SlotId, limit: u64) -> Range<u64> {
         let read = self.cursor.read[usize::from(slot.0)];
-        if read >= self.head.read[usize::from(slot.0)] {
-            return Ok(());
-        }
-        let change = self.routing.holder(slot)?.read(|state| CHANGES.get(state.0, &ring_key(slot, read + 1)))?;
+        read + 1..self.head.read[usize::from(slot.0)].min(read + limit) + 1
+    }
+
+    /// Queues the first unread change of a slot.
+    fn queue(&mut self, slot: SlotId) -> Result<()> {
+        let Some(sequence) = self.unread(slot, 1).next() else { return Ok(()) };
+        let change = self.loaded.remove(&(slot, sequence)).flatten();
         // If it was overwritten during this read, the next read reports the gap.
-        let missing = || ApiError::Internal(format!("change {} of slot {} is not in the log", read + 1, slot.0));
-        let change = change.filter(|change| change.sequence == read + 1).ok_or_else(missing)?;
+        let missing = || ApiError::Internal(format!("change {sequence} of slot {} is not in the log", slot.0));
+        let change = change.filter(|change| change.sequence == sequence).ok_or_else(missing)?;
         self.next.insert((change.at, slot), change);
         Ok(())
     }

@@ -1,13 +1,15 @@
 //! Between what records hold and how they are stored: sealing, opening, tokens, the messages of the API.
 
+pub mod batches;
 pub mod changes;
 pub mod deadlines;
 pub mod entries;
-pub mod local;
 pub mod near;
 pub mod notices;
+pub mod sharded;
 pub mod store;
 pub mod survey;
+pub mod survey_reads;
 pub mod tallies;
 mod types;
 pub mod walk;

@@ -8,7 +8,7 @@ use std::time::Duration;
 use model::command::Command;
 use model::command::notices::{Met, TellOwners};
 use model::ids::{GroupId, UserId};
-use model::life::NoticeKind;
+use model::life::{Mailbox, NoticeKind};
 use model::limits::{NOTICES_BATCH_MAX, NOTICES_QUEUE_MAX};
 use model::record::StoredRecord;
 use model::screen::Hit;
@@ -23,12 +23,18 @@ use tokio_util::sync::CancellationToken;
 use crate::gate::Admitted;
 use crate::records::DATASET;
 use crate::runtime::gather::gather;
+use crate::runtime::queries::queries;
 
 /// Wait for company after the first one.
 const LINGER: Duration = Duration::from_millis(100);
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Attempts at one batch; told again, it tells nothing new.
 const ATTEMPTS: usize = 5;
+
+queries! {
+    heavy Mailboxes { owners: Vec<UserId> } -> Vec<Mailbox>
+        = |state, _| owners.iter().map(|owner| state.mailbox(owner)).collect();
+}
 
 /// One lookout that came up, and who asked, which goes no further than this node.
 pub struct Asked {
@@ -112,7 +118,7 @@ impl Notices {
 fn owner(groups: &Groups, by: &UserId, met: &Met) -> Result<Option<GroupId>, GroupError> {
     let routing = groups.routing()?;
     let share = routing.holder(met.id.slot())?;
-    let (group, record) = (share.id(), share.read(|state| state.record(met.dataset, met.id))?);
+    let (group, record) = (share.id(), share.read_watch(|state| state.record(met.dataset, met.id))?);
     let is_news = |record: &StoredRecord| {
         record.header.created.by != *by || matches!(met.kind, NoticeKind::MetBefore | NoticeKind::LookBackIncomplete)
     };

@@ -12,13 +12,24 @@ use model::record::{Dataset, StoredRecord};
 use model::records::case::Day;
 use model::records::job::{Job, JobPart, PartId};
 use model::slots::SlotSet;
-use model::storage::{Page, Recent};
+use model::storage::Page;
 use model::view::Timed;
 
 use super::walk::Walk;
 use crate::runtime::error::ApiError;
 
 pub(super) type Result<T> = std::result::Result<T, ApiError>;
+
+/// A version of a record. None is the newest.
+pub type Wanted = (Dataset, RecordId, Option<u64>);
+
+/// What is known of an id even if it has no record.
+#[derive(serde::Serialize, serde::Deserialize)]
+pub struct Trace {
+    /// The newest version that an interface has delivered.
+    pub received: Option<Received>,
+    pub was_purged: bool,
+}
 
 /// The records with a token, by group.
 pub struct Found {
@@ -27,7 +38,8 @@ pub struct Found {
     pub missing: Option<ApiError>,
 }
 
-/// Reads of records. They may be stale unless [`Self::catch_up`] came first.
+/// Reads of records. They may be stale unless [`Self::catch_up`] came first. A read that lacks a group fails and names
+/// it; only [`Found`] carries partial results.
 #[tonic::async_trait]
 pub trait RecordStore: Send + Sync {
     /// Makes later reads include every acknowledged write: to the slot of one record, or to all.
@@ -36,16 +48,22 @@ pub trait RecordStore: Send + Sync {
     async fn get(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredRecord>>;
     /// One version of a record.
     async fn version(&self, dataset: Dataset, id: RecordId, version: u64) -> Result<Option<StoredRecord>>;
+    /// A record of any dataset: the given version, or the newest if there is no such version.
+    async fn any(&self, id: RecordId, version: u64) -> Result<Option<StoredRecord>>;
+    /// Many records, in the order given.
+    async fn get_many(&self, wanted: &[Wanted]) -> Result<Vec<Option<StoredRecord>>>;
+    /// A lookout from this node's watch set, without a round trip. A record of another kind may read as absent.
+    fn watched(&self, id: RecordId, version: Option<u64>) -> Result<Option<StoredRecord>>;
     /// The versions below `before` (0: all), newest first.
     async fn history(&self, dataset: Dataset, id: RecordId, before: u64, limit: usize) -> Result<Page<StoredRecord>>;
     /// The next candidates for a list, and the id to continue after if more may follow.
     async fn scan(&self, walk: &Walk, after: Option<RecordId>) -> Result<(Vec<StoredRecord>, Option<RecordId>)>;
     /// The active records of a dataset that have a token.
     async fn find(&self, dataset: Dataset, token: Token) -> Result<Found>;
+    /// The active records of the lookouts' dataset whose tokens, by these weights, add up to `enough`.
+    async fn candidates(&self, tokens: Vec<(Token, usize)>, enough: usize, within: Duration) -> Result<Found>;
     /// The next records that any of the tokens lists by time, newest first.
     async fn timeline(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>>;
-    /// For each set of tokens, the newest crossings that have any of them. One call serves a whole party.
-    async fn recent_crossings(&self, party: &[Vec<Token>]) -> Result<Vec<Recent>>;
     /// The slots that may have crossings without a tally token.
     async fn untallied(&self) -> Result<SlotSet>;
     /// The next tally token in use, and one crossing that has it.
@@ -63,8 +81,8 @@ pub trait RecordStore: Send + Sync {
     async fn overrides(&self, dataset: Dataset, id: RecordId) -> Result<Vec<StoredOverride>>;
     /// The encrypted bytes of an image.
     async fn image(&self, dataset: Dataset, id: RecordId) -> Result<Option<StoredImage>>;
-    /// The newest version of a record that an interface has delivered.
-    async fn received(&self, id: RecordId) -> Result<Option<Received>>;
+    /// The traces of many ids, in the order given.
+    async fn traces(&self, wanted: &[Wanted]) -> Result<Vec<Trace>>;
     /// Whether a record with this id was ever purged.
     async fn was_purged(&self, id: RecordId) -> Result<bool>;
 
@@ -74,18 +92,4 @@ pub trait RecordStore: Send + Sync {
     async fn job_part(&self, id: &PartId) -> Result<Option<JobPart>>;
     /// Whether a request about a record has already been applied.
     async fn remembers(&self, id: RecordId, request: RequestId) -> Result<bool>;
-}
-
-impl dyn RecordStore {
-    /// A record of any dataset: the given version, or the newest if there is no such version.
-    pub async fn any(&self, id: RecordId, version: u64) -> Result<Option<StoredRecord>> {
-        for dataset in Vec::from_iter(Dataset::in_use()) {
-            match self.get(dataset, id).await? {
-                Some(newest) if version == 0 || version == newest.header.version => return Ok(Some(newest)),
-                Some(newest) => return Ok(self.version(dataset, id, version).await?.or(Some(newest))),
-                None => {}
-            }
-        }
-        Ok(None)
-    }
 }

@@ -11,6 +11,7 @@ use raft::machine::State;
 use raft::storage;
 
 /// What a list shows.
+#[derive(Clone, serde::Serialize, serde::Deserialize)]
 pub struct Walk {
     pub kind: RecordKind,
     /// Only those of a source list.

@@ -8,7 +8,16 @@ use crate::records::Records;
 use crate::runtime::env::{BoxFuture, Work};
 
 /// Every query that a peer may send.
-const QUERIES: &[&[Handler]] = &[];
+const QUERIES: &[&[Handler]] = &[crate::services::lane_queries::QUERIES, crate::backup::shards::QUERIES, 
+    crate::cluster::retention::destroy::QUERIES,
+    crate::cluster::retention::manifests::QUERIES,
+    crate::records::survey_reads::QUERIES,
+    crate::services::retention::status::QUERIES,
+    crate::records::batches::QUERIES,
+    crate::records::changes::QUERIES,
+    crate::records::entries::QUERIES,
+    crate::records::notices::QUERIES,
+    crate::records::sharded::QUERIES,];
 
 pub(super) struct PeerHost {
     pub records: Records,

@@ -33,7 +33,7 @@ use crate::keys::passwords::Passwords;
 use crate::records::Records;
 use crate::records::deadlines::Sweeper;
 use crate::records::entries::Entries;
-use crate::records::local::LocalStore;
+use crate::records::sharded::ShardedStore;
 use crate::records::near::Colleagues;
 use crate::records::notices::Notices;
 use crate::runtime::env::{BoxFuture, Env};
@@ -281,7 +281,7 @@ impl Node {
             passwords: Passwords::new(records.keys().clone(), env.work, metrics.hashing.clone()),
             records,
             id_tokens,
-            store: Box::new(LocalStore(groups.clone())),
+            store: Box::new(ShardedStore(groups.clone())),
             entries,
             metrics: metrics.clone(),
             tables,

@@ -57,10 +57,6 @@ impl Api {
         for entry in entries {
             let row = entry.row;
             match self.loaded(admitted, source, entry, &mut codes).await {
-                // The group would skip it too, but only after its log and the backups had a copy.
-                Ok(loaded) if self.0.store.was_purged(loaded.draft.id).await.unwrap_or(false) => {
-                    progress.unchanged += 1
-                }
                 Ok(loaded) => all.push((row, loaded)),
                 Err(ApiError::Invalid(Invalid { field, reason })) => {
                     progress.rejected.push(message::ImportRejection { row, field, reason });
@@ -70,7 +66,14 @@ impl Api {
         }
         let slots: Vec<_> = all.iter().map(|(_, loaded)| loaded.draft.id.slot()).collect();
         let (routing, mut shares) = (self.writable(admitted, &slots).await?, BTreeMap::<GroupId, Vec<_>>::new());
-        for (slot, loaded) in slots.into_iter().zip(all) {
+        let wanted = Vec::from_iter(all.iter().map(|(_, it)| (it.draft.dataset, it.draft.id, None)));
+        let traces = self.0.store.traces(&wanted).await?;
+        for ((slot, loaded), trace) in slots.into_iter().zip(all).zip(traces) {
+            // The group would skip it too, but only after its log and the backups had a copy.
+            if trace.was_purged {
+                progress.unchanged += 1;
+                continue;
+            }
             shares.entry(routing.holder(slot)?.id()).or_default().push(loaded);
         }
         for done in join_all(shares.iter().map(|(group, share)| self.load_share(admitted, *group, share))).await {
@@ -153,8 +156,8 @@ impl Api {
         }
         // What says something else than it did must not pass for unchanged.
         self.0.groups.get(group)?.linearize(admitted.left()?).await?;
-        for (row, Loaded { draft, .. }) in share {
-            let first = self.0.store.version(draft.dataset, draft.id, 1).await?;
+        let wanted = Vec::from_iter(share.iter().map(|(_, it)| (it.draft.dataset, it.draft.id, Some(1))));
+        for ((row, Loaded { draft, .. }), first) in share.iter().zip(self.0.store.get_many(&wanted).await?) {
             if first.is_some_and(|first| first.header.content != draft.content) {
                 let reason = format!("was loaded with another content as record {}; a load only adds", draft.id);
                 progress.rejected.push(message::ImportRejection { row: *row, field: "ref".into(), reason });

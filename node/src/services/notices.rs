@@ -12,7 +12,6 @@ use model::life::{Mailbox, Notice, NoticeKind};
 use model::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
 use model::time::UnixMillis;
 use proto::v1 as message;
-use raft::storage;
 
 use super::lookouts::sighted;
 use super::reading::result_of;
@@ -20,12 +19,16 @@ use super::subscriptions::notice_of;
 use super::{Api, Call, page_size};
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
+use crate::records::notices::Mailboxes;
 use crate::runtime::error::ApiError;
 
 const LIST: Call =
     Call { name: "notice_list", kind: EventKind::NoticeList, need: Need::Function(Function::RecordList) };
 const READ: Call =
     Call { name: "notice_read", kind: EventKind::NoticeRead, need: Need::Function(Function::RecordList) };
+
+/// Mailboxes in one query: full ones must fit a message.
+const MAILBOXES_AT_A_TIME: usize = 32;
 
 /// A notice, from where it lies.
 struct Found {
@@ -83,8 +86,7 @@ impl Api {
                 more = true;
                 break;
             }
-            let (dataset, record) = (one.notice.dataset, one.notice.record);
-            let read = self.0.store.get(dataset, record).await?;
+            let read = self.0.store.watched(one.notice.record, None)?;
             // Of what he does not see he hears nothing, whoever created it; not even that there is more.
             let Ok(record) = sighted(&admitted.cut, read) else { continue };
             if notices.len() >= size {
@@ -107,13 +109,12 @@ impl Api {
         let supervised = self.0.colleagues.supervised_by(me, directory, admitted.at)?;
         let (mut found, mut lost) = (Vec::new(), 0);
         // Boxes stay where they are, wherever the records have moved that they tell of.
-        for share in self.current(admitted).await?.shares() {
-            let group = share.id();
-            let boxes = share.read(|state| {
-                let owners = std::iter::once(me).chain(&supervised);
-                owners.map(|owner| state.mailbox(owner)).collect::<storage::Result<Vec<Mailbox>>>()
-            })?;
-            for Mailbox { owner, notices, dropped, .. } in boxes {
+        let routing = self.current(admitted).await?;
+        let owners: Vec<UserId> = std::iter::once(me).chain(&supervised).cloned().collect();
+        for owners in owners.chunks(MAILBOXES_AT_A_TIME) {
+            let answers = routing.query_all(&Mailboxes { owners: owners.to_vec() }).await?;
+            let boxes = routing.shares().zip(answers).flat_map(|(share, all)| std::iter::repeat(share.id()).zip(all));
+            for (group, Mailbox { owner, notices, dropped, .. }) in boxes {
                 let own = owner == *me;
                 lost += if own { dropped } else { 0 };
                 let shown = notices.into_iter().filter(|notice| !own || read || !notice.read);

@@ -12,6 +12,7 @@ use raft::routing::Routing;
 
 use super::Api;
 use crate::gate::Admitted;
+use crate::records::sharded::patience;
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
 
@@ -27,7 +28,7 @@ impl Api {
     /// The same, once it has all records that were acknowledged before.
     pub(super) async fn current(&self, admitted: &Admitted) -> Result<Arc<Routing>, ApiError> {
         let _parked = admitted.park();
-        Ok(self.0.groups.linearize(admitted.left()?).await?)
+        Ok(self.0.groups.linearize(patience(&self.0.groups, admitted.left()?)).await?)
     }
 
     /// The store, once it has every acknowledged write to the slot of a record.

@@ -13,28 +13,44 @@ use model::command::{Changed, Command, Outcome};
 use model::envelope::Envelope;
 use model::error::{Invalid, RefusalCode};
 use model::ids::{RecordId, RequestId};
-use model::records::entry::StoredEntry;
+use model::records::entry::{EntryId, StoredEntry};
 pub use model::records::entry::{CHANGES_MAX, Collection, Span, Usage};
 use model::storage::tables::{COLLECTIONS, ENTRIES};
 use model::storage::{Page, Slotted};
 use model::time::{Entropy, UnixMillis};
+use proto::transport::BoxFuture;
 use raft::error::GroupError;
 use raft::groups::Groups;
 use raft::outbox::of_the_cluster;
+use raft::remote::Query;
 use raft::routing::Share;
 use serde::de::DeserializeOwned;
 use tokio::time::Instant;
 
 use self::batch::Step;
 pub use self::batch::{BATCH_BYTES_MAX, Batch, Expect};
+use super::sharded::patience;
 use super::{DATASET, unopened};
 use crate::keys::Keys;
 use crate::runtime::error::ApiError;
+use crate::runtime::queries::queries;
 
 /// The pause before another look at a slot that is between two groups.
 const MOVING: Duration = Duration::from_millis(20);
 /// How often a waiter checks that it still watches the group that has the slot.
 const REROUTE: Duration = Duration::from_secs(1);
+/// How often a waiter asks a group that is on other nodes.
+const POLL: Duration = Duration::from_millis(200);
+
+queries! {
+    heavy EntryGet { id: EntryId } -> Option<StoredEntry> = |state, _| ENTRIES.get(state.0, id);
+    heavy EntryList {
+        of: Collection, prefix: String, after: Option<String>, reversed: bool, limit: usize, now: UnixMillis,
+    } -> Page<StoredEntry> = |state, _| {
+        state.0.live_entries(*of, Span { prefix, after: after.as_deref(), reversed: *reversed, limit: *limit }, *now)
+    };
+    light EntryUsage { id: RecordId } -> Option<Usage> = |state, _| COLLECTIONS.get(state.0, &Slotted(*id));
+}
 
 /// A decrypted entry.
 #[derive(Clone, PartialEq, Eq)]
@@ -73,7 +89,7 @@ pub fn is_full(error: &ApiError) -> bool {
     matches!(error, ApiError::Refused(it) if it.code == RefusalCode::WrongState && it.text.starts_with("the limit"))
 }
 
-/// Reads and writes entries. Reads use this node's replica, and may be stale unless [`Self::catch_up`] came first.
+/// Reads and writes entries. Reads may be stale unless [`Self::catch_up`] came first.
 #[derive(Clone)]
 pub struct Entries {
     groups: Groups,
@@ -89,27 +105,35 @@ impl Entries {
 
     /// Makes later reads include every acknowledged write to the collections with this one's home.
     pub async fn catch_up(&self, of: Collection, within: Duration) -> Result<(), ApiError> {
-        Ok(Box::pin(self.groups.linearize_slot(of.id.slot(), within)).await.map(drop)?)
+        Ok(Box::pin(self.groups.linearize_slot(of.id.slot(), patience(&self.groups, within))).await.map(drop)?)
     }
 
     /// An entry, unless it has expired.
-    pub fn get(&self, of: Collection, key: &str) -> Result<Option<Entry>, ApiError> {
+    pub async fn get(&self, of: Collection, key: &str) -> Result<Option<Entry>, ApiError> {
+        let stored = self.query(of, EntryGet { id: of.entry(key) }).await?;
+        stored.filter(|entry| entry.is_live(self.keys.now())).map(|entry| self.open(entry)).transpose()
+    }
+
+    /// The same for a worker on the collection's leader. It fails on a node without a replica.
+    pub fn get_local(&self, of: Collection, key: &str) -> Result<Option<Entry>, ApiError> {
         let stored = self.share(of)?.read(|state| ENTRIES.get(state.0, &of.entry(key)))?;
         stored.filter(|entry| entry.is_live(self.keys.now())).map(|entry| self.open(entry)).transpose()
     }
 
     /// Entries that have not expired, by key. A page holds at most 1 MiB, so it may be cut below the span's limit.
-    pub fn list(&self, of: Collection, span: Span<'_>) -> Result<Page<Entry>, ApiError> {
-        let Page { rows, cut } = self.share(of)?.read(|state| state.0.live_entries(of, span, self.keys.now()))?;
+    pub async fn list(&self, of: Collection, span: Span<'_>) -> Result<Page<Entry>, ApiError> {
+        let (prefix, after) = (span.prefix.to_owned(), span.after.map(str::to_owned));
+        let query = EntryList { of, prefix, after, reversed: span.reversed, limit: span.limit, now: self.keys.now() };
+        let Page { rows, cut } = self.query(of, query).await?;
         Ok(Page { rows: rows.into_iter().map(|entry| self.open(entry)).collect::<Result<_, _>>()?, cut })
     }
 
     /// All entries with a prefix, for a collection whose limit fits in memory.
-    pub fn all(&self, of: Collection, prefix: &str) -> Result<Vec<Entry>, ApiError> {
+    pub async fn all(&self, of: Collection, prefix: &str) -> Result<Vec<Entry>, ApiError> {
         let mut all: Vec<Entry> = Vec::new();
         loop {
             let after = all.last().map(|entry| entry.key.as_str());
-            let page = self.list(of, Span { after, ..Span::new(prefix, usize::MAX) })?;
+            let page = self.list(of, Span { after, ..Span::new(prefix, usize::MAX) }).await?;
             all.extend(page.rows);
             if !page.cut {
                 return Ok(all);
@@ -118,8 +142,8 @@ impl Entries {
     }
 
     /// The count, size and version of a collection, from a single row.
-    pub fn usage(&self, of: Collection) -> Result<Usage, ApiError> {
-        Ok(self.share(of)?.read(|state| COLLECTIONS.get(state.0, &Slotted(of.id)))?.unwrap_or_default())
+    pub async fn usage(&self, of: Collection) -> Result<Usage, ApiError> {
+        Ok(self.query(of, EntryUsage { id: of.id }).await?.unwrap_or_default())
     }
 
     /// Waits until a collection's version is not `seen`; false if the time ran out. Take `seen` from [`Self::usage`]
@@ -127,16 +151,17 @@ impl Entries {
     pub async fn changed(&self, of: Collection, seen: u64, within: Duration) -> bool {
         let wait = async {
             loop {
-                let progress = self.share(of).map(|share| share.group().machine().progress());
-                if self.usage(of).is_ok_and(|usage| usage.version != seen) {
+                let local = self.share(of).ok().filter(|share| !share.group().is_mirror());
+                let progress = local.map(|share| share.group().machine().progress());
+                if self.usage(of).await.is_ok_and(|usage| usage.version != seen) {
                     return;
                 }
                 let watched = match progress {
-                    Ok(mut progress) => !matches!(tokio::time::timeout(REROUTE, progress.changed()).await, Ok(Err(_))),
-                    Err(_) => false,
+                    Some(mut progress) => !matches!(tokio::time::timeout(REROUTE, progress.changed()).await, Ok(Err(_))),
+                    None => false,
                 };
                 if !watched {
-                    tokio::time::sleep(REROUTE).await;
+                    tokio::time::sleep(POLL).await;
                 }
             }
         };
@@ -205,6 +230,14 @@ impl Entries {
             tokio::time::sleep(MOVING).await;
         }
         Err(failure)
+    }
+
+    // Boxed, so that every caller's future stays small.
+    fn query<Q: Query>(&self, of: Collection, query: Q) -> BoxFuture<'_, Result<Q::Output, ApiError>> {
+        Box::pin(async move {
+            let share = self.share(of)?;
+            share.query(&query).await.map_err(ApiError::from)
+        })
     }
 
     fn share(&self, of: Collection) -> Result<Share, ApiError> {

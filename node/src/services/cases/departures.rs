@@ -45,7 +45,7 @@ impl Api {
         let (mut walk, mut crossings) =
             (self.with_crossings(self.walk_cases(admitted, &[], (Some(from), None)), holder), Vec::new());
         while let Some(row) = walk.next_row().await?.filter(|_| walk.taken <= LIST_LOOKED_AT_MAX) {
-            if let Some(record) = self.0.store.get(row.dataset, row.id).await? {
+            if let Some(record) = walk.record(row).await? {
                 crossings.push((row.at, self.0.records.open_as::<Crossing>(&record)?));
             }
         }

@@ -40,7 +40,8 @@ impl Api {
             oldest.truncate(LIST_LOOKED_AT_MAX);
         }
         let mut has_more = oldest.len() == LIST_LOOKED_AT_MAX;
-        for row in oldest {
+        walk.revisit(oldest);
+        while let Some(row) = walk.next_row().await? {
             if let Some(seen) = walk.open(row).await?.filter(|seen| !seen.result_only && seen.case.state.is_open()) {
                 if page.is_full() {
                     has_more = true;
@@ -130,7 +131,7 @@ impl Api {
         let mut walk = self.walk_cases(admitted, &[], (None, None));
         walk.tokens.push(self.0.records.keys().ring().crossing(&Way::Encounter(outcome.encounter)));
         while let Some(row) = walk.next_row().await? {
-            let Some(record) = self.0.store.get(row.dataset, row.id).await? else { continue };
+            let Some(record) = walk.record(row).await? else { continue };
             let other: Crossing = self.0.records.open_as(&record)?;
             if (&other.disposition, &other.class_of_admission) == (&outcome.disposition, &outcome.class_of_admission)
                 && (Person::of(&other).is(&Person::of(outcome)) || decides_referral(&other, outcome))

@@ -75,7 +75,7 @@ impl Api {
                     message::TimelineEntry { crossing: Some(crossing_message(seen)), ..Default::default() },
                 )
             } else if let Some(reader) = advance.as_ref().filter(|_| row.dataset == Dataset::Apis) {
-                let Some(entry) = self.seen_apis_record::<Passenger>(reader, row.id).await? else { continue };
+                let Some(entry) = self.see_apis_record::<Passenger>(reader, walk.record(row).await?)? else { continue };
                 if !self.shown_traveller(&entry.body).await?.people().iter().any(|other| person.may_be(other)) {
                     continue;
                 }

@@ -1,21 +1,24 @@
 //! Walks the cases of some keys, newest first.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, VecDeque};
 
 use model::error::Invalid;
 use model::ids::{RecordId, Token};
-use model::record::Dataset;
+use model::record::{Dataset, StoredRecord};
 use model::records::case::CaseKey;
 use model::time::UnixMillis;
 use model::view::Timed;
 
 use super::sight::{Rights, SeenCase};
 use crate::gate::Admitted;
+use crate::records::store::Wanted;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
 
 /// Index rows per read.
 const CHUNK: usize = 128;
+/// Records that are read ahead at first. The number grows with the walk.
+const AHEAD_MIN: usize = 8;
 
 /// A cursor over an index of records by time. The request's deadline limits it.
 pub(in crate::services) struct CaseWalk<'a> {
@@ -25,6 +28,8 @@ pub(in crate::services) struct CaseWalk<'a> {
     from: Option<UnixMillis>,
     rights: Rights,
     rows: VecDeque<Timed>,
+    /// Records that were read ahead.
+    records: BTreeMap<Wanted, Option<StoredRecord>>,
     is_last: bool,
     /// The last row taken.
     pub after: Option<Timed>,
@@ -47,6 +52,7 @@ impl Api {
             from,
             rights: Rights::default(),
             rows: VecDeque::new(),
+            records: BTreeMap::new(),
             is_last: false,
             after: to.map(|at| Timed { at, dataset: Dataset::Seacats, id: RecordId([u8::MAX; 16]) }),
             taken: 0,
@@ -82,7 +88,6 @@ impl CaseWalk<'_> {
                 tokio::task::yield_now().await;
             }
             self.admitted.left()?;
-            self.api.routing()?.whole()?;
             self.rows = self.api.0.store.timeline(&self.tokens, self.after, CHUNK).await?.into();
             self.is_last = self.rows.len() < CHUNK;
         }
@@ -91,9 +96,27 @@ impl CaseWalk<'_> {
         Ok(row)
     }
 
+    /// Makes these rows the rest of the walk.
+    pub fn revisit(&mut self, rows: VecDeque<Timed>) {
+        (self.rows, self.is_last) = (rows, true);
+    }
+
+    /// The record of a row, under no access rule. Those of the next rows come in the same round trip.
+    pub async fn record(&mut self, row: Timed) -> Result<Option<StoredRecord>, ApiError> {
+        let key = (row.dataset, row.id, None);
+        if !self.records.contains_key(&key) {
+            let (mut wanted, ahead) = (vec![key], self.taken.clamp(AHEAD_MIN, CHUNK));
+            wanted.extend(self.rows.iter().take(ahead).map(|it| (it.dataset, it.id, None)));
+            let records = self.api.0.store.get_many(&wanted).await?;
+            self.records = wanted.into_iter().zip(records).collect();
+        }
+        Ok(self.records.remove(&key).flatten())
+    }
+
     /// The case of a row, if the caller may see it.
-    pub async fn open(&self, row: Timed) -> Result<Option<SeenCase>, ApiError> {
-        match self.api.see_case(self.admitted, &self.rights, self.api.0.store.get(row.dataset, row.id).await?) {
+    pub async fn open(&mut self, row: Timed) -> Result<Option<SeenCase>, ApiError> {
+        let record = self.record(row).await?;
+        match self.api.see_case(self.admitted, &self.rights, record) {
             Err(ApiError::NoRecord | ApiError::Hidden(_)) => Ok(None),
             seen => seen.map(Some),
         }

@@ -35,12 +35,12 @@ impl Api {
     }
 
     /// `pending` if a query can be queued for a partner, or else why not.
-    pub(super) fn partner_status(&self, admitted: &Admitted, partner: &Partner) -> Result<&'static str, ApiError> {
+    pub(super) async fn partner_status(&self, admitted: &Admitted, partner: &Partner) -> Result<&'static str, ApiError> {
         let name = &partner.declaration.name;
-        let (queue, usage) = (queue(name), self.0.entries.usage(queue(name))?);
+        let (queue, usage) = (queue(name), self.0.entries.usage(queue(name)).await?);
         Ok(if self.interface_agreement(&partner.declaration, admitted.at)?.is_none() {
             status::AGREEMENT_ENDED
-        } else if !self.interface_has_gateway(name, admitted.at)? {
+        } else if !self.interface_has_gateway(name, admitted.at).await? {
             status::NO_GATEWAY
         } else if usage.entries > queue.entries_max / 2 || usage.bytes > queue.bytes_max / 2 {
             // A full queue would refuse the query for all other partners too.

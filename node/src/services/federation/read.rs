@@ -31,9 +31,9 @@ fn query_id(text: &str) -> Result<RecordId, Invalid> {
 }
 
 impl Api {
-    /// From this node's replica, whoever asked.
-    pub(super) fn stored_answers(&self, id: RecordId) -> Result<Answers, ApiError> {
-        let entries = self.0.entries.all(folder(id), "")?;
+    /// Whoever asked.
+    pub(super) async fn stored_answers(&self, id: RecordId) -> Result<Answers, ApiError> {
+        let entries = self.0.entries.all(folder(id), "").await?;
         let query = entries.iter().find(|entry| entry.key == QUERY).ok_or_else(no_query)?.message()?;
         Ok(Answers { id, query, entries })
     }
@@ -41,7 +41,7 @@ impl Api {
     pub(super) async fn own_answers(&self, admitted: &Admitted, id: &str) -> Result<Answers, ApiError> {
         let id = query_id(id)?;
         self.0.entries.catch_up(folder(id), admitted.left()?).await?;
-        let answers = self.stored_answers(id)?;
+        let answers = self.stored_answers(id).await?;
         let is_own = !is_system(admitted) && answers.query.user == admitted.caller.user.as_str();
         if is_own { Ok(answers) } else { Err(no_query()) }
     }
@@ -80,8 +80,8 @@ impl Api {
         self.0.gate.authorise(&mut caller, Need::Session).await?;
         let id = self.own_answers(&caller, id).await?.id;
         loop {
-            let (version, now) = (self.0.entries.usage(folder(id))?.version, self.0.gate.now());
-            let answers = self.stored_answers(id)?;
+            let (version, now) = (self.0.entries.usage(folder(id)).await?.version, self.0.gate.now());
+            let answers = self.stored_answers(id).await?;
             if answers.result(now)?.progress != seen {
                 return Ok(());
             }

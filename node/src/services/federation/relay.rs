@@ -69,7 +69,7 @@ impl Api {
         entries.catch_up(queue, admitted.left()?).await?;
         let end = Instant::now() + wait_of(request.wait_ms).min(admitted.left()?.saturating_sub(RESERVE));
         let tasks = loop {
-            let (version, tasks) = (entries.usage(queue)?.version, self.open_partner_tasks(&request)?);
+            let (version, tasks) = (entries.usage(queue).await?.version, self.open_partner_tasks(&request).await?);
             if !tasks.is_empty() {
                 break tasks;
             }
@@ -88,14 +88,14 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(TAKE.kind), payload)).await
     }
 
-    fn open_partner_tasks(
+    async fn open_partner_tasks(
         &self,
         request: &message::TakePartnerTasksRequest,
     ) -> Result<Vec<message::PartnerTask>, ApiError> {
         let skip: BTreeSet<&String> = request.skip.iter().collect();
         let (mut tasks, now) = (Vec::new(), self.0.gate.now());
         for (prefix, room) in [(kind::QUERY, request.queries), (kind::CONFIRMATION, request.confirmations)] {
-            let page = self.0.entries.list(queue(&request.interface), Span::new(prefix, TASKS_MAX))?;
+            let page = self.0.entries.list(queue(&request.interface), Span::new(prefix, TASKS_MAX)).await?;
             for entry in page.rows.iter().filter(|entry| !skip.contains(&entry.key)).take(room as usize) {
                 let remaining_ms = entry.expires.map_or(0, |end| end.since(now)).try_into().unwrap_or(u32::MAX);
                 tasks.push(message::PartnerTask { remaining_ms, ..entry.message()? });
@@ -117,7 +117,7 @@ impl Api {
         let answer = request.answer.as_ref().ok_or_else(|| Invalid::new("answer", "is missing".into()))?;
         let folder = folder(task.query);
         self.0.entries.catch_up(folder, admitted.left()?).await?;
-        let answers = self.stored_answers(task.query)?;
+        let answers = self.stored_answers(task.query).await?;
         if !answers.query.recipients.iter().any(|it| it.partner == *name && it.status == status::PENDING) {
             return Err(no_query());
         }

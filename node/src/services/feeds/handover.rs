@@ -110,7 +110,7 @@ impl Api {
         let (mut page, mut body) =
             (self.begin_page(admitted, &agreement, request.page_size)?, v1::HandoverPage::default());
         let is_complete = 'page: loop {
-            let existing = log.existing(dataset, at.after, CHUNK)?;
+            let existing = log.existing(dataset, at.after, CHUNK).await?;
             for record in &existing.rows {
                 if page.is_full()
                     || !Box::pin(self.hand_over_record(admitted, record, &mut at, &mut page, &mut body.lines)).await?

@@ -14,6 +14,7 @@ use proto::v1;
 use super::fields;
 use super::page::Page;
 use super::scope::Scope;
+use crate::records::changes::Changes;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::interfaces::Link;
@@ -100,12 +101,12 @@ impl<'a> Items<'a> {
 
     /// A change is sent if the partner can see a difference, and no later change has replaced it. So data that was
     /// corrected or removed in the meantime never leaves.
-    pub async fn add_change(&mut self, change: &LoggedChange) -> Result<(), ApiError> {
-        let LoggedChange { dataset, id, kind, version, at, .. } = *change;
+    pub async fn add_change(&mut self, change: &LoggedChange, log: &mut Changes) -> Result<(), ApiError> {
+        let LoggedChange { id, kind, version, at, .. } = *change;
         if !self.scopes().any(|scope| scope.concerns(kind)) {
             return Ok(());
         }
-        let newest = self.api.0.store.get(dataset, id).await?;
+        let newest = log.newest(change).await?;
         let now = self.revision(&self.scope, newest.as_ref()).await?;
         if let Some(purged) = &change.purged {
             let class = self.scopes().find_map(|scope| scope.class_of_purged(purged));

@@ -33,10 +33,10 @@ impl Api {
         let is_lost = saved.is_none() && has_old_key;
         let mut at = match &saved {
             Some(saved) if saved.scope.interface == request.interface => saved.clone(),
-            None if token.is_empty() || is_lost => FeedCursor::new(log.head()?, items.scope.clone(), admitted.at),
+            None if token.is_empty() || is_lost => FeedCursor::new(log.head().await?, items.scope.clone(), admitted.at),
             _ => return Err(cursor::unknown("interface")),
         };
-        let mut changes = log.after(at.changes.clone())?;
+        let mut changes = log.after(at.changes.clone()).await?;
         let resend = match changes.gap.or(is_lost.then_some(Gap::Expired)) {
             Some(Gap::Restored) => "restored",
             Some(Gap::Expired) => "cursor-expired",
@@ -83,12 +83,12 @@ async fn fill(
     at: &mut FeedCursor,
 ) -> Result<(), ApiError> {
     while !items.page.is_full() {
-        let Some(change) = changes.pop()? else { break };
+        let Some(change) = changes.pop().await? else { break };
         items.page.examine().await;
-        items.add_change(&change).await?;
+        items.add_change(&change, changes).await?;
     }
     while let Some((dataset, after)) = at.backfill.filter(|_| !items.page.is_full()) {
-        let existing = log.existing(dataset, after, CHUNK)?;
+        let existing = log.existing(dataset, after, CHUNK).await?;
         for record in &existing.rows {
             if items.page.is_full() {
                 return Ok(());

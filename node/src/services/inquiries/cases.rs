@@ -27,10 +27,10 @@ impl Api {
         (kinds, from): (&[Kind], UnixMillis),
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
-        // The search for lookouts reports missing slots.
-        if kinds.iter().all(|kind| *kind < Kind::Secondary) || self.routing()?.whole().is_err() {
+        if kinds.iter().all(|kind| *kind < Kind::Secondary) {
             return Ok(());
         }
+        findings.has_all_groups()?;
         let (query, _) = question.beside(None);
         let prepared = PreparedQuery::new(&query, &self.0.tables);
         let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.0.tables);

@@ -1,7 +1,7 @@
 //! The subject query (F24): one question of lookouts, subject records, travel documents, crossings and primary queries.
 //! Each kind has its own way to candidates, and one score judges them all.
 
-use std::collections::BTreeMap;
+use std::collections::VecDeque;
 use std::sync::Arc;
 
 use model::access::admit::Hidden;
@@ -40,6 +40,9 @@ pub(super) const FIND: Call =
 const CLUES_SHARED: usize = 2;
 /// Hidden records that are scored for the audit: more would show in the time of the answer (T03).
 const HIDDEN_SCORED_MAX: usize = 64;
+/// Candidates that are read at a time.
+const CHUNK: usize = 256;
+const SOME_RECORDS: &str = "some subject records and travel documents";
 const PARTIAL: &str = "part of the records did not answer in time: ask again";
 const MORE_LOOKOUTS: &str = "lookouts after the 100 most severe: narrow the query";
 const NO_HISTORY: &str = "crossings and queries: they take the function query-history";
@@ -91,9 +94,12 @@ impl Api {
                     api.find_records(&admitted, question, &kinds, &mut findings).await?;
                 }
                 api.find_passages(&admitted, question, (&kinds, from), &mut findings).await?;
-                api.find_manifests(&admitted, question, (&kinds, from), &mut findings).await?;
-                api.find_cases(&admitted, question, (&kinds, from), &mut findings).await?;
+                let searched = api.find_manifests(&admitted, question, (&kinds, from), &mut findings).await;
+                findings.unless_missing("manifests", searched)?;
+                let searched = api.find_cases(&admitted, question, (&kinds, from), &mut findings).await;
+                findings.unless_missing("cases", searched)?;
             }
+            findings.unchecked.extend((!partial && !findings.missing.is_empty()).then_some(PARTIAL));
             Ok(findings)
         };
         let findings = self.aside(admitted, others).await?;
@@ -120,9 +126,14 @@ impl Api {
             Ok::<_, ApiError>(Alike::of((&query, &prepared), &whom, &self.0.tables))
         };
         let (mut denied, mut opened, mut hidden) = (Vec::new(), 0, 0);
-        for id in self.candidates(admitted, &query, &prepared).await? {
+        let (ids, mut read) = (self.candidates(admitted, &query, &prepared, findings).await?, VecDeque::new());
+        for (at, &id) in ids.iter().enumerate() {
             admitted.left()?;
-            let Some(record) = self.0.store.get(DATASET, id).await? else { continue };
+            if read.is_empty() {
+                let wanted = Vec::from_iter(ids[at..].iter().take(CHUNK).map(|id| (DATASET, *id, None)));
+                read = VecDeque::from(self.0.store.get_many(&wanted).await?);
+            }
+            let Some(record) = read.pop_front().flatten() else { continue };
             let (kind, version) = match record.header.kind {
                 RecordKind::Subject => (Kind::Subject, record.header.version),
                 RecordKind::TravelDocument => (Kind::TravelDocument, record.header.version),
@@ -158,20 +169,18 @@ impl Api {
         admitted: &Admitted,
         query: &Query,
         prepared: &PreparedQuery,
+        findings: &mut Findings,
     ) -> Result<Vec<RecordId>, ApiError> {
         let (ring, clues) = (self.0.records.keys().ring(), self.0.records.clues(&query.likeness()));
         let enough = clues.len().clamp(1, CLUES_SHARED);
         let numbers = prepared.number_keys().iter().map(|key| (ring.token(key), enough));
-        let mut shared: BTreeMap<RecordId, usize> = BTreeMap::new();
         let tokens: Vec<_> = numbers.chain(clues.into_iter().map(|clue| (clue, 1))).collect();
-        for (token, counts) in tokens {
-            admitted.left()?;
-            // Missing slots are reported by the search for lookouts that goes with this one.
-            for (_, ids) in self.0.store.find(DATASET, token).await?.groups {
-                ids?.into_iter().for_each(|id| *shared.entry(id).or_default() += counts);
-            }
+        let (found, mut all) = (self.0.store.candidates(tokens, enough, admitted.left()? / 2).await?, Vec::new());
+        for ids in found.groups.into_iter().map(|(_, ids)| ids).chain(found.missing.map(Err)) {
+            all.extend(findings.unless_missing(SOME_RECORDS, ids)?.unwrap_or_default());
         }
-        Ok(shared.into_iter().filter(|(_, count)| *count >= enough).map(|(id, _)| id).collect())
+        all.sort_unstable();
+        Ok(all)
     }
 
     /// Crossings and primary queries, for who may read their history.
@@ -193,7 +202,12 @@ impl Api {
             };
             let passages = if kind == Kind::Crossing {
                 findings.unchecked.extend(lacks_crossing_key(&whom).then_some(NO_CROSSING_KEY));
-                self.crossings_like(reader, &whom, from).await?
+                let searched = match findings.has_all_groups() {
+                    Ok(()) => self.crossings_like(reader, &whom, from).await,
+                    Err(error) => Err(error),
+                };
+                let Some(crossings) = findings.unless_missing("crossings", searched)? else { continue };
+                crossings
             } else {
                 self.queries_like(reader, &whom, &self.period_from(from)?).await?
             };

@@ -19,6 +19,7 @@ use model::record::{RecordKind, StoredRecord};
 use model::screen::Query;
 use prometheus::IntGauge;
 use proto::v1 as message;
+use raft::error::GroupError;
 use search::PreparedRecord;
 use search::grade::Grade;
 use tokio::sync::mpsc;
@@ -167,23 +168,25 @@ impl Api {
             while written.recv_many(&mut batch, NOTICES_QUEUE_MAX).await > 0 {
                 tokio::time::sleep(LINGER).await;
                 // A replica that stays behind still has nearly all of the last days.
-                if !self.catch_up(&batch[0].1.renewed(DEADLINE)).await.is_ok_and(|logs| logs.behind.is_empty()) {
+                let logs = self.catch_up(&batch[0].1.renewed(DEADLINE)).await;
+                let lacks_shard = logs.is_err() && matches!(self.0.groups.layout(), Ok(Some(_)));
+                if !logs.is_ok_and(|logs| logs.behind.is_empty()) {
                     self.0.notices.lose();
                 }
-                self.look_back_for(std::mem::take(&mut batch).into()).await;
+                self.look_back_for(std::mem::take(&mut batch).into(), lacks_shard).await;
             }
         };
         self.0.stopping.run_until_cancelled(work).await;
     }
 
-    async fn look_back_for(&self, batch: Arc<[Written]>) {
+    async fn look_back_for(&self, batch: Arc<[Written]>, lacks_shard: bool) {
         let mut next = 0;
         while let Some(Written(_, first)) = batch.get(next) {
             let (all, from) = (batch.clone(), first.at.before(u64::from(LOOK_BACK_DAYS) * DAY_MS));
             let turn = move |api: Self, _: Admitted| async move {
                 let (period, begun, mut looks) = (api.period_from(from)?, Instant::now(), Vec::new());
                 for written in all[next..].iter().take(TURN_MAX) {
-                    looks.push(api.find_missed(written, &period).await);
+                    looks.push(api.find_missed(written, &period, lacks_shard).await);
                     if begun.elapsed() >= TURN {
                         break;
                     }
@@ -208,16 +211,23 @@ impl Api {
     }
 
     /// Notices go to a lookout's creator, so they cover only that user's own writes and what that user may read.
-    async fn find_missed(&self, Written(id, writer): &Written, period: &Period) -> Result<Option<Missed>, ApiError> {
+    async fn find_missed(&self, Written(id, writer): &Written, period: &Period, lacks_shard: bool) -> Result<Option<Missed>, ApiError> {
         let Some(reader) = self.0.gate.also_as(&writer.renewed(DEADLINE), Function::QueryHistory) else {
             return Ok(None);
         };
-        let record = sighted(&writer.cut, self.0.store.get(DATASET, *id).await?)?.into_inner();
+        let record = sighted(&writer.cut, self.0.store.watched(*id, None)?)?.into_inner();
         let header = &record.header;
         if owner(header) != Some(&writer.caller.user) || !header.life.presence(writer.at).on_primary {
             return Ok(None);
         }
-        let (mut encounters, is_cut) = self.missed(&reader, &record, period).await?;
+        let (mut encounters, is_cut) = match self.missed(&reader, &record, period).await {
+            // The writer is told that the look-back is incomplete, and can run it again.
+            Err(ApiError::Group(GroupError::Unavailable { group, .. })) => {
+                tracing::warn!(%group, lookout = %id, "a look-back is incomplete: a group is not available");
+                (Vec::new(), true)
+            }
+            missed => missed.map(|(encounters, is_cut)| (encounters, is_cut || lacks_shard))?,
+        };
         if encounters.is_empty() && !is_cut {
             return Ok(None);
         }

@@ -28,8 +28,7 @@ impl Api {
         (kinds, from): (&[Kind], UnixMillis),
         findings: &mut Findings,
     ) -> Result<(), ApiError> {
-        // The search for lookouts reports missing slots.
-        if !kinds.contains(&Kind::Manifest) || self.routing()?.whole().is_err() {
+        if !kinds.contains(&Kind::Manifest) {
             return Ok(());
         }
         let Some(reader) = self.0.gate.also_as(admitted, Function::ManifestView) else {
@@ -37,6 +36,7 @@ impl Api {
             findings.unchecked.extend((kinds != Kind::ALL).then_some(NO_FUNCTION));
             return Ok(());
         };
+        findings.has_all_groups()?;
         let (query, _) = question.beside(None);
         let (prepared, mut found) = (PreparedQuery::new(&query, &self.0.tables), BTreeSet::new());
         let alike = |person| Alike::of((&query, &prepared), &likeness(person), &self.0.tables);
@@ -44,7 +44,7 @@ impl Api {
             let (mut walk, mut candidates) =
                 (self.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
             while let Some(row) = walk.next_row().await? {
-                let Some(entry) = self.seen_apis_record::<Passenger>(&reader, row.id).await? else { continue };
+                let Some(entry) = self.see_apis_record::<Passenger>(&reader, walk.record(row).await?)? else { continue };
                 candidates += 1;
                 if candidates > PASSAGES_MAX {
                     findings.unchecked.push(OLDER_ENTRIES);

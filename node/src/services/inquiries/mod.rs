@@ -12,11 +12,12 @@ use model::audit::beside::Beside;
 use model::audit::denied::Denied;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
 use model::error::Invalid;
-use model::ids::{PortId, RecordId, RequestId};
+use model::ids::{GroupId, PortId, RecordId, RequestId};
 use model::lookout::Lookout;
 use model::screen::{Query, Score};
 use model::time::UnixMillis;
 use proto::v1 as message;
+use raft::error::GroupError;
 use search::{PreparedQuery, PreparedRecord, Scored, Tables, WordTeller, score, sentence};
 
 use super::logs::Logs;
@@ -127,9 +128,30 @@ struct Findings {
     unchecked: Vec<&'static str>,
     /// Fields of the query that could not be used, with the reason.
     unchecked_input: Vec<String>,
+    /// What was not searched, and the records group that it needed.
+    missing: Vec<(&'static str, GroupId)>,
     denied: Option<Denied>,
     /// The lookout that the sentences of the rows quote.
     quoted: Option<RecordId>,
+}
+
+impl Findings {
+    /// The result of one part of a search. None, with a note for the user, if it lacked a records group.
+    fn unless_missing<T>(&mut self, what: &'static str, result: Result<T, ApiError>) -> Result<Option<T>, ApiError> {
+        match result {
+            Err(ApiError::Group(GroupError::Unavailable { group, .. })) if group.is_records() => {
+                self.missing.push((what, group));
+                Ok(None)
+            }
+            result => result.map(Some),
+        }
+    }
+
+    /// Fails if a group was missing before, so that a search waits for it only once.
+    fn has_all_groups(&self) -> Result<(), ApiError> {
+        let Some(&(_, group)) = self.missing.first() else { return Ok(()) };
+        Err(GroupError::Unavailable { group, reason: "it did not answer".into() }.into())
+    }
 }
 
 /// Which of the rows are asked for.
@@ -173,7 +195,7 @@ impl Api {
     async fn release_page(
         &self,
         (call, admitted): (Call, &Admitted),
-        Findings { mut rows, mut unchecked, unchecked_input, denied, quoted }: Findings,
+        Findings { mut rows, mut unchecked, mut unchecked_input, missing, denied, quoted }: Findings,
         page: Page,
     ) -> Result<Released<message::FindResponse>, ApiError> {
         rows.retain(|row| page.after.as_ref().is_none_or(|after| row.place() < *after));
@@ -188,6 +210,7 @@ impl Api {
         let payload =
             EventPayload { results: records.into_iter().map(result).collect(), denied, beside, ..admitted.payload() };
         unchecked.dedup();
+        unchecked_input.extend(missing.iter().map(|(what, group)| format!("{what}: {group} is not available")));
         let body = message::FindResponse {
             found: rows.into_iter().map(Row::message).collect(),
             next_page_token: next.transpose()?.unwrap_or_default(),

@@ -20,7 +20,7 @@ impl Api {
         let today = Day::of(link.admitted.at).0;
         for _ in 0..ATTEMPTS {
             self.0.entries.catch_up(state, link.admitted.left()?).await?;
-            let entry = self.0.entries.get(state, USED)?;
+            let entry = self.0.entries.get(state, USED).await?;
             let stored = entry.as_ref().map(|it| it.json::<(u32, u32)>()).transpose()?;
             let (day, used) = stored.filter(|(day, _)| *day >= today).unwrap_or((today, 0));
             let granted = wanted.min(limit.saturating_sub(used));

@@ -1,5 +1,7 @@
 //! Stores and lists dead letters. They never expire: a full queue stops the flow instead of losing one.
 
+use std::collections::BTreeSet;
+
 use model::access::interface::{BODY_BYTES_MAX, DEAD_LETTERS_MAX, Direction, ITEMS_MAX};
 use model::audit::event::EventKind;
 use model::base::text::bounded;
@@ -92,7 +94,7 @@ impl Api {
             if batch.bytes() + body.len() > BODY_BYTES_MAX {
                 self.write_letters(&link.admitted, std::mem::take(&mut batch)).await?;
             }
-            let before = self.0.entries.get(letters.heads, &id)?.map(|it| it.json::<Head>()).transpose()?;
+            let before = self.0.entries.get(letters.heads, &id).await?.map(|it| it.json::<Head>()).transpose()?;
             let attempts = before.map_or(1, |it| it.attempts.saturating_add(1));
             let (reason, size) = (one_line(&reason), body.len() as u32);
             let head = Head { direction, reason, attempts, size, replayable, declared: link.version };
@@ -126,19 +128,22 @@ impl Api {
         let (of, after) =
             (Letters::of(&request.interface), Some(request.page_token.as_str()).filter(|it| !it.is_empty()));
         after.map_or(Ok(()), |token| check_code("page_token", token))?;
-        let page = self.0.entries.list(of.heads, Span { after, ..Span::new("", page_size(request.page_size)?) })?;
-        let letters = page.rows.iter().map(|head| self.letter_summary(of, head)).collect::<Result<_>>()?;
+        let page = self.0.entries.list(of.heads, Span { after, ..Span::new("", page_size(request.page_size)?) }).await?;
+        let marks = self.0.entries.all(of.replays, "").await?;
+        let marked: BTreeSet<String> = marks.into_iter().map(|mark| mark.key).collect();
+        let letters =
+            page.rows.iter().map(|head| Self::letter_summary(head, marked.contains(&head.key))).collect::<Result<_>>()?;
         let next_page_token = page.rows.last().filter(|_| page.cut).map(|it| it.key.clone()).unwrap_or_default();
         let body = v1::DeadLettersResponse { letters, next_page_token, audit: None };
         self.release_interface(admitted, EventKind::InterfaceView, body, Vec::new()).await
     }
 
-    pub(super) fn letter_head(&self, of: Letters, id: &str) -> Result<Entry> {
+    pub(super) async fn letter_head(&self, of: Letters, id: &str) -> Result<Entry> {
         check_code("id", id)?;
-        self.0.entries.get(of.heads, id)?.ok_or_else(|| unknown("dead letter", id))
+        self.0.entries.get(of.heads, id).await?.ok_or_else(|| unknown("dead letter", id))
     }
 
-    fn letter_summary(&self, of: Letters, head: &Entry) -> Result<v1::DeadLetter> {
+    fn letter_summary(head: &Entry, replay: bool) -> Result<v1::DeadLetter> {
         let Head { direction, reason, attempts, size, .. } = head.json()?;
         Ok(v1::DeadLetter {
             id: head.key.clone(),
@@ -146,15 +151,16 @@ impl Api {
             reason,
             at: head.updated.rfc3339_seconds(),
             attempts,
-            replay: self.0.entries.get(of.replays, &head.key)?.is_some(),
+            replay,
             size,
             ..Default::default()
         })
     }
 
-    pub(super) fn whole_letter(&self, of: Letters, head: &Entry) -> Result<v1::DeadLetter> {
-        let body = self.0.entries.get(of.bodies, &head.key)?.map(|it| it.message::<v1::DeadLetter>()).transpose()?;
+    pub(super) async fn whole_letter(&self, of: Letters, head: &Entry) -> Result<v1::DeadLetter> {
+        let body = self.0.entries.get(of.bodies, &head.key).await?.map(|it| it.message::<v1::DeadLetter>()).transpose()?;
         let v1::DeadLetter { items, payload, .. } = body.unwrap_or_default();
-        Ok(v1::DeadLetter { items, payload, ..self.letter_summary(of, head)? })
+        let replay = self.0.entries.get(of.replays, &head.key).await?.is_some();
+        Ok(v1::DeadLetter { items, payload, ..Self::letter_summary(head, replay)? })
     }
 }

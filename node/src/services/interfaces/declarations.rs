@@ -47,7 +47,7 @@ impl Api {
     ) -> Reply<v1::InterfaceRecord> {
         let newest = self.managed_interface(admitted, &request.name).await?;
         let body = match request.version {
-            0 => self.interface_with_status(admitted, &newest)?,
+            0 => self.interface_with_status(admitted, &newest).await?,
             version => record(&self.interface_version(&request.name, version)?),
         };
         self.release_interface(admitted, EventKind::InterfaceView, body, Vec::new()).await
@@ -62,7 +62,8 @@ impl Api {
         self.catch_up_interfaces(admitted).await?;
         self.current(admitted).await?;
         let all = self.declared_interfaces()?;
-        let interfaces = all.iter().map(|it| self.interface_with_status(admitted, it)).collect::<Result<_>>()?;
+        let asked = Vec::from_iter(all.iter().map(|it| self.interface_with_status(admitted, it)));
+        let interfaces = futures_util::future::try_join_all(asked).await?;
         let body = v1::ListInterfacesResponse { interfaces, audit: None };
         self.release_interface(admitted, EventKind::InterfaceView, body, Vec::new()).await
     }
@@ -82,8 +83,8 @@ impl Api {
         stored.ok_or_else(|| unknown(&format!("version {version} of the interface"), name))
     }
 
-    fn interface_with_status(&self, admitted: &Admitted, interface: &Interface) -> Result<v1::InterfaceRecord> {
-        Ok(v1::InterfaceRecord { status: Some(self.interface_status(interface, admitted.at)?), ..record(interface) })
+    async fn interface_with_status(&self, admitted: &Admitted, interface: &Interface) -> Result<v1::InterfaceRecord> {
+        Ok(v1::InterfaceRecord { status: Some(self.interface_status(interface, admitted.at).await?), ..record(interface) })
     }
 }
 

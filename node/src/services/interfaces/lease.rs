@@ -89,7 +89,7 @@ impl Api {
         let epoch = self.claim_lease(admitted, &request).await?;
         // The former holder may have saved a cursor just before it was fenced.
         self.0.entries.catch_up(state_of(name), admitted.left()?).await?;
-        let cursors = if epoch.is_some() { self.0.entries.all(cursors_of(name), "")? } else { Vec::new() };
+        let cursors = if epoch.is_some() { self.0.entries.all(cursors_of(name), "").await? } else { Vec::new() };
         let cursor = |it: Entry| v1::InterfaceCursor { value: String::from_utf8_lossy(&it.value).into(), name: it.key };
         Ok(Released::without_record_data(v1::InterfaceLease {
             interface: Some(declaration_to(&link.declaration)),
@@ -97,7 +97,7 @@ impl Api {
             held: epoch.is_some(),
             epoch: epoch.unwrap_or(0),
             cursors: cursors.into_iter().map(cursor).collect(),
-            status: Some(self.interface_status(&self.stored_interface(name)?, admitted.at)?),
+            status: Some(self.interface_status(&self.stored_interface(name)?, admitted.at).await?),
         }))
     }
 
@@ -106,12 +106,12 @@ impl Api {
         let state = state_of(&request.interface);
         for _ in 0..ATTEMPTS {
             self.0.entries.catch_up(state, admitted.left()?).await?;
-            let ((mut lease, unchanged), now) = (self.stored_lease(&request.interface)?, self.0.gate.now());
+            let ((mut lease, unchanged), now) = (self.stored_lease(&request.interface).await?, self.0.gate.now());
             let is_own = lease.holder == request.holder;
             if !is_own && (request.release || lease.is_held(now)) {
                 return Ok(None);
             }
-            let kept = self.0.entries.get(state, EPOCH)?.filter(|_| is_own && !request.release).map(|it| it.version);
+            let kept = self.0.entries.get(state, EPOCH).await?.filter(|_| is_own && !request.release).map(|it| it.version);
             lease.renew(request, now);
             let mut batch = Batch::default();
             batch.put_json(state, LEASE, unchanged, &lease, None)?;
@@ -147,16 +147,16 @@ impl Api {
     /// Catches up with an interface's working state, and refuses an epoch that has ended.
     pub(super) async fn check_lease_epoch(&self, admitted: &Admitted, interface: &str, epoch: u64) -> Result<()> {
         self.0.entries.catch_up(state_of(interface), admitted.left()?).await?;
-        self.0.entries.get(state_of(interface), EPOCH)?.filter(|it| it.version == epoch).map(drop).ok_or_else(lost)
+        self.0.entries.get(state_of(interface), EPOCH).await?.filter(|it| it.version == epoch).map(drop).ok_or_else(lost)
     }
 
-    pub(super) fn stored_lease(&self, interface: &str) -> Result<(Lease, Expect)> {
-        let entry = self.0.entries.get(state_of(interface), LEASE)?;
+    pub(super) async fn stored_lease(&self, interface: &str) -> Result<(Lease, Expect)> {
+        let entry = self.0.entries.get(state_of(interface), LEASE).await?;
         Ok((entry.as_ref().map(Entry::json).transpose()?.unwrap_or_default(), Expect::unchanged(entry.as_ref())))
     }
 
-    /// Whether a gateway runs an interface, according to this node's replica.
-    pub(in crate::services) fn interface_has_gateway(&self, interface: &str, now: UnixMillis) -> Result<bool> {
-        Ok(self.stored_lease(interface)?.0.is_held(now))
+    /// Whether a gateway runs an interface.
+    pub(in crate::services) async fn interface_has_gateway(&self, interface: &str, now: UnixMillis) -> Result<bool> {
+        Ok(self.stored_lease(interface).await?.0.is_held(now))
     }
 }

@@ -31,8 +31,8 @@ impl Api {
     ) -> Reply<v1::DeadLettersResponse> {
         self.managed_interface(admitted, &request.interface).await?;
         let letters = Letters::of(&request.interface);
-        let entry = self.letter_head(letters, &request.id)?;
-        let (head, mut letter) = (entry.json::<Head>()?, self.whole_letter(letters, &entry)?);
+        let entry = self.letter_head(letters, &request.id).await?;
+        let (head, mut letter) = (entry.json::<Head>()?, self.whole_letter(letters, &entry).await?);
         let declaration = self.interface_version(&request.interface, head.declared)?.declaration;
         let named = letter.items.iter().filter_map(|it| DataType::from_code(&it.r#type));
         let types: Vec<DataType> = declaration.types(head.direction).iter().copied().chain(named).collect();

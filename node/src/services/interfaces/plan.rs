@@ -11,6 +11,7 @@ use model::source::Harm;
 
 use super::item::{Body, Item};
 use super::{Link, Result};
+use crate::records::store::Trace;
 use crate::keys::expiry::bucket_of_crossing;
 use crate::records::Heading;
 use crate::services::Api;
@@ -33,11 +34,9 @@ pub(super) struct Planned {
 }
 
 impl Api {
-    pub(super) async fn plan_item(&self, link: &Link, item: &Item) -> Result<Plan> {
+    pub(super) async fn plan_item(&self, link: &Link, item: &Item, stored: Option<StoredRecord>, trace: Trace) -> Result<Plan> {
         let (id, dataset, new) = (item.id, item.kind.dataset(), item.received);
-        // In this order: if a change comes between the two reads, the log refuses the write.
-        let stored = self.0.store.get(dataset, id).await?;
-        let last = self.0.store.received(id).await?;
+        let last = trace.received;
         match last {
             Some(last) if last.version > new.version => return Ok(Plan::Skip(SUPERSEDED)),
             Some(last) if last == new => return Ok(Plan::Skip(UNCHANGED)),
@@ -49,7 +48,7 @@ impl Api {
             _ => {}
         }
         let is_repeat = last.is_some_and(|last| last.content == new.content);
-        let is_purged = stored.is_none() && self.0.store.was_purged(id).await?;
+        let is_purged = stored.is_none() && trace.was_purged;
         match &item.body {
             // Only news brings a purged record back, such as the theft of an old passport.
             Some(Body::Crossing(..) | Body::Case(..)) if is_purged => return Ok(Plan::Skip(SUPERSEDED)),

@@ -138,13 +138,16 @@ impl Api {
 
     async fn plan_round(&self, link: &Link, pending: &[(usize, Item)], results: &mut Results) -> Result<Writes> {
         let (mut writes, mut ids) = (Writes::new(), BTreeSet::new());
-        for (at, item) in pending {
-            if ids.insert(item.id) {
-                match self.plan_item(link, item).await {
-                    Ok(Plan::Write(planned)) => writes.push((*at, planned)),
-                    Ok(Plan::Skip(outcome)) => drop(results.insert(*at, done(item.id, outcome))),
-                    Err(error) => drop(results.insert(*at, refusal(error)?)),
-                }
+        let round = Vec::from_iter(pending.iter().filter(|(_, item)| ids.insert(item.id)));
+        let wanted = Vec::from_iter(round.iter().map(|(_, item)| (item.kind.dataset(), item.id, None)));
+        // In this order: if a change comes between the two reads, the log refuses the write.
+        let stored = self.0.store.get_many(&wanted).await?;
+        let traces = self.0.store.traces(&wanted).await?;
+        for (((at, item), stored), trace) in round.into_iter().zip(stored).zip(traces) {
+            match self.plan_item(link, item, stored, trace).await {
+                Ok(Plan::Write(planned)) => writes.push((*at, planned)),
+                Ok(Plan::Skip(outcome)) => drop(results.insert(*at, done(item.id, outcome))),
+                Err(error) => drop(results.insert(*at, refusal(error)?)),
             }
             tokio::task::coop::consume_budget().await;
         }

@@ -38,7 +38,7 @@ impl Api {
             _ => return Err(codes("action", ["replay", "discard"].into_iter()).into()),
         };
         let (letters, mut heads) = (Letters::of(&request.interface), Vec::new());
-        for head in self.chosen_letters(letters, &request)? {
+        for head in self.chosen_letters(letters, &request).await? {
             if !is_replay || head.json::<Head>()?.replayable {
                 heads.push(head);
             } else if !request.all {
@@ -63,12 +63,16 @@ impl Api {
         self.release_interface(admitted, EventKind::DeadLetter, body, vec![term("count", heads.len())]).await
     }
 
-    fn chosen_letters(&self, of: Letters, request: &v1::ResolveDeadLettersRequest) -> Result<Vec<Entry>> {
+    async fn chosen_letters(&self, of: Letters, request: &v1::ResolveDeadLettersRequest) -> Result<Vec<Entry>> {
         bounded("ids", request.ids.len(), DEAD_LETTERS_MAX)?;
         match (request.all, request.ids.is_empty()) {
-            (true, true) => self.0.entries.all(of.heads, ""),
+            (true, true) => self.0.entries.all(of.heads, "").await,
             (false, false) => {
-                BTreeSet::from_iter(&request.ids).into_iter().map(|id| self.letter_head(of, id)).collect()
+                let mut heads = Vec::new();
+                for id in BTreeSet::from_iter(&request.ids) {
+                    heads.push(self.letter_head(of, id).await?);
+                }
+                Ok(heads)
             }
             _ => Err(Invalid::new("ids", "give either ids or all".into()).into()),
         }
@@ -83,9 +87,9 @@ impl Api {
         self.check_lease_epoch(admitted, &request.interface, request.epoch).await?;
         let (letters, mut body, mut results) =
             (Letters::of(&request.interface), v1::DeadLettersResponse::default(), Vec::new());
-        for mark in self.0.entries.list(letters.replays, Span::new("", REPLAYS_MAX))?.rows {
-            let Some(head) = self.0.entries.get(letters.heads, &mark.key)? else { continue };
-            let mut letter = self.whole_letter(letters, &head)?;
+        for mark in self.0.entries.list(letters.replays, Span::new("", REPLAYS_MAX)).await?.rows {
+            let Some(head) = self.0.entries.get(letters.heads, &mark.key).await? else { continue };
+            let mut letter = self.whole_letter(letters, &head).await?;
             if letter.direction == Direction::Outbound.code() {
                 let (items, shown) = Box::pin(self.resend_items(&link, &letter.items)).await?;
                 (letter.items, letter.payload) = (items, Vec::new());
@@ -114,7 +118,7 @@ impl Api {
         check_code("id", &id)?;
         self.check_lease_epoch(admitted, &interface, epoch).await?;
         let (letters, mut batch) = (Letters::of(&interface), fenced(&interface, epoch)?);
-        let (entry, mark) = (self.0.entries.get(letters.heads, &id)?, self.0.entries.get(letters.replays, &id)?);
+        let (entry, mark) = (self.0.entries.get(letters.heads, &id).await?, self.0.entries.get(letters.replays, &id).await?);
         if let Some(entry) = entry.filter(|_| mark.is_some()) {
             if error.is_empty() {
                 letters.delete(&mut batch, &entry);

@@ -18,7 +18,7 @@ const ARRIVAL_STEP_MS: u64 = 2_000;
 impl Api {
     /// Records that inbound data has arrived.
     pub(super) async fn note_arrival(&self, admitted: &Admitted, interface: &str) -> Result<()> {
-        let last = self.0.entries.get(state_of(interface), ARRIVAL)?;
+        let last = self.0.entries.get(state_of(interface), ARRIVAL).await?;
         if last.is_none_or(|last| admitted.at.since(last.updated) >= ARRIVAL_STEP_MS) {
             let mut batch = Batch::default();
             batch.put(state_of(interface), ARRIVAL, Expect::Any, Vec::new(), None);
@@ -27,11 +27,11 @@ impl Api {
         Ok(())
     }
 
-    pub(super) fn interface_status(&self, interface: &Interface, now: UnixMillis) -> Result<v1::InterfaceStatus> {
+    pub(super) async fn interface_status(&self, interface: &Interface, now: UnixMillis) -> Result<v1::InterfaceStatus> {
         let (declaration, name) = (&interface.declaration, &interface.declaration.name);
-        let (lease, _) = self.stored_lease(name)?;
-        let has_gateway = self.interface_has_gateway(name, now)?;
-        let arrival = self.0.entries.get(state_of(name), ARRIVAL)?.map(|it| it.updated);
+        let (lease, _) = self.stored_lease(name).await?;
+        let has_gateway = lease.is_held(now);
+        let arrival = self.0.entries.get(state_of(name), ARRIVAL).await?.map(|it| it.updated);
         let age = |at: Option<UnixMillis>| now.since(at.unwrap_or(interface.updated.at)) / 1_000;
         let unsent = lease.lag_seconds.saturating_add(if has_gateway { 0 } else { age(lease.reported) });
         let limit = u64::from(declaration.max_age_seconds);
@@ -56,8 +56,8 @@ impl Api {
             last_sent_at: time(lease.sent),
             last_error: lease.error,
             last_error_at: time(lease.error_at),
-            dead_letters: self.0.entries.usage(letters.heads)?.entries as u32,
-            replays: self.0.entries.usage(letters.replays)?.entries as u32,
+            dead_letters: self.0.entries.usage(letters.heads).await?.entries as u32,
+            replays: self.0.entries.usage(letters.replays).await?.entries as u32,
             stale,
         })
     }

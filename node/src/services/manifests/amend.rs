@@ -144,8 +144,9 @@ impl Api {
         done: &mut Amended,
     ) -> Result<Vec<Edit>> {
         let mut edits = Vec::new();
-        for id in ids {
-            let before = self.apis_record::<Passenger>(id).await?;
+        let wanted = Vec::from_iter(ids.iter().map(|id| (APIS, *id, None)));
+        for (id, stored) in ids.into_iter().zip(self.0.store.get_many(&wanted).await?) {
+            let before = self.open_apis_record::<Passenger>(stored)?;
             if let Some(after) = (amendment.edit_entry)(id, before.as_ref())? {
                 edits.push(Edit { id, before, after, new_hits: Vec::new() });
             }
@@ -220,12 +221,13 @@ impl Api {
         edits: &[Edit],
     ) -> Result<Commit> {
         let (plan, mut commit, mut bytes) = (flight.plan(), Commit::default(), 0);
-        for edit in edits {
+        let wanted = Vec::from_iter(edits.iter().map(|edit| (APIS, edit.id, None)));
+        for (edit, stored) in edits.iter().zip(self.0.store.get_many(&wanted).await?) {
             let (replaces, before) = (version_of(&edit.before), edit.before.as_ref().map(|it| &it.body));
             if bytes > ENTRIES_BYTES_MAX {
                 break;
             }
-            if self.0.store.get(APIS, edit.id).await?.map_or(0, |it| it.header.version) != replaces {
+            if stored.map_or(0, |it| it.header.version) != replaces {
                 commit.stale.push(edit.id);
                 continue;
             }

@@ -75,7 +75,7 @@ impl Api {
             if walk.taken > LIST_LOOKED_AT_MAX {
                 break before;
             }
-            let flight = self.seen_apis_record::<Flight>(admitted, row.id).await?;
+            let flight = self.see_apis_record::<Flight>(admitted, walk.record(row).await?)?;
             let Some(flight) = flight.filter(|it| is_wanted(&request, &it.body.plan().journey)) else { continue };
             if page.is_full() {
                 break before;
@@ -137,7 +137,7 @@ impl Api {
             if walk.taken > QUALITY_FLIGHTS_MAX || rows.len() >= QUALITY_CARRIERS_MAX {
                 break true;
             }
-            let Some(Opened { header, body: flight }) = self.seen_apis_record::<Flight>(admitted, row.id).await? else {
+            let Some(Opened { header, body: flight }) = self.see_apis_record::<Flight>(admitted, walk.record(row).await?)? else {
                 continue;
             };
             let plan = flight.plan();
@@ -149,7 +149,7 @@ impl Api {
                 counts.add(count, flight.counts.get(count) as i32);
             }
         };
-        for (at, message) in if is_operator(admitted) { self.all_quarantined()? } else { Vec::new() } {
+        for (at, message) in if is_operator(admitted) { self.all_quarantined().await? } else { Vec::new() } {
             if at >= from && to.is_none_or(|to| at < to) {
                 rows.entry((AgencyId::new(&message.sender)?, String::new())).or_default().0.quarantined += 1;
             }

@@ -121,7 +121,7 @@ impl Api {
             if page.is_full() || walk.taken > LIST_LOOKED_AT_MAX {
                 break before;
             }
-            if let Some(entry) = self.seen_apis_record::<Passenger>(admitted, row.id).await? {
+            if let Some(entry) = self.see_apis_record::<Passenger>(admitted, walk.record(row).await?)? {
                 page.push(&entry).await?;
             }
         };

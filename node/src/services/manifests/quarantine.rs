@@ -63,7 +63,7 @@ impl Api {
             size: input.len() as u32,
         };
         self.0.entries.catch_up(index(), admitted.left()?).await?;
-        if self.0.entries.get(index(), &message.id)?.is_some() {
+        if self.0.entries.get(index(), &message.id).await?.is_some() {
             return Ok(message.id);
         }
         let expires = Some(Class::Manifest.built_in().last_day(Day::of(admitted.at)).plus(1).start());
@@ -80,8 +80,8 @@ impl Api {
     }
 
     /// All messages with the time of receipt, newest first.
-    pub(super) fn all_quarantined(&self) -> Result<Vec<(UnixMillis, v1::QuarantinedMessage)>> {
-        let mut all = self.0.entries.all(index(), "")?;
+    pub(super) async fn all_quarantined(&self) -> Result<Vec<(UnixMillis, v1::QuarantinedMessage)>> {
+        let mut all = self.0.entries.all(index(), "").await?;
         all.sort_by_key(|entry| (Reverse(entry.updated), entry.key.clone()));
         all.iter().map(|entry| Ok((entry.updated, entry.message()?))).collect()
     }
@@ -94,14 +94,14 @@ impl Api {
         self.0.entries.catch_up(index(), admitted.left()?).await
     }
 
-    fn quarantined(&self, id: &str) -> Result<v1::QuarantinedMessage> {
-        self.0.entries.get(index(), &record_id(id.trim())?.to_string())?.ok_or_else(missing)?.message()
+    async fn quarantined(&self, id: &str) -> Result<v1::QuarantinedMessage> {
+        self.0.entries.get(index(), &record_id(id.trim())?.to_string()).await?.ok_or_else(missing)?.message()
     }
 
-    fn quarantined_input(&self, message: &v1::QuarantinedMessage) -> Result<Vec<u8>> {
+    async fn quarantined_input(&self, message: &v1::QuarantinedMessage) -> Result<Vec<u8>> {
         let mut input = Vec::new();
         for key in piece_keys(message) {
-            input.extend(self.0.entries.get(pieces(&message.sender), &key)?.ok_or_else(missing)?.value);
+            input.extend(self.0.entries.get(pieces(&message.sender), &key).await?.ok_or_else(missing)?.value);
         }
         Ok(input)
     }
@@ -121,7 +121,7 @@ impl Api {
         request: v1::ListQuarantineRequest,
     ) -> Reply<v1::ListQuarantineResponse> {
         self.open_quarantine(admitted, false).await?;
-        let (size, mut all) = (page_size(request.page_size)?, self.all_quarantined()?);
+        let (size, mut all) = (page_size(request.page_size)?, self.all_quarantined().await?);
         if !request.page_token.is_empty() {
             let first =
                 request.page_token.split_once('-').and_then(|(at, id)| Some((Reverse(at.parse::<u64>().ok()?), id)));
@@ -145,9 +145,9 @@ impl Api {
         request: v1::GetQuarantinedRequest,
     ) -> Reply<v1::GetQuarantinedResponse> {
         self.open_quarantine(admitted, false).await?;
-        let message = self.quarantined(&request.id)?;
+        let message = self.quarantined(&request.id).await?;
         let body = v1::GetQuarantinedResponse {
-            edifact: self.quarantined_input(&message)?,
+            edifact: self.quarantined_input(&message).await?,
             message: Some(message),
             audit: None,
         };
@@ -160,8 +160,8 @@ impl Api {
         request: v1::ResubmitQuarantinedRequest,
     ) -> Reply<v1::SubmitManifestResponse> {
         self.open_quarantine(admitted, true).await?;
-        let message = self.quarantined(&request.id)?;
-        let input = if request.edifact.is_empty() { self.quarantined_input(&message)? } else { request.edifact };
+        let message = self.quarantined(&request.id).await?;
+        let input = if request.edifact.is_empty() { self.quarantined_input(&message).await? } else { request.edifact };
         let (sender, received) =
             (AgencyId::new(&message.sender)?, UnixMillis::read("received_at", &message.received_at)?);
         let origin = Origin { sender: &sender, interface: "", received, is_absent: true };
@@ -181,7 +181,7 @@ impl Api {
     ) -> Reply<v1::DismissQuarantinedResponse> {
         self.open_quarantine(admitted, true).await?;
         text("reason", &request.reason, REASON_CHARS_MAX, false)?;
-        self.delete_quarantined(admitted, &self.quarantined(&request.id)?).await?;
+        self.delete_quarantined(admitted, &self.quarantined(&request.id).await?).await?;
         self.release_apis(admitted, KIND, Vec::new(), v1::DismissQuarantinedResponse::default()).await
     }
 }

@@ -11,7 +11,7 @@ use model::crossing::is_enhanced;
 use model::error::{Refusal, RefusalCode};
 use model::ids::{AgencyId, GroupId, RecordId};
 use model::level::Level;
-use model::record::{AccessLevel, RecordHeader};
+use model::record::{AccessLevel, RecordHeader, StoredRecord};
 use model::screening::manifest::{Listing, Passenger, Traveller};
 use proto::convert::manifests::traveller_to;
 use proto::v1;
@@ -77,7 +77,11 @@ impl Api {
 
     /// A flight or an entry, under no access rule.
     pub(super) async fn apis_record<T: RecordType>(&self, id: RecordId) -> Result<Option<Opened<T>>> {
-        let record = self.0.store.get(APIS, id).await?.filter(|record| record.header.kind == T::KIND);
+        self.open_apis_record(self.0.store.get(APIS, id).await?)
+    }
+
+    pub(super) fn open_apis_record<T: RecordType>(&self, record: Option<StoredRecord>) -> Result<Option<Opened<T>>> {
+        let record = record.filter(|record| record.header.kind == T::KIND);
         record.map(|record| Ok(Opened { body: self.0.records.open_as(&record)?, header: record.header })).transpose()
     }
 
@@ -87,7 +91,16 @@ impl Api {
         admitted: &Admitted,
         id: RecordId,
     ) -> Result<Option<Opened<T>>> {
-        let record = self.0.store.get(APIS, id).await?.filter(|record| record.header.kind == T::KIND);
+        self.see_apis_record(admitted, self.0.store.get(APIS, id).await?)
+    }
+
+    /// The same for a record that has been read.
+    pub(in crate::services) fn see_apis_record<T: RecordType>(
+        &self,
+        admitted: &Admitted,
+        record: Option<StoredRecord>,
+    ) -> Result<Option<Opened<T>>> {
+        let record = record.filter(|record| record.header.kind == T::KIND);
         let record = record.and_then(|record| admitted.cut.admit(Hidden::new(record)).ok()).map(|it| it.into_inner());
         // Whatever else its agreement opens, an outside agency that submits manifests sees only its own.
         let is_carrier = admitted.authorised.as_ref().is_some_and(|on| {
@@ -122,7 +135,7 @@ impl Api {
     pub(super) async fn flight_entries(&self, admitted: &Admitted, flight: RecordId) -> Result<Vec<Opened<Passenger>>> {
         let (mut walk, mut entries) = (self.walk_listing(admitted, Listing::Entries(flight)), Vec::new());
         while let Some(row) = walk.next_row().await? {
-            entries.extend(self.apis_record::<Passenger>(row.id).await?);
+            entries.extend(self.open_apis_record::<Passenger>(walk.record(row).await?)?);
         }
         Ok(entries)
     }

@@ -19,7 +19,6 @@ use tokio::time::Instant;
 use super::Result;
 use crate::gate::cut::Cut;
 use crate::gate::{Admitted, PRIMARY};
-use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 use crate::screening::question::{Question, Rules};
 use crate::services::Api;
@@ -167,7 +166,7 @@ impl Api {
         let findings = &mut screened.screening.findings;
         for hit in &screened.hits {
             let content =
-                self.0.store.version(DATASET, hit.id, hit.version).await?.ok_or(ApiError::NoRecord)?.header.content;
+                self.0.store.watched(hit.id, Some(hit.version))?.ok_or(ApiError::NoRecord)?.header.content;
             for ground in of_hits(1, std::slice::from_ref(hit)) {
                 findings.insert(Finding { cause: ground.cause, lookout: ground.record, content });
             }

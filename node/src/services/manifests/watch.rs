@@ -99,7 +99,7 @@ impl Api {
             *state = None;
             return Ok(());
         }
-        let (head, policies) = (ChangeLog(&self.0.groups).head()?, self.boarding_rules()?.policies.version);
+        let (head, policies) = (ChangeLog(&self.0.groups).head().await?, self.boarding_rules()?.policies.version);
         let is_idle = |it: &Watch| it.cursor == head && it.failed.is_empty() && it.reviewed.elapsed() < REVIEW;
         state.take_if(|watch| watch.policies != policies);
         if state.as_ref().is_some_and(is_idle) {
@@ -153,7 +153,7 @@ impl Api {
         }
         let mut lookouts = 0;
         for _ in 0..PAGES_MAX {
-            let page = ChangeLog(&self.0.groups).watched(&watch.cursor, PAGE_MAX)?;
+            let page = ChangeLog(&self.0.groups).watched(&watch.cursor, PAGE_MAX).await?;
             lookouts += page.records.iter().filter(|record| record.header.kind == RecordKind::Lookout).count();
             if page.gap || lookouts > LOOKOUTS_MAX {
                 break;
@@ -167,7 +167,7 @@ impl Api {
             }
             tokio::task::yield_now().await;
         }
-        watch.cursor = ChangeLog(&self.0.groups).head()?;
+        watch.cursor = ChangeLog(&self.0.groups).head().await?;
         watch.screened.clear();
         Ok(news)
     }

@@ -10,7 +10,6 @@ use model::storage::tables::IMPORTS;
 use proto::v1 as message;
 
 use crate::gate::{Admitted, Need};
-use crate::records::DATASET;
 use crate::services::handlers::Reply;
 use crate::services::{Api, Call};
 
@@ -26,7 +25,7 @@ impl Api {
             for (source, import) in imports {
                 // All entries of a source have the same kind, owner and level.
                 let Some(first) = share.read(|state| state.source_records(&source, None, 1))?.pop() else { continue };
-                let first = self.0.store.get(DATASET, first).await?.filter(|it| it.header.kind == RecordKind::Lookout);
+                let first = self.0.store.watched(first, None)?.filter(|it| it.header.kind == RecordKind::Lookout);
                 let Some(Ok(first)) = first.map(|record| admitted.cut.admit(Hidden::new(record))) else { continue };
                 let settings = self
                     .0

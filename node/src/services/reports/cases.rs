@@ -8,7 +8,6 @@ use model::records::report::{Query, ReportKind};
 use search::script::{Role, Script, role};
 
 use super::Run;
-use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 use crate::services::cases::SeenCase;
 
@@ -72,19 +71,19 @@ impl Run {
         match (self.sheet.query.kind, result_only) {
             (ReportKind::Referrals, true) => self.sheet.add_result(&header, &case),
             (_, true) => {}
-            (ReportKind::Lookouts | ReportKind::FalseMatches, false) => self.count_matches(&header, &case).await?,
+            (ReportKind::Lookouts | ReportKind::FalseMatches, false) => self.count_matches(&header, &case)?,
             (_, false) => self.sheet.add_case(&header, &case, self.admitted.at),
         }
         Ok(())
     }
 
-    async fn count_matches(&mut self, header: &RecordHeader, case: &Case) -> Result<(), ApiError> {
+    fn count_matches(&mut self, header: &RecordHeader, case: &Case) -> Result<(), ApiError> {
         let Details::Secondary(inspection) = &case.details else { return Ok(()) };
         let script = script_of(inspection.crossing.name.as_deref().unwrap_or_default());
         for it in &case.matches {
             let lookout = match self.lookouts.remove(&it.lookout) {
                 Some(known) => known,
-                None => self.api.0.store.get(DATASET, it.lookout).await?.and_then(|it| Some(self.visible(it)?.header)),
+                None => self.api.0.store.watched(it.lookout, None)?.and_then(|it| Some(self.visible(it)?.header)),
             };
             if let Some(lookout) = &lookout {
                 self.sheet.add_match((header, case), it, lookout, &script);

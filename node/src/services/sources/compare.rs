@@ -20,7 +20,7 @@ use crate::gate::Admitted;
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
-use crate::services::imports::{Content, Entry, Running};
+use crate::services::imports::{Brings, Content, Entry, Running};
 
 /// Harmed entries that a preview names.
 const EXAMPLES_MAX: usize = 20;
@@ -83,27 +83,43 @@ pub enum Body {
     Document(Box<TravelDocument>),
 }
 
+/// Refuses a record of another agency.
+pub(super) fn check_owner(
+    admitted: &Admitted,
+    source: &SourceList,
+    record: Option<&StoredRecord>,
+) -> Result<(), ApiError> {
+    match record {
+        Some(record) if record.header.owner != admitted.caller.agency => Err(list_of_another(source).into()),
+        _ => Ok(()),
+    }
+}
+
 impl Api {
     /// Refuses a source that holds another agency's records.
     pub(super) async fn check_source_owner(&self, admitted: &Admitted, source: &SourceList) -> Result<(), ApiError> {
-        for share in self.routing()?.shares() {
-            for id in share.read(|state| state.source_records(source, None, 1))? {
-                self.own_record(admitted, source, id).await?;
-            }
+        let (routing, mut first) = (self.routing()?, Vec::new());
+        routing.whole()?;
+        for share in routing.shares() {
+            first.extend(share.read(|state| state.source_records(source, None, 1))?);
         }
-        Ok(())
+        self.newest_records(&first).await?.iter().try_for_each(|it| check_owner(admitted, source, it.as_ref()))
     }
 
-    /// A record of the source; an error if it is another agency's.
-    pub(super) async fn own_record(
+    async fn newest_records(&self, ids: &[RecordId]) -> Result<Vec<Option<StoredRecord>>, ApiError> {
+        let wanted = Vec::from_iter(ids.iter().map(|id| (DATASET, *id, None)));
+        self.0.store.get_many(&wanted).await
+    }
+
+    /// The stored entries of an import. Every node has the lookouts.
+    async fn imported_records(
         &self,
-        admitted: &Admitted,
-        source: &SourceList,
-        id: RecordId,
-    ) -> Result<Option<StoredRecord>, ApiError> {
-        match self.0.store.get(DATASET, id).await? {
-            Some(record) if record.header.owner != admitted.caller.agency => Err(list_of_another(source).into()),
-            record => Ok(record),
+        running: &Running,
+        ids: &[RecordId],
+    ) -> Result<Vec<Option<StoredRecord>>, ApiError> {
+        match running.brings {
+            Brings::Lookouts => ids.iter().map(|id| self.0.store.watched(*id, None)).collect(),
+            _ => self.newest_records(ids).await,
         }
     }
 
@@ -159,21 +175,21 @@ impl Api {
         let mut compared = Compared { kept: kept.iter().map(id_of).collect(), ..Compared::default() };
         let slots: Vec<_> = ids.iter().chain(&compared.kept).map(|id| id.slot()).collect();
         self.writable(admitted, &slots).await?;
-        for &id in &compared.kept {
-            compared.known.extend(self.0.store.get(DATASET, id).await?.map(|_| id));
-        }
+        let kept = self.imported_records(running, &compared.kept).await?;
+        compared.known.extend(kept.into_iter().flatten().map(|record| record.header.id));
 
         let (api, admitted, running, mut counts) =
             (self.clone(), admitted.clone(), running.clone(), std::mem::take(tally));
         let compare = async move {
             let mut seen = BTreeSet::new();
-            for (id, entry) in ids.into_iter().zip(entries) {
+            let stored = api.imported_records(&running, &ids).await?;
+            for ((id, entry), stored) in ids.into_iter().zip(entries).zip(stored) {
                 let row = entry.row;
                 let taken = match seen.contains(&id) {
                     true => {
                         Err(Invalid::new("source_ref", "stands twice in the list; the first one counts".into()).into())
                     }
-                    false => api.compare_entry(&admitted, &running, (id, entry), &mut compared, &mut counts).await,
+                    false => api.compare_entry(&admitted, &running, (id, entry), stored, &mut compared, &mut counts),
                 };
                 match taken {
                     Ok(()) => {
@@ -193,15 +209,16 @@ impl Api {
         Ok(compared)
     }
 
-    async fn compare_entry(
+    fn compare_entry(
         &self,
         admitted: &Admitted,
         running: &Running,
         (id, Entry { reference, content, .. }): (RecordId, Entry),
+        stored: Option<StoredRecord>,
         compared: &mut Compared,
         tally: &mut Tally,
     ) -> Result<(), ApiError> {
-        let stored = self.own_record(admitted, &running.source, id).await?;
+        check_owner(admitted, &running.source, stored.as_ref())?;
         check_code("source_ref", &reference)?;
         let listed = Listed { id, reference, body: self.listed_body(admitted, content, stored.as_ref(), tally)? };
         match &stored {
@@ -269,12 +286,13 @@ impl Api {
         let size = self
             .visit_marks(source, u64::MAX, &mut |id, mark| unnamed.extend((!is_named(id, mark)).then_some(id)))
             .await?;
-        for id in unnamed {
-            let stored = self.0.store.get(DATASET, id).await?;
-            let swept =
-                stored.filter(|it| it.header.owner == admitted.caller.agency && it.header.life.holds.is_empty());
-            self.count_change(tally, swept.as_ref(), None)?;
-            tokio::task::coop::consume_budget().await;
+        for ids in unnamed.chunks(IMPORT_BATCH_MAX) {
+            for stored in self.newest_records(ids).await? {
+                let swept =
+                    stored.filter(|it| it.header.owner == admitted.caller.agency && it.header.life.holds.is_empty());
+                self.count_change(tally, swept.as_ref(), None)?;
+                tokio::task::coop::consume_budget().await;
+            }
         }
         Ok(size)
     }

@@ -24,6 +24,14 @@ const READERS: [Function; 3] = [Function::ListImport, Function::DocumentFeed, Fu
 const PAGE: usize = 50;
 
 impl Api {
+    /// A missing group is an error, and not a sign of another agency's source.
+    async fn is_own_source(&self, admitted: &Admitted, source: &model::ids::SourceList) -> Result<bool, ApiError> {
+        match self.check_source_owner(admitted, source).await {
+            Err(error @ ApiError::Group(_)) => Err(error),
+            checked => Ok(checked.is_ok()),
+        }
+    }
+
     pub(super) async fn list_sources(
         &self,
         admitted: &Admitted,
@@ -46,7 +54,7 @@ impl Api {
         let next = states.keys().nth(PAGE - 1).filter(|_| states.len() > PAGE).cloned().unwrap_or_default();
         let mut sources = Vec::new();
         for state in states.into_values().take(PAGE) {
-            let is_own = self.check_source_owner(admitted, &state.source).await.is_ok();
+            let is_own = self.is_own_source(admitted, &state.source).await?;
             let entries = if is_own { self.source_size(&state.source, COUNT_MAX).await? } else { 0 };
             sources.push(info(state, entries, admitted.at));
         }
@@ -66,7 +74,7 @@ impl Api {
             for (source, ImportState { begun, ended, .. }) in page.rows {
                 after = source.to_string();
                 if states.len() <= PAGE
-                    && self.check_source_owner(admitted, &source).await.is_ok()
+                    && self.is_own_source(admitted, &source).await?
                     && self.source_size(&source, 1).await? > 0
                 {
                     states.insert(

@@ -14,7 +14,7 @@ use model::source::{ImportChange, JournalEntry};
 use proto::v1 as message;
 use tokio::time::Instant;
 
-use super::compare::{COUNT_MAX, Tally};
+use super::compare::{COUNT_MAX, Tally, check_owner};
 use crate::audit::{Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::DATASET;
@@ -115,16 +115,23 @@ impl Api {
         journal: &Journal,
     ) -> Result<(ImportChange, u64), ApiError> {
         let (mut tally, mut skipped) = (Tally::default(), 0);
-        for (id, entry) in journal {
-            let Some(current) = self.own_record(admitted, source, *id).await? else { continue };
-            match Reversal::of(entry, &current, self.0.store.version(DATASET, *id, entry.before).await?) {
-                Reversal::Skip => skipped += 1,
-                Reversal::Remove => self.count_change(&mut tally, Some(&current), None)?,
-                Reversal::Restore(before) => {
-                    self.count_change(&mut tally, Some(&current), Some(&self.body(&before)?))?
+        for page in journal.chunks(IMPORT_BATCH_MAX) {
+            let mut wanted = Vec::from_iter(page.iter().map(|(id, _)| (DATASET, *id, None)));
+            wanted.extend(page.iter().map(|(id, entry)| (DATASET, *id, Some(entry.before))));
+            let mut newest = self.0.store.get_many(&wanted).await?;
+            let earlier = newest.split_off(page.len());
+            for (((_, entry), current), before) in page.iter().zip(newest).zip(earlier) {
+                check_owner(admitted, source, current.as_ref())?;
+                let Some(current) = current else { continue };
+                match Reversal::of(entry, &current, before) {
+                    Reversal::Skip => skipped += 1,
+                    Reversal::Remove => self.count_change(&mut tally, Some(&current), None)?,
+                    Reversal::Restore(before) => {
+                        self.count_change(&mut tally, Some(&current), Some(&self.body(&before)?))?
+                    }
                 }
+                tokio::task::coop::consume_budget().await;
             }
-            tokio::task::coop::consume_budget().await;
         }
         Ok((ImportChange { before: self.source_size(source, COUNT_MAX).await?, ..tally.change }, skipped))
     }

@@ -60,7 +60,7 @@ impl Api {
     ) -> Result<Vec<Prepared>, ApiError> {
         let missing = || ApiError::Internal(format!("part {part} of subscription {} is missing", address.id));
         let stored: AddSubscriptionRowsRequest =
-            self.0.entries.get(address.rows(), &part_key(part))?.ok_or_else(missing)?.message()?;
+            self.0.entries.get_local(address.rows(), &part_key(part))?.ok_or_else(missing)?.message()?;
         let (rules, tables, mut prepared) = (self.rules(owner.caller.purpose.clone())?, &*self.0.tables, Vec::new());
         for row in stored.rows.into_iter().map(Arc::new) {
             for query in &row.queries {
@@ -143,7 +143,7 @@ impl Api {
         }
         for document in documents.chunks(1) {
             // An enhanced document has no id here: it is for the lane alone.
-            if let Some(report) = self.first_reported(&owner, document).await?
+            if let Some(report) = self.first_reported(&owner, document)?
                 && !report.id.is_empty()
                 && matches.iter().all(|other| other.record != report.id)
             {
@@ -155,7 +155,7 @@ impl Api {
 
     /// What was reported of a row and a record, with this match added. None: it has been reported.
     fn with_reported(&self, address: Address, row: u32, found: &KnownMatch) -> Result<Option<Vec<u8>>, ApiError> {
-        let entry = self.0.entries.get(address.results(), &reported_key(row, &found.record))?;
+        let entry = self.0.entries.get_local(address.results(), &reported_key(row, &found.record))?;
         let mut reported: SubscriptionRow = entry.map(|entry| entry.message()).transpose()?.unwrap_or_default();
         if reported.known.iter().any(|earlier| repeats(found, earlier)) {
             return Ok(None);

@@ -41,17 +41,21 @@ impl Api {
     ) -> Reply<message::SubscriptionHitsResponse> {
         let (address, size) = (Address::named(admitted, &request.subscription)?, page_size(request.page_size)?);
         self.0.store.catch_up(None, admitted.left()?).await?;
-        let (head, _) = self.subscription_head(address)?;
+        let (head, _) = self.subscription_head(address).await?;
         let last = request.after.unwrap_or(head.progress.acknowledged).min(head.progress.hits);
         let (after, size) = (hit_key(last), size.min(PAGE_HITS_MAX).min((head.progress.hits - last) as usize));
-        let page = self.0.entries.list(address.results(), Span { after: Some(&after), ..Span::new("hit/", size) })?;
+        let page = self.0.entries.list(address.results(), Span { after: Some(&after), ..Span::new("hit/", size) }).await?;
         let subscription = Some(head.message(admitted.at));
         let mut body = message::SubscriptionHitsResponse { subscription, last, ..Default::default() };
         let (mut shown, mut bytes, mut undelivered) = (Vec::new(), 0, BTreeSet::new());
+        let (mut hits, mut wanted) = (Vec::new(), Vec::new());
         for entry in page.rows {
-            let mut hit: message::SubscriptionHit = entry.message()?;
+            let hit: message::SubscriptionHit = entry.message()?;
+            wanted.push((DATASET, hit.record.parse::<RecordId>()?, None));
+            hits.push(hit);
+        }
+        for (mut hit, record) in hits.into_iter().zip(self.0.store.get_many(&wanted).await?) {
             body.last = hit.number;
-            let record = self.0.store.get(DATASET, hit.record.parse()?).await?;
             let record = record.filter(|record| record.header.kind != RecordKind::EnhancedDocument);
             let Some(record) = record.and_then(|record| admitted.cut.admit(Hidden::new(record)).ok()) else {
                 body.withheld += 1;
@@ -71,7 +75,7 @@ impl Api {
         // A match that the owner did not get is new again if it returns.
         let mut forget = Batch::default();
         for key in undelivered {
-            if self.0.entries.get(address.results(), &key)?.is_some() {
+            if self.0.entries.get(address.results(), &key).await?.is_some() {
                 forget.delete(address.results(), &key, Expect::Any);
             }
         }

@@ -220,7 +220,7 @@ impl Api {
         let asked = [call.name.as_bytes(), address.key().as_bytes(), encoded].concat();
         loop {
             self.0.entries.catch_up(address.heads(), admitted.left()?).await?;
-            let batch = match self.subscription_batch(address, edit) {
+            let batch = match self.subscription_batch(address, edit).await {
                 Ok(batch) => batch,
                 // A retry may not fit the state that its first attempt left. The log knows its outcome.
                 Err(_) if self.0.store.remembers(address.heads().id, own).await? => {

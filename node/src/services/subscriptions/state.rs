@@ -164,16 +164,16 @@ impl Api {
     pub(super) async fn own_subscriptions(&self, admitted: &Admitted) -> Result<Vec<Head>, ApiError> {
         let any = Address::own(admitted, RecordId([0; 16]));
         self.0.entries.catch_up(any.heads(), admitted.left()?).await?;
-        let entries = self.0.entries.all(any.heads(), &any.owner.to_string())?;
+        let entries = self.0.entries.all(any.heads(), &any.owner.to_string()).await?;
         let mut heads = entries.iter().map(Entry::json).collect::<Result<Vec<Head>, _>>()?;
         heads.retain(|head| !head.is_gone(admitted.at));
         heads.sort_by_key(|head| std::cmp::Reverse(head.created));
         Ok(heads)
     }
 
-    /// A head and its version, from this node's replica.
-    pub(super) fn subscription_head(&self, address: Address) -> Result<(Head, u64), ApiError> {
-        if let Some(entry) = self.0.entries.get(address.heads(), &address.key())? {
+    /// A head and its version.
+    pub(super) async fn subscription_head(&self, address: Address) -> Result<(Head, u64), ApiError> {
+        if let Some(entry) = self.0.entries.get(address.heads(), &address.key()).await? {
             let head: Head = entry.json()?;
             if !head.is_gone(self.0.gate.now()) {
                 return Ok((head, entry.version));
@@ -183,8 +183,8 @@ impl Api {
     }
 
     /// The batch that makes a change, unless the head changes first.
-    pub(super) fn subscription_batch(&self, address: Address, edit: &Edit<'_>) -> Result<Batch, ApiError> {
-        let ((mut head, version), mut batch) = (self.subscription_head(address)?, Batch::default());
+    pub(super) async fn subscription_batch(&self, address: Address, edit: &Edit<'_>) -> Result<Batch, ApiError> {
+        let ((mut head, version), mut batch) = (self.subscription_head(address).await?, Batch::default());
         edit(&mut head, &mut batch)?;
         batch.put_json(address.heads(), &address.key(), Expect::Version(version), &head, None)?;
         Ok(batch)
@@ -200,7 +200,7 @@ impl Api {
         let (entries, within, mut attempt) = (&self.0.entries, super::worker::DEADLINE, 1);
         loop {
             entries.catch_up(address.heads(), within).await?;
-            match entries.write(self.subscription_batch(address, edit)?, event.clone(), within).await {
+            match entries.write(self.subscription_batch(address, edit).await?, event.clone(), within).await {
                 Err(error) if is_conflict(&error) && attempt < ATTEMPTS => attempt += 1,
                 written => return written.map(drop),
             }

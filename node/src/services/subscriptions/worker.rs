@@ -121,7 +121,9 @@ impl Api {
         shards: &mut [Shard],
         cursor: &mut Option<ChangeCursor>,
     ) -> Result<bool, ApiError> {
-        shards.iter_mut().try_for_each(|shard| self.read_subscription_shard(shard))?;
+        for shard in &mut *shards {
+            self.read_subscription_shard(shard).await?;
+        }
         if shards.iter().all(|shard| shard.subscriptions.is_empty()) {
             *cursor = None;
             return Ok(false);
@@ -152,11 +154,11 @@ impl Api {
         Ok(is_busy)
     }
 
-    fn read_subscription_shard(&self, shard: &mut Shard) -> Result<(), ApiError> {
+    async fn read_subscription_shard(&self, shard: &mut Shard) -> Result<(), ApiError> {
         let entries = &self.0.entries;
-        let version = if entries.leads(shard.heads) { entries.usage(shard.heads)?.version } else { 0 };
+        let version = if entries.leads(shard.heads) { entries.usage(shard.heads).await?.version } else { 0 };
         if version != shard.version {
-            let stored = if version == 0 { Vec::new() } else { entries.all(shard.heads, "")? };
+            let stored = if version == 0 { Vec::new() } else { entries.all(shard.heads, "").await? };
             let mut before = std::mem::take(&mut shard.subscriptions);
             for entry in stored {
                 let head: Head = entry.json()?;
@@ -171,11 +173,14 @@ impl Api {
     /// Advances the cursor, and returns the rows that the changes it passed can affect.
     async fn subscription_changes(&self, cursor: &mut Option<ChangeCursor>) -> Result<Option<Scope>, ApiError> {
         let (api, from) = (self.clone(), cursor.clone());
-        let read = move || -> Result<(ChangeCursor, Option<Scope>), ApiError> {
+        let read = async move {
             let log = ChangeLog(&api.0.groups);
-            let watched = from.map(|from| log.watched(&from, CHANGED_MAX)).transpose()?;
+            let watched = match &from {
+                Some(from) => Some(log.watched(from, CHANGED_MAX).await?),
+                None => None,
+            };
             let Some(watched) = watched.filter(|it| !it.gap && !it.more) else {
-                return Ok((log.head()?, Some(Scope::All)));
+                return Ok::<_, ApiError>((log.head().await?, Some(Scope::All)));
             };
             let count = watched.records.len();
             let changed = ChangedRecords::new(&watched.records, &api.0.records, &api.0.tables);
@@ -183,7 +188,7 @@ impl Api {
             Ok((watched.cursor, (count > 0).then_some(scope)))
         };
         let panicked = || ApiError::Internal("reading the change log panicked".into());
-        let (next, scope) = self.0.work.run(read).await.ok_or_else(panicked)??;
+        let (next, scope) = self.0.work.drive(Box::pin(read)).await.ok_or_else(panicked)??;
         *cursor = Some(next);
         Ok(scope)
     }
@@ -258,8 +263,8 @@ impl Api {
 
     /// Deletes a page of results, and with the last page the head.
     async fn delete_subscription(&self, address: Address) -> Result<(), ApiError> {
-        let Some(head) = self.0.entries.get(address.heads(), &address.key())? else { return Ok(()) };
-        let page = self.0.entries.list(address.results(), Span::new("", CHANGES_MAX - 2))?;
+        let Some(head) = self.0.entries.get(address.heads(), &address.key()).await? else { return Ok(()) };
+        let page = self.0.entries.list(address.results(), Span::new("", CHANGES_MAX - 2)).await?;
         let mut batch = Batch::default();
         // Rows expire by the log's time, so one wrong clock cannot delete a running subscription.
         batch.check(address.rows(), &part_key(0), Expect::Absent);

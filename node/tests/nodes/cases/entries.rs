@@ -58,11 +58,11 @@ fn entries_survive_a_slot_move_a_key_rotation_and_a_power_cut_and_then_expire() 
         entries.catch_up(queue, DEADLINE).await.unwrap();
         assert!(!entries.changed(queue, version, std::time::Duration::from_millis(20)).await);
     });
-    let read = entries.all(queue, "").unwrap().into_iter().map(|entry| (entry.version, entry.value));
+    let read = cluster.run(1, async |_| entries.all(queue, "").await).unwrap().into_iter().map(|entry| (entry.version, entry.value));
     assert!(read.eq([(first, large), (version, b"held".into())]));
 
     travel_to(&cluster, &tomorrow.plus(1).to_string());
-    assert!(entries.get(queue, "lease").unwrap().is_none());
+    assert!(cluster.run(1, async |_| entries.get(queue, "lease").await).unwrap().is_none());
     assert!(cluster.run(1, async |_| entries.changed(queue, version, DEADLINE).await));
     eventually(|| stored(&cluster).is_empty().then_some(()));
 }
@@ -80,5 +80,5 @@ fn an_entry_is_re_encrypted_before_its_key_is_destroyed() {
     let [ann, bob] = ["ann", "bob"].map(|user| User::of(&cluster, user, "CBP"));
     ann.destroys(&bob, &json!(key));
     eventually(|| (stored(&cluster)[0].sealed.key != key).then_some(()));
-    assert_eq!(entries.get(queue, "cursor").unwrap().unwrap().value, b"17");
+    assert_eq!(cluster.run(1, async |_| entries.get(queue, "cursor").await).unwrap().unwrap().value, b"17");
 }

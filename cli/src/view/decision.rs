@@ -59,7 +59,7 @@ impl Recorded {
         }
         text.extend(self.warnings.iter().map(|warning| wrapped(0, &warning.to_line())));
         if self.pending {
-            text.push_str("PENDING: stored at this port, and delivered when it reconnects.\n");
+            text.push_str("PENDING: stored at this port or in the audit log, and delivered later.\n");
         }
         text
     }

@@ -30,12 +30,15 @@ pub struct Backlog {
     pub status: Status,
     pub decisions_spooled: u64,
     pub decisions_undelivered: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unreachable_logs: Vec<String>,
 }
 
 impl From<v1::IslandStatusResponse> for Backlog {
     fn from(message: v1::IslandStatusResponse) -> Self {
         let v1::IslandStatusResponse { decisions_spooled, decisions_undelivered, .. } = message;
-        Self { status: message.into(), decisions_spooled, decisions_undelivered }
+        let unreachable_logs = message.unreachable_logs.clone();
+        Self { status: message.into(), decisions_spooled, decisions_undelivered, unreachable_logs }
     }
 }
 
@@ -43,6 +46,10 @@ impl Backlog {
     /// The backlog, if there is one.
     pub fn to_line(&self) -> Option<String> {
         let (spooled, uploaded) = (self.decisions_spooled, self.decisions_undelivered);
+        if !self.unreachable_logs.is_empty() {
+            let logs = self.unreachable_logs.join(", ");
+            return Some(format!("Decisions to deliver: {spooled} on this node. Uploads to {logs} cannot be read."));
+        }
         (spooled > 0 || uploaded > 0)
             .then(|| format!("Decisions to deliver: {spooled} on this node, {uploaded} uploaded."))
     }

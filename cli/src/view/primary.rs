@@ -143,7 +143,7 @@ impl Inspection {
         let to = self.referral.as_ref().map(|to| format!(" ({to})")).unwrap_or_default();
         match self.advice.as_str() {
             "refer" => (format!("REFER{to}"), Colour::Red),
-            "go" if !self.safety.is_empty() => ("GO".to_string(), Colour::Yellow),
+            "go" if !self.safety.is_empty() || !self.unchecked.is_empty() => ("GO".to_string(), Colour::Yellow),
             "go" => ("GO".to_string(), Colour::Green),
             "wait" => ("WAIT FOR PARTNERS".to_string(), Colour::Yellow),
             // Also what a later node advises: it is not to be taken for a clear answer.

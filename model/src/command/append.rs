@@ -10,12 +10,14 @@ use crate::audit::leaf::{Numbers, StoredLeaf};
 use crate::audit::offline::Spooled;
 use crate::audit::sequences::{Last, SESSION_KEPT_MS, Scope};
 use crate::base::error::RefusalCode;
-use crate::base::ids::GroupId;
+use crate::base::ids::{GroupId, NodeId};
 use crate::base::known_bugs::{KnownBug, planted};
+use crate::cluster::island::{DEFERRED, Unjudged, carries_decision, is_judged};
 use crate::cluster::level::Level;
 use crate::command::decide::Context;
 use crate::command::{Appended, Outcome};
 use crate::crypto::merkle::{Frontier, Hash};
+use crate::storage::tables::UNDELIVERED;
 use crate::storage::view::{Effects, Read, View, ViewError, Write};
 
 /// Numbers of sessions that are forgotten at a time.
@@ -30,7 +32,16 @@ pub fn decide(view: &dyn View, context: Context, command: &AppendEvents) -> Read
     if let Some(refused) = refused_elsewhere(view, context)? {
         return Ok(refused);
     }
-    let (writes, appended) = append(view, context, &command.events)?;
+    let (mut writes, appended) = append(view, context, &command.events)?;
+    for (index, EventDraft { header, .. }) in (appended.first..).zip(&command.events) {
+        // Only a cluster with a layout writes this code, so every replica knows it.
+        let is_deferred = header.code.as_deref() == Some(DEFERRED);
+        if is_deferred && is_judged(header) {
+            writes.push(Write::PutUnjudged(index, Unjudged { node: NodeId(header.node), episode: 0 }));
+        } else if is_deferred && carries_decision(header) {
+            writes.push(UNDELIVERED.put(&index, &())?);
+        }
+    }
     Ok(Effects { writes, outcome: Outcome::Appended(appended) })
 }
 

@@ -130,7 +130,7 @@ impl Pipeline {
         metrics: AuditMetrics,
     ) -> Self {
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
-        let home = Home { groups, region, diverted: metrics.diverted.clone(), order: Default::default() };
+        let home = Home { groups, region, diverted: metrics.diverted.clone(), order: Default::default(), turn: Default::default() };
         tokio::spawn(worker(Arc::new(home), waiting, metrics.clone()));
         Self { queue, keys, entropy, steps, metrics }
     }
@@ -180,7 +180,7 @@ impl Pipeline {
         }
     }
 
-    async fn by_quorum(&self, draft: EventDraft) -> Result<Kept, AuditError> {
+    pub(crate) async fn by_quorum(&self, draft: EventDraft) -> Result<Kept, AuditError> {
         let begun = Instant::now();
         let bytes = codec::encode(&draft).map_err(|error| AuditError::Seal(error.to_string()))?.len();
         let (done, kept) = oneshot::channel();

@@ -106,6 +106,7 @@ impl<T: Message + NoRecordDataHere> NoRecordData for T {}
 impl NoRecordDataHere for v1::StatusResponse {}
 impl NoRecordDataHere for v1::MembershipResponse {}
 impl NoRecordDataHere for v1::TransferLeaderResponse {}
+impl NoRecordDataHere for v1::ReadmitNodeResponse {}
 impl NoRecordDataHere for v1::SnapshotResponse {}
 impl NoRecordDataHere for v1::KeysResponse {}
 impl NoRecordDataHere for v1::CheckpointResponse {}
@@ -120,6 +121,7 @@ impl NoRecordDataHere for v1::ExchangeResponse {}
 impl NoRecordDataHere for v1::Drill {}
 impl NoRecordDataHere for v1::PlacementResponse {}
 impl NoRecordDataHere for v1::AddAuditGroupResponse {}
+impl NoRecordDataHere for v1::SharesResponse {}
 impl NoRecordDataHere for v1::UpgradeResponse {}
 impl NoRecordDataHere for v1::SlotsResponse {}
 impl NoRecordDataHere for v1::BackupsResponse {}
@@ -197,7 +199,7 @@ impl Released<v1::DisposeResponse> {
         Self(body)
     }
 
-    /// A decision that an island has stored, with its event, in the spools.
+    /// A decision that is stored in its event, in the spools or an audit log, until it is delivered.
     pub(crate) fn pending(body: v1::DisposeResponse) -> Self {
         Self(v1::DisposeResponse { pending: true, ..body })
     }

@@ -121,7 +121,7 @@ impl Replica {
     /// Whether questions by name are answered: the state has come to where the index is, and continues it.
     pub fn answers(&self) -> bool {
         let (covered, reaches) = (self.covered(), self.reaches());
-        let found = self.0.group.read(|state| {
+        let found = self.0.group.read_watch(|state| {
             let applied = state.position()?.applied.map_or(0, |id| id.index);
             Ok(state.feed_trimmed()? <= covered && reaches <= applied)
         });
@@ -137,7 +137,7 @@ impl Replica {
     pub fn explain(&self, share: &Share, id: RecordId, question: &Question) -> Result<RecordExplained, ApiError> {
         // The index first, then the state, as for an answer.
         let covered = self.covered();
-        share.read(|state| {
+        share.read_watch(|state| {
             let record = state.record(DATASET, id)?.filter(|record| record.header.kind == RecordKind::Lookout);
             let Some(record) = record else { return Ok(Err(ApiError::NoRecord)) };
             let record = match question.cut.admit(Hidden::new(record)) {

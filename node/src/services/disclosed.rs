@@ -12,6 +12,7 @@ use model::disclosure::{Basis, Condition, DisclosedRecord, Disclosure, Inquiry, 
 use model::ids::{GroupId, RecordId};
 
 use super::Api;
+use super::shown::Fetched;
 use crate::gate::{Admitted, Authorised};
 use crate::runtime::error::ApiError;
 
@@ -21,6 +22,7 @@ impl Api {
         &self,
         admitted: &Admitted,
         (header, payload): (&EventHeader, &EventPayload),
+        fetched: &Fetched,
     ) -> Result<Option<Disclosure>, ApiError> {
         // The newest version of each that was shown; 0 is the newest that there is.
         let mut shown: BTreeMap<RecordId, u64> = BTreeMap::new();
@@ -40,7 +42,7 @@ impl Api {
         let Some(condition) = accounted(on.known.agency.external, everybody)? else { return Ok(None) };
         let mut records = Vec::new();
         for (id, version) in shown {
-            records.extend(self.disclosed_record(admitted, id, version).await?);
+            records.extend(self.disclosed_record(admitted, id, version, fetched).await?);
         }
         if records.is_empty() {
             return Ok(None);
@@ -64,8 +66,9 @@ impl Api {
         admitted: &Admitted,
         id: RecordId,
         version: u64,
+        fetched: &Fetched,
     ) -> Result<Option<DisclosedRecord>, ApiError> {
-        let found = self.0.store.any(id, version).await?;
+        let found = self.record_of_answer((id, version), fetched).await?;
         let Some(record) = found.filter(|record| is_of_a_person(&record.header)) else { return Ok(None) };
         let Ok(record) = admitted.cut.admit(Hidden::new(record)) else { return Ok(None) };
         Ok(Some(DisclosedRecord::new(&record.get().header, &self.0.records.whom(record.get())?)))

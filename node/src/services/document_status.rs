@@ -1,16 +1,22 @@
 //! The status of a document that a traveller presents.
 
+use std::collections::BTreeMap;
+
 use access::Object;
+use futures_util::future::join_all;
 use model::access::admit::{Hidden, Seen};
-use model::ids::RecordId;
-use model::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
+use model::ids::{GroupId, RecordId, Token};
+use model::record::{RecordHeader, RecordKind, StoredRecord};
+use model::slots::SlotSet;
 use model::time::UnixMillis;
-use model::travel_document::{ShownDocument, TravelDocument, key_of, meant, standing};
+use model::travel_document::{DocumentStatus, ShownDocument, TravelDocument, key_of, meant, standing};
 use proto::v1 as message;
 use raft::error::GroupError;
 
 use super::Api;
 use super::documents::is_reported;
+use super::lane_queries::{ByNumber, PartyRows, documents_in, is_active_document};
+use super::reach::{is_up, out_of_reach};
 use crate::gate::Admitted;
 use crate::gate::cut::Cut;
 use crate::records::DATASET;
@@ -26,6 +32,32 @@ struct Held {
 /// Whether the caller may be told of an enhanced document.
 type Opens<'a> = dyn Fn(&RecordHeader) -> bool + Sync + 'a;
 
+/// The documents that other nodes returned, with the slots that each group was asked for.
+pub(super) type IssuerRecords = BTreeMap<GroupId, (SlotSet, ByNumber)>;
+
+/// The documents with one number.
+#[derive(Default)]
+pub(super) struct Documents {
+    pub records: Vec<StoredRecord>,
+    /// Why even a reported document may be missing.
+    silent: Option<ApiError>,
+    /// A group of which only the reported documents are known.
+    pub unchecked: Option<GroupId>,
+}
+
+impl Documents {
+    /// Counts an unchecked group as one that did not answer.
+    pub fn strict(self) -> Self {
+        Self { silent: self.silent.or(self.unchecked.map(out_of_reach)), unchecked: None, records: self.records }
+    }
+
+    /// Whether one is an enhanced document; an error if that cannot be told.
+    pub fn has_enhanced(self) -> Result<bool, ApiError> {
+        let found = self.records.iter().any(|record| record.header.kind == RecordKind::EnhancedDocument);
+        self.strict().silent.filter(|_| !found).map_or(Ok(found), Err)
+    }
+}
+
 impl Api {
     /// The active documents among these records. Lookouts and subject records have the same tokens.
     pub(super) async fn documents_among(&self, ids: Vec<RecordId>) -> Result<Vec<StoredRecord>, ApiError> {
@@ -33,12 +65,11 @@ impl Api {
         for id in ids {
             found.extend(self.0.store.get(DATASET, id).await?);
         }
-        let kinds = [RecordKind::TravelDocument, RecordKind::EnhancedDocument];
-        found.retain(|record| record.header.state == RecordState::Active && kinds.contains(&record.header.kind));
+        found.retain(is_active_document);
         Ok(found)
     }
 
-    /// What is known of a document that is shown, by this node's replicas. Of one that is hidden from the caller he
+    /// What is known of a document that is shown. Of one that is hidden from the caller he
     /// hears at the lane how it stands, as he hears there of every lookout what to do; of one for the lane alone nobody
     /// else hears anything (R19).
     ///
@@ -49,20 +80,35 @@ impl Api {
         admitted: &Admitted,
         shown: &ShownDocument,
     ) -> Result<message::DocumentStanding, ApiError> {
+        self.standing_for(admitted, shown, &self.fetch_documents(&shown.number, Some(admitted)).await?)
+    }
+
+    /// The same among documents that have been read.
+    pub(super) fn standing_for(
+        &self,
+        admitted: &Admitted,
+        shown: &ShownDocument,
+        known: &Documents,
+    ) -> Result<message::DocumentStanding, ApiError> {
         let opens = |header: &RecordHeader| self.0.gate.would_open(admitted, Object::of(header));
-        self.standing_among(shown, admitted.at, (&admitted.cut, &opens), Some(admitted)).await
+        self.standing_among(shown, admitted.at, (&admitted.cut, &opens), known)
     }
 
     /// The standing of the first of these documents that is reported lost, stolen or revoked, as far as the caller may know.
-    /// The search that goes with it has checked that the replicas are fresh.
-    pub(super) async fn first_reported(
+    /// It reads only the watch set. The search that goes with it has checked that this is fresh.
+    pub(super) fn first_reported(
         &self,
         admitted: &Admitted,
         documents: &[ShownDocument],
     ) -> Result<Option<message::DocumentStanding>, ApiError> {
-        let opens = |header: &RecordHeader| self.0.gate.would_open(admitted, Object::of(header));
         for shown in documents {
-            let standing = self.standing_among(shown, admitted.at, (&admitted.cut, &opens), None).await?;
+            let mut known = self.known_documents(&shown.number, None, &IssuerRecords::new())?;
+            // A replica must answer as a mirror does (SameAnswer).
+            if self.0.groups.layout()?.is_some() {
+                let is_valid = |document: TravelDocument| document.status == DocumentStatus::Valid;
+                known.records.retain(|record| !self.0.records.open_as::<TravelDocument>(record).is_ok_and(is_valid));
+            }
+            let standing = self.standing_for(admitted, shown, &known)?;
             if is_reported(&standing) {
                 return Ok(Some(standing));
             }
@@ -77,37 +123,73 @@ impl Api {
         shown: &ShownDocument,
         at: UnixMillis,
     ) -> Result<message::DocumentStanding, ApiError> {
-        self.standing_among(shown, at, (cut, &|_| with_enhanced), None).await
+        let known = self.fetch_documents(&shown.number, None).await?;
+        self.standing_among(shown, at, (cut, &|_| with_enhanced), &known)
     }
 
-    /// With `fresh_for`, a replica that is too stale for that request counts as not answering.
-    async fn standing_among(
+    /// None for what cannot be the number of a document.
+    pub(super) fn document_number_token(&self, number: &str) -> Option<Token> {
+        key_of(number).ok().map(|key| self.0.records.keys().ring().token(&key))
+    }
+
+    /// The documents with a number, asking in parallel the groups whose documents are not all here.
+    async fn fetch_documents(&self, number: &str, fresh_for: Option<&Admitted>) -> Result<Documents, ApiError> {
+        let query = PartyRows { histories: Vec::new(), numbers: Vec::from_iter(self.document_number_token(number)) };
+        let (routing, mut fetched) = (self.routing()?, IssuerRecords::new());
+        let remote = Vec::from_iter(routing.shares().filter(|it| !it.group().has_all_documents() && is_up(it.group())));
+        let calls = Vec::from_iter(remote.iter().map(|share| share.query(&query)));
+        let answers = join_all(calls).await;
+        for (share, answer) in remote.iter().zip(answers) {
+            fetched.extend(answer.ok().map(|(_, documents)| (share.id(), (share.slots(), documents))));
+        }
+        Ok(self.known_documents(number, fresh_for, &fetched)?.strict())
+    }
+
+    /// The documents with a number that are on this node or were fetched. With `fresh_for`, a watch set that is too stale
+    /// for that request counts as not answering.
+    pub(super) fn known_documents(
+        &self,
+        number: &str,
+        fresh_for: Option<&Admitted>,
+        fetched: &IssuerRecords,
+    ) -> Result<Documents, ApiError> {
+        let Some(token) = self.document_number_token(number) else { return Ok(Documents::default()) };
+        let routing = self.routing()?;
+        let mut known = Documents { silent: routing.whole().err().map(Into::into), ..Documents::default() };
+        for share in routing.shares() {
+            let (group, had_all) = (share.group(), share.group().has_all_documents());
+            let remote = fetched.get(&share.id()).filter(|it| it.0 == share.slots()).and_then(|it| it.1.get(&token));
+            let age = fresh_for.map(|admitted| self.copy_age(admitted, group)).transpose();
+            let local = || share.read_watch(|state| documents_in(state, token));
+            match age.and_then(|_| remote.cloned().map_or_else(local, Ok)) {
+                Ok(records) => known.records.extend(records),
+                Err(error @ (GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
+                    known.silent = Some(error.into());
+                }
+                Err(error) => return Err(error.into()),
+            }
+            // The copy may have been replaced during the read.
+            let is_local = had_all && group.has_all_documents();
+            if remote.is_none() && !is_local {
+                known.unchecked = Some(share.id());
+            }
+        }
+        Ok(known)
+    }
+
+    fn standing_among(
         &self,
         shown: &ShownDocument,
         at: UnixMillis,
         (cut, opens): (&Cut, &Opens<'_>),
-        fresh_for: Option<&Admitted>,
+        known: &Documents,
     ) -> Result<message::DocumentStanding, ApiError> {
-        let (mut held, mut silent) = (Vec::new(), None);
-        // What cannot be read is the number of no document.
-        if let Ok(key) = key_of(&shown.number) {
-            let token = self.0.records.keys().ring().token(&key);
-            let found = self.0.store.find(DATASET, token).await?;
-            silent = found.missing;
-            for (group, ids) in found.groups {
-                let of_group = async {
-                    if let Some(admitted) = fresh_for {
-                        self.copy_age(admitted, self.0.groups.get(group)?)?;
-                    }
-                    self.documents_held(cut, opens, self.documents_among(ids?).await?)
-                };
-                match of_group.await {
-                    Ok(found) => held.extend(found),
-                    Err(error @ ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => {
-                        silent = Some(error);
-                    }
-                    Err(error) => return Err(error),
-                }
+        let (mut held, mut silent) = (Vec::new(), known.silent.clone());
+        for record in &known.records {
+            match self.document_held(cut, opens, record.clone()) {
+                Ok(found) => held.extend(found),
+                Err(error @ ApiError::Group(GroupError::Unavailable { .. })) => silent = Some(error),
+                Err(error) => return Err(error),
             }
         }
         let documents: Vec<&TravelDocument> = held.iter().map(|held| &held.document).collect();
@@ -126,43 +208,31 @@ impl Api {
         })
     }
 
-    /// Those of these documents that the caller may be told of.
-    fn documents_held(&self, cut: &Cut, opens: &Opens<'_>, records: Vec<StoredRecord>) -> Result<Vec<Held>, ApiError> {
-        let mut held = Vec::new();
-        for record in records {
-            let RecordHeader { id, kind, .. } = record.header;
-            let enhanced = kind == RecordKind::EnhancedDocument;
-            if enhanced && !opens(&record.header) {
-                continue;
-            }
-            match cut.show(Hidden::new(record), true) {
-                Seen::Full(record) => {
-                    let document = self.0.records.open_as(record.get())?;
-                    held.push(Held { id: Some(id).filter(|_| !enhanced), document });
-                }
-                Seen::Primary(record) => {
-                    let document = record.minimal(|record| self.0.records.open_as(record))?;
-                    held.push(Held { id: None, document });
-                }
-                Seen::Nothing => {}
-            }
+    /// A document, if the caller may be told of it.
+    fn document_held(&self, cut: &Cut, opens: &Opens<'_>, record: StoredRecord) -> Result<Option<Held>, ApiError> {
+        let RecordHeader { id, kind, .. } = record.header;
+        let enhanced = kind == RecordKind::EnhancedDocument;
+        if enhanced && !opens(&record.header) {
+            return Ok(None);
         }
-        Ok(held)
+        Ok(match cut.show(Hidden::new(record), true) {
+            Seen::Full(record) => {
+                Some(Held { id: Some(id).filter(|_| !enhanced), document: self.0.records.open_as(record.get())? })
+            }
+            Seen::Primary(record) => {
+                Some(Held { id: None, document: record.minimal(|record| self.0.records.open_as(record))? })
+            }
+            Seen::Nothing => None,
+        })
     }
 
     /// Whether a number is that of a document for the lane alone, by what its issuer tells and whatever an officer took
     /// it for (R19).
     pub(super) async fn is_for_the_lane_alone(&self, number: &str) -> Result<bool, ApiError> {
-        let Ok(key) = key_of(number) else { return Ok(false) };
-        let token = self.0.records.keys().ring().token(&key);
-        let found = self.0.store.find(DATASET, token).await?;
-        for (_, ids) in found.groups {
-            let there = self.documents_among(ids?).await?;
-            if there.iter().any(|record| record.header.kind == RecordKind::EnhancedDocument) {
-                return Ok(true);
-            }
-        }
         // It may stand in a slot that this node lacks just now.
-        Ok(found.missing.is_some())
+        if self.routing()?.whole().is_err() {
+            return Ok(key_of(number).is_ok());
+        }
+        self.fetch_documents(number, None).await?.has_enhanced()
     }
 }

@@ -21,6 +21,7 @@ mod asked;
 mod audit;
 mod audit_cut;
 mod audit_prove;
+pub(crate) mod audit_reads;
 mod audit_search;
 mod audit_shown;
 mod backups;
@@ -46,6 +47,7 @@ mod input;
 mod inquiries;
 mod interfaces;
 mod islands;
+pub(crate) mod lane_queries;
 mod life;
 mod links;
 mod loads;
@@ -61,10 +63,13 @@ mod people;
 mod placement;
 mod portal;
 mod primary;
+mod reach;
 mod reading;
+mod readmit;
+mod rebalance;
 mod reference;
 mod reports;
-mod retention;
+pub(crate) mod retention;
 mod routing;
 mod screening;
 mod serving;
@@ -153,13 +158,14 @@ const DECISIONS_MAX: usize = 3;
 const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
 /// Calls whose answers are no events: roots, sizes and hashes of the audit log, how the cluster stands, and the banner.
 /// They tell nothing of anybody, and monitors ask for them every second. Who is refused them is an event all the same.
-const WITHOUT_EVENT: [&str; 11] = [
+const WITHOUT_EVENT: [&str; 12] = [
     audit::CHECKPOINT.name,
     audit::PUBLISHED.name,
     backups::STATUS.name,
     cluster::STATUS.name,
     islands::STATUS.name,
     placement::STATUS.name,
+    rebalance::SHARES.name,
     slots::STATUS.name,
     upgrades::STATUS.name,
     watch::REPORT.name,
@@ -321,10 +327,16 @@ impl Api {
         }
     }
 
-    /// A node is taken into one group after another, and into the first audit group after those of records. One that was added may take
-    /// it in at any time.
+    /// Whether this node still lacks a copy of a group that the cluster began with. An added group may reach it at any time.
     fn is_joining(&self) -> bool {
-        !self.0.groups.get(model::audit::groups::FIRST).is_ok_and(|group| group.knows_members())
+        let groups = &self.0.groups;
+        let is_needed = |group| {
+            let map = groups.get(model::ids::GroupId::Directory).and_then(|it| it.read(|state| state.slot_map()));
+            map.ok().flatten().is_some_and(|map| map.groups().contains(&group))
+                && groups.in_use().any(|used| used.id() == group)
+        };
+        !groups.get(model::audit::groups::FIRST).is_ok_and(|group| group.knows_members())
+            || groups.records().any(|group| !group.knows_members() && is_needed(group.id()))
     }
 
     /// What makes the event of a request durable.
@@ -397,9 +409,19 @@ impl Api {
 
     /// Releases an answer, within the request's time: what it then waits for is the audit log, and the caller reads that.
     async fn release<T: Answer>(&self, admitted: &Admitted, answer: Unreleased<T>) -> Result<Released<T>, ApiError> {
-        self.step_up_for_level_four(admitted, answer.told().1).await?;
+        self.release_with(admitted, answer, &shown::Fetched::new()).await
+    }
+
+    /// The same without reading again the records that the request has fetched.
+    async fn release_with<T: Answer>(
+        &self,
+        admitted: &Admitted,
+        answer: Unreleased<T>,
+        fetched: &shown::Fetched,
+    ) -> Result<Released<T>, ApiError> {
+        self.step_up_for_level_four(admitted, answer.told().1, fetched).await?;
         self.charge(admitted, answer.told().1).await?;
-        let disclosure = self.disclosed(admitted, answer.told()).await?;
+        let disclosure = self.disclosed(admitted, answer.told(), fetched).await?;
         let answer = answer.accounted(disclosure);
         admitted.tell();
         let left = admitted.left()?;

@@ -74,7 +74,7 @@ impl Api {
         let answered = self.ask(admitted, &Arc::new(vec![question.telling_denied()]), asks.freshness).await?;
         let as_of = self.as_of(admitted, &answered.positions, answered.age);
         let Answered { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
-        let reported = match self.first_reported(admitted, &asks.presented.documents).await {
+        let reported = match self.first_reported(admitted, &asks.presented.documents) {
             Err(ApiError::Group(_)) if partial => None,
             reported => reported?,
         };
@@ -203,11 +203,11 @@ impl Api {
         }
     }
 
-    /// How old this node's copy of a group is, where a request may be answered from it.
+    /// How old this node's copy of a group's watch set is, where a request may be answered from it.
     pub(super) fn copy_age(&self, admitted: &Admitted, group: &Group) -> Result<Duration, GroupError> {
         let age = match self.0.island.as_ref().filter(|_| admitted.on_island) {
             Some(island) => island.age_of(group),
-            None => group.staleness().filter(|age| *age <= LOCAL_AGE_MAX),
+            None => group.watch_staleness().filter(|age| *age <= LOCAL_AGE_MAX),
         };
         let reason = || "this replica is stale: it has had no recent updates from its group".into();
         age.ok_or_else(|| GroupError::Unavailable { group: group.id(), reason: reason() })

@@ -1,13 +1,13 @@
 //! What an answer shows is charged to who is to have it (T02), where every answer passes on its way to the audit log: from the records
 //! that its event names. So a new kind of answer counts without anybody thinking of it.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use model::access::admit::Hidden;
 use model::audit::event::{EventDraft, EventKind, EventPayload};
 use model::budget::{Mark, Way};
 use model::ids::RecordId;
-use model::record::AccessLevel;
+use model::record::{AccessLevel, StoredRecord};
 use model::screen::Hit;
 use search::sentence;
 
@@ -15,19 +15,38 @@ use super::Api;
 use crate::gate::{Admitted, Charged};
 use crate::runtime::error::ApiError;
 
+/// The records that a request has read. None: part of a pending decision, and no record yet.
+pub(super) type Fetched = BTreeMap<RecordId, Option<StoredRecord>>;
+
 impl Api {
+    /// A record that an answer shows. Another node is asked only if neither the request nor the watch set has it.
+    pub(super) async fn record_of_answer(
+        &self,
+        (id, version): (RecordId, u64),
+        fetched: &Fetched,
+    ) -> Result<Option<StoredRecord>, ApiError> {
+        if let Some(record) = fetched.get(&id) {
+            return Ok(record.clone());
+        }
+        if let Some(record) = self.0.store.watched(id, (version > 0).then_some(version))? {
+            return Ok(Some(record));
+        }
+        self.0.store.any(id, version).await
+    }
+
     /// Refuses an answer that shows a record of level 4 in a browser, unless the user has just authenticated.
     pub(super) async fn step_up_for_level_four(
         &self,
         admitted: &Admitted,
         payload: &EventPayload,
+        fetched: &Fetched,
     ) -> Result<(), ApiError> {
         if !admitted.needs_step_up_for_level_four() {
             return Ok(());
         }
         let shown: Vec<_> = payload.records().collect();
         for (id, _) in shown {
-            let restricted = self.0.store.any(id, 0).await?.filter(|record| record.header.level == AccessLevel::Four);
+            let restricted = self.record_of_answer((id, 0), fetched).await?.filter(|record| record.header.level == AccessLevel::Four);
             if restricted.is_some_and(|record| admitted.cut.admit(Hidden::new(record)).is_ok()) {
                 return Err(ApiError::StepUpNeeded);
             }

@@ -109,7 +109,10 @@ pub fn is_judged(header: &EventHeader) -> bool {
     header.answer.is_some() && matches!(header.kind(), Some(EventKind::Query | EventKind::Inspect))
 }
 
-/// An answer that is still to be judged: of which episode it is.
+/// The code of a lane's event that leaves work for later: an issuer record to check, or a decision to deliver.
+pub const DEFERRED: &str = "deferred";
+
+/// An answer that is still to be judged: of which episode it is, or 0 if its node was connected.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Unjudged {
     pub node: NodeId,

@@ -18,7 +18,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-pub use books::{Chain, Episode, Late, Spooled, SpooledEvent, Unjudged, is_judged};
+pub use books::{Chain, DEFERRED, Episode, Late, Spooled, SpooledEvent, Unjudged, is_judged};
 pub use decision::{LaneDecision, carries_decision, decides_referral};
 pub use orders::{Authorisation, Drill};
 

@@ -2,17 +2,19 @@
 
 use super::delivery::{DeliverRecords, SettleDeliveries, connected};
 use super::hand_over::HandOver;
+use super::judge::{JudgeAnswers, Judged};
 use crate::audit::event::{EventKind, Verdict};
 use crate::base::error::RefusalCode;
 use crate::base::ids::{NodeId, RecordId, Token};
 use crate::base::limits::REQUEST_ID_MEMORY_MS;
-use crate::cluster::island::{Place, SpooledEvent};
+use crate::cluster::island::{DEFERRED, Place, SpooledEvent};
+use crate::command::append::AppendEvents;
 use crate::command::envelope::Envelope;
 use crate::command::testing::{World, caller, code, draft, event, system};
 use crate::command::write_records::WriteRecords;
 use crate::command::{Command, Outcome};
 use crate::records::record::{Draft, RecordKind, Stamp};
-use crate::storage::tables::{RECORDS, UNDELIVERED};
+use crate::storage::tables::{RECORDS, UNDELIVERED, UNJUDGED};
 
 /// One decision as a connected node proposes it, and as it is delivered.
 fn decision(world: &mut World) -> (Envelope, DeliverRecords) {
@@ -79,5 +81,21 @@ fn an_upload_queues_a_decision_once_and_it_is_settled_once() {
     for (envelope, expected) in [(&upload, (1, 1)), (&settle, (0, 2)), (&upload, (0, 2)), (&settle, (0, 2))] {
         world.apply(envelope);
         assert_eq!((world.all(UNDELIVERED).len(), world.leaves()), expected);
+    }
+}
+
+#[test]
+fn a_connected_nodes_deferred_events_are_queued_and_judged_once() {
+    let (mut world, mut checked, mut carrier) = (World::audit(), event(), event());
+    (checked.header.kind, checked.header.answer) = (EventKind::Inspect.number(), Some([1; 32]));
+    (carrier.header.kind, carrier.header.verdict) = (EventKind::Dispose.number(), Verdict::Begun.number());
+    let mut events = vec![checked.clone(), checked, carrier];
+    events[1..].iter_mut().for_each(|event| event.header.code = Some(DEFERRED.into()));
+    world.apply(&system(Command::AppendEvents(AppendEvents { events })));
+    assert_eq!((world.all(UNJUDGED).len(), world.all(UNDELIVERED).len()), (1, 1));
+    for _ in 0..2 {
+        let answers = vec![Judged { index: 1, event: Some(event()), ..Judged::default() }];
+        world.apply(&system(Command::JudgeAnswers(JudgeAnswers { answers })));
+        assert_eq!((world.all(UNJUDGED).len(), world.leaves()), (0, 4));
     }
 }

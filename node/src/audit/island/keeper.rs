@@ -163,7 +163,7 @@ impl Island {
             return true;
         }
         // The ages first: what is applied after them is no less than what they were said of.
-        let oldest = self.copied().try_fold(Duration::ZERO, |oldest, group| Some(oldest.max(group.staleness()?)));
+        let oldest = self.copied().try_fold(Duration::ZERO, |oldest, group| Some(oldest.max(group.watch_staleness()?)));
         let Some(age) = oldest.filter(|_| connected) else { return false };
         let at = self.0.ground.clock.now().before(age.as_millis() as u64);
         let applied = self.copied().map(|group| (group.id().number(), group.machine().progress().borrow().applied));

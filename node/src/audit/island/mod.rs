@@ -151,7 +151,7 @@ impl Island {
         (island, waiting)
     }
 
-    /// For how long no quorum was in reach, of the group that misses it most.
+    /// The longest silence of the directory, a watch set, or all audit groups.
     pub fn alone_for(&self) -> Duration {
         let of = |group: &Group| {
             let silent = self.silent_for(group);
@@ -166,7 +166,7 @@ impl Island {
     }
 
     fn silent_for(&self, group: &Group) -> Duration {
-        group.silence().unwrap_or_else(|| self.0.started.elapsed())
+        group.watch_silence().unwrap_or_else(|| self.0.started.elapsed())
     }
 
     /// How the node stands for the officers of a port.
@@ -245,7 +245,7 @@ impl Island {
         if planted(KnownBug::IslandLooksFresh) {
             return Some(Duration::ZERO);
         }
-        group.staleness().or_else(|| {
+        group.watch_staleness().or_else(|| {
             let (applied, standing) = (group.machine().progress().borrow().applied, self.0.spools.standing());
             let reached =
                 |mark: &&spools::Mark| mark.applied.get(&group.id().number()).is_some_and(|then| *then <= applied);

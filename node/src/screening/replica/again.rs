@@ -98,7 +98,7 @@ impl Replica {
         results: &[ResultRef],
         until: Instant,
     ) -> Result<Again, ApiError> {
-        share.read(|state| {
+        share.read_watch(|state| {
             let then = Then::read(&state, question, results)?;
             let named = results.iter().map(|result| Candidate { id: RecordId(result.id), most: Score::MAX });
             let found = vec![named.collect(); question.searches.len()];

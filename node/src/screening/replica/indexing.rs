@@ -105,7 +105,7 @@ impl Replica {
         let group = &self.0.group;
         let installs = group.machine().progress().borrow().installs;
         let covered = self.0.index.covered();
-        let due = group.read(|state| Due::of(state, covered))?;
+        let due = group.read_watch(|state| Due::of(state, covered))?;
         if due.trimmed > covered && planted(KnownBug::IndexerSkipsAfterRestart) {
             self.0.index.write(&[], due.applied).map_err(failed)?;
             return Ok(Done::Nothing);
@@ -162,7 +162,7 @@ impl Replica {
         tracing::info!(group = %group.id(), "building the search index from the records");
         self.0.index.clear().map_err(failed)?;
         let mut rows = Vec::new();
-        let built = group.read(|state| {
+        let built = group.read_watch(|state| {
             let applied = state.position()?.applied.map_or(0, |id| id.index);
             let mut after = None;
             loop {

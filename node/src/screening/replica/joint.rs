@@ -67,7 +67,7 @@ impl Replica {
         for _ in 0..VIEW_ATTEMPTS {
             let views = Vec::from_iter(questions.iter().any(Question::has_name).then(|| self.0.index.views()));
             let pass = Pass { groups, questions, until, views, feed_max: usize::MAX };
-            let found = share.read(|state| Failure::split(pass.run(&[state])))??;
+            let found = share.read_watch(|state| Failure::split(pass.run(&[state])))??;
             if !found.positions.is_empty() {
                 return Ok(found);
             }
@@ -81,7 +81,7 @@ impl Pass<'_> {
     fn with_states(&self, open: &[State<'_>]) -> Option<GroupHits> {
         match self.groups.get(open.len()) {
             None => self.run(open).ok(),
-            Some((_, share)) => share.read(|state| Ok(self.with_states(&[open, &[state]].concat()))).ok()?,
+            Some((_, share)) => share.read_watch(|state| Ok(self.with_states(&[open, &[state]].concat()))).ok()?,
         }
     }
 

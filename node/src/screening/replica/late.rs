@@ -38,7 +38,7 @@ impl Replica {
     ) -> Result<(Vec<Vec<Lasted>>, u64), ApiError> {
         let GroupHits { positions, hits, .. } = self.ask(share, questions, until)?;
         let applied = positions.first().map_or(0, |(_, applied)| *applied);
-        let mut changes = share.read(|state| state.lookout_changes(copied, applied))?;
+        let mut changes = share.read_watch(|state| state.lookout_changes(copied, applied))?;
         let in_force = |hit: Hit| {
             let from = changes.get(&hit.id).and_then(|changes| changes.last()).map_or(0, |(index, _)| *index);
             Lasted { hit, from, until: None }
@@ -46,7 +46,7 @@ impl Replica {
         let mut met: Vec<Vec<Lasted>> = hits.into_iter().map(|hits| hits.into_iter().map(in_force).collect()).collect();
         // The last version that this group made of a lookout that has moved is not among its hits, or has been replaced elsewhere.
         for (id, made) in changes.iter_mut().filter(|(id, _)| routing.has_moved(id.slot())) {
-            let here = share.read(|state| state.record(DATASET, *id))?.map(|record| record.header.version);
+            let here = share.read_watch(|state| state.record(DATASET, *id))?.map(|record| record.header.version);
             if here != made.last().map(|(_, version)| *version) {
                 made.push((applied, Change::GONE));
             }
@@ -59,7 +59,7 @@ impl Replica {
                 let lasted: BTreeMap<RecordId, _> = part.iter().copied().collect();
                 let mut records = BTreeMap::new();
                 for (id, ((_, version), _)) in &lasted {
-                    let record = routing.holder(id.slot())?.read(|state| state.version(DATASET, *id, *version))?;
+                    let record = routing.holder(id.slot())?.read_watch(|state| state.version(DATASET, *id, *version))?;
                     records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (*id, it)));
                 }
                 let ids: Vec<RecordId> = records.keys().copied().collect();

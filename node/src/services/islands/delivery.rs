@@ -1,11 +1,11 @@
-//! The leader of the audit group turns uploaded decisions into records. Every step can be repeated, and a decision
+//! The leader of each audit group turns its pending decisions into records. Every step can be repeated, and a decision
 //! leaves the backlog last, so another leader can take over at any point.
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Term, Verdict};
-use model::audit::groups::FIRST;
 use model::command::island::delivery::{DeliverRecords, SettleDeliveries};
 use model::command::write_records::WriteRecords;
 use model::command::{Command, Outcome};
@@ -19,6 +19,7 @@ use model::record::Draft;
 use model::records::case::secondary::LANE;
 use model::records::case::{Case, CaseKey, Details};
 use model::storage::tables::UNDELIVERED;
+use raft::group::Group;
 use raft::outbox::of_the_cluster;
 
 use super::judge::REVOKED;
@@ -35,16 +36,21 @@ const BATCH: usize = 32;
 const DEADLINE: Duration = Duration::from_secs(3);
 
 impl Api {
-    /// Delivers decisions while this node leads the audit group, until it stops.
+    /// Delivers decisions while this node leads an audit group, until it stops.
     pub async fn keep_delivering(self, node: Caller) {
         let work = async {
-            let mut after = None;
+            let mut cursors = BTreeMap::<GroupId, u64>::new();
             loop {
-                after = self.deliver_batch(&node, after).await.unwrap_or_else(|error| {
-                    tracing::warn!(code = error.code(), %error, "offline decisions are not delivered yet");
-                    None
-                });
-                if after.is_none() {
+                let before = std::mem::take(&mut cursors);
+                for log in self.led_logs() {
+                    match self.deliver_batch(log, &node, before.get(&log.id()).copied()).await {
+                        Ok(last) => cursors.extend(last.map(|last| (log.id(), last))),
+                        Err(error) => {
+                            tracing::warn!(code = error.code(), %error, "offline decisions are not delivered yet");
+                        }
+                    }
+                }
+                if cursors.is_empty() {
                     tokio::time::sleep(PAUSE).await;
                 }
             }
@@ -53,15 +59,11 @@ impl Api {
     }
 
     /// Returns the last leaf that it looked at; None at the end of the backlog.
-    async fn deliver_batch(&self, node: &Caller, after: Option<u64>) -> Result<Option<u64>, ApiError> {
-        let audit = self.0.groups.get(FIRST)?;
-        if !audit.leads() {
-            return Ok(None);
-        }
+    async fn deliver_batch(&self, audit: &Group, node: &Caller, after: Option<u64>) -> Result<Option<u64>, ApiError> {
         let batch = audit.read(|state| UNDELIVERED.scan(state.0).after(after).keys(BATCH, |leaf| leaf))?;
         let Some(&last) = batch.last() else { return Ok(None) };
         self.0.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
-        let created = join_all(batch.iter().map(|leaf| self.create_decided(node, *leaf))).await;
+        let created = join_all(batch.iter().map(|leaf| self.create_decided(audit, node, *leaf))).await;
         let mut leaves = Vec::new();
         // In order, so that a referral exists before the decision that concludes it.
         for (leaf, created) in batch.into_iter().zip(created) {
@@ -86,8 +88,8 @@ impl Api {
     }
 
     /// Creates a decision's records. Returns an event as well if its request id belongs to another decision.
-    async fn create_decided(&self, node: &Caller, leaf: u64) -> Result<(Pending, Option<EventDraft>), ApiError> {
-        let pending = self.pending_at(leaf)?;
+    async fn create_decided(&self, log: &Group, node: &Caller, leaf: u64) -> Result<(Pending, Option<EventDraft>), ApiError> {
+        let pending = self.pending_at(log, leaf)?;
         let records = self
             .decision_records(
                 &pending.decision,

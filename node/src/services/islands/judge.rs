@@ -5,10 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures_util::future::try_join_all;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
-use model::audit::groups::FIRST;
 use model::command::island::judge::{JudgeAnswers, Judged};
 use model::command::notices::{Met, TellOwners};
 use model::command::{Command, Outcome};
@@ -19,7 +19,9 @@ use model::known_bugs::{KnownBug, planted};
 use model::life::NoticeKind;
 use model::limits::{HITS_MAX, NOTICES_BATCH_MAX};
 use model::primary::{Priority, priority};
+use model::storage::tables::UNJUDGED;
 use model::time::UnixMillis;
+use raft::group::Group;
 use raft::outbox::of_the_cluster;
 use raft::routing::{Routing, Share};
 use tokio::time::Instant;
@@ -32,8 +34,10 @@ use crate::screening::question::Question;
 use crate::screening::replica::Lasted;
 use crate::services::Api;
 use crate::services::asked::question_of;
+use crate::services::audit_reads::LogPage;
 use crate::services::audit_shown::Given;
 use crate::services::input::Asks;
+use crate::services::logs::{Order, read_page};
 use crate::services::screening::results;
 
 /// Between two looks for answers.
@@ -54,7 +58,7 @@ struct Case {
     payload: EventPayload,
     /// Whether it lacked a group.
     partial: bool,
-    /// Where its questions stand among those of the batch; None: its event does not hold them.
+    /// Where its questions stand among those of the batch; None: they are not asked again.
     questions: Option<std::ops::Range<usize>>,
     /// By lookout, the question that would have met it, and its newest version that would have.
     late: BTreeMap<RecordId, Missed>,
@@ -92,19 +96,24 @@ impl Case {
 }
 
 impl Api {
-    /// Judges, while this node leads the audit group, until it stops. `node` is on whose behalf.
+    /// Judges, while this node leads an audit group, until it stops. `node` is on whose behalf.
     pub async fn keep_judging(self, node: Caller) {
         let work = async {
             let mut together = TOGETHER;
             loop {
-                match self.judge_some(&node, together).await {
-                    Ok(0) => tokio::time::sleep(LOOK).await,
-                    Ok(_) => together = (together * 2).min(TOGETHER),
-                    Err(error) => {
-                        tracing::warn!(code = error.code(), %error, "answers of an island are not judged yet");
-                        together = 1;
-                        tokio::time::sleep(LOOK).await;
+                let mut is_idle = true;
+                for log in self.led_logs() {
+                    match self.judge_some(log, &node, together).await {
+                        Ok(0) => {}
+                        Ok(_) => (together, is_idle) = ((together * 2).min(TOGETHER), false),
+                        Err(error) => {
+                            tracing::warn!(code = error.code(), %error, "answers of an island are not judged yet");
+                            together = 1;
+                        }
                     }
+                }
+                if is_idle {
+                    tokio::time::sleep(LOOK).await;
                 }
             }
         };
@@ -112,17 +121,18 @@ impl Api {
     }
 
     /// Judges the oldest answers, and says how many.
-    async fn judge_some(&self, node: &Caller, most: usize) -> Result<usize, ApiError> {
-        let audit = self.0.groups.get(FIRST)?;
-        let indexes = if audit.leads() { audit.read(|state| state.unjudged(most))? } else { Vec::new() };
+    async fn judge_some(&self, audit: &Group, node: &Caller, most: usize) -> Result<usize, ApiError> {
+        let indexes = audit.read(|state| UNJUDGED.scan(state.0).rows(most, |index, it| (index, it.episode > 0)))?;
         if indexes.is_empty() {
             return Ok(0);
         }
         self.0.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
         let (mut cases, mut questions) = (Vec::new(), Vec::new());
-        for index in indexes {
-            let (header, payload) = self.event_at(index)?;
+        for (index, was_offline) in indexes {
+            let (header, payload) = self.event_at(audit, index).await?;
             let asked = self.asked_again(&Given { header: &header, payload: &payload })?;
+            // A connected node had a fresh watch set, so only its documents are checked again.
+            let asked = asked.filter(|_| was_offline);
             let range = asked.as_ref().map(|asked| questions.len()..questions.len() + asked.len());
             questions.extend(asked.into_iter().flatten());
             cases.push(Case {
@@ -140,10 +150,8 @@ impl Api {
             self.judge_in((&routing, share), &mut cases, &questions).await?;
         }
         self.tell_owners(&cases).await?;
-        let mut answers = Vec::new();
-        for case in &cases {
-            answers.push(self.judged(node, case).await?);
-        }
+        let judged = Vec::from_iter(cases.iter().map(|case| self.judged(node, case)));
+        let answers = try_join_all(judged).await?;
         let late_hits: u64 = answers.iter().map(|judged| u64::from(judged.late_hits)).sum();
         let envelope = of_the_cluster(Command::JudgeAnswers(JudgeAnswers { answers }));
         if let Outcome::Refused(refusal) = audit.propose(&envelope, DEADLINE).await? {
@@ -156,9 +164,10 @@ impl Api {
         Ok(cases.len())
     }
 
-    /// An event of this node's copy of the audit log, with what is left of its payload.
-    pub(super) fn event_at(&self, index: u64) -> Result<(EventHeader, EventPayload), ApiError> {
-        let row = self.0.groups.get(FIRST)?.read(|state| state.leaves(index, 1))?.rows.pop();
+    /// An event of an audit log, with what is left of its payload.
+    pub(super) async fn event_at(&self, log: &Group, index: u64) -> Result<(EventHeader, EventPayload), ApiError> {
+        let query = LogPage { ways: Vec::new(), range: index..index + 1, order: Order::OldestFirst, limit: 1 };
+        let row = read_page(log, &query).await?.rows.pop();
         let (_, stored) = row.ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))?;
         let (leaf, payload) = self.opened(index, &stored)?;
         Ok((leaf.header, payload.unwrap_or_default()))
@@ -199,7 +208,7 @@ impl Api {
         let (met, judged_at) = met.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))?;
         for case in cases {
             let of_case = case.questions.clone().and_then(|range| met.get(range)).unwrap_or_default();
-            for missed in self.missed_in((routing, id), case, of_case, judged_at).await? {
+            for missed in self.missed_in((routing, id), case, of_case, judged_at)? {
                 let known = case.late.entry(RecordId(missed.result.id)).or_insert(missed.clone());
                 // An override may clear one traveller of a party and not another.
                 let is_more_severe = known.result.version == missed.result.version && missed.priority < known.priority;
@@ -212,7 +221,7 @@ impl Api {
     }
 
     /// Of what an answer's questions meet in a group, what it lacked, each with its question.
-    async fn missed_in(
+    fn missed_in(
         &self,
         (routing, group): (&Routing, GroupId),
         case: &Case,
@@ -227,7 +236,7 @@ impl Api {
                     // He passed by an override that was ended since, which makes no new version.
                     if result.overridden && hit.overridden.is_none() && until.is_none() {
                         lifted.insert((hit.id, hit.version));
-                    } else if self.say_the_same(hit.id, [result.version, hit.version]).await? {
+                    } else if self.say_the_same(hit.id, [result.version, hit.version])? {
                         shown.insert((hit.id, hit.version));
                     }
                 }
@@ -257,16 +266,16 @@ impl Api {
     }
 
     /// Whether two versions of a lookout say the same: one that was approved since is no news to who was shown it.
-    async fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
-        let read = |version| self.0.store.version(DATASET, id, version);
-        let (one, other) = (read(versions[0]).await?, read(versions[1]).await?);
+    fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
+        let read = |version| self.0.store.watched(id, Some(version));
+        let (one, other) = (read(versions[0])?, read(versions[1])?);
         Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))
     }
 
     /// Whether whoever created a lookout that came up at a lane wishes to hear of it, unless he asked himself.
-    async fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
+    fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
         let id = RecordId(result.id);
-        let record = self.0.store.version(DATASET, id, result.version).await?;
+        let record = self.0.store.watched(id, Some(result.version))?;
         let Some(record) = record.filter(|record| record.header.created.by.as_str() != asker) else { return Ok(false) };
         Ok(self.0.records.open(&record)?.wishes().hold_of(true))
     }
@@ -278,7 +287,7 @@ impl Api {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
             for result in case.payload.hits() {
                 all.extend(
-                    self.is_wished(result, &case.header.user).await?.then_some((result, NoticeKind::Encountered)),
+                    self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)),
                 );
             }
             for (result, kind) in all {

@@ -1,9 +1,9 @@
 //! A port's supervisor reads whom his island let pass: of each lookout as much as the lane would have been shown.
 
+use futures_util::future::try_join_all;
 use model::access::function::Function;
-use model::audit::event::{EventKind, EventPayload, ResultRef};
+use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
 use model::audit::found_by::FoundBy;
-use model::audit::groups::FIRST;
 use model::error::Invalid;
 use model::ids::{PortId, RecordId, Token, to_hex};
 use model::screen::Score;
@@ -13,15 +13,28 @@ use proto::v1 as message;
 use super::judge::REVOKED;
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
-use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 use crate::services::audit_shown::Given;
+use crate::services::logs::{Logs, Met, Order};
 use crate::services::{Api, Call, page_size};
 
 pub(super) const LATE_HITS: Call =
     Call { name: "island_late_hits", kind: EventKind::LateHitList, need: Need::Function(Function::IslandAuthorise) };
 
+/// Late hits that are read in parallel.
+const READ_TOGETHER: usize = 32;
+
+type Event = (EventHeader, EventPayload);
+
 impl Api {
+    /// The event of a late hit and that of its answer. None once its payload is gone.
+    async fn with_answer(&self, met: &Met) -> Result<Option<[Event; 2]>, ApiError> {
+        let (leaf, payload) = self.opened(met.index, &met.stored)?;
+        let (own, log) = ((leaf.header, payload.unwrap_or_default()), self.0.groups.get(met.group)?);
+        let Some(answer) = own.1.late.as_ref().map(|late| late.answer) else { return Ok(None) };
+        Ok(Some([own, self.event_at(log, answer).await?]))
+    }
+
     /// What the late hits of a port are found by.
     pub(super) fn late_at(&self, port: &PortId) -> Token {
         self.0.records.keys().ring().position(format!("late hits of {port}").as_bytes())
@@ -33,30 +46,38 @@ impl Api {
         request: message::LateHitsRequest,
     ) -> Result<Released<message::LateHitsResponse>, ApiError> {
         let size = page_size(request.page_size)?;
-        let before = match request.page_token.as_str() {
-            "" => u64::MAX,
-            token => token.parse().map_err(|_| Invalid::new("page_token", "is not a token from this list".into()))?,
-        };
+        // The token holds the index to continue before in each log.
+        let cursors: Result<Vec<u64>, _> = request.page_token.split_terminator('.').map(str::parse).collect();
+        let mut cursors = cursors.map_err(|_| Invalid::new("page_token", "is not a token from this list".into()))?;
         self.current(admitted).await?;
-        let audit = self.0.groups.get(FIRST)?;
-        audit.linearize(admitted.left()?).await?;
-        let way = [FoundBy::Token(self.late_at(&admitted.caller.port))];
-        let mut found = audit.read(|state| state.newest_found(&way, before, size + 1))?;
-        let more = found.len() > size;
-        found.truncate(size);
-        let next_page_token = found.last().filter(|_| more).map(u64::to_string).unwrap_or_default();
-        let (mut answers, mut results) = (Vec::new(), Vec::new());
-        for index in found {
+        let groups = Vec::from_iter(self.lane_logs()?.into_iter().cloned());
+        for log in &groups {
+            log.linearize(admitted.left()?).await?;
+        }
+        cursors.resize(groups.len(), u64::MAX);
+        let logs = Logs { groups, behind: Vec::new(), lost: Vec::new() };
+        let (way, mut found) = ([FoundBy::Token(self.late_at(&admitted.caller.port))], Vec::new());
+        let mut reading = logs.read(&way, Vec::from_iter(cursors.iter().map(|before| 0..*before)), Order::NewestFirst);
+        while found.len() < size {
+            let Some(met) = reading.next().await? else { break };
+            found.push(met);
+        }
+        let (cursors, more) = (reading.places(), reading.next().await?.is_some());
+        let next_page_token = Vec::from_iter(cursors.iter().filter(|_| more).map(u64::to_string)).join(".");
+        let (mut events, mut answers, mut results) = (Vec::new(), Vec::new(), Vec::new());
+        for part in found.chunks(READ_TOGETHER) {
             admitted.left()?;
-            let (header, payload) = self.event_at(index)?;
+            let reads = Vec::from_iter(part.iter().map(|met| self.with_answer(met)));
+            events.append(&mut try_join_all(reads).await?);
+        }
+        for [(header, payload), (asked, of_answer)] in events.into_iter().flatten() {
             let Some(late) = payload.late else { continue };
-            let (asked, of_answer) = self.event_at(late.answer)?;
             let whom = self.whom(&Given { header: &asked, payload: &of_answer });
             let whom = |question: u16| whom.get(usize::from(question)).cloned().unwrap_or_default();
             let document = |(question, state)| message::LateDocument { asked: whom(question), state };
             let mut hits = Vec::new();
             for (result, question) in payload.results.iter().zip(late.questions) {
-                hits.extend(self.late_hit(result, whom(question)).await?);
+                hits.extend(self.late_hit(result, whom(question))?);
             }
             results.extend(payload.results);
             answers.push(message::LateAnswer {
@@ -97,9 +118,9 @@ impl Api {
         named.map(|term| term.value.clone()).into_iter().collect()
     }
 
-    async fn late_hit(&self, result: &ResultRef, asked: String) -> Result<Option<message::LateHit>, ApiError> {
+    fn late_hit(&self, result: &ResultRef, asked: String) -> Result<Option<message::LateHit>, ApiError> {
         let (id, version) = (RecordId(result.id), result.version);
-        let record = self.0.store.version(DATASET, id, version).await?;
+        let record = self.0.store.watched(id, Some(version))?;
         let Some(record) = record else { return Ok(None) };
         let lookout = self.0.records.open(&record)?;
         Ok(Some(message::LateHit {

@@ -8,6 +8,7 @@ mod pending;
 
 use std::collections::BTreeSet;
 
+use futures_util::future::join_all;
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::audit::groups::FIRST;
@@ -19,11 +20,15 @@ use model::ids::{GroupId, NodeId, PortId};
 use model::island::{Closed, Drill, Episode};
 use model::limits::{DRILL_LEAD_IN_MS, DRILL_MAX_MS, PAGE_MAX};
 use model::placement::Site;
-use model::storage::tables::UNDELIVERED;
 use model::time::UnixMillis;
 use proto::v1 as message;
+use raft::group::Group;
+use raft::remote::Query;
+use tokio::time::timeout;
 use tonic::{Request, Response, Status};
 
+use super::lane_queries::IslandBacklog;
+use super::reach::{LANE_WAIT, is_up, out_of_reach};
 use super::{Api, Call};
 use crate::audit::Released;
 use crate::audit::island::ALONE;
@@ -43,16 +48,33 @@ pub(super) const STATUS: Call = Call { name: "island_status", kind: EventKind::A
 const START_DRILL: Call = Call { name: "drill_start", kind: EventKind::Administration, need: ADMINISTRATION };
 const STOP_DRILL: Call = Call { name: "drill_stop", kind: EventKind::Administration, need: ADMINISTRATION };
 
-/// Episodes of each node that the status tells.
-const EPISODES_TOLD: usize = 8;
-/// Undelivered decisions that the status counts.
-const UNDELIVERED_COUNTED_MAX: usize = 100_000;
+/// Reads an audit log, without waiting for a remote one that is known to be out of reach.
+async fn query_log<Q: Query>(log: &Group, is_alone: bool, query: Q) -> Result<Q::Output, ApiError> {
+    let is_heard = if is_alone { log.silence().is_some_and(|silence| silence < ALONE) } else { is_up(log) };
+    if log.is_mirror() && !is_heard {
+        return Err(out_of_reach(log.id()));
+    }
+    Ok(log.query(&query).await?)
+}
 
 fn unfit(text: String) -> ApiError {
     Refusal::new(RefusalCode::WrongState, text).into()
 }
 
 impl Api {
+    /// The logs that can hold pending decisions and late hits. Islands upload to the first; deferred events go to any.
+    fn lane_logs(&self) -> Result<Vec<&Group>, ApiError> {
+        Ok(match self.0.groups.layout()? {
+            Some(_) => self.0.groups.audit().collect(),
+            None => vec![self.0.groups.get(FIRST)?],
+        })
+    }
+
+    /// The audit groups that this node leads.
+    fn led_logs(&self) -> Vec<&Group> {
+        self.0.groups.audit().filter(|log| log.leads()).collect()
+    }
+
     /// Ends the sessions of the island whenever the directory is back, until the node stops.
     pub async fn keep_ending_sessions(self) {
         let Some((island, authority)) = self.0.island.as_ref().zip(self.0.gate.authority()) else { return };
@@ -74,12 +96,23 @@ impl Api {
         self.change_powers(AUTHORISE, admitted, &request.request_id, command).await
     }
 
-    fn island_status(&self, admitted: &Admitted) -> Result<Released<message::IslandStatusResponse>, ApiError> {
+    async fn island_status(&self, admitted: &Admitted) -> Result<Released<message::IslandStatusResponse>, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
         let (given, drill) = directory.read(|state| Ok((state.authorisations(PAGE_MAX)?, state.drill()?)))?;
-        let episodes = self.0.groups.get(FIRST)?.read(|state| state.episodes(PAGE_MAX, EPISODES_TOLD))?;
-        let undelivered =
-            self.0.groups.get(FIRST)?.read(|state| UNDELIVERED.scan(state.0).count(UNDELIVERED_COUNTED_MAX))?;
+        let is_alone = self.0.island.as_ref().is_some_and(|island| island.alone_for() >= ALONE);
+        let (logs, wait) = (self.lane_logs()?, (LANE_WAIT * 2).min(admitted.left()? / 2));
+        let calls = Vec::from_iter(logs.iter().map(|log| timeout(wait, query_log(log, is_alone, IslandBacklog {}))));
+        let answers = join_all(calls).await;
+        let (mut episodes, mut undelivered, mut unreachable_logs) = (Vec::new(), 0, Vec::new());
+        for (log, answer) in logs.iter().zip(answers) {
+            match answer {
+                Ok(Ok((own, count))) => {
+                    episodes.extend(own);
+                    undelivered += count;
+                }
+                _ => unreachable_logs.push(log.id().to_string()),
+            }
+        }
         let in_force = given.into_iter().filter(|given| given.until > admitted.at);
         let island = self.0.island.as_ref();
         let (spooled, spooled_max) = island.map(|island| island.spooled()).unwrap_or_default();
@@ -90,7 +123,8 @@ impl Api {
             spooled,
             spooled_max,
             decisions_spooled: island.map_or(0, |island| island.decisions_spooled()),
-            decisions_undelivered: undelivered as u64,
+            decisions_undelivered: undelivered,
+            unreachable_logs,
             copy_age_ms: island.and_then(|island| island.copy_age()).map(|age| age.as_millis() as u64),
             authorisations: in_force
                 .map(|given| message::IslandAuthorisation {
@@ -216,7 +250,7 @@ serve! {
         &self,
         request: Request<message::IslandStatusRequest>,
     ) -> Result<Response<Released<message::IslandStatusResponse>>, Status> {
-        self.serve(STATUS, request, async |admitted, _| self.island_status(admitted)).await
+        self.serve(STATUS, request, async |admitted, _| self.island_status(admitted).await).await
     }
 
     async fn stop_drill(

@@ -1,26 +1,31 @@
-//! Stores an offline decision in its audit event, and finds it again until it is delivered (decision 77).
+//! Stores a deferred decision in its audit event, and finds it again until it is delivered (decision 77).
 
-use model::audit::event::{EventHeader, EventKind, EventPayload, ReleasedBy, Term, Verdict};
-use model::audit::found_by::FoundBy;
+use futures_util::future::join_all;
+use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, ReleasedBy, Term, Verdict};
 use model::audit::groups::FIRST;
+use model::audit::leaf::StoredLeaf;
 use model::codec;
 use model::crossing::Crossing;
 use model::error::{Invalid, Refusal, RefusalCode};
 use model::ids::{PortId, RecordId, RequestId, Token, UserId, from_hex, to_hex};
-use model::island::{Closed, LaneDecision};
+use model::island::{Closed, DEFERRED, LaneDecision};
 use model::limits::{COMMAND_BYTES_MAX, REQUEST_ID_MEMORY_MS};
 use model::record::{RecordKind, Stamp};
 use model::seal::{Scope, Sealed};
-use model::storage::tables::{LEAVES, UNDELIVERED};
+use model::storage::tables::LEAVES;
 use model::time::UnixMillis;
 use raft::error::GroupError;
+use raft::group::Group;
 use tokio::task::coop::consume_budget;
 
-use crate::audit::island::{DECISION_TOKENS, Island};
+use super::query_log;
+use crate::audit::island::DECISION_TOKENS;
 use crate::gate::Admitted;
 use crate::records::{CROSSINGS, unopened};
 use crate::runtime::error::{ApiError, AuditError};
 use crate::services::Api;
+use crate::services::lane_queries::{PendingDecisions, bytes_max};
+use crate::services::reach::{LANE_WAIT, Reach};
 
 /// An event must fit one upload, and its records one command.
 const EVENT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
@@ -56,20 +61,35 @@ impl Api {
         self.0.records.keys().ring().position(text.as_bytes())
     }
 
-    /// Makes a decision durable in both spools, and returns it. A retry returns what was stored the first time.
-    pub(in crate::services) async fn spool_decision(
+    /// Makes an event durable: in an island's spools, or else in any audit log.
+    async fn keep_decision_event(&self, admitted: &Admitted, event: EventDraft) -> Result<(), AuditError> {
+        if let Some(island) = self.0.island.as_ref().filter(|_| admitted.on_island) {
+            return island.record(event).await.map(drop);
+        }
+        let (_parked, left) = (admitted.park(), admitted.left().unwrap_or_default());
+        tokio::time::timeout(left, self.0.pipeline.by_quorum(event)).await.unwrap_or(Err(AuditError::Late)).map(drop)
+    }
+
+    /// Makes a decision durable in its event, and returns it. A retry returns what was stored the first time.
+    pub(in crate::services) async fn defer_decision(
         &self,
-        island: &Island,
         admitted: &Admitted,
         request: RequestId,
         decision: LaneDecision,
     ) -> Result<LaneDecision, ApiError> {
         let mut header = admitted.event(EventKind::Dispose);
-        (header.id, header.released_by) = (request.0, ReleasedBy::Spool.number());
-        let earlier = self.pending_decisions(PendingKey::Request(request), 1).await?.pop().map(|it| it.decision);
+        header.id = request.0;
+        match admitted.on_island {
+            true => header.released_by = ReleasedBy::Spool.number(),
+            false => header.code = Some(DEFERRED.into()),
+        }
+        // An earlier attempt that is not found here is recognised by the delivery.
+        let reach = self.reach(admitted, LANE_WAIT)?;
+        let (mut earlier, _) = self.pending_decisions((admitted, &reach), PendingKey::Request(request), 1).await?;
+        let earlier = earlier.pop().map(|it| it.decision);
         if let Some(refusal) = self.unusable_request(admitted, request, (&decision, earlier.as_ref())).await? {
             (header.verdict, header.code) = (Verdict::Refused.number(), Some(refusal.code.code().into()));
-            island.record(self.0.pipeline.draft(header, &admitted.payload())?).await?;
+            self.keep_decision_event(admitted, self.0.pipeline.draft(header, &admitted.payload())?).await?;
             return Err(refusal.into());
         }
         if let Some(earlier) = earlier {
@@ -99,7 +119,7 @@ impl Api {
             AuditError::Full | AuditError::Closed(Closed::SpoolsFull) => ApiError::from(error),
             _ => GroupError::Unknown { group: FIRST, reason: error.to_string() }.into(),
         };
-        island.record(event).await.map_err(unknown)?;
+        self.keep_decision_event(admitted, event).await.map_err(unknown)?;
         Ok(decision)
     }
 
@@ -116,7 +136,9 @@ impl Api {
         }
         let mut is_reused = earlier.is_some_and(|earlier| earlier.content != decision.content);
         // A replica that is missing must not stop the lane. The delivery checks again.
-        if let Ok(Some(_)) = self.0.store.get(CROSSINGS, RecordId::of_request(request)).await {
+        let first = RecordId::of_request(request);
+        let is_local = self.routing()?.holder(first.slot()).is_ok_and(|share| !share.group().is_mirror());
+        if is_local && let Ok(Some(_)) = self.0.store.get(CROSSINGS, first).await {
             for (id, crossing) in &decision.crossings {
                 let stored = self.0.store.get(CROSSINGS, *id).await?;
                 is_reused |=
@@ -128,12 +150,14 @@ impl Api {
         }))
     }
 
-    /// The newest pending decisions in this node's spools, and in its replica of the audit log. One may be in both.
+    /// The newest pending decisions in this node's spools and in the audit logs, and whether some may be missing. One may
+    /// be found twice.
     pub(in crate::services) async fn pending_decisions(
         &self,
+        (admitted, reach): (&Admitted, &Reach),
         key: PendingKey<'_>,
         limit: usize,
-    ) -> Result<Vec<Pending>, ApiError> {
+    ) -> Result<(Vec<Pending>, bool), ApiError> {
         let (token, mut found) = (self.pending_token(key), Vec::new());
         if let Some(island) = &self.0.island {
             for event in island.decisions(token, limit).await? {
@@ -141,24 +165,29 @@ impl Api {
                 consume_budget().await;
             }
         }
-        let leaves = self.0.groups.get(FIRST)?.read(|state| {
-            let mut leaves = Vec::new();
-            for leaf in state.newest_found(&[FoundBy::Token(token)], u64::MAX, limit)? {
-                leaves.extend(UNDELIVERED.get(state.0, &leaf)?.map(|()| leaf));
-            }
-            Ok(leaves)
-        })?;
-        for leaf in leaves {
-            found.push(self.pending_at(leaf)?);
-            consume_budget().await;
+        let (mut calls, mut is_cut) = (Vec::new(), false);
+        for log in self.lane_logs()? {
+            let query = PendingDecisions { token, limit, bytes: bytes_max(log) };
+            calls.push(reach.within(query_log(log, admitted.on_island, query)));
         }
-        Ok(found)
+        for answer in join_all(calls).await {
+            let (leaves, more) = if reach.is_sharded() { answer.unwrap_or((Vec::new(), true)) } else { answer? };
+            is_cut |= more;
+            for (leaf, stored) in leaves {
+                found.push(self.pending_in(leaf, &stored)?);
+                consume_budget().await;
+            }
+        }
+        Ok((found, is_cut))
     }
 
-    /// The decision in a leaf of the audit log.
-    pub(super) fn pending_at(&self, leaf: u64) -> Result<Pending, ApiError> {
-        let stored = self.0.groups.get(FIRST)?.read(|state| LEAVES.get(state.0, &leaf))?;
-        let stored = stored.ok_or_else(|| damaged("its leaf is missing"))?;
+    /// The decision in a leaf of a log that this node leads.
+    pub(super) fn pending_at(&self, log: &Group, leaf: u64) -> Result<Pending, ApiError> {
+        let stored = log.read(|state| LEAVES.get(state.0, &leaf))?;
+        self.pending_in(leaf, &stored.ok_or_else(|| damaged("its leaf is missing"))?)
+    }
+
+    fn pending_in(&self, leaf: u64, stored: &StoredLeaf) -> Result<Pending, ApiError> {
         let payload = stored.payload.as_ref().ok_or_else(|| damaged("its payload is missing"))?;
         self.open_pending(stored.open(leaf).map_err(damaged)?.header, payload)
     }

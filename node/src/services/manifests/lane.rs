@@ -2,6 +2,7 @@
 
 use model::access::function::Function;
 use model::crossing::{Crossing, DocumentUsed, Mode};
+use model::record::StoredRecord;
 use model::records::case::{CaseKey, Day, Person};
 use model::screening::manifest::{Listing, Passenger, Status};
 use model::time::UnixMillis;
@@ -11,7 +12,9 @@ use search::presented::Presented;
 use super::read::{Opened, sees_results};
 use super::{APIS, Result};
 use crate::gate::Admitted;
+use crate::runtime::error::ApiError;
 use crate::services::Api;
+use crate::services::reach::Reach;
 
 /// The newest entries of a person that are looked at.
 const LOOKED_AT_MAX: usize = 32;
@@ -45,16 +48,17 @@ impl Api {
         }))
     }
 
-    /// Whether a traveller was announced. It reads only this node's replicas, and never fails.
+    /// Whether a traveller was announced, and the entry's record if it may be on another node. It never fails.
     pub(in crate::services) async fn manifest_at_the_lane(
         &self,
         admitted: &Admitted,
+        reach: &Reach,
         presented: &Presented,
         (mode, conveyance): (Mode, &str),
-    ) -> Option<v1::ManifestMatch> {
+    ) -> (Option<v1::ManifestMatch>, Option<StoredRecord>) {
         let has_dataset = admitted.authorised.as_ref().is_none_or(|on| on.known.principal.datasets.contains(&APIS));
         if !has_dataset || !self.has_manifests().unwrap_or(false) {
-            return None;
+            return (None, None);
         }
         let query = &presented.main.query;
         let person = Person {
@@ -71,20 +75,29 @@ impl Api {
         let is_expected = mode != Mode::Land || !conveyance.trim().is_empty();
         let bare = |state: &str| is_expected.then(|| v1::ManifestMatch { state: state.into(), ..Default::default() });
         if admitted.on_island || person.ways().is_empty() {
-            return bare("unknown");
+            return (bare("unknown"), None);
         }
-        let Opened { header, body: entry } =
-            match Box::pin(self.entry_of(admitted, &person, (admitted.at, mode, conveyance))).await {
-                Ok(Some(entry)) => entry,
-                Ok(None) => return bare("not-listed"),
-                Err(_) => return bare("unknown"),
+        let lookup = async {
+            let entry = self.entry_of(admitted, &person, (admitted.at, mode, conveyance)).await?;
+            let stored = match &entry {
+                Some(entry) if reach.is_sharded() => {
+                    Some(self.0.store.get(APIS, entry.header.id).await?.ok_or(ApiError::NoRecord)?)
+                }
+                _ => None,
             };
+            Ok::<_, ApiError>((entry, stored))
+        };
+        let (Opened { header, body: entry }, stored) = match reach.of_all(Box::pin(lookup)).await {
+            Ok((Some(entry), stored)) => (entry, stored),
+            Ok((None, _)) => return (bare("not-listed"), None),
+            Err(_) => return (bare("unknown"), None),
+        };
         let state = match (entry.status.is_listed(), entry.journey.fits(mode, conveyance)) {
             (true, true) => "listed",
             (true, false) => "other-journey",
             (false, _) => "not-listed",
         };
-        Some(v1::ManifestMatch {
+        let found = v1::ManifestMatch {
             state: state.into(),
             passenger: header.id.to_string(),
             flight: entry.flight.to_string(),
@@ -95,7 +108,8 @@ impl Api {
             } else {
                 String::new()
             },
-        })
+        };
+        (Some(found), stored)
     }
 
     /// What the carrier supplied about the traveller of a crossing, if the caller may see it.

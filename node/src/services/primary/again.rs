@@ -11,7 +11,7 @@ use model::time::UnixMillis;
 use prost::Message;
 use proto::v1 as message;
 
-use super::answer::{LookedUp, answer_of, lacked_history};
+use super::answer::{ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, WITH_ENHANCED, answer_of, lacked_history};
 use super::lane::Party;
 use super::queries::record_of;
 use crate::gate::cut::Cut;
@@ -110,6 +110,7 @@ impl Api {
     }
 
     /// The travellers of an inspection whose document is reported now, which the lane was not told, each with how it stands.
+    /// An issuer record that the lane could not read also counts if it had expired or names another holder.
     pub(in crate::services) async fn reported_since(
         &self,
         given: &Given<'_>,
@@ -120,18 +121,29 @@ impl Api {
             return Ok(Vec::new());
         };
         let mut reported = Vec::new();
+        let saw_enhanced = given.payload.terms.iter().any(|it| it.field == ISSUER_CHECK && it.value == WITH_ENHANCED);
         for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
             let then = standing_of(kept)?.unwrap_or_default();
             // Of a document for the lane alone nobody is told more than that lane was (R19).
-            let was_on_record = !then.kind.is_empty();
-            for shown in traveller.presented.documents.iter().filter(|_| !is_reported(&then)) {
+            let with_enhanced = saw_enhanced || !then.kind.is_empty();
+            if is_reported(&then) {
+                continue;
+            }
+            let mut finding = None;
+            for (index, shown) in traveller.presented.documents.iter().enumerate() {
                 let now =
-                    self.document_standing_now((cut, was_on_record), shown, UnixMillis(given.header.at_ms)).await?;
+                    self.document_standing_now((cut, with_enhanced), shown, UnixMillis(given.header.at_ms)).await?;
+                let was_unchecked = index == 0 && then.state == ISSUER_UNCHECKED;
                 if is_reported(&now) {
-                    reported.push((place, now.state));
+                    finding = Some(now.state);
                     break;
+                } else if was_unchecked && now.holder_differs {
+                    finding = Some("holder-mismatch".to_string());
+                } else if was_unchecked && now.state == "expired" && !traveller.presented.expired {
+                    finding = Some(now.state);
                 }
             }
+            reported.extend(finding.map(|state| (place, state)));
         }
         Ok(reported)
     }

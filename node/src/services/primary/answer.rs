@@ -35,6 +35,14 @@ impl LookedUp {
     }
 }
 
+/// The state of a document that is not reported, and whose issuer record could not be read.
+pub(super) const ISSUER_UNCHECKED: &str = "unchecked";
+/// The term for each group whose history an answer lacked.
+pub(super) const MISSING: &str = "missing";
+/// The term that says which issuer records the lane could have seen, so that the later check tells no more (R19).
+pub(super) const ISSUER_CHECK: &str = "issuer_check";
+pub(super) const WITH_ENHANCED: &str = "with-enhanced";
+
 const PARTIAL: &str = "part of the records did not answer in time";
 
 const UNKNOWN_STANDING: &str = "how the document stands is not known";
@@ -47,6 +55,8 @@ struct Findings {
     grounds: BTreeSet<Ground>,
     checklists: Vec<Checklist>,
     unchecked: Vec<String>,
+    /// Gaps that do not change the advice: the exception to NoFalseClear.
+    waived: Vec<String>,
 }
 
 fn label(whom: u16) -> String {
@@ -73,11 +83,16 @@ pub(super) fn answer_of(
         travellers.push(findings.add((party.whom(query), &asks.presented), found, more(payload, query), partial));
     }
     let vehicle = travellers.split_off(party.travellers.len().min(travellers.len())).pop().unwrap_or_default();
-    let Findings { grounds, checklists, unchecked } = findings;
+    let Findings { grounds, checklists, mut unchecked, waived } = findings;
     let Outcome { advice, reason, referral, safety } = advise(&grounds, &checklists);
     let term = |field: &str, value: String| Term { field: field.to_string(), value };
     let terms = grounds.iter().map(|ground| term(GROUND, ground.to_string()));
     let terms = terms.chain(unchecked.iter().map(|line| term(UNCHECKED, line.clone()))).collect();
+    unchecked.extend(waived);
+    let missing = Vec::from_iter(payload.terms.iter().filter(|it| it.field == MISSING).map(|it| it.value.as_str()));
+    if !missing.is_empty() {
+        unchecked.push(format!("{HISTORY}: {} could not be read", missing.join(", ")));
+    }
     let body = message::InspectResponse {
         encounter: encounter.to_string(),
         refer: advice == Advice::Refer,
@@ -112,6 +127,9 @@ impl Findings {
         let (mut grounds, mut checklist) = (BTreeSet::from_iter(of_hits(whom, &hits)), presented.checklist.clone());
         grounds.extend(presented.expired.then_some(Ground { cause: Cause::DocumentExpired, whom, record: None }));
         match &standing {
+            Some(standing) if standing.state == ISSUER_UNCHECKED => {
+                self.waived.push(format!("{}: issuer record not checked", label(whom)));
+            }
             Some(standing) => grounds.extend(of_document(whom, &standing.state, standing.holder_differs)),
             None if presented.documents.is_empty() => {}
             None => checklist.fail("document", UNKNOWN_STANDING),
@@ -153,6 +171,24 @@ mod tests {
     use model::time::UnixMillis;
 
     use super::*;
+
+    #[test]
+    fn an_unchecked_issuer_record_passes_only_with_a_whole_watch_set() {
+        let traveller = message::Traveller { document: "P1234567".into(), ..Default::default() };
+        let traveller = message::Traveller { name: "Ann Lee".into(), birth_date: "1960-01-02".into(), ..traveller };
+        let request = message::InspectRequest { travellers: vec![traveller], ..Default::default() };
+        let party = Party::read(&request, UnixMillis(1_800_000_000_000), &search::Tables::unlearned()).expect("valid");
+        let terms = vec![Term { field: MISSING.into(), value: "records-1".into() }];
+        let payload = EventPayload { terms, ..EventPayload::default() };
+        for (partial, advice) in [(false, "go"), (true, "ask-again")] {
+            let standing = Some(message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() });
+            let found = vec![LookedUp { hits: Vec::new(), standing, crossings: Some(Vec::new()), manifest: None }];
+            let (answer, terms) = answer_of(RequestId::default(), (&party, found), partial, &payload);
+            assert_eq!((answer.advice.as_str(), terms.len()), (advice, usize::from(partial)));
+            let lines = ["traveller 1: issuer record not checked", "history: records-1 could not be read"];
+            assert_eq!(answer.unchecked[terms.len()..], lines);
+        }
+    }
 
     #[test]
     fn a_history_error_keeps_what_was_found_and_never_gives_go() {

@@ -35,8 +35,7 @@ const ROWS: usize = 100;
 pub(in crate::services) struct Seen {
     pub header: RecordHeader,
     pub crossing: Crossing,
-    /// Of what is stored of it.
-    bytes: usize,
+    pub stored: StoredRecord,
 }
 
 /// A text that is there, without what surrounds it.
@@ -164,7 +163,9 @@ impl Api {
             admitted.left()?;
             let rows = self.0.store.timeline(&tokens, after, chunk).await?;
             let is_last = rows.len() < chunk;
-            for place in rows {
+            let wanted = Vec::from_iter(rows.iter().map(|place| (CROSSINGS, place.id, None)));
+            let records = self.0.store.get_many(&wanted).await?;
+            for (place, record) in rows.into_iter().zip(records) {
                 if from.is_some_and(|from| place.at < from) {
                     return Ok((found, None));
                 }
@@ -172,9 +173,9 @@ impl Api {
                     return Ok((found, after));
                 }
                 looked_at += 1;
-                let seen = self.seen_crossing(admitted, place.id, *with_enhanced).await?;
+                let seen = self.open_crossing(admitted, record, *with_enhanced).await?;
                 if let Some(one) = seen.filter(|one| is_wanted(&one.crossing)) {
-                    bytes += one.bytes;
+                    bytes += one.stored.sealed.ciphertext.len();
                     if found.len() == size || (bytes > PAGE_BYTES_MAX && !found.is_empty()) {
                         return Ok((found, after));
                     }
@@ -219,7 +220,7 @@ impl Api {
                 crossing.document = None;
             }
         }
-        Ok(Some(Seen { header: record.header, crossing, bytes: record.sealed.ciphertext.len() }))
+        Ok(Some(Seen { header: record.header.clone(), crossing, stored: record }))
     }
 }
 

@@ -11,18 +11,20 @@ use model::command::island::delivery::connected;
 use model::command::write_records::WriteRecords;
 use model::crossing::{Crossing, DocumentUsed};
 use model::error::Invalid;
-use model::ids::{AgencyId, PortId, RecordId, RequestId};
+use model::ids::{AgencyId, GroupId, PortId, RecordId, RequestId};
 use model::island::LaneDecision;
 use model::known_bugs::{KnownBug, planted};
 use model::limits::TRAVELLERS_MAX;
 use model::lookout::number;
 use model::record::{AccessLevel, Draft};
 use model::records::case::i94::{AdmitUntil, I94};
-use model::records::case::secondary::{REFERRED, Secondary};
+use model::records::case::secondary::{LANE, REFERRED, Secondary};
 use model::records::case::{Case, Day, Details, Person};
 use model::reference::TableName;
 use model::time::UnixMillis;
 use proto::v1 as message;
+use raft::error::GroupError;
+use raft::routing::Share;
 
 use super::crossings::{encounter_of, given};
 use super::lane::{self, Lane, check_count, check_typed, field_of, within};
@@ -32,6 +34,7 @@ use crate::records::{CROSSINGS, Heading};
 use crate::runtime::error::ApiError;
 use crate::services::cases::missing_term;
 use crate::services::input::redress_number;
+use crate::services::reach::LANE_WAIT;
 use crate::services::reference::Codes;
 use crate::services::{Api, Call, request_id};
 
@@ -59,14 +62,31 @@ impl Api {
             id = self.0.gate.request_id();
         }
         let decision = self.prepare_disposition(admitted, id, &request).await?;
-        if let Some(island) = self.0.island.as_ref().filter(|_| admitted.on_island) {
-            return Ok(Released::pending(response(&self.spool_decision(island, admitted, id, decision).await?)));
+        let (first, reach) = (RecordId::of_request(id), self.reach(admitted, LANE_WAIT * 2)?);
+        let is_down = reach.routing.holder(first.slot()).is_ok_and(|share| reach.missing.contains(&share.id()));
+        // A final decision waits behind its referral, which may be pending for any group.
+        let must_wait = request.lane == LANE && !reach.missing.is_empty();
+        if admitted.on_island || is_down || must_wait {
+            return Ok(Released::pending(response(&Box::pin(self.defer_decision(admitted, id, decision)).await?)));
         }
         let records =
             self.decision_records(&decision, (&admitted.caller.agency, admitted.at), admitted.left()?).await?;
-        let (first, event) = (RecordId::of_request(id), self.change_event(admitted, DISPOSE.kind, id)?);
+        let event = self.change_event(admitted, DISPOSE.kind, id)?;
         let (command, _) = connected(WriteRecords { records, content: decision.content, event });
-        match self.propose_about(first, admitted, id, command).await? {
+        let outcome = match reach.within(Box::pin(self.propose_about(first, admitted, id, command))).await {
+            // If the proposal still commits, the delivery finds its records and writes nothing.
+            Err(ApiError::Deadline | ApiError::Group(GroupError::Unavailable { .. } | GroupError::Unknown { .. }))
+                if reach.is_sharded() =>
+            {
+                let group = reach.routing.holder(first.slot()).map_or(GroupId::Directory, Share::id);
+                return match Box::pin(self.defer_decision(admitted, id, decision)).await {
+                    Ok(decision) => Ok(Released::pending(response(&decision))),
+                    Err(error) => Err(GroupError::Unknown { group, reason: error.to_string() }.into()),
+                };
+            }
+            outcome => outcome?,
+        };
+        match outcome {
             Outcome::Changed(changed) => {
                 self.close_stays(admitted, first, stays_ended(&decision));
                 Ok(Released::crossings(&changed, response(&decision)))
@@ -76,7 +96,7 @@ impl Api {
         }
     }
 
-    /// Checks a disposition and builds its records, from this node's replicas alone.
+    /// Checks a disposition and builds its records. It succeeds without any other node.
     async fn prepare_disposition(
         &self,
         admitted: &Admitted,

@@ -1,8 +1,9 @@
-//! The earlier crossings of a whole party, from one read of their history rows.
+//! The earlier crossings and issuer records of a whole party, from one parallel round to the groups.
 
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
+use futures_util::future::join_all;
 use model::crossing::Wanted;
 use model::ids::Token;
 use model::limits::CROSSINGS_AT_THE_LANE_MAX;
@@ -14,6 +15,25 @@ use super::lane::Party;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
+use crate::services::document_status::IssuerRecords;
+use crate::services::lane_queries::PartyRows;
+use crate::services::reach::Reach;
+
+/// What the groups returned about a party.
+pub(super) struct Round {
+    /// Its missing groups include those that failed.
+    pub reach: Reach,
+    pub documents: IssuerRecords,
+    recent: Vec<Recent>,
+}
+
+/// A party's history.
+pub(super) struct Histories {
+    /// Of each traveller, then of the vehicle. None: it could not be read, and the lane must ask again.
+    pub crossings: Vec<Option<Vec<Seen>>>,
+    /// What the answer names as missing.
+    pub missing: Vec<String>,
+}
 
 /// A traveller is known by the document shown, or else by name and date of birth.
 fn wanted(presented: &Presented) -> Wanted {
@@ -30,49 +50,98 @@ fn wanted(presented: &Presented) -> Wanted {
 }
 
 impl Api {
-    /// The newest visible crossings of each traveller, and then of the vehicle. None marks a history that could not be read.
-    pub(super) async fn party_history(&self, admitted: &Admitted, party: &Party) -> Vec<Option<Vec<Seen>>> {
-        let failed = |error: &ApiError| tracing::debug!(code = error.code(), "cannot read a crossing history");
+    /// Sends one query to each group in reach.
+    pub(super) async fn fetch_party(&self, mut reach: Reach, party: &Party, histories: Vec<Vec<Token>>) -> Round {
+        let (routing, mut calls) = (reach.routing.clone(), Vec::new());
+        for share in routing.shares() {
+            let shown = party.all().filter_map(|asks| asks.presented.documents.first());
+            let shown = shown.filter(|_| !share.group().has_all_documents());
+            let numbers = shown.filter_map(|shown| self.document_number_token(&shown.number)).collect();
+            calls.push(reach.query(share, PartyRows { histories: histories.clone(), numbers }));
+        }
+        let answers = join_all(calls).await;
+        let (mut recent, mut documents) = (vec![Recent::default(); histories.len()], IssuerRecords::new());
+        for (share, answer) in routing.shares().zip(answers) {
+            match answer {
+                Ok((rows, found)) => {
+                    recent.iter_mut().zip(rows).for_each(|(all, row)| all.merge(row));
+                    documents.insert(share.id(), (share.slots(), found));
+                }
+                Err(error) => {
+                    tracing::debug!(group = %share.id(), code = error.code(), "an inspection lacks a group");
+                    reach.missing.insert(share.id());
+                }
+            }
+        }
+        Round { reach, documents, recent }
+    }
+
+    /// The newest visible crossings of a party.
+    pub(super) async fn party_history(&self, admitted: &Admitted, reach: Reach, party: &Party) -> (Round, Histories) {
         let ring = self.0.records.keys().ring();
         let all: Vec<Wanted> = party.all().map(|asks| wanted(&asks.presented)).collect();
         let tokens: Vec<Vec<Token>> = all
             .iter()
             .map(|it| BTreeSet::from_iter(it.ways()).iter().map(|way| ring.crossing(way)).collect())
             .collect();
-        let mut rows = self.0.store.recent_crossings(&tokens).await.inspect_err(failed).unwrap_or_default().into_iter();
-        let (with_enhanced, mut histories) = (LazyLock::new(|| self.sees_enhanced_documents(admitted)), Vec::new());
-        for wanted in &all {
-            histories.push(match rows.next() {
-                Some(recent) => {
-                    let with_enhanced = !recent.crossings.is_empty() && *with_enhanced;
-                    self.visible_history(admitted, wanted, recent, with_enhanced).await.inspect_err(failed).ok()
-                }
-                None => None,
-            });
+        let mut round = self.fetch_party(reach, party, tokens).await;
+        let (rows, reach) = (std::mem::take(&mut round.recent), &round.reach);
+        let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
+        let (with_enhanced, mut crossings) = (LazyLock::new(|| self.sees_enhanced_documents(admitted)), Vec::new());
+        for (wanted, recent) in all.iter().zip(rows) {
+            let (with_enhanced, mut found) = (!recent.crossings.is_empty() && *with_enhanced, Vec::new());
+            let read = self.visible_history((admitted, with_enhanced), &round, (wanted, recent), &mut found).await;
+            let read = read.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a crossing history"));
+            if read.is_err() && reach.may_defer && missing.is_empty() {
+                missing.push("some crossings".into());
+            }
+            crossings.push((reach.may_defer || (read.is_ok() && reach.missing.is_empty())).then_some(found));
         }
-        histories
+        (round, Histories { crossings, missing })
     }
 
     /// Filters before the limit: if hidden or unrelated crossings fill the rows, it continues in the timeline.
     async fn visible_history(
         &self,
-        admitted: &Admitted,
-        wanted: &Wanted,
-        Recent { crossings, continues_after }: Recent,
-        with_enhanced: bool,
-    ) -> Result<Vec<Seen>, ApiError> {
-        let mut found = Vec::new();
+        (admitted, with_enhanced): (&Admitted, bool),
+        round: &Round,
+        (wanted, Recent { crossings, continues_after }): (&Wanted, Recent),
+        found: &mut Vec<Seen>,
+    ) -> Result<(), ApiError> {
         for record in crossings {
-            let seen = self.open_crossing(admitted, Some(record), with_enhanced).await?;
-            found.extend(seen.filter(|seen| wanted.is(&seen.crossing)));
+            let Some(mut seen) = self.open_crossing(admitted, Some(record), true).await? else { continue };
+            if !with_enhanced {
+                seen.crossing = seen.crossing.without_enhanced_document();
+                if let Some(document) = &seen.crossing.document
+                    && self.is_enhanced_within(&round.reach, &round.documents, &document.number).await?
+                {
+                    seen.crossing.document = None;
+                }
+            }
+            found.extend(wanted.is(&seen.crossing).then_some(seen));
             if found.len() == CROSSINGS_AT_THE_LANE_MAX {
-                return Ok(found);
+                return Ok(());
             }
         }
         if continues_after.is_some() {
             let missing = CROSSINGS_AT_THE_LANE_MAX - found.len();
-            found.extend(Box::pin(self.crossings_after(admitted, wanted, (None, continues_after), missing)).await?.0);
+            let older = Box::pin(self.crossings_after(admitted, wanted, (None, continues_after), missing));
+            found.extend(round.reach.of_all(older).await?.0);
         }
-        Ok(found)
+        Ok(())
+    }
+
+    /// [`Self::is_for_the_lane_alone`], asking other nodes only if the documents at hand cannot tell.
+    pub(super) async fn is_enhanced_within(
+        &self,
+        reach: &Reach,
+        fetched: &IssuerRecords,
+        number: &str,
+    ) -> Result<bool, ApiError> {
+        let known = self.known_documents(number, None, fetched)?;
+        if known.unchecked.is_none() && reach.routing.whole().is_ok() {
+            return known.has_enhanced();
+        }
+        reach.of_all(Box::pin(self.is_for_the_lane_alone(number))).await
     }
 }

@@ -4,15 +4,19 @@
 
 use std::sync::Arc;
 
+use futures_util::future::{join_all, join3};
 use model::access::function::Function;
 use model::audit::beside::Beside;
-use model::audit::event::{EventKind, EventPayload};
+use model::audit::event::{EventKind, EventPayload, Term};
 use model::ids::Purpose;
+use model::island::DEFERRED;
+use model::primary::of_document;
 use model::screen::Hit;
 use proto::v1 as message;
 use search::presented::Presented;
 
-use super::answer::{LookedUp, answer_of};
+use super::answer::{ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, MISSING, WITH_ENHANCED, answer_of};
+use super::history::Round;
 use super::lane::{Lane, Party, check_count, check_device};
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need, PRIMARY};
@@ -21,7 +25,9 @@ use crate::runtime::error::ApiError;
 use crate::services::bands::only_possible;
 use crate::services::documents::is_reported;
 use crate::services::input::Freshness;
+use crate::services::reach::LANE_WAIT;
 use crate::services::screening::{Answered, results};
+use crate::services::shown::Fetched;
 use crate::services::{Api, Call};
 
 /// Whoever asks so stands at a lane, for whichever purpose he says that he asks.
@@ -41,18 +47,43 @@ impl Api {
         let rules = self.rules(Purpose::new(PRIMARY)?)?;
         let questions = party.all().map(|asks| asks.question(admitted.at, &rules, &admitted.cut, &self.0.tables));
         let questions = questions.map(|question| question.with_possible().on_primary().telling_denied()).collect();
-        let Answered { hits, shortened, more_possible, positions, partial, age, denied } =
-            self.ask(admitted, &Arc::new(questions), Freshness::Local).await?;
+        let (questions, reach) = (Arc::new(questions), self.reach(admitted, LANE_WAIT)?);
+        let (journey, mut manifests) = ((lane.mode, request.conveyance.as_str()), Vec::new());
+        for asks in &party.travellers {
+            manifests.push(self.manifest_at_the_lane(admitted, &reach, &asks.presented, journey));
+        }
+        let mut parked = None;
+        let search = async {
+            let answered = self.ask(admitted, &questions, Freshness::Local).await;
+            parked = reach.is_sharded().then(|| admitted.park());
+            answered
+        };
+        let history = Box::pin(self.party_history(admitted, reach.clone(), &party));
+        let (answered, (round, histories), manifests) = join3(Box::pin(search), history, join_all(manifests)).await;
+        drop(parked);
+        let Answered { hits, shortened, more_possible, positions, partial, age, denied } = answered?;
         let as_of = self.as_of(admitted, &positions, age);
         let hits = self.charged_together(admitted, hits)?;
         let wished = hits.iter().flat_map(|hits| notices::wished(admitted, hits, true)).collect();
         let results = hits.iter().flat_map(|hits| results(hits)).collect();
         let overridden = hits.iter().flatten().filter(|hit| hit.overridden.is_some()).count();
         let possible = only_possible(hits.iter().flatten());
-        let mut looked_up = self.look_up(admitted, &party, hits).await;
-        for (asks, found) in party.travellers.iter().zip(&mut looked_up) {
-            found.manifest =
-                self.manifest_at_the_lane(admitted, &asks.presented, (lane.mode, &request.conveyance)).await;
+        let (mut looked_up, mut fetched) = (Vec::new(), Fetched::new());
+        for ((asks, hits), crossings) in party.all().zip(hits).zip(histories.crossings) {
+            // A failure is reported as unchecked, and keeps the hits.
+            let standing = self.standing_at_the_lane(admitted, &round, &asks.presented).unwrap_or_else(|error| {
+                tracing::debug!(code = error.code(), "cannot read a document's status");
+                None
+            });
+            fetched.extend(crossings.iter().flatten().map(|seen| (seen.header.id, Some(seen.stored.clone()))));
+            looked_up.push(LookedUp { hits, standing, crossings, manifest: None });
+        }
+        for (found, (manifest, entry)) in looked_up.iter_mut().zip(manifests) {
+            found.manifest = manifest;
+            fetched.extend(entry.map(|record| (record.header.id, Some(record))));
+        }
+        for (_, documents) in round.documents.into_values() {
+            fetched.extend(documents.into_values().flatten().map(|record| (record.header.id, Some(record))));
         }
         let beside = Beside::of(looked_up.iter().flat_map(LookedUp::told).collect(), Vec::new());
         let inspected = Some(LookedUp::all_kept(&looked_up));
@@ -70,10 +101,17 @@ impl Api {
             partial: partial.then_some(true),
             ..admitted.payload()
         };
+        let mut header = admitted.event(INSPECT.kind);
+        payload.terms.extend(histories.missing.into_iter().map(|value| Term { field: MISSING.into(), value }));
+        if looked_up.iter().filter_map(|found| found.standing.as_ref()).any(|it| it.state == ISSUER_UNCHECKED) {
+            let scope = if self.sees_enhanced_documents(admitted) { WITH_ENHANCED } else { "without-enhanced" };
+            payload.terms.push(Term { field: ISSUER_CHECK.into(), value: scope.into() });
+            header.code = Some(DEFERRED.into());
+        }
         let (body, terms) = answer_of(admitted.request, (&party, looked_up), partial, &payload);
         payload.terms.extend(terms);
-        let unreleased = Unreleased::new(body, Some(as_of), admitted.event(INSPECT.kind), payload);
-        let released = self.release(admitted, unreleased).await?;
+        let unreleased = Unreleased::new(body, Some(as_of), header, payload);
+        let released = self.release_with(admitted, unreleased, &fetched).await?;
         self.0.metrics.overridden(overridden);
         self.0.notices.tell(&admitted.caller.user, wished);
         Ok(released)
@@ -86,32 +124,27 @@ impl Api {
         Ok(counts.into_iter().map(|count| charged.by_ref().take(count).collect()).collect())
     }
 
-    /// Adds document status and history to the hits. A failure of either is reported as unchecked, and keeps the hits.
-    async fn look_up(&self, admitted: &Admitted, party: &Party, hits: Vec<Vec<Hit>>) -> Vec<LookedUp> {
-        let failed = |error: &ApiError| tracing::debug!(code = error.code(), "a lookup of an inspection failed");
-        let (histories, mut all) = (self.party_history(admitted, party).await, Vec::new());
-        for ((asks, hits), crossings) in party.all().zip(hits).zip(histories) {
-            let standing =
-                self.standing_at_the_lane(admitted, &asks.presented).await.inspect_err(failed).ok().flatten();
-            all.push(LookedUp { hits, standing, crossings, manifest: None });
-        }
-        all
-    }
-
     /// None if no document was presented, or if a reader error may conceal one that is reported.
-    pub(super) async fn standing_at_the_lane(
+    pub(super) fn standing_at_the_lane(
         &self,
         admitted: &Admitted,
+        round: &Round,
         presented: &Presented,
     ) -> Result<Option<message::DocumentStanding>, ApiError> {
         let Some((shown, others)) = presented.documents.split_first() else { return Ok(None) };
-        let standing = self.document_standing(admitted, shown).await?;
+        let known = self.known_documents(&shown.number, Some(admitted), &round.documents)?;
+        let known = if round.reach.may_defer { known } else { known.strict() };
+        let mut standing = self.standing_for(admitted, shown, &known)?;
         if is_reported(&standing) {
             return Ok(Some(standing));
         }
-        if let Some(reported) = self.first_reported(admitted, others).await? {
+        if let Some(reported) = self.first_reported(admitted, others)? {
             return Ok(Some(reported));
         }
-        Ok(self.first_reported(admitted, &presented.doubtful_documents).await?.is_none().then_some(standing))
+        // A finding stands even if another group is missing.
+        if known.unchecked.is_some() && of_document(0, &standing.state, standing.holder_differs).is_empty() {
+            standing = message::DocumentStanding { state: ISSUER_UNCHECKED.into(), ..Default::default() };
+        }
+        Ok(self.first_reported(admitted, &presented.doubtful_documents)?.is_none().then_some(standing))
     }
 }

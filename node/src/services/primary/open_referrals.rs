@@ -1,9 +1,11 @@
-//! Who is waiting in secondary, from this node alone. An island cannot know of revoked access, so the list holds only what
+//! Who is waiting in secondary, as far as this node can reach. An island cannot know of revoked access, so the list holds only what
 //! the port's own lanes saw and entered, and only for the agency that referred.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use access::{Act, Object};
+use futures_util::future::{join, join_all};
 use model::access::function::Function;
 use model::access::labels::Labels;
 use model::audit::event::{EventKind, EventPayload};
@@ -11,7 +13,7 @@ use model::crossing::{Crossing, DocumentUsed};
 use model::ids::RecordId;
 use model::island::decides_referral;
 use model::limits::{PAGE_BYTES_MAX, PAGE_MAX};
-use model::record::{AccessLevel, RecordKind, Stamp};
+use model::record::{AccessLevel, RecordKind, Stamp, StoredRecord};
 use model::records::case::secondary::Secondary;
 use model::records::case::{Case, CaseKey, Details};
 use model::ssn;
@@ -23,9 +25,13 @@ use crate::audit::Unreleased;
 use crate::gate::{Admitted, Need};
 use crate::records::DATASET;
 use crate::runtime::error::ApiError;
+use crate::services::document_status::IssuerRecords;
 use crate::services::handlers::Reply;
 use crate::services::islands::PendingKey;
+use crate::services::lane_queries::{OpenReferrals, bytes_max};
 use crate::services::people::result_of;
+use crate::services::reach::{LANE_WAIT, Reach};
+use crate::services::shown::Fetched;
 use crate::services::{Api, Call};
 
 pub(super) const REFERRALS: Call =
@@ -38,7 +44,8 @@ struct Referred {
     id: RecordId,
     created: Stamp,
     case: Case,
-    pending: bool,
+    /// None while it is pending.
+    stored: Option<StoredRecord>,
 }
 
 impl Api {
@@ -55,6 +62,7 @@ impl Api {
             Object { labels, level, creator, enhanced_document: false, owner_approves: false },
         )?;
         let (known, more) = self.known_referrals(admitted).await?;
+        let (reach, mut fetched) = (self.reach(admitted, LANE_WAIT * 3)?, Fetched::new());
         let mut body = message::ReferralsResponse { more, offline: admitted.on_island, ..Default::default() };
         let (mut results, mut decisions, mut bytes) = (Vec::new(), BTreeSet::new(), 0);
         for referred in &known {
@@ -62,46 +70,54 @@ impl Api {
                 continue;
             };
             admitted.left()?;
+            let (ending, is_cut) = self.final_decisions(admitted, &reach, referred, &referral.crossing).await?;
+            body.more |= is_cut;
             // Each decision ends one referral, even among namesakes.
-            if self
-                .final_decisions(admitted, referred, &referral.crossing)
-                .await?
-                .into_iter()
-                .any(|id| decisions.insert(id))
-            {
+            if ending.into_iter().any(|id| decisions.insert(id)) {
                 continue;
             }
             if results.len() == PAGE_MAX || bytes > PAGE_BYTES_MAX {
                 body.more = true;
                 break;
             }
-            let row = self.open_referral(admitted, referred, referral).await;
+            let row = self.open_referral(admitted, &reach, referred, referral).await;
+            fetched.insert(referred.id, referred.stored.clone());
             bytes += row.encoded_len();
             results.push(result_of(referred.id, 0));
             body.referrals.push(row);
         }
         let payload = EventPayload { results, ..admitted.payload() };
-        self.release(admitted, Unreleased::new(body, None, admitted.event(REFERRALS.kind), payload)).await
+        self.release_with(admitted, Unreleased::new(body, None, admitted.event(REFERRALS.kind), payload), &fetched).await
     }
 
     /// The port's pending and open cases, oldest first, and whether some may be missing.
     async fn known_referrals(&self, admitted: &Admitted) -> Result<(Vec<Referred>, bool), ApiError> {
         let (port, agency, mut known) = (&admitted.caller.port, &admitted.caller.agency, BTreeMap::new());
-        let pending = self.pending_decisions(PendingKey::Port { port, refers: true }, LOOKED_AT_MAX).await?;
-        let open = self.0.records.case_token(&CaseKey::list(RecordKind::Secondary, Some(port), true));
-        let stored = self.0.store.timeline(&[open], None, LOOKED_AT_MAX).await?;
-        let more = pending.len().max(stored.len()) >= LOOKED_AT_MAX || self.routing()?.whole().is_err();
+        let token = self.0.records.case_token(&CaseKey::list(RecordKind::Secondary, Some(port), true));
+        let (reach, mut calls, mut stored) = (self.reach(admitted, LANE_WAIT)?, Vec::new(), Vec::new());
+        for share in reach.routing.shares() {
+            let query = OpenReferrals { token, limit: LOOKED_AT_MAX, bytes: bytes_max(share.group()) };
+            calls.push(reach.query(share, query));
+        }
+        let pending = self.pending_decisions((admitted, &reach), PendingKey::Port { port, refers: true }, LOOKED_AT_MAX);
+        let (pending, answers) = join(pending, join_all(calls)).await;
+        let (pending, mut more) = pending?;
+        for answer in answers {
+            let (records, is_cut) = if reach.is_sharded() { answer.unwrap_or((Vec::new(), true)) } else { answer? };
+            stored.extend(records);
+            more |= is_cut;
+        }
+        more |= pending.len().max(stored.len()) >= LOOKED_AT_MAX || reach.routing.whole().is_err();
+        stored.sort_by_key(|record: &StoredRecord| Reverse(record.header.created.at));
         for pending in pending.into_iter().filter(|it| it.header.agency == agency.as_str()) {
             for (id, case) in pending.decision.cases {
-                known.insert(id, Referred { id, created: pending.decided.clone(), case, pending: true });
+                known.insert(id, Referred { id, created: pending.decided.clone(), case, stored: None });
             }
         }
-        for row in stored {
-            let record = self.0.store.get(row.dataset, row.id).await?;
-            if let Some(record) = record.filter(|it| (&it.header.owner, it.header.level) == (agency, AccessLevel::One))
-            {
-                let case = self.0.records.open_as(&record)?;
-                known.insert(row.id, Referred { id: row.id, created: record.header.created, case, pending: false });
+        for record in stored.into_iter().take(LOOKED_AT_MAX) {
+            if (&record.header.owner, record.header.level) == (agency, AccessLevel::One) {
+                let (id, created) = (record.header.id, record.header.created.clone());
+                known.insert(id, Referred { id, created, case: self.0.records.open_as(&record)?, stored: Some(record) });
             }
         }
         let mut known = Vec::from_iter(known.into_values());
@@ -109,29 +125,33 @@ impl Api {
         Ok((known, more))
     }
 
-    /// The pending crossings that would end a referral.
+    /// The pending crossings that would end a referral, and whether some may be missing.
     async fn final_decisions(
         &self,
         admitted: &Admitted,
+        reach: &Reach,
         referred: &Referred,
         referral: &Crossing,
-    ) -> Result<Vec<RecordId>, ApiError> {
-        let all = self.pending_decisions(PendingKey::Encounter(referral.encounter), PAGE_MAX).await?.into_iter();
+    ) -> Result<(Vec<RecordId>, bool), ApiError> {
+        let key = PendingKey::Encounter(referral.encounter);
+        let (all, is_cut) = self.pending_decisions((admitted, reach), key, PAGE_MAX).await?;
         let later = all
+            .into_iter()
             .filter(|it| it.decided.at >= referred.created.at && it.header.agency == admitted.caller.agency.as_str());
         let crossings = later.flat_map(|it| it.decision.crossings);
-        Ok(crossings.filter(|(_, crossing)| decides_referral(crossing, referral)).map(|(id, _)| id).collect())
+        Ok((crossings.filter(|(_, crossing)| decides_referral(crossing, referral)).map(|(id, _)| id).collect(), is_cut))
     }
 
     async fn open_referral(
         &self,
         admitted: &Admitted,
+        reach: &Reach,
         referred: &Referred,
         referral: &Secondary,
     ) -> message::OpenReferral {
         let mut crossing = referral.crossing.clone().without_enhanced_document();
         if let Some(DocumentUsed { number, .. }) = &crossing.document
-            && (ssn::guarded(number) != *number || self.is_for_the_lane_alone(number).await.unwrap_or(true))
+            && (ssn::guarded(number) != *number || self.is_enhanced_within(reach, &IssuerRecords::new(), number).await.unwrap_or(true))
         {
             crossing.document = None;
         }
@@ -155,7 +175,7 @@ impl Api {
             reason: referral.reason.clone(),
             safety: referral.safety.clone(),
             screening_incomplete: referral.screening_incomplete,
-            pending: referred.pending,
+            pending: referred.stored.is_none(),
             waiting_seconds: admitted.at.since(referred.created.at) / 1_000,
         }
     }

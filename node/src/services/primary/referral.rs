@@ -18,6 +18,7 @@ use crate::gate::{Admitted, PRIMARY};
 use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::input::Freshness;
+use crate::services::reach::LANE_WAIT;
 use crate::services::screening::Answered;
 
 const DISCRETION: &str = "Referred at the officer's discretion";
@@ -48,10 +49,11 @@ impl Api {
             party.all().map(|asks| asks.question(lane.at, &rules, &cut, &self.0.tables).with_possible().on_primary());
         let questions = Arc::new(questions.collect());
         let Answered { hits, shortened, partial, .. } = self.ask(&lane, &questions, Freshness::Local).await?;
+        let round = self.fetch_party(self.reach(&lane, LANE_WAIT)?, &party, Vec::new()).await;
         let (mut matches, mut looked_up) = (Vec::new(), Vec::new());
         for (query, (asks, hits)) in party.all().zip(hits).enumerate() {
             let (whom, standing) =
-                (party.whom(query), self.standing_at_the_lane(&lane, &asks.presented).await.ok().flatten());
+                (party.whom(query), self.standing_at_the_lane(&lane, &round, &asks.presented).ok().flatten());
             for hit in &hits {
                 if of_hits(whom, std::slice::from_ref(hit)).iter().any(|it| it.cause.rule().referral.is_some()) {
                     let shown = Some((hit.action, hit.score.parts()));

@@ -58,7 +58,7 @@ async fn record(cx: &Cx) -> Result<String, Error> {
     }
     let answer = cx.call(primary::DISPOSE, request).await?;
     let mut message = vec![match answer["pending"].as_bool() {
-        Some(true) => "The decision is stored at this port, and is delivered when it reconnects.".to_string(),
+        Some(true) => "The decision is stored at this port or in the audit log, and is delivered later.".to_string(),
         _ => "The crossing was recorded. The port is connected again, so conclude the inspection as usual.".to_string(),
     }];
     let text = |value: &Value| value.as_str().filter(|text| !text.is_empty()).map(str::to_owned);

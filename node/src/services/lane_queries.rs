@@ -1,0 +1,94 @@
+//! The reads of lanes and islands that may run on another node.
+
+use std::collections::BTreeMap;
+
+use model::audit::found_by::FoundBy;
+use model::audit::leaf::StoredLeaf;
+use model::ids::Token;
+use model::island::Episode;
+use model::limits::PAGE_MAX;
+use model::record::{RecordKind, RecordState, StoredRecord};
+use model::storage::tables::{LEAVES, UNDELIVERED};
+use model::storage::{Recent, Result};
+use raft::group::Group;
+use raft::machine::State;
+
+use crate::records::DATASET;
+use crate::runtime::queries::queries;
+
+/// Episodes of each node that the status tells.
+const EPISODES_TOLD: usize = 8;
+/// Undelivered decisions that the status counts in a log.
+const UNDELIVERED_COUNTED_MAX: usize = 100_000;
+
+/// Travel documents by the token of their number.
+pub(crate) type ByNumber = BTreeMap<Token, Vec<StoredRecord>>;
+
+/// The encrypted bytes after which a list from a group is cut.
+pub(super) fn bytes_max(group: &Group) -> usize {
+    if group.is_mirror() { 1 << 20 } else { usize::MAX }
+}
+
+pub(super) fn is_active_document(record: &StoredRecord) -> bool {
+    record.header.state == RecordState::Active
+        && matches!(record.header.kind, RecordKind::TravelDocument | RecordKind::EnhancedDocument)
+}
+
+/// The active documents with a number. Lookouts and subject records have the same tokens.
+pub(super) fn documents_in(state: State<'_>, number: Token) -> Result<Vec<StoredRecord>> {
+    let mut found = Vec::new();
+    for (_, id) in state.with_token(number, usize::MAX)?.into_iter().filter(|(dataset, _)| *dataset == DATASET) {
+        found.extend(state.record(DATASET, id)?.filter(is_active_document));
+    }
+    Ok(found)
+}
+
+queries! {
+    /// All that an inspection needs from one group.
+    light PartyRows { histories: Vec<Vec<Token>>, numbers: Vec<Token> } -> (Vec<Recent>, ByNumber) = |state, slots| {
+        let (mut recent, mut documents) = (Vec::new(), ByNumber::new());
+        for tokens in histories {
+            recent.push(state.recent_crossings(tokens, slots)?);
+        }
+        for number in numbers {
+            documents.insert(*number, documents_in(state, *number)?);
+        }
+        Ok((recent, documents))
+    };
+
+    /// The newest cases with a token, and whether the list is cut.
+    heavy OpenReferrals { token: Token, limit: usize, bytes: usize } -> (Vec<StoredRecord>, bool) = |state, _| {
+        let (mut found, mut size) = (Vec::new(), 0);
+        for row in state.timed(*token, None, *limit)? {
+            let Some(record) = state.record(row.dataset, row.id)? else { continue };
+            size += record.sealed.ciphertext.len();
+            if size > *bytes {
+                return Ok((found, true));
+            }
+            found.push(record);
+        }
+        Ok((found, false))
+    };
+
+    /// The undelivered decisions among the newest with a token, and whether the list is cut.
+    light PendingDecisions { token: Token, limit: usize, bytes: usize } -> (Vec<(u64, StoredLeaf)>, bool) = |state, _| {
+        let (mut found, mut size) = (Vec::new(), 0);
+        for index in state.newest_found(&[FoundBy::Token(*token)], u64::MAX, *limit)? {
+            if UNDELIVERED.get(state.0, &index)?.is_some() {
+                let Some(leaf) = LEAVES.get(state.0, &index)? else { return Ok((found, true)) };
+                size += leaf.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
+                if size > *bytes {
+                    return Ok((found, true));
+                }
+                found.push((index, leaf));
+            }
+        }
+        Ok((found, false))
+    };
+
+    /// The newest episodes, and the number of undelivered decisions.
+    heavy IslandBacklog {} -> (Vec<Episode>, u64) = |state, _| {
+        let undelivered = UNDELIVERED.scan(state.0).count(UNDELIVERED_COUNTED_MAX)?;
+        Ok((state.episodes(PAGE_MAX, EPISODES_TOLD)?, undelivered as u64))
+    };
+}

@@ -1,0 +1,103 @@
+//! A port's lanes while a records group is down.
+
+use model::ids::{GroupId, RecordId};
+use proto::v1;
+use serde_json::{Value, json};
+
+use super::PORT;
+use crate::cluster::people::Person;
+use crate::cluster::{Cluster, new_id, until};
+
+const LOST: GroupId = GroupId::Records(1);
+
+fn try_call(cluster: &Cluster, method: &str, request: Value) -> Result<Value, String> {
+    let channel = cluster.run(PORT, async |channel| channel);
+    cluster.call_json(channel.clone(), &Person::new(&channel, "officer"), method, request)
+}
+
+fn call(cluster: &Cluster, method: &str, request: Value) -> Value {
+    try_call(cluster, method, request).unwrap()
+}
+
+fn eventually(cluster: &Cluster, method: &str, request: Value, holds: impl Fn(&Value) -> bool) -> Value {
+    for _ in 0..600 {
+        if let Some(answer) = try_call(cluster, method, request.clone()).ok().filter(&holds) {
+            return answer;
+        }
+        cluster.run(PORT, async |_| tokio::time::sleep(std::time::Duration::from_millis(100)).await);
+    }
+    panic!("{method}: {:?}", try_call(cluster, method, request));
+}
+
+fn is_lost(cluster: &Cluster, id: RecordId) -> bool {
+    cluster.node(PORT).groups().routing().unwrap().holder(id.slot()).unwrap().id() == LOST
+}
+
+/// The number of a new passport of Ann Lee in the group that will be lost.
+fn issue(cluster: &Cluster, status: &str, series: char) -> String {
+    let is_placed = |number: &String| {
+        let document = json!({ "kind": "passport", "number": number, "country": "DEU", "names": ["Ann Lee"],
+            "birth_date": "1970-01-02", "status": status });
+        let created = call(cluster, "Documents/Create", json!({ "document": document }));
+        is_lost(cluster, created["id"].as_str().unwrap().parse().unwrap())
+    };
+    (10..99).map(|serial| format!("{series}44773{serial}")).find(is_placed).unwrap()
+}
+
+fn impostor(number: &str) -> Value {
+    json!({ "name": "Boris Quist", "birth_date": "1991-08-23", "document": number, "document_country": "DEU" })
+}
+
+fn party(number: &str) -> Value {
+    json!({ "lane": "1", "travellers": [impostor(number)] })
+}
+
+fn lose(cluster: &mut Cluster) -> [usize; 2] {
+    let stopped = cluster.lose(LOST);
+    let is_silent = async || cluster.group(PORT, LOST).staleness().is_none_or(|age| age.as_secs() > 5);
+    cluster.run(PORT, async |_| until("the port misses the group", is_silent).await);
+    stopped
+}
+
+#[test]
+fn a_lane_goes_on_without_a_group_and_the_rest_is_done_when_it_returns() {
+    let mut cluster = Cluster::start().sharded();
+    let (valid, stolen) = (issue(&cluster, "valid", 'C'), issue(&cluster, "stolen", 'X'));
+    let whole = call(&cluster, "Primary/Inspect", party(&valid));
+    assert!(whole["travellers"][0]["document"]["holder_differs"] == true && whole["unchecked"] == json!([]), "{whole}");
+
+    let stopped = lose(&mut cluster);
+    let reported = call(&cluster, "Primary/Inspect", party(&stolen));
+    assert!(reported["advice"] == "refer" && reported["travellers"][0]["document"]["state"] == "stolen", "{reported}");
+    assert_eq!(call(&cluster, "Screening/Screen", json!({ "document": stolen }))["document_state"], "stolen");
+    let passed = call(&cluster, "Primary/Inspect", party(&valid));
+    let gaps = json!(["traveller 1: issuer record not checked", "history: records-1 could not be read"]);
+    assert!(passed["advice"] == "go" && passed["unchecked"] == gaps, "{passed}");
+    let id = std::iter::repeat_with(new_id).find(|id| is_lost(&cluster, RecordId::of_request(*id))).unwrap();
+    let decision = json!({ "request_id": id.to_string(), "encounter": passed["encounter"], "lane": "1",
+        "travellers": [{ "traveller": impostor(&valid), "disposition": "admitted" }] });
+    let pending = call(&cluster, "Primary/Dispose", decision.clone());
+    assert_eq!(pending["pending"], true);
+    assert_eq!(call(&cluster, "Primary/Dispose", decision), pending);
+    assert_eq!(call(&cluster, "Primary/Referrals", json!({}))["more"], true);
+
+    for node in stopped {
+        cluster.restart(node);
+    }
+    let late = eventually(&cluster, "Islands/LateHits", json!({}), |it| it["answers"] != json!([]));
+    assert_eq!(late["answers"][0]["encounter"], passed["encounter"]);
+    assert_eq!(late["answers"][0]["documents"][0]["state"], "holder-mismatch");
+    let is_delivered = |it: &Value| it["crossings"][0]["id"] == pending["crossings"][0];
+    eventually(&cluster, "Primary/Crossings", json!({ "document": valid }), is_delivered);
+    assert_eq!(call(&cluster, "Audit/Shown", json!({ "receipt": passed["audit"]["receipt"] }))["compared"], "same");
+}
+
+#[test]
+fn a_lane_asks_again_if_the_issuer_record_is_required() {
+    let mut cluster = Cluster::start().sharded();
+    cluster.rebalance(v1::RebalanceRequest { require_issuer_record: Some(true), ..Default::default() });
+    assert_eq!(call(&cluster, "Primary/Inspect", party("C4477310"))["advice"], "go");
+    lose(&mut cluster);
+    let answer = call(&cluster, "Primary/Inspect", party("C4477310"));
+    assert!(answer["advice"] == "ask-again" && answer["partial"] == false, "{answer}");
+}

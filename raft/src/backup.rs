@@ -62,7 +62,17 @@ impl Replica {
 
     /// Reads its state at one moment.
     pub fn read<T>(&self, read: impl FnOnce(State<'_>) -> Result<T>) -> Result<T> {
-        self.machine.read(read)
+        self.refuse_mirror()?;
+        let result = self.machine.read(read);
+        self.refuse_mirror().and(result)
+    }
+
+    /// A replica can move away at any time. Reads then go to a mirror, and the replica's store is wiped.
+    fn refuse_mirror(&self) -> Result<()> {
+        match self.machine.serving_mirror() {
+            Some(_) => Err(StorageError::Snapshot(format!("the replica of {} has left this node", self.group()))),
+            None => Ok(()),
+        }
     }
 
     /// The last entry that it has applied, and of an audit group its log then.
@@ -75,6 +85,10 @@ impl Replica {
     pub async fn checkpoint(&self) -> Result<Checkpoint> {
         let (store, kept) = (self.machine.store().clone(), self.machine.sending(CHECKPOINT));
         let position = self.machine.checkpoint(CHECKPOINT).await?;
+        if let Err(error) = self.refuse_mirror() {
+            store.remove_checkpoint(CHECKPOINT).await?;
+            return Err(error);
+        }
         let state = backup::State { at: position.applied.map(Mark::from), time: position.time, files: Vec::new() };
         Ok(Checkpoint { state, files: store.manifest(CHECKPOINT).await?, store, _kept: kept })
     }

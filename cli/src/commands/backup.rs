@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use client::{Client, ClientError};
+use client::Client;
 use futures_util::future::join_all;
 use model::access::function::Function;
 use model::audit::note::Note;
@@ -15,7 +15,7 @@ use crate::error::CliError;
 use crate::files::write_atomically;
 use crate::progress::Progress;
 use crate::signing_key;
-use crate::view::backup::{Approved, Backups, Kept};
+use crate::view::backup::{Approved, Coverage};
 
 /// Between two looks at how far it is.
 const LOOK: Duration = Duration::from_millis(300);
@@ -26,7 +26,7 @@ const REACH_MAX: Duration = Duration::from_secs(5);
 #[derive(Debug, clap::Subcommand)]
 #[command(after_help = HELP)]
 pub enum Command {
-    /// Show the newest backup of each node in the context, and the time up to which it is complete.
+    /// Show the newest backup of each node in the context, and the time up to which each group is covered.
     Status,
     /// Start a backup on every node that keeps backups, and wait for completion.
     Now {
@@ -51,7 +51,8 @@ Examples:
   portcullis backup status
   portcullis backup now
   portcullis backup approve plan.txt --accept-the-loss
-JSON: {\"nodes\":[{\"endpoint\",\"node\"|null,\"keeps\",\"newest\"|null,\"begun\"|null,\"complete_until\"|null,\"oldest\"|null,\"failure\"|null}]}";
+JSON: {\"nodes\":[{\"endpoint\",\"node\"|null,\"keeps\",\"newest\"|null,\"begun\"|null,\"complete_until\"|null,\"oldest\"|null,\"failure\"|null}],
+       \"groups\":[{\"group\",\"nodes\",\"complete_until\"|null}],\"uncovered\"}";
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
@@ -60,7 +61,7 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Now { wait } => now(&globals.client_for(Function::ClusterAdministration)?, wait).await?,
         Command::Approve { plan, accept_the_loss } => return approve(globals, &plan, accept_the_loss),
     };
-    globals.output.show(&backups, Backups::to_text)
+    globals.output.show(&backups, Coverage::to_text)
 }
 
 fn endpoint(node: &Client) -> String {
@@ -68,20 +69,19 @@ fn endpoint(node: &Client) -> String {
 }
 
 /// Fails where no node answers.
-async fn status(client: &Client) -> Result<Backups, CliError> {
+async fn status(client: &Client) -> Result<Coverage, CliError> {
     let nodes = client.per_endpoint(REACH_MAX);
     let mut answers = join_all(nodes.iter().map(Client::backup_status)).await;
     if answers.iter().all(Result::is_err) {
         answers.pop().transpose()?;
     }
-    let kept = |(node, answer): (&Client, Result<_, ClientError>)| Kept::of(endpoint(node), answer);
-    Ok(Backups { nodes: nodes.iter().zip(answers).map(kept).collect() })
+    Ok(Coverage::of(nodes.iter().map(endpoint).zip(answers).collect()))
 }
 
-async fn now(client: &Client, wait: u64) -> Result<Backups, CliError> {
+async fn now(client: &Client, wait: u64) -> Result<Coverage, CliError> {
     let (before, nodes) = (status(client).await?, client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)));
     let mut waiting = Vec::new();
-    for (node, _) in nodes.iter().zip(&before.nodes).filter(|(_, kept)| kept.keeps) {
+    for (node, _) in nodes.iter().zip(&before.backups.nodes).filter(|(_, kept)| kept.keeps) {
         waiting.push((node, node.take_backup().await?.now_ms));
     }
     if waiting.is_empty() {

@@ -1,5 +1,6 @@
 //! The backups of nodes, and the plan of a restore.
 
+use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use client::{ClientError, v1};
@@ -71,6 +72,63 @@ impl Backups {
             rows.push(vec![node, endpoint.clone(), newest.to_string(), until.to_string(), oldest.to_string()]);
         }
         [super::columns(&["node", "address", "newest", "complete until", "back to"], rows), failures].concat()
+    }
+}
+
+/// The backups by node and by group.
+#[derive(Debug, Serialize)]
+pub(crate) struct Coverage {
+    #[serde(flatten)]
+    pub backups: Backups,
+    groups: Vec<CoveredGroup>,
+    /// The groups that no answering node backs up.
+    uncovered: Vec<String>,
+}
+
+#[derive(Debug, Serialize)]
+struct CoveredGroup {
+    group: String,
+    nodes: Vec<u64>,
+    complete_until: Option<String>,
+}
+
+/// For each group, the nodes that back it up and the latest time until which one of them is complete, or 0.
+pub(crate) fn by_group<'a>(answers: impl Iterator<Item = &'a v1::BackupsResponse>) -> BTreeMap<String, (Vec<u64>, u64)> {
+    let mut groups = BTreeMap::<String, (Vec<u64>, u64)>::new();
+    let answers = Vec::from_iter(answers);
+    for told in answers.iter().flat_map(|answer| &answer.groups) {
+        groups.entry(told.group.clone()).or_default();
+    }
+    for (group, (nodes, until)) in &mut groups {
+        for answer in answers.iter().filter(|answer| answer.keeps) {
+            // An older node lists no groups, and backs up all of them.
+            let unlisted = if answer.groups.is_empty() { answer.complete_ms } else { 0 };
+            let ms = answer.groups.iter().find(|told| told.group == *group).map_or(unlisted, |told| told.complete_ms);
+            nodes.extend((ms > 0).then_some(answer.node));
+            *until = ms.max(*until);
+        }
+    }
+    groups
+}
+
+impl Coverage {
+    /// From the answer at each endpoint.
+    pub fn of(answers: Vec<(String, Result<v1::BackupsResponse, ClientError>)>) -> Self {
+        let mut groups = Vec::new();
+        for (group, (nodes, ms)) in by_group(answers.iter().filter_map(|(_, answer)| answer.as_ref().ok())) {
+            groups.push(CoveredGroup { group, nodes, complete_until: (ms > 0).then(|| UnixMillis(ms).rfc3339()) });
+        }
+        let uncovered = groups.iter().filter(|it| it.nodes.is_empty()).map(|it| it.group.clone()).collect();
+        let nodes = answers.into_iter().map(|(endpoint, answer)| Kept::of(endpoint, answer)).collect();
+        Self { backups: Backups { nodes }, groups, uncovered }
+    }
+
+    pub fn to_text(&self) -> String {
+        let rows = self.groups.iter().map(|it| {
+            let nodes = Vec::from_iter(it.nodes.iter().map(u64::to_string)).join(",");
+            vec![it.group.clone(), it.complete_until.as_deref().unwrap_or("NOT COVERED").to_string(), nodes]
+        });
+        [self.backups.to_text(), super::columns(&["group", "complete until", "on nodes"], rows)].join("\n")
     }
 }
 

@@ -205,6 +205,13 @@ impl Diagnosis {
                     "wait if it has just started; otherwise check its network link and disk (`portcullis top`)",
                 );
             }
+            let has_mirror = |it: &&Seen| it.now.status.groups.iter().any(|it| it.group == *name && it.role == "mirror");
+            for node in seen.iter().filter(has_mirror).map(Seen::node).filter(|node| !is_lost(*node)) {
+                if age(node).is_some_and(|age| !(0.0..COPY_SECONDS).contains(&age)) {
+                    let remedy = "wait if it has just started; otherwise check its link to the core nodes";
+                    self.warning("lagging-replica", Some(node), format!("its mirror of {name} is stale"), remedy);
+                }
+            }
             let waiting = [&best.before, &best.now].map(|report| report.samples.sum("group_outbox_messages", &label));
             if waiting.iter().all(|count| *count > 0.0) && best.rose("group_outbox_delivered_total", &label) == 0.0 {
                 let what = format!("{} messages from {name} are queued and none is being delivered", waiting[1]);
@@ -451,7 +458,14 @@ impl Diagnosis {
                 format!("the backups end at {}", UnixMillis(ms).rfc3339_seconds()),
                 remedy,
             ),
-            Some(_) => {}
+            Some(_) => {
+                for (group, (_, ms)) in crate::view::backup::by_group(kept()) {
+                    if ms == 0 || age(ms) >= BACKUP_MS {
+                        let what = format!("no node that answered has a current backup of {group}");
+                        self.fault("missing-backup", None, what, remedy);
+                    }
+                }
+            }
         }
     }
 

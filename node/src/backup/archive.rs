@@ -12,12 +12,12 @@
 //! An object is the number of a root key in four bytes, a nonce in twelve, and AES-256-GCM under that key; its name is its digest. A manifest
 //! is written after all that it names, so what a crash leaves is no part of any backup.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::audit::note::{Note, Signature, SignerKey};
 use model::backup::{Chain, Digest, FORMAT, Manifest};
-use model::ids::ClusterId;
+use model::ids::{ClusterId, GroupId};
 use model::seal::{AES_256_GCM, Keyring, Scope, SealError, Sealed};
 use model::time::UnixMillis;
 use sha2::{Digest as _, Sha256};
@@ -26,7 +26,7 @@ use super::{BackupError, Result, Vault, refused};
 
 /// The folder of the objects of states.
 pub(super) const OBJECTS: &str = "objects";
-const OWNER: &str = "OWNER";
+pub(super) const OWNER: &str = "OWNER";
 const BACKUP: &str = "backup-";
 const MANIFEST: &str = ".manifest";
 
@@ -210,15 +210,45 @@ impl Archive {
         Ok(((!chain.0.is_empty()).then(|| Found { archive: self.clone(), name: name.to_string(), chain }), fault))
     }
 
+    /// Whether a backup is the last of a group that has moved away, and no other node's backup has passed it.
+    fn is_last_of_a_group(
+        &self,
+        (name, first): (&str, &Manifest),
+        newer: &[Manifest],
+        elsewhere: &BTreeMap<GroupId, u64>,
+    ) -> Result<bool> {
+        let mut moved = Vec::from_iter(newer.iter().take(1).flat_map(|newest| newest.missing()));
+        moved.retain(|group| first.groups.contains_key(group) && !newer.iter().any(|it| it.groups.contains_key(group)));
+        if moved.is_empty() {
+            return Ok(false);
+        }
+        let count = self.list(name)?.iter().filter(|file| file.ends_with(MANIFEST)).count();
+        let parts = match self.manifest(name, count.saturating_sub(1)) {
+            Ok(Some((_, last))) => last.groups,
+            Err(BackupError::Io { .. }) => return Ok(true),
+            _ => first.groups.clone(),
+        };
+        Ok(moved.iter().any(|group| elsewhere.get(group) < parts.get(group).map(|part| &part.end.index)))
+    }
+
     /// Removes the backups from before a time but for the newest so many, and the objects that only they had: nobody pushes out what he
     /// wants gone by asking for new ones. Returns the first manifests of those that stay.
-    pub(super) fn prune(&self, keep: usize, before: UnixMillis) -> Result<Vec<Manifest>> {
+    /// `elsewhere` has the last entry of each group that other nodes have backed up.
+    pub(super) fn prune(&self, keep: usize, before: UnixMillis, elsewhere: &BTreeMap<GroupId, u64>) -> Result<Vec<Manifest>> {
         let (mut kept, mut all_known) = (Vec::<Manifest>::new(), true);
         for name in self.backups()?.into_iter().rev() {
             // One that is damaged takes the place of none that is whole, and nothing goes that it may name.
-            match self.manifest(&name, 0).ok().flatten() {
-                Some((_, manifest)) if kept.len() < keep || manifest.time >= before => kept.push(manifest),
-                None if kept.len() < keep || kept.last().is_some_and(|newer| newer.time >= before) => all_known = false,
+            match self.manifest(&name, 0) {
+                Ok(Some((_, first))) => {
+                    let is_recent = kept.len() < keep || first.time >= before;
+                    match is_recent || self.is_last_of_a_group((&name, &first), &kept, elsewhere)? {
+                        true => kept.push(first),
+                        false => self.io(&name, self.vault.remove(&name))?,
+                    }
+                }
+                // A failed read says nothing about the backup.
+                Err(BackupError::Io { .. }) => all_known = false,
+                _ if kept.len() < keep || kept.last().is_some_and(|newer| newer.time >= before) => all_known = false,
                 _ => self.io(&name, self.vault.remove(&name))?,
             }
         }

@@ -98,19 +98,19 @@ fn what_two_backups_share_is_written_once_mended_by_the_second_and_goes_with_the
     assert_eq!(back_up(&archive, &["other", "first"]), 2 * one);
     verified(&archive).expect("all three are whole");
     back_up(&archive, &["other"]);
-    assert_eq!(archive.prune(2, WRITTEN).expect("prunes").len(), 4, "what is young stays, however many follow");
-    assert_eq!((archive.prune(2, LATER).expect("prunes").len(), objects().len()), (2, 2));
+    assert_eq!(archive.prune(2, WRITTEN, &BTreeMap::new()).expect("prunes").len(), 4, "what is young stays, however many follow");
+    assert_eq!((archive.prune(2, LATER, &BTreeMap::new()).expect("prunes").len(), objects().len()), (2, 2));
 
     // One that is damaged counts for none, and nothing goes that it may name.
     back_up(&archive, &["third"]);
     std::fs::write(dir.path().join("backup-00000005/00000000.manifest"), "rot").expect("writes");
-    archive.prune(1, LATER).expect("prunes");
+    archive.prune(1, LATER, &BTreeMap::new()).expect("prunes");
     assert_eq!(
         (archive.backups().expect("lists").join(" "), objects().len()),
         ("backup-00000004 backup-00000005".into(), 3)
     );
     back_up(&archive, &["other"]);
-    archive.prune(1, LATER).expect("prunes");
+    archive.prune(1, LATER, &BTreeMap::new()).expect("prunes");
     assert_eq!((verified(&archive).expect("is whole"), objects().len()), (12, 1));
 }
 
@@ -132,4 +132,27 @@ fn the_fixture_of_a_backup_is_read_and_is_what_is_written() {
         kept.vault.write(name, &from_hex(bytes).expect("hexadecimal")).expect("writes");
     }
     assert_eq!(verified(&kept).expect("is whole"), 22);
+}
+
+#[test]
+fn the_last_backup_of_a_moved_group_stays_until_another_node_has_passed_it() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (archive, moved) = (archive(&dir), GroupId::Records(1));
+    back_up(&archive, &["rows"]);
+    let (_, plain) = archive.manifest("backup-00000001", 0).expect("reads").expect("is there");
+    let with_group = |index| {
+        let (mut manifest, mut part) = (plain.clone(), plain.groups[&GroupId::Directory].clone());
+        part.end.index = index;
+        manifest.groups.insert(moved, part);
+        manifest
+    };
+    let without = Manifest { behind: vec![moved], ..plain.clone() };
+    for (backup, number, manifest) in [(2, 0, with_group(3)), (3, 0, with_group(5)), (3, 1, with_group(9)), (4, 0, without)] {
+        archive.seal(&format!("backup-{backup:08}"), number, &manifest).expect("writes");
+    }
+    for (end, expected) in [(None, vec![3, 4]), (Some(8), vec![3, 4]), (Some(9), vec![4])] {
+        archive.prune(1, LATER, &BTreeMap::from_iter(end.map(|end| (moved, end)))).expect("prunes");
+        let left: Vec<u64> = archive.backups().expect("lists").iter().filter_map(|name| number_of(name)).collect();
+        assert_eq!(left, expected, "{end:?}");
+    }
 }

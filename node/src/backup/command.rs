@@ -19,12 +19,13 @@ use raft::storage::Engine;
 use raft::storage::rocks::{Limits, RocksEngine};
 use serde_json::json;
 
-use super::restore::{NO_SIGNERS, can_be_approved, carry_out_with, rehearse_with};
+use super::restore::{NO_SIGNERS, can_be_approved, carry_out_with, refuse_uncovered, rehearse_with};
 use super::take::Writer;
-use super::{Archive, BackupError, Directory, Found, Result, pick, refused};
+use super::{Archive, BackupError, Directory, Found, Result, pick, places, refused};
 use crate::runtime::env::{SystemClock, Work};
 use crate::runtime::identity::Identity;
 use crate::runtime::topology::members_of;
+use crate::runtime::vault::as_url;
 
 /// Mebibytes for the stores that are read or made.
 const MEMORY_MIB: u32 = 256;
@@ -46,7 +47,7 @@ Then start each node on its directory, without --cluster-id and --join.";
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-node", after_help = EXIT_CODES)]
 enum Command {
-    /// Verify backups, or back up a stopped node.
+    /// List or verify backups, or back up a stopped node.
     #[command(subcommand, after_help = EXIT_CODES)]
     Backup(Backup),
     /// Restore backups into a new cluster.
@@ -56,10 +57,19 @@ enum Command {
 
 #[derive(Debug, clap::Subcommand)]
 enum Backup {
+    /// Show which backup covers each group. Reads only manifests, and exits with 2 if a group has no backup.
+    ///
+    /// Prints JSON: {"backups":[{"place","backup","node","complete","groups","missing"}],
+    /// "groups":[{"group","place","backup","index","complete_until"}],"uncovered"}.
+    #[command(after_help = EXIT_CODES)]
+    List {
+        #[command(flatten)]
+        from: From,
+    },
     /// Verify every byte of every backup against the cluster's signatures.
     ///
     /// Prints one JSON line per backup:
-    /// {"place","backup","node","salvaged","from","complete_until","bytes","ok","error"}.
+    /// {"place","backup","node","salvaged","from","complete_until","complete","missing","bytes","ok","error"}.
     #[command(after_help = EXIT_CODES)]
     Verify {
         #[command(flatten)]
@@ -72,7 +82,7 @@ enum Backup {
         /// Data directory of the stopped node
         #[arg(long, value_name = "DIR")]
         data_dir: PathBuf,
-        /// An empty directory for the backup
+        /// An empty directory or s3://BUCKET/PREFIX for the backup
         #[arg(long, value_name = "DIR")]
         to: PathBuf,
         /// Skip a damaged group, to be restored from another backup
@@ -140,7 +150,8 @@ struct Key {
 
 #[derive(Debug, clap::Args)]
 struct From {
-    /// A node's --backup-dir, or a copy (repeatable); each group is restored from its most complete backup
+    /// A node's --backup-dir, a copy, or the parent of several, as a directory or s3://BUCKET/PREFIX (repeatable);
+    /// each group is restored from its most complete backup
     #[arg(long, value_name = "DIR", required = true)]
     from: Vec<PathBuf>,
     #[command(flatten)]
@@ -186,6 +197,11 @@ pub fn asked(arguments: &[String]) -> Option<u8> {
 
 async fn run(command: Command) -> Result<()> {
     match command {
+        Command::Backup(Backup::List { from }) => {
+            let (list, uncovered) = places::coverage(&gather(&from.archives().await?, None)?)?;
+            print(list)?;
+            refuse_uncovered(&uncovered)
+        }
         Command::Backup(Backup::Verify { from }) => verify(&from.archives().await?),
         Command::Backup(Backup::Salvage { data_dir, to, without, key }) => {
             salvage(&data_dir, to, &without, key.ring().await?).await
@@ -196,8 +212,7 @@ async fn run(command: Command) -> Result<()> {
             say("note: purged records stay purged only if a --from has the cluster's newest `ledger` folder");
             let mut wish = Wish { reason, planned: SystemClock.now(), members, turned_back: BTreeMap::new() };
             if let Some(until) = until {
-                let all = found.iter().flat_map(|found| &found.chain.0).flat_map(|(_, it)| it.groups.keys().copied());
-                let all: BTreeSet<GroupId> = all.filter(|group| group.is_records()).collect();
+                let all: BTreeSet<GroupId> = pick(&found, &wish)?.into_keys().filter(|it| it.is_records()).collect();
                 wish = wish.turning_back(&if group.is_empty() { all } else { group.into_iter().collect() }, until);
             }
             let (picks, place) = (pick(&found, &wish)?, Empty::at(scratch)?);
@@ -249,11 +264,16 @@ impl Key {
 impl From {
     async fn archives(&self) -> Result<Vec<Archive>> {
         let ring = Arc::new(self.key.ring().await?);
-        Ok(self
-            .from
-            .iter()
-            .map(|dir| Archive { vault: Arc::new(Directory(dir.clone())), ring: ring.clone() })
-            .collect())
+        let mut vaults = Vec::new();
+        for place in &self.from {
+            let vault = places::open(place)?;
+            let folders = at(place, places::node_folders(&*vault))?;
+            vaults.extend(folders.is_empty().then_some(vault));
+            for folder in folders {
+                vaults.push(places::open(&place.join(folder))?);
+            }
+        }
+        Ok(vaults.into_iter().map(|vault| Archive { vault, ring: ring.clone() }).collect())
     }
 }
 
@@ -312,6 +332,13 @@ fn gather(archives: &[Archive], ignore_after: Option<UnixMillis>) -> Result<Vec<
     for archive in archives {
         for name in archive.backups()? {
             let (found, fault) = archive.find(&name)?;
+            // An outage of the store must not pass for the end of a backup.
+            let fault = match fault {
+                Some(error @ BackupError::Io { .. }) if as_url(Path::new(&archive.vault.place())).is_some() => {
+                    return Err(error);
+                }
+                fault => fault,
+            };
             fault.iter().for_each(|fault| say(format!("warning: {fault}; it is not used, nor what follows it")));
             all.extend(found);
         }
@@ -343,6 +370,8 @@ fn verify(archives: &[Archive]) -> Result<()> {
                 "salvaged": first.map(|first| first.salvaged),
                 "from": first.map(|first| first.time.rfc3339()),
                 "complete_until": last.map(|last| last.time.rfc3339()),
+                "complete": last.map(|last| last.behind.is_empty()),
+                "missing": last.map(|last| Vec::from_iter(last.missing())),
                 "bytes": bytes.as_ref().ok(),
                 "ok": bytes.is_ok(),
                 "error": bytes.as_ref().err().map(ToString::to_string),
@@ -362,21 +391,38 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
     ring.put_in_force(ring.root_marks().last().map_or(0, |newest| newest.id));
     // A node that runs holds its lock.
     let log = engine.log()?;
-    let archive = Archive { vault: Arc::new(Directory(Empty::at(to)?.0)), ring: Arc::new(ring) };
+    let archive = Archive { vault: places::open(&to)?, ring: Arc::new(ring) };
+    if as_url(&to).is_none() {
+        Empty::at(to)?;
+    } else if !archive.list("")?.is_empty() {
+        return Err(refused(format!("{} is not empty; nothing was changed", to.display())));
+    }
+    let mut behind = Vec::new();
     let writer = Writer { name: archive.next()?, archive, work: Work::Threads, got_on: &|_| {} };
     let (mut left, mut groups) = (BTreeSet::from_iter(identity.groups.iter().copied()), BTreeMap::new());
     while let Some(group) = left.pop_first() {
         if without.contains(&group) {
+            behind.push(group);
             continue;
         }
         let replica = Replica::stopped(&engine, log.clone(), group)?;
         if group == GroupId::Directory {
             left.extend(replica.read(|state| state.added())?.into_keys());
+            left = &left - &replica.read(super::shards::exempt)?;
+            left = &left - &replica.read(|state| state.removed_groups())?;
         }
-        let Some(part) = writer.all_of(&replica).await? else { continue };
+        // Mirrors are not opened here, and a replica that has moved away is empty.
+        let Some(part) = writer.all_of(&replica).await? else {
+            say(format!("{group}: this node has no replica"));
+            behind.push(group);
+            continue;
+        };
         say(format!("{group}: up to entry {} of term {}", part.end.index, part.end.term));
         writer.archive.extend_ledger(identity.cluster, &replica)?;
         groups.insert(group, part);
+    }
+    if groups.is_empty() {
+        return Err(refused(format!("{} holds no replica; mirrors cannot be backed up", data_dir.display())));
     }
     let Identity { cluster, epoch, node, .. } = identity;
     let (time, root_key) = (SystemClock.now(), writer.archive.ring.in_force());
@@ -390,7 +436,7 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
         salvaged: true,
         root_key,
         groups,
-        behind: Vec::new(),
+        behind,
     };
     writer.archive.seal(&writer.name, 0, &manifest)?;
     verify(&[writer.archive])

@@ -52,6 +52,8 @@ enum InspectError {
     Storage(#[from] StorageError),
     #[error("{0} keeps no audit log; use audit-0")]
     NoLog(GroupId),
+    #[error("this node only mirrors {0}; use the directory of a node that has a replica")]
+    Mirrored(GroupId),
     #[error("the log has no events of {0}")]
     NoYear(u16),
     #[error("event {0} is missing: an event after it is there")]
@@ -68,7 +70,7 @@ impl InspectError {
         match self {
             Self::Storage(_) | Self::Missing(_) | Self::Payload { .. } => 3,
             Self::Identity(_) => 4,
-            Self::NoLog(_) | Self::NoYear(_) => 2,
+            Self::NoLog(_) | Self::Mirrored(_) | Self::NoYear(_) => 2,
             Self::Output(_) => 1,
         }
     }
@@ -108,9 +110,18 @@ fn check(dir: &Path) -> Result<(), InspectError> {
     if in_use_by.is_none() {
         damage.extend(check_logs(dir).err().map(|error| ("the log".to_string(), error.to_string())));
         while let Some(group) = left.pop_first() {
-            match StoppedState::open(dir, group).and_then(|store| intact(State(&store)).and(State(&store).added())) {
-                Ok(added) => left.extend(added.into_keys()),
-                Err(error) => drop(damage.insert(group.to_string(), error.to_string())),
+            let replica = (group.to_string(), StoppedState::open(dir, group));
+            let mirror = StoppedState::open_mirror(dir, group).transpose().map(|it| (format!("the mirror of {group}"), it));
+            for (name, store) in [replica].into_iter().chain(mirror) {
+                let listed = |state: State<'_>| intact(state).and_then(|()| Ok((state.added()?, state.removed_groups()?)));
+                let listed = |state: State<'_>| Ok::<_, StorageError>((state.added()?, state.removed_groups()?));
+                match store.and_then(|store| intact(State(&store)).and(listed(State(&store)))) {
+                    Ok((added, removed)) => {
+                        left.extend(added.into_keys());
+                        left.retain(|group| !removed.contains(group));
+                    }
+                    Err(error) => drop(damage.insert(name, error.to_string())),
+                }
             }
         }
     }
@@ -129,6 +140,12 @@ fn run(arguments: &Arguments) -> Result<(), InspectError> {
     let identity = Identity::of_directory(&arguments.data_dir)?;
     let store = StoppedState::open(&arguments.data_dir, group)?;
     let state = State(&store);
+    // A replica that has moved away is empty or outdated, and would pass for a shorter log.
+    if let Some(mirror) = StoppedState::open_mirror(&arguments.data_dir, group)?
+        && State(&mirror).position()?.index() > state.position()?.index()
+    {
+        return Err(InspectError::Mirrored(group));
+    }
     let shards = state.shards()?;
     let shard = match arguments.year {
         Some(year) => shards.of_year(year).ok_or(InspectError::NoYear(year))?,

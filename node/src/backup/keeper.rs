@@ -17,6 +17,7 @@ use raft::metrics::Registry;
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 
+use super::shards::{Placed, backed_up_elsewhere, copy_ledgers, exempt};
 use super::take::{Writer, beside, ends};
 use super::{Archive, Result, Schedule, Vault, refused};
 use crate::audit::{Pipeline, is_in_reach};
@@ -47,7 +48,7 @@ impl BackupMetrics {
             )?,
             complete: Gauge::new(
                 "portcullis_backup_timestamp_seconds",
-                "Time up to which all acknowledged writes are backed up.",
+                "Time up to which all acknowledged writes to this node's groups are backed up.",
             )?,
             failures: IntCounter::new("portcullis_backup_failures_total", "Failed backup attempts.")?,
             written: IntCounter::new("portcullis_backup_written_bytes_total", "Bytes written into backups.")?,
@@ -67,6 +68,8 @@ pub struct Standing {
     pub newest: Option<(String, UnixMillis)>,
     pub complete: UnixMillis,
     pub oldest: UnixMillis,
+    /// Until when the newest is complete, for each group in it.
+    pub groups: BTreeMap<GroupId, UnixMillis>,
     /// When the last attempt was begun and why it failed, if it did.
     pub failure: Option<(UnixMillis, String)>,
 }
@@ -111,11 +114,6 @@ pub struct Keeper {
     pub metrics: BackupMetrics,
 }
 
-/// Before which time a chain has all that was acknowledged; None: of some group nobody knows.
-fn complete(last: &Manifest) -> Option<UnixMillis> {
-    last.behind.is_empty().then_some(last.time)
-}
-
 impl Keeper {
     /// Until the node stops.
     pub async fn keep(self, stopping: CancellationToken) {
@@ -125,17 +123,22 @@ impl Keeper {
             loop {
                 let begun = self.now();
                 let round = async {
+                    // A port has only mirrors.
+                    if self.groups.get(GroupId::Directory)?.is_mirror() {
+                        return Ok(false);
+                    }
                     self.claim().await?;
                     if !is_known {
                         (open, is_known) = (self.take_up().await?, true);
                     }
+                    let copied = copy_ledgers(&self.groups, self.archive(), self.work).await;
                     let added = self.add_logs(&mut open).await;
                     let is_due = is_wanted || open.as_ref().is_none_or(|open| self.is_due(open));
                     if !is_due || tokio::time::Instant::now() < again {
-                        return added.map(|()| !is_due);
+                        return added.and(copied).map(|()| !is_due);
                     }
                     // Nothing is read of the states while a group could not end their backup.
-                    self.barrier().await?;
+                    self.barrier(&Placed::of(&self.groups)?).await?;
                     // Again: one that started at the same moment may have come later than the look before.
                     self.claim().await?;
                     let taken = self.take_states(open.as_ref()).await;
@@ -148,7 +151,7 @@ impl Keeper {
                     };
                     again = tokio::time::Instant::now() + pause;
                     (open, is_wanted) = (Some(taken?), false);
-                    pruned.map(|()| true)
+                    pruned.and(copied).map(|()| true)
                 };
                 match round.await {
                     Ok(true) => self.change(|standing| standing.failure = None),
@@ -156,6 +159,7 @@ impl Keeper {
                     Err(error) => {
                         tracing::error!(%error, "the backup is not making progress");
                         self.metrics.failures.inc();
+                        self.tell_peers(&BTreeMap::new());
                         self.change(|standing| standing.failure = Some((begun, error.to_string())));
                     }
                 }
@@ -208,24 +212,38 @@ impl Keeper {
             manifests,
             last,
         });
-        open.iter().for_each(|open| self.stands_at(open, complete(&open.last.1)));
+        open.iter().for_each(|open| self.stands_at(open, &open.last.1));
         Ok(open)
     }
 
     async fn prune(&self) -> Result<()> {
         let (archive, Schedule { keep, states_every, .. }) = (self.archive(), self.schedule);
         let before = self.now().before(states_every.as_millis() as u64 * keep as u64);
-        let kept = beside(self.work, move || archive.prune(keep, before)).await?;
+        let elsewhere = backed_up_elsewhere(&self.groups).await?;
+        let kept = beside(self.work, move || archive.prune(keep, before, &elsewhere)).await?;
         self.change(|standing| standing.oldest = kept.last().map(|oldest| oldest.time).unwrap_or_default());
         Ok(())
     }
 
-    fn stands_at(&self, open: &Open, complete: Option<UnixMillis>) {
+    /// `checked` is the last manifest, or a later one that was not written because it had no entries.
+    fn stands_at(&self, open: &Open, checked: &Manifest) {
         self.keep_logs(&ends(&open.last.1.groups));
+        self.tell_peers(&open.last.1.groups);
+        let current = Vec::from_iter(checked.groups.keys().copied().filter(|group| !checked.behind.contains(group)));
         self.change(|standing| {
             standing.newest = Some((open.name.clone(), open.begun));
-            standing.complete = complete.unwrap_or(standing.complete);
+            standing.groups.retain(|group, _| checked.groups.contains_key(group));
+            standing.groups.extend(current.iter().map(|group| (*group, checked.time)));
+            if current.len() == checked.groups.len() {
+                standing.complete = checked.time;
+            }
         });
+    }
+
+    fn tell_peers(&self, parts: &BTreeMap<GroupId, Part>) {
+        for group in self.groups.iter() {
+            group.set_backup_end(parts.get(&group.id()).map_or(0, |part| part.end.index));
+        }
     }
 
     fn keep_logs(&self, after: &BTreeMap<GroupId, Option<Mark>>) {
@@ -236,10 +254,15 @@ impl Keeper {
 
     /// Waits until all that was acknowledged is applied here, and says before which time. Of the messages between groups, all that a state had
     /// forgotten by then is at its receiver. A region that is lost stops no backup of all else: its audit group is named instead.
-    async fn barrier(&self) -> Result<(UnixMillis, Vec<GroupId>)> {
+    /// So is any shard that is down.
+    async fn barrier(&self, placed: &Placed) -> Result<(UnixMillis, Vec<GroupId>)> {
         let (time, mut behind) = (self.now(), Vec::new());
-        for group in self.groups.iter().filter(|_| !planted(KnownBug::BackupWithoutBarrier)) {
-            match group.id() > FIRST && !is_in_reach(group) {
+        if planted(KnownBug::BackupWithoutBarrier) {
+            return Ok((time, behind));
+        }
+        for group in &placed.local {
+            let may_lag = group.id() > FIRST || (placed.is_sharded && group.id() != GroupId::Directory);
+            match may_lag && !is_in_reach(group) {
                 true => behind.push(group.id()),
                 false => drop(group.linearize(DEADLINE).await?),
             }
@@ -247,11 +270,17 @@ impl Keeper {
         Ok((time, behind))
     }
 
-    /// The entries of each group after these, up to one moment. None: a log has them no more, or there is another group by now.
+    /// The entries of each group after these, up to one moment. None: a log has them no more, or this node's groups have changed.
     async fn logs(&self, writer: &Writer<'_>, after: &BTreeMap<GroupId, Option<Mark>>) -> Result<Option<Manifest>> {
-        let ((time, behind), directory) = (self.barrier().await?, self.groups.get(GroupId::Directory)?);
-        let (mut cuts, mut groups) = (Vec::new(), BTreeMap::new());
-        for group in self.groups.iter().filter(|group| group.id() != directory.id()).chain([directory]) {
+        let (placed, directory) = (Placed::of(&self.groups)?, self.groups.get(GroupId::Directory)?);
+        if !placed.local.iter().map(|group| group.id()).eq(after.keys().copied()) {
+            return Ok(None);
+        }
+        let (time, mut behind) = self.barrier(&placed).await?;
+        behind.extend(placed.remote.iter().map(|group| group.id()));
+        let (mut cuts, mut groups, mut ordered) = (Vec::new(), BTreeMap::new(), placed.local);
+        ordered.sort_by_key(|group| group.id() == GroupId::Directory);
+        for group in &ordered {
             // The directory last: it has every key that the others' entries are sealed under, and knows every group that they name.
             if group.id() == directory.id() && !planted(KnownBug::BackupWithoutBarrier) {
                 directory.linearize(DEADLINE).await?;
@@ -276,7 +305,8 @@ impl Keeper {
         }
         let (router, root_key) = (self.groups.router(), writer.archive.ring.in_force());
         let (cluster, epoch, node) = (router.cluster(), router.epoch(), router.me());
-        let is_whole = directory.read(|state| state.added())?.keys().all(|group| groups.contains_key(group));
+        let (added, exempt) = directory.read(|state| Ok((state.added()?, exempt(state)?)))?;
+        let is_whole = added.keys().all(|it| groups.contains_key(it) || behind.contains(it) || exempt.contains(it));
         Ok(is_whole.then_some(Manifest {
             format: FORMAT,
             cluster,
@@ -305,6 +335,7 @@ impl Keeper {
             let (archive, name, number, digest) = (archive.clone(), name.clone(), *manifests - 1, *digest);
             if !beside(self.work, move || archive.holds(&name, number, digest)).await? {
                 *open = None;
+                self.tell_peers(&BTreeMap::new());
                 self.change(|standing| *standing = Standing::default());
             }
         }
@@ -316,13 +347,12 @@ impl Keeper {
             *open = None;
             return Ok(());
         };
-        let complete = complete(&manifest);
         if manifest.groups.values().any(|part| !part.log.is_empty()) {
-            let manifest = Manifest { previous: Some(backup.last.0), ..manifest };
+            let manifest = Manifest { previous: Some(backup.last.0), ..manifest.clone() };
             backup.last = self.seal(&writer, backup.manifests, manifest).await?;
             backup.manifests += 1;
         }
-        self.stands_at(backup, complete);
+        self.stands_at(backup, &manifest);
         Ok(())
     }
 
@@ -334,7 +364,7 @@ impl Keeper {
             move || archive.next()
         })
         .await?;
-        let replicas: Vec<_> = self.groups.iter().map(|group| self.groups.for_backup(group)).collect();
+        let replicas: Vec<_> = Placed::of(&self.groups)?.local.iter().map(|group| self.groups.for_backup(group)).collect();
         let mut needed = BTreeMap::new();
         for replica in &replicas {
             needed.insert(replica.group(), replica.applied()?.0);
@@ -350,11 +380,11 @@ impl Keeper {
             states.insert(replica.group(), writer.state(replica).await?);
         }
         let after = states.iter().map(|(group, state)| (*group, state.at)).collect();
-        let changed = || refused("a group was added or was sent a snapshot meanwhile; it is tried again");
+        let changed = || refused("a group was added, moved or sent a snapshot meanwhile; it is tried again");
         let mut manifest = self.logs(&writer, &after).await?.ok_or_else(changed)?;
         manifest.groups.iter_mut().for_each(|(group, part)| part.state = states.remove(group));
         let open = Open { last: self.seal(&writer, 0, manifest).await?, name: writer.name, begun, manifests: 1 };
-        self.stands_at(&open, complete(&open.last.1));
+        self.stands_at(&open, &open.last.1);
         tracing::info!(event = "backup", backup = open.name, "a backup was taken");
         self.record(&open).await;
         Ok(open)

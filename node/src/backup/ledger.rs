@@ -13,7 +13,7 @@ use raft::backup::Replica;
 
 use super::{Archive, Result, refused};
 
-const FOLDER: &str = "ledger";
+pub(super) const FOLDER: &str = "ledger";
 
 /// The newest fact about each row, from any number of ledgers.
 pub(super) type Facts = BTreeMap<Vec<u8>, Fact>;
@@ -24,7 +24,7 @@ fn file_name(group: GroupId, last: u64) -> String {
 
 impl Archive {
     /// The group and last entry of each file, in order.
-    fn ledger_files(&self) -> Result<Vec<(GroupId, u64)>> {
+    pub(super) fn ledger_files(&self) -> Result<Vec<(GroupId, u64)>> {
         let parse = |name: &String| name.split_once('.').and_then(|it| it.0.parse().ok().zip(it.1.parse().ok()));
         Ok(self.list(FOLDER)?.iter().filter_map(parse).collect())
     }
@@ -36,12 +36,17 @@ impl Archive {
         let mut after = files.iter().rfind(|(of, _)| *of == group).map_or(0, |(_, last)| *last);
         while after < length {
             let entries = replica.read(|state| LEDGER.scan(state.0).after(Some(after)).page(PAGE_MAX))?.rows;
-            let file = LedgerFile { cluster, group, after, entries };
-            after += file.entries.len() as u64;
-            let sealed = self.ring.for_ledger().seal_alike(Scope::Backup, &codec::encode(&file).map_err(refused)?);
-            self.ensure(&file_name(group, after), &codec::encode(&sealed.map_err(refused)?).map_err(refused)?)?;
+            after = self.add_to_ledger(&LedgerFile { cluster, group, after, entries })?;
         }
         Ok(())
+    }
+
+    /// Writes one file, and returns the number of its last entry.
+    pub(super) fn add_to_ledger(&self, file: &LedgerFile) -> Result<u64> {
+        let last = file.after + file.entries.len() as u64;
+        let sealed = self.ring.for_ledger().seal_alike(Scope::Backup, &codec::encode(file).map_err(refused)?);
+        self.ensure(&file_name(file.group, last), &codec::encode(&sealed.map_err(refused)?).map_err(refused)?)?;
+        Ok(last)
     }
 
     /// Visits every file of the ledger. One that is altered, or missing before a later one, is damage.

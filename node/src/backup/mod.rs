@@ -8,7 +8,10 @@ pub mod command;
 pub mod inspect;
 mod keeper;
 mod ledger;
+#[cfg(feature = "rocksdb")]
+mod places;
 mod restore;
+pub(crate) mod shards;
 mod take;
 
 use std::time::Duration;
@@ -18,7 +21,7 @@ use raft::restore::RestoreError;
 use raft::storage::StorageError;
 
 #[cfg(feature = "rocksdb")]
-pub use crate::runtime::vault::Directory;
+pub use crate::runtime::vault::{Directory, open, open_path};
 pub use crate::runtime::vault::Vault;
 pub use archive::{Archive, Found};
 pub(crate) use keeper::{BackupMetrics, Backups, Keeper};

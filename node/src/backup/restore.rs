@@ -15,10 +15,12 @@ use model::ids::{Epoch, GroupId, NodeId, RequestId};
 use model::limits::PAGE_MAX;
 use model::people::Profile;
 use model::seal::{Keyring, Scope};
+use model::storage::tables::LAYOUT;
 use raft::machine::State;
 use raft::restore::{Losses, Restoring};
 use raft::storage::Engine;
 
+use super::shards::exempt;
 use super::{Archive, Found, Result, ledger, refused};
 use crate::runtime::identity::Identity;
 
@@ -44,6 +46,22 @@ fn refuse_mixed<'a>(found: impl IntoIterator<Item = &'a Found>) -> Result<()> {
     }
 }
 
+pub(super) fn refuse_uncovered(groups: &[GroupId]) -> Result<()> {
+    if groups.is_empty() {
+        return Ok(());
+    }
+    let groups = Vec::from_iter(groups.iter().map(GroupId::to_string)).join(", ");
+    Err(refused(format!("there is no backup of {groups}: add a --from with the backups of a node that held each")))
+}
+
+/// Whether a group was removed from the cluster: a backup with a later directory no longer lists it.
+fn is_removed(found: &[Found], group: GroupId) -> bool {
+    let directory = |last: &Manifest| last.groups.get(&GroupId::Directory).map(|part| part.end);
+    let lists = |last: &Manifest| last.groups.contains_key(&group) || last.behind.contains(&group);
+    let listed_until = lasts(found).filter(|last| lists(last)).filter_map(directory).max();
+    listed_until.is_some() && lasts(found).any(|last| !last.salvaged && directory(last) > listed_until)
+}
+
 /// Chooses among backups, which must all be of one life of one cluster.
 pub fn pick(found: &[Found], wish: &Wish) -> Result<Picks> {
     refuse_mixed(found)?;
@@ -55,6 +73,7 @@ pub fn pick(found: &[Found], wish: &Wish) -> Result<Picks> {
         .flat_map(|last| last.groups.keys())
         .collect::<BTreeSet<_>>()
         .into_iter()
+        .filter(|group| !is_removed(found, **group))
         .filter_map(chosen)
         .collect())
 }
@@ -103,6 +122,11 @@ pub(super) async fn rehearse_with(
         .get(&GroupId::Directory)
         .and_then(|found| found.chain.last())
         .ok_or_else(|| lacking(GroupId::Directory))?;
+    // A group that is rolled back to before it was added starts empty.
+    let is_uncovered = |group: &GroupId| !picks.contains_key(group) && wish.until(*group).is_none();
+    if !last.salvaged {
+        refuse_uncovered(&Vec::from_iter(last.missing().filter(is_uncovered)))?;
+    }
     let (mut restoring, mut sources) = (Restoring::new(engine)?, BTreeMap::new());
     // The audit log first, which gets most messages.
     for (group, found) in picks.iter().rev() {
@@ -120,7 +144,14 @@ pub(super) async fn rehearse_with(
     }
     let (cluster, added, nodes) =
         restoring.read(GroupId::Directory, |state| Ok((state.cluster()?, state.added()?, state.nodes()?)))?;
-    let groups = crate::runtime::topology::groups_of(cluster.map_or(0, |cluster| cluster.records_groups));
+    let is_sharded = restoring.read(GroupId::Directory, |state| LAYOUT.get(state.0, &()))?.is_some();
+    if is_sharded {
+        let exempt = restoring.read(GroupId::Directory, exempt)?;
+        refuse_uncovered(&Vec::from_iter(added.keys().copied().filter(|it| is_uncovered(it) && !exempt.contains(it))))?;
+    }
+    let mut groups = crate::runtime::topology::groups_of(cluster.map_or(0, |cluster| cluster.records_groups));
+    let removed = restoring.drop_removed()?;
+    groups.retain(|group| !removed.contains(group));
     for group in
         groups.iter().chain(added.keys()).copied().filter(|it| !picks.contains_key(it)).collect::<BTreeSet<_>>()
     {
@@ -143,6 +174,12 @@ pub(super) async fn rehearse_with(
         restoring.replay_ledger(&Vec::from_iter(ledger::merge(ledgers, last.cluster)?.into_values())).await?;
     refuse_lost_keys(&restoring, &sources)?;
     let (audit, mut may_be_lost) = (restoring.read(FIRST, raft::backup::tree)?, in_words(&wish, &sources, losses));
+    if let Some(common) = sources.values().map(|source| source.complete_until.0).min().filter(|_| is_sharded) {
+        may_be_lost.push(format!(
+            "All groups are complete until {common}. The layout is not restored: every node holds every group until \
+             `portcullis cluster rebalance`."
+        ));
+    }
     // The digest binds the signatures, and so every node, to the same ledger.
     may_be_lost.extend(
         replayed.map(|digest| {
@@ -167,7 +204,8 @@ fn refuse_lost_keys(restoring: &Restoring, sources: &BTreeMap<GroupId, Source>) 
             || source.manifest != directory.manifest
             || (!destroyed.is_empty() && source.complete_until != directory.complete_until)
     };
-    for (group, _) in sources.iter().filter(|(group, source)| group.is_records() && is_apart(source)) {
+    let records = BTreeSet::from_iter(restoring.groups().filter(|group| group.is_records()));
+    for (group, _) in sources.iter().filter(|(group, source)| records.contains(*group) && is_apart(source)) {
         let mut next = Some(Vec::new());
         while let Some(from) = next {
             let bodies;

@@ -1,5 +1,7 @@
 //! This node's backups, as an operator watches them and asks for one. They are kept by `crate::backup`.
 
+use std::collections::BTreeSet;
+
 use model::access::function::Function;
 use model::audit::event::EventKind;
 use model::error::{Refusal, RefusalCode};
@@ -10,6 +12,7 @@ use tonic::{Request, Response, Status};
 use super::v1::backups_server::Backups;
 use super::{Api, Call};
 use crate::audit::Released;
+use crate::backup::shards::exempt;
 use crate::backup::{NO_SIGNERS, can_be_approved};
 use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
@@ -28,10 +31,17 @@ impl Api {
         let standing = self.0.backups.as_ref().map(|backups| backups.standing()).unwrap_or_default();
         let ((newest, begun), (failed, failure)) =
             (standing.newest.unwrap_or_default(), standing.failure.unwrap_or_default());
+        let covered = |group: GroupId| message::GroupBackup {
+            group: group.to_string(),
+            complete_ms: standing.groups.get(&group).map_or(0, |until| until.0),
+        };
+        let directory = self.0.groups.get(GroupId::Directory)?;
+        let all = BTreeSet::from_iter(self.0.groups.ids().chain(directory.read(|state| state.added())?.into_keys()));
         Ok(message::BackupsResponse {
+            groups: all.difference(&directory.read(exempt)?).copied().map(covered).collect(),
             warning: if is_fit { String::new() } else { NO_SIGNERS.to_string() },
             node: router.me().0,
-            keeps: self.0.backups.is_some(),
+            keeps: self.0.backups.is_some() && !directory.is_mirror(),
             now_ms: router.clock().now().0,
             newest,
             begun_ms: begun.0,
@@ -47,6 +57,9 @@ impl Api {
             let none =
                 || Refusal::new(RefusalCode::WrongState, "this node keeps no backups: start it with --backup-dir");
             let (backups, before) = (self.0.backups.as_ref().ok_or_else(none)?, self.backups()?);
+            if !before.keeps {
+                return Err(Refusal::new(RefusalCode::WrongState, "a port node has no replica to back up").into());
+            }
             backups.ask();
             Ok(Released::without_record_data(before))
         };

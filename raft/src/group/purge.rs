@@ -4,6 +4,7 @@
 //! receiver would then find the entries gone that it must go on with, and be sent one snapshot after the other for ever.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
@@ -16,6 +17,10 @@ use crate::error::GroupError;
 /// The log is kept for a member no longer than this from the start of a transfer: as long as that may take, and as long again
 /// for the entries. It bounds what a member that stalls can cost its leader's disk.
 const KEPT_FOR: Duration = Duration::from_secs(1_200);
+
+/// A new member replays at most this many entries that exist when it is added. Each may be a mebibyte of bulk data.
+const REPLAYED_MAX: u64 = 64;
+const SNAPSHOT_WAIT: Duration = Duration::from_secs(30);
 
 /// Members that are being sent a snapshot or catch up behind one: its index, and since when.
 #[derive(Default)]
@@ -55,6 +60,28 @@ impl Group {
     /// This node's backup needs the entries after an index. One that does not get on says so no more, and is waited for as long as a member.
     pub fn keep_log_after(&self, index: u64) {
         *self.0.backed_up.lock().unwrap_or_else(PoisonError::into_inner) = Some((index, Instant::now()));
+    }
+
+    /// Sets the last entry in this node's backup, or 0. The group's earlier holders prune their backups by it.
+    pub fn set_backup_end(&self, index: u64) {
+        self.0.backup_end.store(index, Ordering::Relaxed);
+    }
+
+    pub(crate) fn backup_end(&self) -> u64 {
+        self.0.backup_end.load(Ordering::Relaxed)
+    }
+
+    /// With a layout, makes a new member start from a recent snapshot. openraft sends one only if the start of the log is
+    /// gone, and purging just that costs no follower anything.
+    pub(super) async fn prefer_snapshot(&self) -> Result<(), GroupError> {
+        let status = self.status();
+        if self.0.machine.watch_head().is_none() || status.applied <= REPLAYED_MAX {
+            return Ok(());
+        }
+        if status.applied > status.snapshot + REPLAYED_MAX {
+            self.snapshot(SNAPSHOT_WAIT).await?;
+        }
+        self.purge(1).await
     }
 
     /// Purges the log up to an index that a snapshot covers, or as far as the backup allows, and members that catch up.

@@ -1,7 +1,7 @@
 //! A cluster is made anew of its backups, or of what a minority has left, by two who sign for what may be lost; and is never taken for the old
 //! one.
 
-use std::process::Output;
+use std::process::{Command, Output};
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -19,25 +19,28 @@ use crate::audit_groups::{add, answers_into, with_west};
 use crate::slots::{create, import, listed};
 
 const SOUGHT: &str = "Ottilie Vandermolen";
-const SOON: Duration = Duration::from_secs(120);
+pub const SOON: Duration = Duration::from_secs(120);
 
 fn backed_up() -> Playground {
     Playground::start_with(PlaygroundOptions { backups: true, ..PlaygroundOptions::default() })
 }
 
-fn local() -> String {
+pub fn local() -> String {
     format!("127.0.0.1:{}", free_port())
 }
 
-/// Runs `portcullis-node` with the cluster's key; a word that begins with `@` is a path of the test.
+/// Runs `portcullis-node` with the cluster's key; a word that begins with `@` is a path of the test. A test may put a
+/// wrapper at `offline-program`.
 pub fn offline(playground: &Playground, words: &str) -> Output {
     let word = |word: &str| word.strip_prefix('@').map_or(word.to_string(), |path| playground.text_path(path));
     let words = words.split_whitespace().chain(["--key-file", "@data/cluster.key"]).map(word);
-    playground.command("portcullis-node").args(words).output().unwrap()
+    let wrapper = playground.path("offline-program");
+    let mut command = if wrapper.exists() { Command::new(wrapper) } else { playground.command("portcullis-node") };
+    command.args(words).output().unwrap()
 }
 
 #[track_caller]
-fn done(output: Output) -> String {
+pub fn done(output: Output) -> String {
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
     String::from_utf8(output.stdout).unwrap()
 }
@@ -50,9 +53,13 @@ pub fn fails(output: Output, code: i32, part: &str) {
 
 /// Waits until the backup of node 1 has all that was acknowledged so far.
 pub fn wait_for_backup(playground: &Playground) {
+    wait_for_backup_of(playground, 1);
+}
+
+fn wait_for_backup_of(playground: &Playground, node: u64) {
     let now = SystemClock.now();
     wait_for("the backup has it", SOON, || {
-        let status = playground.cli_of(1).json(&["backup", "status"]);
+        let status = playground.cli_of(node).json(&["backup", "status"]);
         UnixMillis::read("time", status["nodes"][0]["complete_until"].as_str()?).ok().filter(|until| *until > now)
     });
 }
@@ -178,7 +185,7 @@ async fn as_old_node(playground: &Playground, address: &str, cluster: &str) -> S
 }
 
 /// Writes to every group; each change must come to the audit log, which must verify under its new name.
-fn goes_on(cli: &Cli) {
+pub fn goes_on(cli: &Cli) {
     for number in 0..8 {
         let id = create(cli, &format!("Casimir Oyelaran {number}"), &[]);
         let events = || cli.run(&["audit", "search", "--record", &id, "--kind", "create"]).ok().lines();
@@ -434,4 +441,45 @@ fn backups_go_on_without_the_audit_group_of_a_lost_region_and_it_is_restored_of_
         "audit-1"
     );
     assert_eq!(cli.run(&["audit", "verify"]).ok().lines().len(), 2);
+}
+
+#[test]
+fn a_sharded_cluster_is_restored_from_several_nodes_and_not_without_one_of_its_groups() {
+    let mut playground = backed_up();
+    let cli = playground.cli();
+    import(&playground, "200");
+    let [fourth, fifth] = [4, 5].map(|node| format!("{node}={}", playground.add_node(node, &[])));
+    playground.cli_as("administrator").run(&["cluster", "rebalance", "--add", &fourth, "--add", &fifth]).ok();
+    for number in 0..16 {
+        create(&cli, &format!("Tancred Bell {number}"), &[]);
+    }
+    let all = listed(&cli);
+    (1..=5).for_each(|node| wait_for_backup_of(&playground, node));
+    assert_eq!(cli.json(&["backup", "status"])["uncovered"], json!([]));
+    let uncovered = playground.cli_of(4).json(&["backup", "now"])["uncovered"].clone();
+    let mut groups = uncovered.as_array().unwrap().iter().filter_map(Value::as_str);
+    let remote = groups.find(|group| group.starts_with("records-")).unwrap();
+    playground.kill_all();
+
+    std::fs::create_dir(playground.path("shared")).unwrap();
+    for node in 1..=5 {
+        let [from, to] = ["data/backup", "shared/node"].map(|place| playground.path(&format!("{place}-{node}")));
+        std::fs::rename(from, to).unwrap();
+    }
+    let list: Value = serde_json::from_str(&done(offline(&playground, "backup list --from @shared"))).unwrap();
+    let newest = list["backups"].as_array().unwrap().iter().rfind(|it| it["node"] == 4).unwrap();
+    assert!(newest["complete"] == false && newest["missing"].to_string().contains(remote), "{list}");
+    fails(offline(&playground, "backup list --from @shared/node-4"), 2, remote);
+    let plan = "restore plan --from @shared/node-4 --scratch @scratch --members 11=a:1 --reason test";
+    fails(offline(&playground, plan), 2, remote);
+    let salvaged = done(offline(&playground, "backup salvage --data-dir @data/node-4 --to @salvage"));
+    assert!(serde_json::from_str::<Value>(&salvaged).unwrap()["missing"].to_string().contains(remote), "{salvaged}");
+    let inspect = ["inspect", "--data-dir", &playground.text_path("data/node-4")];
+    fails(playground.command("portcullis-node").args(inspect).output().unwrap(), 2, "only mirrors audit-0");
+    let checked = done(playground.command("portcullis-node").args(inspect).arg("--check").output().unwrap());
+    assert!(checked.contains(r#""damage":{}"#), "{checked}");
+
+    let (_nodes, cli) = restored(&playground, "--from @shared");
+    assert_eq!(listed(&cli), all);
+    goes_on(&cli);
 }

@@ -157,9 +157,17 @@ pub struct Manifest {
     /// Which one its objects are sealed under.
     pub root_key: u32,
     pub groups: BTreeMap<GroupId, Part>,
-    /// Audit groups of regions that were out of reach: of these it has what its node had heard of.
+    /// The groups for which it is incomplete. Of one that was out of reach it has what its node had heard of; of one that
+    /// is on other nodes, nothing.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub behind: Vec<GroupId>,
+}
+
+impl Manifest {
+    /// The cluster's groups that must come from the backups of other nodes.
+    pub fn missing(&self) -> impl Iterator<Item = GroupId> {
+        self.behind.iter().copied().filter(|group| !self.groups.contains_key(group))
+    }
 }
 
 /// Manifests that follow each other, each with its digest; never none.

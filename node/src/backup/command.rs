@@ -409,7 +409,6 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
         if group == GroupId::Directory {
             left.extend(replica.read(|state| state.added())?.into_keys());
             left = &left - &replica.read(super::shards::exempt)?;
-            left = &left - &replica.read(|state| state.removed_groups())?;
         }
         // Mirrors are not opened here, and a replica that has moved away is empty.
         let Some(part) = writer.all_of(&replica).await? else {

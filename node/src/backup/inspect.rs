@@ -113,7 +113,6 @@ fn check(dir: &Path) -> Result<(), InspectError> {
             let replica = (group.to_string(), StoppedState::open(dir, group));
             let mirror = StoppedState::open_mirror(dir, group).transpose().map(|it| (format!("the mirror of {group}"), it));
             for (name, store) in [replica].into_iter().chain(mirror) {
-                let listed = |state: State<'_>| intact(state).and_then(|()| Ok((state.added()?, state.removed_groups()?)));
                 let listed = |state: State<'_>| Ok::<_, StorageError>((state.added()?, state.removed_groups()?));
                 match store.and_then(|store| intact(State(&store)).and(listed(State(&store)))) {
                     Ok((added, removed)) => {

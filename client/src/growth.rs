@@ -24,6 +24,17 @@ impl Client {
             .await
     }
 
+    /// Starts a rebalance; [`Self::placement_status`] reports its progress.
+    pub async fn rebalance(&self, message: v1::RebalanceRequest) -> Result<v1::PlacementResponse, ClientError> {
+        self.unary(self.change(), message, rpc::placement::REBALANCE).await
+    }
+
+    /// What each node stores.
+    pub async fn shares(&self) -> Result<v1::SharesResponse, ClientError> {
+        let plan = self.look();
+        self.unary(Plan { attempt: plan.attempt * 2, ..plan }, v1::SharesRequest {}, rpc::placement::SHARES).await
+    }
+
     /// Adds an audit group for a region.
     pub async fn add_audit_group(
         &self,
@@ -56,6 +67,16 @@ impl Client {
     /// Orders that slots go to a group; the cluster moves them by itself.
     pub async fn move_slots(&self, message: v1::MoveSlotsRequest) -> Result<v1::SlotsResponse, ClientError> {
         self.unary(self.change(), message, rpc::slots::MOVE).await
+    }
+
+    /// Orders that half of a group's slots go to a new group.
+    pub async fn split_group(&self, message: v1::SplitGroupRequest) -> Result<v1::SlotsResponse, ClientError> {
+        self.unary(self.change(), message, rpc::slots::SPLIT).await
+    }
+
+    /// Removes a records group that has no slots.
+    pub async fn remove_group(&self, message: v1::RemoveGroupRequest) -> Result<v1::SlotsResponse, ClientError> {
+        self.unary(self.change(), message, rpc::slots::REMOVE_GROUP).await
     }
 
     /// Calls off what is left of the move that is under way.

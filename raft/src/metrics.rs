@@ -136,6 +136,7 @@ pub struct GroupMetrics {
     last_log: IntGaugeVec,
     lag: IntGaugeVec,
     leader_known: IntGaugeVec,
+    stored: IntGaugeVec,
 }
 
 impl GroupMetrics {
@@ -184,6 +185,11 @@ impl GroupMetrics {
                 "Entries committed in the cluster and not applied here.",
                 &["group"],
             )?,
+            stored: gauge(
+                "portcullis_group_stored_bytes",
+                "Size of this node's replica or mirror of the group, without the log and the search index.",
+                &["group", "copy"],
+            )?,
             leader_known: gauge(
                 "portcullis_group_has_leader",
                 "1 if the group's leader is known and was in contact within 5 s.",
@@ -191,7 +197,7 @@ impl GroupMetrics {
             )?,
         };
         let gauges = [&metrics.leader, &metrics.role, &metrics.applied, &metrics.last_log, &metrics.lag];
-        let more = [&metrics.leader_known, &metrics.proposals, &metrics.reads, &metrics.outbox];
+        let more = [&metrics.stored, &metrics.leader_known, &metrics.proposals, &metrics.reads, &metrics.outbox];
         for vec in gauges.into_iter().chain(more) {
             registry.register(Box::new(vec.clone()))?;
         }
@@ -217,8 +223,13 @@ impl GroupMetrics {
         self.applied.with_label_values(labels).set(status.applied as i64);
         self.last_log.with_label_values(labels).set(status.last_log as i64);
         self.lag.with_label_values(labels).set(status.committed.saturating_sub(status.applied) as i64);
+        let mirror = group.machine().mirror().map_or(0, |mirror| mirror.store.live_bytes());
+        for (copy, bytes) in [("replica", group.machine().store().live_bytes()), ("mirror", mirror)] {
+            self.stored.with_label_values(&[name.as_str(), copy]).set(bytes as i64);
+        }
         let age = group.staleness();
         let heard = status.leader.is_some() && age.is_some_and(|age| age < HEARD_LATELY);
+        self.has_replica.with_label_values(labels).set(i64::from(!group.is_mirror()));
         self.leader_known.with_label_values(labels).set(i64::from(heard));
         self.age.with_label_values(labels).set(age.map_or(-1.0, |age| age.as_secs_f64()));
         let (proposals, reads) = group.waiting();
@@ -226,5 +237,17 @@ impl GroupMetrics {
         self.reads.with_label_values(labels).set(reads as i64);
         let outbox = if leads { group.machine().posts().pending().min(OUTBOX_COUNTED) } else { 0 };
         self.outbox.with_label_values(labels).set(outbox as i64);
+    }
+
+    /// Drops the gauges of a removed group, so that no alert stays on. Those that were never set are absent anyway.
+    pub(crate) fn forget(&self, group: &str) {
+        let Self { leader, leader_known, applied, last_log, lag, proposals, reads, outbox, .. } = self;
+        for gauge in [leader, leader_known, applied, last_log, lag, proposals, reads, outbox] {
+            drop(gauge.remove_label_values(&[group]));
+        }
+        for role in Role::ALL {
+            drop(self.role.remove_label_values(&[group, role.name()]));
+        }
+        drop(self.age.remove_label_values(&[group]));
     }
 }

@@ -52,7 +52,8 @@ impl Routing {
         let words = said.iter().map(|(group, (_, moved))| (group.id(), moved.clone())).collect();
         let holdings = Holdings { first: first.ok_or_else(none)?, groups: words };
         let holders: Vec<_> = SlotSet::all().iter().map(|slot| holdings.answers(slot)).collect();
-        let (asked, moves) = (holdings.asked(), said.iter().map(|(_, (moves, _))| *moves).collect());
+        let (mut asked, moves) = (holdings.asked(), said.iter().map(|(_, (moves, _))| *moves).collect());
+        asked.retain(|group| !groups.is_removed(*group));
         let mut shares = BTreeMap::new();
         for (group, (moves, moved)) in said.into_iter().filter(|(group, _)| asked.contains(&group.id())) {
             let own = SlotSet::all().iter().zip(&holders).filter(|(_, holder)| **holder == Some(group.id()));

@@ -19,7 +19,7 @@ const LOOK: Duration = Duration::from_millis(300);
 pub enum Command {
     /// Show slots per group, the most written slots and the progress of the last move.
     Status,
-    /// Add a records group without slots, with the members and voters of the directory.
+    /// Add a records group without slots.
     AddGroup {
         /// Next group name, such as records-2; an existing group is unchanged.
         group: String,
@@ -43,6 +43,21 @@ pub enum Command {
         #[command(flatten)]
         wait: Wait,
     },
+    /// Move half of a group's slots to a new group by snapshot, and wait for the last.
+    Split {
+        /// Group to split, such as records-0.
+        group: String,
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Remove a records group that has no slots, and delete its data.
+    RemoveGroup {
+        /// Group to remove; its name cannot be used again.
+        group: String,
+        /// Remove it even if it has unread notices.
+        #[arg(long)]
+        discard_notices: bool,
+    },
     /// Cancel the remaining transfers; completed transfers are kept.
     Stop {
         #[command(flatten)]
@@ -56,6 +71,7 @@ copied and pause only for the final comparison and transfer. Queries never pause
 command or the coordinating node stops. To undo a move, move the same slots back.
 
 Examples:
+  portcullis slots split records-0
   portcullis slots add-group records-2
   portcullis slots move --to records-2
   portcullis slots move --to records-0 --slots 17,400-420 --rate 500";
@@ -83,6 +99,13 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
         Command::Move { to, slots, rate, dry_run: plan, wait } => {
             let message = v1::MoveSlotsRequest { to, slots: slots.unwrap_or_default(), rate: rate.unwrap_or(0), plan };
             watch(&client, client.move_slots(message).await?.into(), wait, |now| !now.is_moving()).await?
+        }
+        Command::Split { group, wait } => {
+            let told = client.split_group(v1::SplitGroupRequest { group }).await?;
+            watch(&client, told.into(), wait, |now| !now.is_moving()).await?
+        }
+        Command::RemoveGroup { group, discard_notices } => {
+            client.remove_group(v1::RemoveGroupRequest { group, discard_notices }).await?.into()
         }
         Command::Stop { wait } => {
             watch(&client, client.stop_move().await?.into(), wait, |now| !now.is_moving()).await?

@@ -16,7 +16,7 @@ use crate::storage::view::{Effects, Read, View, Write};
 /// Adds a change for each new version and each purge. Moving or re-encrypting a record does not change it.
 pub(super) fn append(view: &dyn View, context: Context, command: &Command, mut effects: Effects) -> Read<Effects> {
     let is_change = |write: &Write| matches!(write, Write::PutRecord(_) | Write::DeleteRow(_));
-    if matches!(command, Command::MoveSlots(_))
+    if matches!(command, Command::MoveSlots(_) | Command::DropLitter(_))
         || !effects.writes.iter().any(is_change)
         || view.level()? < Level::INTERFACES
     {

@@ -14,6 +14,9 @@ pub fn enable(view: &dyn View, context: Context) -> Read<Effects> {
 
 /// Raises a group's watch mark.
 pub fn mark(view: &dyn View, (group, index): (GroupId, u64)) -> Read<Effects> {
+    if super::growth::is_removed(view, group)? {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+    }
     let mut marks = WATCH_MARKS.read(view, &())?.unwrap_or_default();
     let mark = marks.0.entry(group).or_default();
     *mark = index.max(*mark);

@@ -3,6 +3,7 @@
 pub mod acknowledge;
 pub mod advance;
 pub mod append;
+pub mod archive;
 pub mod attach_image;
 pub mod cluster;
 pub mod create;
@@ -16,6 +17,7 @@ pub mod entries;
 pub mod envelope;
 mod envelope_v1;
 pub mod governance;
+pub mod growth;
 pub mod hold;
 pub mod import;
 pub mod interface;
@@ -43,6 +45,7 @@ pub mod root_key;
 pub mod scale;
 pub mod signed;
 pub mod source;
+pub mod spread_events;
 pub mod spec;
 pub mod sweep;
 pub mod tally;
@@ -152,9 +155,17 @@ crate::numbered! {
         210 => DeliverRecords(island::delivery::DeliverRecords),
         211 => SettleDeliveries(island::delivery::SettleDeliveries),
         140 => PutPlacement(place::PutPlacement),
+        250 => Rebalance(place::Rebalance),
         141 => PlacementReached(RequestId),
+        265 => ArchiveRows(archive::ArchiveRows),
         247 => EnableMirrors(()),
         248 => MarkWatch((crate::base::ids::GroupId, u64)),
+        260 => SpreadEvents(u16),
+        275 => SplitGroup(growth::SplitGroup),
+        276 => SplitReady(RequestId),
+        277 => DropLitter(crate::cluster::slots::SlotSet),
+        278 => RemoveGroup(growth::RemoveGroup),
+        279 => CarryLedger(growth::CarryLedger),
         150 => AddGroup(scale::AddGroup),
         151 => OrderMove(scale::OrderMove),
         152 => StopMove(RequestId),

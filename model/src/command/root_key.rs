@@ -69,7 +69,7 @@ pub fn replace(view: &dyn View, context: Context, command: &ReplaceRootKey) -> R
         return Ok(Effects::refused(RefusalCode::WrongState, text));
     }
     (register.in_force, register.replaced) = (by.id, Some((by.check, context.time)));
-    register.clear.clear();
+    register.clear = view.state().removed_groups().map_err(crate::storage::view::unreadable)?;
     Ok(put(register))
 }
 

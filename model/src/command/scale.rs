@@ -12,8 +12,9 @@ use crate::cluster::scale::{Order, Scale};
 use crate::command::Outcome;
 use crate::command::cluster::ClusterInfo;
 use crate::command::decide::Context;
+use crate::command::growth;
 use crate::command::people::ground::at_home;
-use crate::storage::view::{Effects, Read, View, Write};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct AddGroup {
@@ -37,13 +38,13 @@ pub struct OrderMove {
     pub follows: Option<RequestId>,
 }
 
-const PLACING: &str = "a placement is under way; wait for it (`portcullis placement status`)";
+pub(super) const PLACING: &str = "a placement is under way; wait for it (`portcullis placement status`)";
 
-fn done(writes: Vec<Write>) -> Read<Effects> {
+pub(super) fn done(writes: Vec<Write>) -> Read<Effects> {
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
-fn unfit(text: impl Into<String>) -> Read<Effects> {
+pub(super) fn unfit(text: impl Into<String>) -> Read<Effects> {
     Ok(Effects::refused(RefusalCode::WrongState, text))
 }
 
@@ -54,6 +55,9 @@ pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders 
         Err(refusal) => return Ok(Effects { writes: Vec::new(), outcome: Outcome::Refused(refusal) }),
     };
     let next = cluster.records_groups;
+    if growth::is_removed(view, GroupId::Records(*number))? {
+        return unfit(format!("records-{number} was removed; the next group is records-{next}"));
+    }
     if *number < next {
         return done(Vec::new());
     }
@@ -65,7 +69,9 @@ pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders 
     }
     let mut scale = view.scale()?;
     scale.founders.insert(next, founders.clone());
-    done(vec![Write::PutScale(scale), Write::PutCluster(ClusterInfo { records_groups: next + 1, ..cluster })])
+    let mut writes = vec![Write::PutScale(scale), Write::PutCluster(ClusterInfo { records_groups: next + 1, ..cluster })];
+    writes.extend(growth::place(view, GroupId::Records(next), founders.keys().copied().collect())?);
+    done(writes)
 }
 
 /// One that is there for the same region is there, with the founders that it has.
@@ -100,22 +106,35 @@ pub fn order(view: &dyn View, OrderMove { order, follows }: &OrderMove) -> Read<
     if last == Some(order.id) {
         return done(Vec::new());
     }
-    if scale.open().is_some() || last != *follows {
-        return unfit("another move is under way; wait for it (`portcullis slots status`), or stop it");
+    if let Some(reason) = refuse_move(view, *follows)? {
+        return unfit(reason);
     }
     let groups = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
-    if !matches!(order.to, GroupId::Records(number) if number < groups) {
+    if !matches!(order.to, GroupId::Records(number) if number < groups) || growth::is_removed(view, order.to)? {
         return unfit(format!("{} is no records group of this cluster (`portcullis slots add-group`)", order.to));
-    }
-    // A group that has said that it needs an earlier root key no more must not be given what does.
-    if !view.root_register()?.earlier().is_empty() {
-        return unfit("the root key is being replaced; wait until no earlier one is needed any more");
     }
     done(vec![Write::PutScale(Scale { order: Some(order.clone()), ..scale })])
 }
 
-/// Of another order it says nothing.
+/// Why no move can follow this one now.
+pub(super) fn refuse_move(view: &dyn View, follows: Option<RequestId>) -> Read<Option<&'static str>> {
+    let scale = view.scale()?;
+    if scale.open().is_some() || scale.order.map(|last| last.id) != follows {
+        return Ok(Some("another move is under way; wait for it (`portcullis slots status`), or stop it"));
+    }
+    // A group that has said that it needs an earlier root key no more must not be given what does.
+    let is_rotating = !view.root_register()?.earlier().is_empty();
+    Ok(is_rotating.then_some("the root key is being replaced; wait until no earlier one is needed any more"))
+}
+
+/// Ignores any other order. A split that is not ready loses its new group, which may have no quorum to clean up with.
 pub fn stop(view: &dyn View, id: RequestId) -> Read<Effects> {
+    let split = view.state().open_split().map_err(unreadable)?;
+    if let Some((_, order)) = split.filter(|(split, _)| split.order == id && !split.is_ready) {
+        let child = order.to;
+        let scale = Scale { order: Some(Order { stopped: true, ..order }), ..view.scale()? };
+        return done(growth::retire(view, child, scale)?);
+    }
     change(view, id, |order| Order { stopped: true, ..order })
 }
 
@@ -165,6 +184,26 @@ mod tests {
         assert!((2..AUDIT_GROUPS_MAX).all(|number| add(number, group("east", 1)).is_none()));
         assert_eq!(add(AUDIT_GROUPS_MAX, group("east", 1)), refused);
         assert_eq!(crate::storage::view::SlotView::audit_groups(world).expect("reads").0[&1], group("west", 1));
+    }
+
+    #[test]
+    fn stopping_a_split_removes_its_group_only_until_it_is_ready() {
+        for is_ready in [false, true] {
+            let (world, id) = (&mut World::directory(), RequestId([1; 16]));
+            let Command::OrderMove(moving) = ordered(1, 2, None) else { unreachable!() };
+            let (parent, founder) = (GroupId::Records(0), NodeId(1));
+            let split = Command::SplitGroup(growth::SplitGroup { parent, founder, holders: [founder].into(), moving });
+            assert_eq!([apply(world, split.clone()), apply(world, split)], [None; 2]);
+            if is_ready {
+                assert_eq!(apply(world, Command::SplitReady(id)), None);
+            }
+            apply(world, Command::StopMove(id));
+            assert_eq!(apply(world, Command::SplitReady(id)), Some(RefusalCode::WrongState));
+            apply(world, Command::MoveSettled(id));
+            assert_eq!(apply(world, ordered(2, 2, Some(1))).is_none(), is_ready);
+            let removal = growth::RemoveGroup { group: GroupId::Records(1), follows: Some(id), tallies: Vec::new() };
+            assert_eq!(apply(world, Command::RemoveGroup(removal)).is_some(), is_ready, "a move has begun since");
+        }
     }
 
     #[test]

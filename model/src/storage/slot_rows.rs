@@ -69,7 +69,7 @@ pub(super) fn is_row_of(slot: SlotId, Row { key, value, beside }: &Row) -> bool 
 
 impl State<'_> {
     /// The row under a key, if the key belongs to this slot.
-    pub(super) fn row(&self, slot: SlotId, key: &[u8]) -> Result<Option<Row>> {
+    pub fn row(&self, slot: SlotId, key: &[u8]) -> Result<Option<Row>> {
         let Some(value) = self.get(key)?.filter(|_| keys::stored_under(key) == Some(slot)) else { return Ok(None) };
         Elsewhere::of(key, &value)?.row((key.to_vec(), value), self).map(Some)
     }

@@ -2,6 +2,7 @@
 
 use std::marker::PhantomData;
 
+use super::archive::RowKey;
 use super::rows::{Result, damaged};
 use super::schema::Slot::{Addressed, AfterDataset, Copied, Group, Leading, Rebuilt};
 use super::schema::{BodyRow, Encryption, Retention, Schema, declare};
@@ -19,6 +20,7 @@ use crate::access::policy_bundle::{PolicyBundle, ProposedBundle};
 use crate::access::reference::Table as ReferenceTable;
 use crate::access::reference::TableName;
 use crate::access::session::Session;
+use crate::audit::archive::{Archive, Segment};
 use crate::audit::circumstances::SessionName;
 use crate::audit::disclosure::{Accounting, DisclosureCase};
 use crate::audit::groups::AuditGroups;
@@ -38,7 +40,7 @@ use crate::cluster::layout::{Layout, WatchMarks};
 use crate::cluster::level::Level;
 use crate::cluster::outbox::{Destination, Lane, Posted};
 use crate::cluster::placement::Applied;
-use crate::cluster::scale::{Held, Scale};
+use crate::cluster::scale::{Held, RemovedGroups, Scale, Split};
 use crate::cluster::slots::SlotMap;
 use crate::crypto::merkle::{Frontier, Hash, Node};
 use crate::crypto::sealed::Sealed;
@@ -147,6 +149,10 @@ declare! {
     /// By year. Empty while the log has only its first year.
     [0x4e] SHARDS: u16 => Shard, Group, Plain, WithAudit;
     [0x4f] CLOSED_YEARS: u16 => Published, Group, Plain, UntilRestore;
+    /// From feature level 11.
+    [0xdd] ARCHIVE: () => Archive, Group, Plain, WithAudit;
+    /// The manifest of the archive, by year and the last key of a segment.
+    [0xde] SEGMENTS: (u16, RowKey) => Segment, Group, Plain, WithAudit;
 
     // The cluster.
     [0x16] SLOT_MAP: () => SlotMap, Group, Plain, Always;
@@ -167,8 +173,15 @@ declare! {
     [0xd4] WATCH_MARKS: () => WatchMarks, Group, Plain, UntilRestore;
     /// The log index from which the group feeds mirrors.
     [0xd5] MIRRORED: () => u64, Group, Plain, UntilRestore;
+    /// The number of audit groups that share the change events of a records group. Absent: 1.
+    [0xdb] HOME_LOGS: () => u64, Group, Plain, UntilRestore;
     /// A log index above which this copy has no change to the watch set. Not replicated.
     [0x32] WATCH_HEAD: () => u64, Group, Plain, UntilRestore;
+    /// After a restore, an unfinished split goes on as an ordinary move.
+    [0xe4] SPLIT: () => Split, Group, Plain, UntilRestore;
+    [0xe5] REMOVED_GROUPS: () => RemovedGroups, Group, Plain, Always;
+    /// How many entries of another group's retention ledger were appended to this one's.
+    [0xe6] CARRIED: GroupId => u64, Group, Plain, UntilRestore;
 
     // Islands.
     [0x56] AUTHORISATIONS: PortId => Authorisation, Group, Plain, Always;

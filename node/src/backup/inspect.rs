@@ -54,6 +54,8 @@ enum InspectError {
     NoLog(GroupId),
     #[error("this node only mirrors {0}; use the directory of a node that has a replica")]
     Mirrored(GroupId),
+    #[error("{0} is archived; export or verify it through a running node")]
+    Archived(u16),
     #[error("the log has no events of {0}")]
     NoYear(u16),
     #[error("event {0} is missing: an event after it is there")]
@@ -70,7 +72,7 @@ impl InspectError {
         match self {
             Self::Storage(_) | Self::Missing(_) | Self::Payload { .. } => 3,
             Self::Identity(_) => 4,
-            Self::NoLog(_) | Self::Mirrored(_) | Self::NoYear(_) => 2,
+            Self::NoLog(_) | Self::Mirrored(_) | Self::NoYear(_) | Self::Archived(_) => 2,
             Self::Output(_) => 1,
         }
     }
@@ -150,6 +152,9 @@ fn run(arguments: &Arguments) -> Result<(), InspectError> {
         Some(year) => shards.of_year(year).ok_or(InspectError::NoYear(year))?,
         None => shards.newest(),
     };
+    if shard.first < state.archive()?.end() {
+        return Err(InspectError::Archived(shard.year));
+    }
     let (end, published) = (shards.end(shard), state.published_of(shard.year)?);
     let note = |noted: Option<model::audit::published::Noted>| noted.map(|noted| noted.note);
     let mut out = std::io::BufWriter::new(std::io::stdout().lock());

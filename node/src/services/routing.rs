@@ -86,6 +86,8 @@ impl Api {
 
     /// Whether the answer that an event tells of lacked a group.
     pub(super) fn was_partial(&self, payload: &EventPayload) -> Result<bool, ApiError> {
-        Ok(payload.partial.is_some() || payload.as_of.len() < self.routing()?.holdings().first.groups().len())
+        let mut first = self.routing()?.holdings().first.groups();
+        first.retain(|group| !self.0.groups.is_removed(*group));
+        Ok(payload.partial.is_some() || payload.as_of.len() < first.len())
     }
 }

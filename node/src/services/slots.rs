@@ -1,23 +1,26 @@
 //! Groups and their slots, as an operator watches, adds and moves them. The steps are taken by `crate::cluster::scale`.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
 use model::command::Command;
+use model::command::growth::SplitGroup;
 use model::command::scale::{AddGroup, OrderMove};
 use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::{GroupId, SlotId};
-use model::scale::Order;
+use model::ids::{GroupId, NodeId, SlotId};
+use model::placement::{Cluster, holders_for};
+use model::scale::{Order, choose_founder};
 use model::slots::SlotSet;
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
 use super::{Api, Call};
 use crate::audit::Released;
-use crate::cluster::scale::hindrance;
+use crate::cluster::placement::Survey;
+use crate::cluster::scale::{hindrance, remove_group};
 use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
 
@@ -25,10 +28,14 @@ const ADMINISTRATION: Need = Need::Function(Function::ClusterAdministration);
 pub(super) const STATUS: Call = Call { name: "slots_status", kind: EventKind::Administration, need: Need::Status };
 const ADD: Call = Call { name: "slots_add_group", kind: EventKind::Administration, need: ADMINISTRATION };
 const MOVE: Call = Call { name: "slots_move", kind: EventKind::Administration, need: ADMINISTRATION };
+const SPLIT: Call = Call { name: "slots_split", kind: EventKind::Administration, need: ADMINISTRATION };
+const REMOVE: Call = Call { name: "slots_remove_group", kind: EventKind::Administration, need: ADMINISTRATION };
 const STOP: Call = Call { name: "slots_stop", kind: EventKind::Administration, need: ADMINISTRATION };
 
 /// Rows a second where nobody says otherwise.
 const RATE_DEFAULT: u32 = 2_000;
+/// The same for the rows that change during a split.
+const SPLIT_RATE: u32 = 32_768;
 /// Slots that are shown as hot.
 const HOT: usize = 5;
 /// How long the status waits for the directory's leader: it is told without one as well.
@@ -43,12 +50,17 @@ fn records_group(field: &str, text: &str) -> Result<u16, Invalid> {
     }
 }
 
+fn too_few_nodes() -> Refusal {
+    Refusal::new(RefusalCode::WrongState, "too few nodes are reachable for a new group (`portcullis cluster status`)")
+}
+
 impl Api {
     /// How the slots stand, with the move that is planned or else the one that was ordered last.
     async fn slots(&self, planned: Option<&Order>) -> Told {
         let directory = self.0.groups.get(GroupId::Directory)?;
         drop(directory.linearize(STATUS_WAIT).await);
         let (cluster, scale) = directory.read(|state| Ok((state.cluster()?, state.scale()?)))?;
+        let (removed, split) = directory.read(|state| Ok((state.removed_groups()?, state.open_split()?)))?;
         let (routing, mut writes) = (self.0.groups.routing()?, BTreeMap::<SlotId, u64>::new());
         for (slot, count) in self.0.groups.records().flat_map(|group| group.machine().writes()) {
             *writes.entry(slot).or_default() += count;
@@ -56,11 +68,18 @@ impl Api {
         let of = |group| routing.share(group).map(|share| share.slots()).unwrap_or_default();
         let mut body = message::SlotsResponse::default();
         for group in (0..cluster.map_or(0, |cluster| cluster.records_groups)).map(GroupId::Records) {
+            let waits = match &split {
+                _ if removed.contains(&group) => continue,
+                Some((split, order)) if order.to == group && !split.is_ready => {
+                    format!("it is being copied from {} by node {}", split.parent, split.founder)
+                }
+                _ => hindrance(&self.0.groups, group)?.unwrap_or_default().to_string(),
+            };
             body.groups.push(message::SlotGroup {
                 group: group.to_string(),
                 slots: of(group).to_string(),
                 writes: of(group).iter().filter_map(|slot| writes.get(&slot)).sum(),
-                waits: hindrance(&self.0.groups, group)?.unwrap_or_default().to_string(),
+                waits,
             });
         }
         let mut hot: Vec<(SlotId, u64)> = writes.into_iter().collect();
@@ -88,6 +107,16 @@ impl Api {
         Ok(Released::without_record_data(body))
     }
 
+    /// The voters of a new group: by zone and load if there is a layout, and otherwise those of the directory.
+    fn first_holders(&self, cluster: &Cluster, group: GroupId, founder: Option<NodeId>) -> Result<BTreeSet<NodeId>, ApiError> {
+        let directory = self.0.groups.get(GroupId::Directory)?;
+        if self.0.groups.layout()?.is_none() {
+            return Ok(directory.status().voters);
+        }
+        let wish = directory.read(|state| state.placement())?.map(|applied| applied.placement.wish).unwrap_or_default();
+        Ok(holders_for(cluster, &wish, group, BTreeSet::from_iter(founder))?)
+    }
+
     async fn add_group(&self, admitted: &Admitted, request: message::AddGroupRequest) -> Told {
         let number = records_group("group", &request.group)?;
         let directory = self.0.groups.get(GroupId::Directory)?;
@@ -96,6 +125,10 @@ impl Api {
             let mut status = directory.status();
             if status.joint {
                 return Err(Refusal::new(RefusalCode::WrongState, "the voters are changing just now; try again").into());
+            }
+            if self.0.groups.layout()?.is_some() {
+                let survey = Survey::of(&self.0.groups, &[], STATUS_WAIT).await?;
+                status.voters = self.first_holders(&survey.cluster, GroupId::Records(number), None)?;
             }
             status.addresses.retain(|node, _| status.voters.contains(node));
             self.order(admitted, Command::AddGroup(AddGroup { number, founders: status.addresses })).await
@@ -120,6 +153,34 @@ impl Api {
         self.slots(None).await
     }
 
+    async fn split_group(&self, admitted: &Admitted, request: message::SplitGroupRequest) -> Told {
+        let parent = GroupId::Records(records_group("group", &request.group)?);
+        let split = async {
+            let (cluster, scale) = self.directory(admitted, |state| Ok((state.cluster()?, state.scale()?))).await?;
+            if self.0.groups.get(parent).is_err() {
+                return Err(Invalid::new("group", "is not a group of this cluster".into()).into());
+            }
+            let owned = self.current(admitted).await?.holdings().slots_of(parent);
+            let slots = owned.iter().skip(owned.len().div_ceil(2) as usize).collect();
+            let survey = Survey::of(&self.0.groups, &[], STATUS_WAIT).await?;
+            let founder = choose_founder(&survey.cluster, parent).ok_or_else(too_few_nodes)?;
+            let to = GroupId::Records(cluster.map_or(0, |cluster| cluster.records_groups));
+            let holders = self.first_holders(&survey.cluster, to, Some(founder))?;
+            let order = Order { id: admitted.request, slots, to, rate: SPLIT_RATE, stopped: false, settled: false };
+            let moving = OrderMove { order, follows: scale.order.map(|order| order.id) };
+            self.order(admitted, Command::SplitGroup(SplitGroup { parent, founder, holders, moving })).await
+        };
+        self.administer(SPLIT, admitted, split).await?;
+        self.slots(None).await
+    }
+
+    async fn retire_group(&self, admitted: &Admitted, request: message::RemoveGroupRequest) -> Told {
+        let group = GroupId::Records(records_group("group", &request.group)?);
+        let removal = remove_group(&self.0.groups, group, request.discard_notices, admitted.left()?);
+        self.administer(REMOVE, admitted, Box::pin(removal)).await?;
+        self.slots(None).await
+    }
+
     async fn stop_move(&self, admitted: &Admitted) -> Told {
         let stop = async {
             match self.directory(admitted, |state| state.scale()).await?.open() {
@@ -136,6 +197,8 @@ serve! {
     slots_server::Slots {
         add_group: ADD => add_group,
         r#move: MOVE => move_slots,
+        split: SPLIT => split_group,
+        remove_group: REMOVE => retire_group,
     }
 
     async fn status(

@@ -83,6 +83,7 @@ impl Group {
                 }
                 Some(_) => return self.caught_up(*node).await,
                 None => {
+                    self.prefer_snapshot().await?;
                     let member = Member { address: address.clone() };
                     match raft.add_learner(node.0, member, false).await {
                         Ok(_) => return self.caught_up(*node).await,

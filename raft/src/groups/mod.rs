@@ -1,9 +1,15 @@
 //! All groups of a node, replicated or mirrored, and what runs beside each: its outbox, its snapshots, its mirror.
 
 mod discard;
+mod remove;
+mod seed;
+mod throttle;
+mod heartbeats;
+
+pub use seed::{SEED_INDEX, Seed};
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU16, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU16, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
@@ -26,9 +32,10 @@ use crate::log_store::{LogStore, Logs};
 use crate::machine::Machine;
 use crate::metrics::{GroupMetrics, LogMetrics};
 use crate::network::{CONNECT_TIMEOUT, GroupNetworks, Router};
+use crate::readmission::Past;
 use crate::remote::{Host, Shared};
 use crate::routing::Routing;
-use crate::storage::{Engine, StorageError};
+use crate::storage::{Engine, REMEDY_DAMAGED, StorageError};
 use crate::types::{Member, Raft};
 use crate::{mirror, outbox, succession};
 
@@ -67,8 +74,7 @@ pub enum StartError {
     Timings(String),
     #[error(
         "{group}: this node was seen to have entry {acknowledged} of the log and has none after {last}: its data was lost or \
-         is an older copy. It has forgotten what it promised and must not vote; remove node {node} from the cluster, give it \
-         an empty data directory and join it again under a new id"
+         is an older copy. Node {node} has forgotten what it promised and must not vote; {REMEDY_DAMAGED}"
     )]
     WentBack { group: GroupId, node: NodeId, acknowledged: u64, last: u64 },
 }
@@ -86,10 +92,32 @@ const WITNESS_DEADLINE: Duration = Duration::from_millis(750);
 #[derive(Clone)]
 pub struct Groups(Arc<Inner>);
 
+/// A group that may exist, with its tasks.
+#[derive(Default)]
+struct Place {
+    group: OnceLock<Group>,
+    is_removed: AtomicBool,
+    stopping: CancellationToken,
+    tasks: TaskTracker,
+}
+
+impl Place {
+    fn get(&self) -> Option<&Group> {
+        self.group.get().filter(|_| !self.is_removed.load(Ordering::SeqCst))
+    }
+
+    async fn stop(&self) {
+        self.stopping.cancel();
+        self.tasks.close();
+        self.tasks.wait().await;
+    }
+}
+
 struct Inner {
     router: Router,
-    /// A place for every group that there may be: one is added while the others are in use, and none ever goes.
-    groups: BTreeMap<GroupId, OnceLock<Group>>,
+    /// A place for every group that there may be: one is added while the others are in use.
+    groups: BTreeMap<GroupId, Place>,
+    throttle: throttle::Throttle,
     /// The highest number of a records group here. Every request walks these groups, and most places are empty.
     last_records: AtomicU16,
     routing: Mutex<Option<Arc<Routing>>>,
@@ -117,7 +145,11 @@ impl Groups {
         timings: Timings,
         (log_metrics, metrics): (LogMetrics, GroupMetrics),
     ) -> Result<Self, StartError> {
+        router.remember(Past::read(&*engine)?);
         let config = openraft::Config {
+            // `keep_beating` sends the heartbeats, and lets a readmitted node stand once it has caught up.
+            enable_heartbeat: false,
+            enable_elect: !router.past().has_floors(),
             cluster_name: router.cluster().to_string(),
             heartbeat_interval: timings.heartbeat_ms,
             election_timeout_min: timings.election_min_ms,
@@ -142,7 +174,8 @@ impl Groups {
         let places = places.chain((1..AUDIT_GROUPS_MAX).map(GroupId::Audit));
         let groups = Self(Arc::new(Inner {
             router,
-            groups: places.map(|id| (id, OnceLock::new())).collect(),
+            groups: places.map(|id| (id, Place::default())).collect(),
+            throttle: Default::default(),
             last_records: AtomicU16::new(0),
             routing: Mutex::default(),
             layout: Mutex::default(),
@@ -161,6 +194,11 @@ impl Groups {
             let (machine, log) = groups.open(id).await?;
             if id == GroupId::Directory {
                 ids.extend(machine.read(|state| state.added())?.into_keys());
+                let removed = machine.read(|state| state.removed_groups())?;
+                for id in removed {
+                    ids.remove(&id);
+                    groups.remove(id).await?;
+                }
             }
             members.extend(machine.addresses().await);
             opened.push((id, machine, log));
@@ -170,7 +208,8 @@ impl Groups {
             groups.run(machine, log).await?;
         }
         groups.iter().for_each(|group| groups.look_after(group));
-        let succession = succession::keep(groups.clone(), Duration::from_millis(timings.heartbeat_ms));
+        let succession = succession::keep(groups.clone(), timings);
+        groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(groups.clone().keep_beating()));
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(succession));
         Ok(groups)
     }
@@ -208,7 +247,7 @@ impl Groups {
             if let GroupId::Records(number) = group.id() {
                 self.0.last_records.fetch_max(number, Ordering::SeqCst);
             }
-            Ok(place.get_or_init(|| group))
+            Ok(place.group.get_or_init(|| group))
         })
     }
 
@@ -248,7 +287,8 @@ impl Groups {
     }
 
     fn look_after(&self, group: &Group) {
-        let Inner { tasks, stopping, metrics, timings, .. } = &*self.0;
+        let Inner { groups, metrics, timings, .. } = &*self.0;
+        let Some(Place { tasks, stopping, .. }) = groups.get(&group.id()) else { return };
         tasks.spawn(outbox::deliver(self.clone(), group.clone(), stopping.clone(), metrics.clone()));
         tasks.spawn(keep_snapshots(group.clone(), *timings, stopping.clone()));
         let scrub =
@@ -271,7 +311,7 @@ impl Groups {
 
     /// A group.
     pub fn get(&self, id: GroupId) -> Result<&Group, GroupError> {
-        self.0.groups.get(&id).and_then(OnceLock::get).ok_or(GroupError::NoReplica { group: id })
+        self.0.groups.get(&id).and_then(Place::get).ok_or(GroupError::NoReplica { group: id })
     }
 
     /// A replica as a backup reads it.
@@ -286,7 +326,7 @@ impl Groups {
 
     /// All groups, whether this node has a replica or a mirror.
     pub fn iter(&self) -> impl Iterator<Item = &Group> {
-        self.0.groups.values().filter_map(OnceLock::get)
+        self.0.groups.values().filter_map(Place::get)
     }
 
     /// Their ids.
@@ -328,7 +368,8 @@ impl Groups {
     /// Makes these nodes the first members of a group, if it is new here. Whoever else does so must name the same.
     pub async fn found(group: &Group, members: &BTreeMap<NodeId, String>) -> Result<(), StartError> {
         let failed = |reason: String| StartError::Group { group: group.id(), reason };
-        if group.is_mirror() || group.raft().is_initialized().await.map_err(|error| failed(error.to_string()))? {
+        let exists = group.is_mirror() || group.router().past().floor(group.id()).is_some();
+        if exists || group.raft().is_initialized().await.map_err(|error| failed(error.to_string()))? {
             return Ok(());
         }
         let nodes: BTreeMap<u64, Member> =
@@ -349,7 +390,15 @@ impl Groups {
     pub async fn stop(&self) -> Result<(), GroupError> {
         self.0.stopping.cancel();
         self.0.tasks.close();
+        let places = Vec::from_iter(self.0.groups.values().map(Place::stop));
+        futures_util::future::join_all(places).await;
         self.0.tasks.wait().await;
+        for place in self.0.groups.values() {
+            // Its removal may have been interrupted.
+            if let (Some(group), None) = (place.group.get(), place.get()) {
+                group.stop_raft().await;
+            }
+        }
         let stopped = self.iter().map(|group| async move {
             let stopped = group.stop().await;
             if let Err(error) = &stopped {

@@ -1,7 +1,7 @@
 //! Which copy of a group this node reads: its replica, or a mirror of the watch set. Only the group's follower task changes
 //! that, and it holds the replica's position lock meanwhile.
 
-use std::sync::atomic::Ordering;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
 use model::ids::NodeId;
@@ -16,6 +16,8 @@ use crate::types::Position;
 #[derive(Default)]
 pub(super) struct Copies {
     current: RwLock<Current>,
+    /// The group was removed. Its empty stores must not answer a reader that still has a route to it.
+    is_erased: AtomicBool,
     /// The stores of the two sides, once they are open.
     stores: Mutex<[Option<Arc<dyn Store>>; 2]>,
 }
@@ -90,6 +92,9 @@ impl Machine {
             let (number, mirror) = (current.number, current.serving());
             let store: &dyn Store = mirror.as_ref().map_or(&*self.0.store, |mirror| &*mirror.store);
             store.view(&mut |rows| {
+                if self.0.copies.is_erased.load(Ordering::SeqCst) {
+                    return Err(StorageError::NotMirrored("a removed group"));
+                }
                 // A copy that was replaced before the view opened may have been wiped, and would look empty.
                 is_done = self.copy_number() == number;
                 match (is_done, &mirror) {
@@ -245,6 +250,34 @@ impl Machine {
         self.0.posts.reset();
         *position = Position::start();
         self.0.journal.reopen(State(&*self.0.store))
+    }
+
+    /// Deletes all copies of a stopped group, including a seed that has no position yet.
+    pub(crate) async fn erase(&self) -> Result<()> {
+        self.0.copies.is_erased.store(true, Ordering::SeqCst);
+        for name in self.0.store.checkpoints()? {
+            self.0.store.remove_checkpoint(&name).await?;
+        }
+        let mirrors = self.0.copies.stores.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let stores = Vec::from_iter(mirrors.into_iter().flatten().chain([self.0.store.clone() as Arc<dyn Store>]));
+        for store in stores {
+            store.write(vec![Op::DeleteRange(vec![0], vec![0xff])])?;
+            store.sync().await?;
+            store.compact().await?;
+        }
+        Ok(())
+    }
+
+    /// Stores the last rows and the position of a stopped replica that was seeded, as if a snapshot had arrived.
+    pub(crate) async fn finish_seed(&self, batch: Vec<Op>) -> Result<()> {
+        let mut position = self.0.position.lock().await;
+        self.0.moves.fetch_add(1, Ordering::SeqCst);
+        self.0.store.write(batch)?;
+        self.0.store.sync().await?;
+        self.0.hot.clear();
+        *position = State(&*self.0.store).position()?;
+        self.0.journal.reopen(State(&*self.0.store))?;
+        self.announce_replaced()
     }
 
     /// Stops the node.

@@ -35,6 +35,8 @@ use crate::types::{
 const ENTRIES_DEADLINE: Duration = Duration::from_secs(3);
 /// A snapshot's transfer and installation may take this long; what was sent is kept when it takes longer.
 const INSTALL_DEADLINE: Duration = Duration::from_secs(600);
+/// How often a call that ran out of time is continued with the same snapshot. The log is kept meanwhile.
+const INSTALL_ROUNDS: usize = 36;
 
 /// No answer waits for an audit follower to apply an entry, so the commit index can wait for the next one. Lookouts and
 /// revocations must take effect on followers at once.
@@ -108,7 +110,7 @@ impl GroupNetwork {
     async fn send_snapshot(
         &self,
         vote: Vote,
-        snapshot: Snapshot,
+        snapshot: &Snapshot,
         cancel: impl Future<Output = ReplicationClosed>,
     ) -> Result<SnapshotResponse<Config>, StreamingError<Config>> {
         let failed = |error: &dyn std::fmt::Display| {
@@ -324,8 +326,17 @@ impl RaftNetworkV2<Config> for GroupNetwork {
     ) -> Result<SnapshotResponse<Config>, StreamingError<Config>> {
         let group = || self.group.get().and_then(WeakGroup::upgrade);
         let index = snapshot.meta.last_log_id.map_or(0, |id| id.index);
-        group().inspect(|group| group.keep_log_for(self.target, index));
-        let sent = self.send_snapshot(vote, snapshot, cancel).await;
+        let (mut cancel, mut rounds) = (std::pin::pin!(cancel), 0);
+        let sent = loop {
+            group().inspect(|group| group.keep_log_for(self.target, index));
+            let begun = tokio::time::Instant::now();
+            let sent = self.send_snapshot(vote, &snapshot, cancel.as_mut()).await;
+            let is_late = matches!(sent, Err(StreamingError::Unreachable(_))) && begun.elapsed() >= INSTALL_DEADLINE;
+            rounds += 1;
+            if !is_late || rounds == INSTALL_ROUNDS || self.machine.watch_head().is_none() {
+                break sent;
+            }
+        };
         if sent.is_err() {
             group().inspect(|group| group.keep_no_log_for(self.target));
         }

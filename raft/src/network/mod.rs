@@ -2,9 +2,11 @@
 //! silent for longer than its distance explains is replaced.
 
 mod client;
+mod fetch;
 mod link;
 mod pipe;
 mod pipe_server;
+mod pulse;
 mod server;
 mod skew;
 mod stamps;
@@ -15,16 +17,19 @@ use link::Link;
 pub(crate) use pipe::PIPED_BYTES_MAX;
 use pipe::Pipe;
 pub use pipe_server::PipeService;
+pub(crate) use pulse::Pulse;
+use pulse::Pulses;
 pub use server::PeerService;
 pub use skew::Skew;
 use stamps::Stamps;
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use crate::metrics::PeerMetrics;
+use crate::readmission::Past;
 use model::ailment::Ailments;
 use model::certificate::CertificateName;
 use model::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
@@ -119,6 +124,8 @@ struct Inner {
     ailments: Mutex<BTreeMap<NodeId, Ailments>>,
     cut_off: AtomicBool,
     removed: AtomicBool,
+    pulses: Mutex<Pulses>,
+    past: OnceLock<Past>,
 }
 
 /// What a router stands on.
@@ -159,6 +166,8 @@ impl Router {
             ailments,
             cut_off,
             removed,
+            pulses: Mutex::default(),
+            past: OnceLock::new(),
         }))
     }
 
@@ -195,7 +204,7 @@ impl Router {
         }
     }
 
-    /// Whether a member has told this node, since it started, that it was removed from the cluster.
+    /// Whether a member has told this node, since it started or was readmitted, that it was removed from the cluster.
     pub fn was_removed(&self) -> bool {
         self.0.removed.load(Ordering::Relaxed)
     }
@@ -285,6 +294,34 @@ impl Router {
         self.0.skew.lock().unwrap_or_else(PoisonError::into_inner).seen_at(peer).map(|at| at.elapsed())
     }
 
+    fn pulses(&self) -> std::sync::MutexGuard<'_, Pulses> {
+        self.0.pulses.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// None if the peer has not led this node since it started.
+    pub(crate) fn pulse(&self, peer: NodeId) -> Option<Pulse> {
+        self.pulses().peers.get(&peer).copied()
+    }
+
+    /// Called once, before any group starts.
+    pub(crate) fn remember(&self, past: Past) {
+        self.0.past.get_or_init(|| past);
+    }
+
+    pub(crate) fn past(&self) -> &Past {
+        self.0.past.get_or_init(Past::default)
+    }
+
+    /// Asks a member whether this node is in no group, and so may start empty.
+    pub async fn ask_floors(&self, address: &str, deadline: Duration) -> Result<peer::DescribeReply, tonic::Status> {
+        let request = self.describe_request(true);
+        self.call(DESCRIBE, (address, None), deadline, async |mut peer| peer.describe(request).await).await
+    }
+
+    fn describe_request(&self, wants_floors: bool) -> peer::DescribeRequest {
+        peer::DescribeRequest { from: self.0.me.0, key_check: self.0.key_check.0.to_vec().into(), wants_floors }
+    }
+
     /// Whether the machine at an address says that nobody listens there.
     pub(crate) async fn is_refused_at(&self, address: &str) -> bool {
         let connected = tokio::time::timeout(REFUSAL_TIMEOUT, self.0.network.connect(address)).await;
@@ -305,7 +342,7 @@ impl Router {
 
     /// Asks a peer who it is and what it knows of this node.
     pub async fn describe(&self, address: &str, deadline: Duration) -> Result<peer::DescribeReply, tonic::Status> {
-        let request = peer::DescribeRequest { from: self.0.me.0, key_check: self.0.key_check.0.to_vec().into() };
+        let request = self.describe_request(false);
         let Link { patience, round_trip, .. } = self.link(address, None);
         let (router, to) = (self.clone(), address.to_string());
         // In a task, so that a distant peer gets connected even if this probe gives up, and the next one reaches it.

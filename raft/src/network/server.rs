@@ -1,7 +1,5 @@
 //! The receiving side: checks whose message it is and hands it to its group.
 
-use std::time::Duration;
-
 use tokio::time::Instant;
 
 use model::certificate::{Bearer, CertificateName};
@@ -15,6 +13,7 @@ use proto::peer::{self, fault, peer_server::Peer};
 use proto::transport::Remote;
 use tonic::{Request, Response, Status};
 
+use super::fetch::{fetch, turn};
 use super::{Presence, REMOVED};
 use crate::error::GroupError;
 use crate::group::{Group, Step};
@@ -27,8 +26,6 @@ use crate::types::{
 const OTHER_KEY: &str = "the peer has another key: give all nodes the same --key-file";
 const OTHER_EPOCH: &str =
     "the peer is of another epoch: one of the two was restored from backups, and the other must be stopped";
-/// One chunk of a snapshot must arrive within this time.
-const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
 
 /// Serves the peers of a node.
 #[derive(Clone)]
@@ -198,9 +195,11 @@ impl PeerService {
     ) -> Result<peer::AppendReply, Status> {
         let (group, from) = self.admit(remote, request.route.as_ref())?;
         self.saw_clock(from, request.route.as_ref());
+        let (router, heartbeat) = (self.groups.router(), group.shared().heartbeat);
+        router.pulses().heard(from, request.freshness.as_ref().map(|it| it.round_trip_ms), heartbeat, Instant::now());
         let entries: Result<Vec<_>, _> = request.entries.iter().map(|entry| decode_entry(entry)).collect();
         let rpc = AppendEntriesRequest {
-            vote: required_vote(request.vote)?,
+            vote: router.past().admit_leader(group.id(), required_vote(request.vote)?)?,
             prev_log_id: request.previous.map(log_id_from),
             entries: entries.map_err(|error| Status::invalid_argument(format!("entries: {error}")))?,
             leader_commit: request.leader_committed.map(log_id_from),
@@ -209,6 +208,14 @@ impl PeerService {
         let reply = group.raft().append_entries(rpc).await.map_err(stopped)?;
         if reply.is_ok() {
             request.freshness.iter().for_each(|freshness| group.heard(freshness));
+            router.pulses().followed.insert(group.id(), Instant::now());
+            // The directory's leader keeps only members fresh, so this node was readmitted.
+            if router.was_removed()
+                && group.id() == GroupId::Directory
+                && group.silence().is_some_and(|silence| silence < heartbeat * 4)
+            {
+                router.0.removed.store(false, std::sync::atomic::Ordering::Relaxed);
+            }
         }
         let (kind, matched, vote) = match reply {
             Ok(matched) if matched == last => (peer::append_reply::Kind::Success, None, None),
@@ -292,7 +299,14 @@ impl Peer for PeerService {
         let mut rpc = VoteRequest::new(required_vote(request.vote)?, request.last_log.map(log_id_from));
         // A node that has deleted its replica has no log to compare, but its mirror knows what was committed.
         let committed = group.machine().mirror().and_then(|mirror| mirror.journal.position().applied);
-        if rpc.last_log_id < committed.map(LogId::from) {
+        let router = self.groups.router();
+        // A lease that `succession` has ended stays off for the whole term, even if the leader is heard again.
+        let followed_at = router.pulses().followed.get(&group.id()).copied();
+        if request.pre && followed_at.is_some_and(|at| at.elapsed() < group.shared().heartbeat * 5 / 4) {
+            let vote = Some(vote_to(&group.raft().metrics().borrow_watched().vote));
+            return Ok(Response::new(peer::VoteReply { vote, granted: false, last_log: None }));
+        }
+        if rpc.last_log_id < committed.map(LogId::from).max(router.past().floor(group.id())) {
             return Err(Status::failed_precondition("the candidate lacks committed entries"));
         }
         let raft = group.raft();
@@ -324,7 +338,7 @@ impl Peer for PeerService {
     async fn install(&self, request: Request<peer::InstallRequest>) -> Result<Response<peer::InstallReply>, Status> {
         let (remote, request) = opened(request);
         let (group, from) = self.admit(remote.as_ref(), request.route.as_ref())?;
-        let vote = required_vote(request.vote)?;
+        let vote = self.groups.router().past().admit_leader(group.id(), required_vote(request.vote)?)?;
         let position: Position =
             codec::decode(&request.meta).map_err(|error| Status::invalid_argument(format!("meta: {error}")))?;
         let meta = position.meta().map_err(|error| Status::invalid_argument(format!("meta: {error}")))?;
@@ -335,9 +349,15 @@ impl Peer for PeerService {
             files.push(SnapshotFile { name: file.name, length: file.length, sha256 });
         }
         let manifest = Manifest { files };
-        // One transfer of a group at a time; a second sender is told to come again.
-        let transfer = group.transfer_lock().map_err(|error| Status::unavailable(error.to_string()))?;
-        fetch(self.groups.router(), &group, from, &request.address, &request.snapshot, &manifest).await?;
+        let transfer = turn(&self.groups, &group).await?;
+        let is_leaders = group.raft().metrics().borrow_watched().vote == vote;
+        let has_arrived = position.applied.is_some() && group.machine().replica_position().applied == position.applied;
+        if is_leaders && has_arrived && group.machine().watch_head().is_some() {
+            // The sender missed the end of an earlier call.
+            group.machine().flush().await.map_err(stopped)?;
+            return Ok(Response::new(peer::InstallReply { vote: Some(vote_to(&vote)) }));
+        }
+        fetch(&self.groups, &group, from, &request.address, &request.snapshot, &manifest).await?;
         // In a task of its own: the sender may go away, and another one must not touch what is just being installed.
         let installed = tokio::spawn(async move {
             let _transfer = transfer;
@@ -410,6 +430,8 @@ impl Peer for PeerService {
         if request.key_check.as_ref() != router.key_check().0.as_slice() {
             return Err(Status::failed_precondition(OTHER_KEY));
         }
+        let floors = if ours && request.wants_floors { self.groups.floors_for(from).await } else { Some(Vec::new()) };
+        let floors = floors.ok_or_else(|| Status::aborted("not every group has confirmed that this node has left"))?;
         let acknowledged = self
             .groups
             .iter()
@@ -419,7 +441,15 @@ impl Peer for PeerService {
             if ours { router.presence() } else { Presence::default() };
         let drill = self.groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.drill()));
         let such = |is: fn(&Group) -> bool| self.groups.iter().filter(|it| is(it)).map(|it| it.id().number()).collect();
+        let backup_end = |group: &Group| peer::Acknowledged { group: group.id().number(), index: group.backup_end() };
+        let held = self.groups.iter().filter(|it| ours && it.id() != GroupId::Directory && !it.is_mirror());
+        let mirrors = self.groups.iter().filter(|_| ours).filter_map(|it| it.machine().mirror());
         Ok(Response::new(peer::DescribeReply {
+            replica_bytes: held.map(|it| it.machine().store().live_bytes()).sum(),
+            mirror_bytes: mirrors.map(|it| it.store.live_bytes()).sum(),
+            backed_up: self.groups.iter().map(backup_end).filter(|end| ours && end.index > 0).collect(),
+            floors: floors.into(),
+            is_damaged: router.past().is_damaged,
             mirrors: such(|group| group.machine().mirror().is_some()),
             replicas: such(|group| !group.is_mirror() && group.knows_members()),
             region: site.region,
@@ -439,44 +469,4 @@ impl Peer for PeerService {
             acknowledged: acknowledged.collect(),
         }))
     }
-}
-
-/// Fetches what of a snapshot is not here yet.
-async fn fetch(
-    router: &super::Router,
-    group: &Group,
-    from: NodeId,
-    address: &str,
-    snapshot: &bytes::Bytes,
-    manifest: &Manifest,
-) -> Result<(), Status> {
-    let store = group.machine().store();
-    let failed = |error: crate::storage::StorageError| Status::internal(error.to_string());
-    let have = store.received(manifest).await.map_err(failed)?;
-    let lacks = manifest.files.iter().zip(&have).map(|(file, have)| file.length.saturating_sub(*have));
-    let lacks = lacks.fold(0, u64::saturating_add);
-    // Whoever sends it, a disk that is filled to its end stops every group of this node (T15).
-    if let Some(room) = router.presence().snapshot_room.filter(|room| lacks > *room) {
-        tracing::error!(group = %group.id(), %from, bytes = lacks, room, "a snapshot does not fit: this node needs more disk");
-        return Err(Status::resource_exhausted(format!("{lacks} bytes of a snapshot, and room for {room}")));
-    }
-    for (number, (file, mut offset)) in manifest.files.iter().zip(have).enumerate() {
-        while offset < file.length {
-            let request = peer::FetchRequest {
-                route: Some(router.route(group.id(), from)),
-                snapshot: snapshot.clone(),
-                file: file.name.clone(),
-                offset,
-            };
-            let reply = router
-                .call("fetch", (address, Some(from)), CHUNK_DEADLINE, async |mut peer| peer.fetch(request).await)
-                .await?;
-            if reply.data.is_empty() {
-                return Err(Status::data_loss(format!("{} ends before its length", file.name)));
-            }
-            store.receive(manifest, number, offset, &reply.data).map_err(failed)?;
-            offset += reply.data.len() as u64;
-        }
-    }
-    Ok(())
 }

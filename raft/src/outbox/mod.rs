@@ -169,6 +169,10 @@ async fn attempt(groups: Groups, group: Group, to: GroupId, delivery: Delivery, 
 async fn hand_over(groups: &Groups, to: GroupId, messages: Vec<Posted>) -> Result<Vec<(Lane, u64)>, GroupError> {
     let failed = |reason| GroupError::Unavailable { group: to, reason };
     let mut taken: Vec<_> = messages.iter().map(|posted| (posted.lane, posted.sequence)).collect();
+    if groups.is_removed(to) {
+        // Only revocation floors are addressed to a records group, and a removed one has no writes to refuse.
+        return Ok(taken);
+    }
     let envelope = of_the_cluster(Command::Deliver(Deliver { messages }));
     let cursors = match groups.get(to)?.propose(&envelope, DELIVERY_DEADLINE).await? {
         Outcome::Delivered(cursors) => BTreeMap::from_iter(cursors),

@@ -85,6 +85,14 @@ impl Restoring {
         self.groups.get(&group).ok_or_else(|| unfit(group, "there is none"))
     }
 
+    /// Leaves out the groups that the directory has removed, and returns them. A node deletes them when it starts, so an
+    /// old backup of one must never be given a slot.
+    pub fn drop_removed(&mut self) -> Result<Vec<GroupId>> {
+        let removed = self.read(GroupId::Directory, |state| state.removed_groups())?;
+        self.groups.retain(|group, _| !removed.contains(group));
+        Ok(Vec::from_iter(removed))
+    }
+
     /// Takes a group that has nothing.
     pub fn take_empty(&mut self, group: GroupId) -> Result<()> {
         self.groups.insert(group, stopped(&self.engine, group)?);

@@ -6,6 +6,7 @@ use std::path::Path;
 
 use sha2::{Digest, Sha256};
 
+use super::digests::Digests;
 use super::{Manifest, REMEDY_DAMAGED, Result, StorageError};
 
 /// Checks what was received of a snapshot.
@@ -28,13 +29,13 @@ pub fn verify(incoming: &Path, manifest: &Manifest) -> Result<()> {
 
 /// Takes the files over from a transfer that broke off that are the same in this one: most of a state's files do not change
 /// from one checkpoint to the next.
-pub fn take_over(from: &Path, to: &Path, manifest: &Manifest) -> Result<()> {
+pub fn take_over(from: &Path, to: &Path, manifest: &Manifest, digests: &Digests) -> Result<()> {
     for file in &manifest.files {
         let (old, new) = (from.join(&file.name), to.join(&file.name));
         if new.exists() || fs::metadata(&old).map_or(0, |data| data.len()) != file.length || file.length == 0 {
             continue;
         }
-        if digest(&old)? == (file.length, file.sha256) {
+        if digests.of(&old)? == (file.length, file.sha256) {
             fs::rename(&old, &new).map_err(|error| broken("taking over a file", &new, error))?;
         }
     }

@@ -5,6 +5,8 @@
 
 pub mod conformance;
 #[cfg(feature = "rocksdb")]
+mod digests;
+#[cfg(feature = "rocksdb")]
 mod files;
 pub mod memory;
 #[cfg(feature = "rocksdb")]
@@ -39,6 +41,10 @@ pub trait Store: Reader + 'static {
     /// Rewrites the store's files without the rows that were deleted. A store without files has nothing to do.
     fn compact(&self) -> BoxFuture<'_, Result<()>> {
         Box::pin(std::future::ready(Ok(())))
+    }
+    /// The approximate size of its live files and write buffers. 0 for a store without files.
+    fn live_bytes(&self) -> u64 {
+        0
     }
     /// Reads the store as it is now, whatever is written meanwhile.
     fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()>;
@@ -140,6 +146,10 @@ pub trait Engine: Send + Sync + 'static {
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
         let (place, reason) = (self.place(), format!("this engine cannot store side {side} of {group}"));
         Err(StorageError::Broken { what: "opening a mirror", place, reason, remedy: "use full replication" })
+    }
+    /// Deletes the folders of a removed group, none of whose stores is open.
+    fn remove_group(&self, _group: GroupId) -> Result<()> {
+        Ok(())
     }
     /// A small file of the node, such as its identity.
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>>;

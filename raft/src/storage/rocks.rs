@@ -18,8 +18,9 @@ use rocksdb::{
     SliceTransform, WriteBatch, WriteBufferManager, WriteOptions,
 };
 
+use super::digests::Digests;
 use super::files::{
-    broken, digest, dir_names, file_names, holds, make_dir, read_whole, remove_dir, remove_others, sync_dir, sync_tree,
+    broken, dir_names, file_names, holds, make_dir, read_whole, remove_dir, remove_others, sync_dir, sync_tree,
     take_over, verify, write_whole,
 };
 use super::{
@@ -121,6 +122,15 @@ pub struct StoppedState {
 }
 
 impl StoppedState {
+    /// Opens the mirror of a group, if the node has a complete one.
+    pub fn open_mirror(root: &Path, group: GroupId) -> Result<Option<Self>> {
+        let marker = read_whole(&root.join(format!("mirror-{group}")))?.unwrap_or_default();
+        let Some(side) = marker.first() else { return Ok(None) };
+        let path = root.join("mirrors").join(format!("{group}.{side}"));
+        let db = DB::open_for_read_only(&Options::default(), &path, false);
+        Ok(Some(Self { db: Arc::new(db.map_err(|error| broken("opening a mirror", &path, error))?) }))
+    }
+
     /// Opens it.
     pub fn open(root: &Path, group: GroupId) -> Result<Self> {
         let home = root.join("groups").join(group.to_string());
@@ -199,7 +209,7 @@ impl Engine for RocksEngine {
         // A state that a snapshot replaces is unlinked while readers still hold it: all its files must be open already.
         options.set_max_open_files(-1);
         let db = open_state(&options, &home.join(&current))?;
-        Ok(Arc::new(RocksState { home, options, open: RwLock::new(Open { db: Arc::new(db), number }) }))
+        Ok(Arc::new(RocksState { home, options, digests: Digests::default(), open: RwLock::new(Open { db: Arc::new(db), number }) }))
     }
 
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
@@ -216,6 +226,11 @@ impl Engine for RocksEngine {
         sync_dir(&home)?;
         sync_dir(&self.root)?;
         Ok(Arc::new(RocksLog { db: Arc::new(db), path }))
+    }
+
+    fn remove_group(&self, group: GroupId) -> Result<()> {
+        let folders = [format!("groups/{group}"), format!("mirrors/{group}.0"), format!("mirrors/{group}.1")];
+        folders.iter().try_for_each(|folder| remove_dir(&self.root.join(folder)))
     }
 
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {
@@ -243,6 +258,7 @@ struct RocksLog {
 struct RocksState {
     home: PathBuf,
     options: Options,
+    digests: Digests,
     open: RwLock<Open>,
 }
 
@@ -397,7 +413,16 @@ fn compact(db: Arc<DB>) -> BoxFuture<'static, Result<()>> {
     })
 }
 
+fn live_bytes(db: &DB) -> u64 {
+    let properties = ["rocksdb.live-sst-files-size", "rocksdb.cur-size-all-mem-tables"];
+    properties.into_iter().filter_map(|name| db.property_int_value(name).ok().flatten()).sum()
+}
+
 impl Store for RocksLog {
+    fn live_bytes(&self) -> u64 {
+        live_bytes(&self.db)
+    }
+
     fn compact(&self) -> BoxFuture<'_, Result<()>> {
         compact(self.db.clone())
     }
@@ -417,6 +442,10 @@ impl Store for RocksLog {
 }
 
 impl Store for RocksState {
+    fn live_bytes(&self) -> u64 {
+        live_bytes(&self.db())
+    }
+
     fn compact(&self) -> BoxFuture<'_, Result<()>> {
         compact(self.db())
     }
@@ -465,14 +494,14 @@ impl StateStore for RocksState {
     }
 
     fn manifest<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Result<Manifest>> {
-        let (dir, name) = (self.checkpoint_dir(name), name.to_string());
+        let (dir, name, digests) = (self.checkpoint_dir(name), name.to_string(), self.digests.clone());
         blocking(move || {
             if !dir.is_dir() {
                 return Err(StorageError::NoSnapshot(name));
             }
             let mut files = Vec::new();
             for file in file_names(&dir)? {
-                let (length, sha256) = digest(&dir.join(&file))?;
+                let (length, sha256) = digests.of(&dir.join(&file))?;
                 files.push(SnapshotFile { name: file, length, sha256 });
             }
             Ok(Manifest { files })
@@ -499,12 +528,13 @@ impl StateStore for RocksState {
 
     fn received<'a>(&'a self, manifest: &'a Manifest) -> BoxFuture<'a, Result<Vec<u64>>> {
         let (dir, others, manifest) = (self.incoming_dir(manifest), self.home.join("incoming"), manifest.clone());
+        let digests = self.digests.clone();
         blocking(move || {
             manifest.check()?;
             make_dir(&dir)?;
             let keep = dir.file_name().map(|name| name.to_string_lossy().into_owned()).unwrap_or_default();
             for other in dir_names(&others)?.into_iter().filter(|name| *name != keep) {
-                take_over(&others.join(other), &dir, &manifest)?;
+                take_over(&others.join(other), &dir, &manifest, &digests)?;
             }
             remove_others(&others, &keep)?;
             // An empty file has no chunk that would make it.

@@ -45,6 +45,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::audit::shard => Shard;
         model::budget => BudgetsInForce, Shown;
         model::calibration => ListSize;
+        model::cluster::layout => Layout, WatchMarks;
         model::command => Outcome, Remembered;
         model::command::cluster => ClusterInfo, NodeInfo;
         model::command::import => ImportState;
@@ -52,6 +53,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::data_key => DataKey;
         model::disclosure::case => DisclosureCase, CaseText;
         model::disclosure::rule => Accounting;
+        model::audit::archive => Archive, Segment, SegmentRows;
         model::envelope => Envelope;
         model::feed => Change;
         model::records::change_log => LoggedChange;
@@ -74,7 +76,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::keys::retired => RetiredKey;
         model::storage::ledger => LedgerEntry, LedgerFile;
         model::root_register => RootRegister;
-        model::scale => Held, Scale;
+        model::scale => Held, RemovedGroups, Scale, Split;
         model::screening::manifest => Flight, Passenger;
         model::seal => Sealed;
         model::session => Session;

@@ -4,6 +4,7 @@
 //! [`crate::cluster::slot_move`]; [`Holdings`] puts their words together, and [`tasks`] says what is to be done next. Nothing else is
 //! remembered, so whoever carries the slots may die between any two steps.
 
+mod growth;
 mod holdings;
 #[cfg(test)]
 mod scale_test;
@@ -14,6 +15,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
+pub use growth::{RemovedGroups, Split, choose_founder};
 pub use holdings::{Holdings, Moved};
 pub use tasks::{Task, Tasks, tasks};
 

@@ -1,6 +1,6 @@
 //! Reads of the cluster's configuration and encryption keys.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use crate::access::reference::{Table, TableName};
 use crate::audit::groups::AuditGroups;
@@ -8,7 +8,7 @@ use crate::base::ids::{GroupId, NodeId};
 use crate::cluster::info::{ClusterInfo, NodeInfo};
 use crate::cluster::level::Level;
 use crate::cluster::placement::Applied;
-use crate::cluster::scale::{Moved, Scale};
+use crate::cluster::scale::{Moved, Order, Scale, Split};
 use crate::cluster::slots::SlotMap;
 use crate::keys::data_key::DataKey;
 use crate::keys::root_register::RootRegister;
@@ -100,6 +100,17 @@ impl State<'_> {
     /// How the cluster was grown.
     pub fn scale(&self) -> Result<Scale> {
         Ok(SCALE.get(self, &())?.unwrap_or_default())
+    }
+
+    /// The move that is under way, if it is a split.
+    pub fn open_split(&self) -> Result<Option<(Split, Order)>> {
+        let order = self.scale()?.open().cloned();
+        Ok(SPLIT.get(self, &())?.zip(order).filter(|(split, order)| split.order == order.id))
+    }
+
+    /// The records groups that were removed. The cluster's count of groups and a node's identity still include them.
+    pub fn removed_groups(&self) -> Result<BTreeSet<GroupId>> {
+        Ok(REMOVED_GROUPS.get(self, &())?.unwrap_or_default().0)
     }
 
     /// The audit groups that were added.

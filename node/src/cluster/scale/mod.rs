@@ -7,9 +7,13 @@ mod mover;
 mod pace;
 mod parts;
 mod prepare;
+mod removal;
 mod replicas;
+mod split;
 
 pub use logs::LogKeeper;
 pub use mover::Mover;
-pub use prepare::hindrance;
+pub use prepare::{add_replicas, hindrance};
+pub(crate) use parts::QUERIES as MOVE_QUERIES;
+pub(crate) use removal::{QUERIES as REMOVAL_QUERIES, remove_group};
 pub use replicas::{Replicas, Starter};

@@ -1,28 +1,29 @@
 //! Carries slots from group to group: whoever leads the directory looks where they are, does what `model::scale::tasks` says is most
-//! urgent, and looks again. Every node has a replica of every group, so he reads both sides here.
+//! urgent, and looks again. It needs no replica of either side.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join};
 use model::audit::merkle::Hash;
-use model::command::move_slots::{MoveSlots, Step};
+use model::command::move_slots::{MoveSlots, Part, Step};
 use model::command::{Command, Outcome};
 use model::ids::{GroupId, SlotId};
 use model::scale::{Holdings, Order, Task, tasks};
 use model::slot_move::{MoveId, Role};
+use model::slots::SlotSet;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;
-use raft::machine::State;
+use raft::machine::Page;
 use raft::outbox::of_the_cluster;
-use raft::storage;
+use raft::remote::Query;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::Replicas;
+use super::{Replicas, split};
 use super::pace::{Distance, Pace};
-use super::parts::{self, PART_ROWS, Pass, Steps, rows_of};
+use super::parts::{self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, TOGETHER_ROWS, TOGETHER_SLOTS, rows_of};
 use super::prepare::{hindrance, prepare};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
@@ -30,7 +31,7 @@ use crate::runtime::error::ApiError;
 /// Between two looks while there is nothing to do.
 const LOOK: Duration = Duration::from_millis(250);
 /// Of a step.
-const DEADLINE: Duration = Duration::from_secs(3);
+pub(super) const DEADLINE: Duration = Duration::from_secs(3);
 /// A group that says nothing for so long is silent: what is frozen for it takes writes again.
 const WORD: Duration = Duration::from_secs(2);
 /// What was handed over is kept for so long after its adoption: a replica of the taker that lacks it then is too old to answer anyway.
@@ -43,6 +44,8 @@ const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
 const INDEX_LOOK: Duration = Duration::from_millis(20);
 /// Rows a second of what is left over without an order.
 const RATE_WITHOUT_ORDER: u32 = 2_000;
+/// A split has little to copy, so it compares more rows at a time.
+const SPLIT_TOGETHER_ROWS: usize = 4 * TOGETHER_ROWS;
 
 /// Slots, each with its move.
 type Moves = Vec<(SlotId, MoveId)>;
@@ -61,6 +64,7 @@ pub struct Mover {
 struct Scene<'a> {
     directory: &'a Group,
     order: Option<&'a Order>,
+    is_split: bool,
     holdings: &'a Holdings,
     from: &'a Group,
     to: &'a Group,
@@ -136,7 +140,7 @@ impl Mover {
             return Ok(false);
         }
         directory.linearize(DEADLINE).await?;
-        let scale = directory.read(|state| state.scale())?;
+        let (scale, splitting) = directory.read(|state| Ok((state.scale()?, state.open_split()?)))?;
         let (asked, mut silent) = (Instant::now(), BTreeSet::new());
         let heard = groups.records().filter(|group| is_heard(group.id()));
         let words =
@@ -150,16 +154,23 @@ impl Mover {
         silent.extend(scale.added().filter(|group| groups.get(*group).is_err()));
         let (routing, order) = (groups.routing()?, scale.open());
         let holdings = routing.holdings();
+        let is_split = splitting.is_some();
+        let unready = splitting.filter(|(split, order)| !split.is_ready && !order.stopped).map(|(_, order)| order);
+        // No task may involve the new group of a split yet.
+        let answering = unready.filter(|order| silent.insert(order.to));
         let open = tasks(holdings, order, &silent);
         let dropping = open.iter().filter(|((task, ..), _)| *task == Task::Drop).flat_map(|(_, moves)| moves);
         let since = |key| (key, self.adopted.get(&key).copied().unwrap_or_else(Instant::now));
         self.adopted = dropping.map(|(slot, id)| since((*slot, id.epoch))).collect();
         for ((task, from, to), moves) in open {
             let (from, to) = (groups.get(from)?, groups.get(to)?);
-            let scene = Scene { directory, order, holdings, from, to, distances: &self.distances };
+            let scene = Scene { directory, order, is_split, holdings, from, to, distances: &self.distances };
             if scene.stands()? && self.carry_out(&scene, task, moves).await? {
                 return Ok(true);
             }
+        }
+        if let Some(order) = answering {
+            return split::make_ready(&groups, &self.replicas, &order).await;
         }
         // One that never had a slot has none to tell of.
         let all_have_told = awaited.is_empty() && silent.iter().all(|group| routing.share(*group).is_none());
@@ -176,14 +187,18 @@ impl Mover {
     /// Whether something was done.
     async fn carry_out(&self, scene: &Scene<'_>, task: Task, mut moves: Moves) -> Result<bool, ApiError> {
         let Scene { from, to, .. } = *scene;
+        let slots = slots_of(&moves);
         match task {
             Task::Begin if hindrance(&self.groups, to.id())?.is_some() => return Ok(false),
             Task::Begin => {
-                let all = moves.clone();
-                moves.truncate(self.read(from, move |state| parts::together(state, &all)).await?);
+                moves.truncate(self.ask(from, MoveBatch { slots, rows: TOGETHER_ROWS }).await?);
                 take(from, each(&moves, |id| Step::Begin(id.to))).await?;
             }
             Task::Copy => {
+                // A split begins all its slots at once.
+                if scene.is_split {
+                    moves.truncate(self.ask(from, MoveBatch { slots, rows: SPLIT_TOGETHER_ROWS }).await?);
+                }
                 if self.copy(scene, &moves, false).await?.is_some() {
                     take(from, each(&moves, Step::Freeze)).await?;
                 }
@@ -205,21 +220,25 @@ impl Mover {
             Task::CallOff => take(from, each(&moves, Step::CallOff)).await?,
             Task::Clear => take(to, each(&moves, Step::Clear)).await?,
             Task::Drop => {
-                let is_due = |(slot, id): &&(SlotId, MoveId)| {
-                    self.adopted.get(&(*slot, id.epoch)).is_some_and(|since| since.elapsed() >= KEPT)
-                };
-                let mut due = Moves::new();
-                for (slot, id) in moves.iter().filter(is_due) {
-                    due.extend((!from.read(|state| state.has_posted(*slot))?).then_some((*slot, *id)));
+                moves.retain(|(slot, id)| self.adopted.get(&(*slot, id.epoch)).is_some_and(|at| at.elapsed() >= KEPT));
+                if !moves.is_empty() {
+                    let drained = self.ask(from, MoveDrained { slots: slots_of(&moves) }).await?;
+                    moves.retain(|(slot, _)| drained.contains(*slot));
                 }
-                if due.is_empty() {
+                if moves.is_empty() {
                     return Ok(false);
                 }
-                take(from, each(&due, Step::Drop)).await?;
+                take(from, each(&moves, Step::Drop)).await?;
+            }
+            Task::Purge if scene.is_split => {
+                let begun = Instant::now();
+                moves.truncate(TOGETHER_SLOTS);
+                propose(from, Command::DropLitter(slots_of(&moves))).await?;
+                scene.rest(begun.elapsed()).await?;
             }
             Task::Purge => {
                 let (pace, begun) = (scene.pace(from, PURGE_FACTOR), Instant::now());
-                let steps = self.read(from, move |state| parts::litter(state, &moves, pace.rows())).await?;
+                let steps = self.ask(from, MoveLitter { slots, rows: pace.rows() }).await?;
                 let rows = rows_of(&steps);
                 take(from, steps).await?;
                 scene.rest(pace.pause(rows, begun.elapsed())).await?;
@@ -237,18 +256,26 @@ impl Mover {
         frozen: bool,
     ) -> Result<Option<BTreeMap<SlotId, Hash>>, ApiError> {
         let pace = scene.pace(scene.to, 1);
-        let (mut pass, mut copied) = (Pass::over(moves, if frozen { PART_ROWS } else { pace.rows() }), 0);
-        while !pass.is_over() {
-            let (taker, begun) = (scene.to.clone(), Instant::now());
-            let next = move |owner: State<'_>| Ok((taker.machine().read(|taker| pass.next(owner, taker))?, pass));
-            let steps;
-            (steps, pass) = self.read(scene.from, next).await?;
-            let rows = rows_of(&steps);
-            copied += rows;
-            if rows > 0 || !frozen {
+        let (mut pass, mut copied) = (Pass::over(slots_of(moves)), 0);
+        if !frozen {
+            // Makes the group the taker of every slot, including those without a difference.
+            take(scene.to, each(moves, |id| Step::Stage((id, Part::default())))).await?;
+        }
+        while let (Some(owner), Some(taker)) = (pass.query(), pass.query()) {
+            let (owner, taker) = try_join(self.ask(scene.from, owner), self.ask(scene.to, taker)).await?;
+            let mut differing = pass.compare(owner, taker);
+            while !differing.is_empty() {
+                let (count, begun) = (differing.len().min(if frozen { PART_ROWS } else { pace.rows() }), Instant::now());
+                let rows = self.ask(scene.from, MoveRows { places: differing[..count].to_vec() }).await?;
+                let count = count.min(rows.len());
+                let steps = parts::staging(moves, differing.drain(..count).zip(rows));
                 take(scene.to, steps).await?;
+                copied += count;
+                if !frozen && !scene.rest(pace.pause(count, begun.elapsed())).await? {
+                    return Ok(None);
+                }
             }
-            if !frozen && !scene.rest(pace.pause(rows, begun.elapsed())).await? {
+            if !frozen && !scene.stands()? {
                 return Ok(None);
             }
         }
@@ -276,9 +303,12 @@ impl Mover {
 
     /// The owner's rows are read once more: were they changed though they are frozen, the move is called off.
     async fn hand_over(&self, scene: &Scene<'_>, moves: Moves) -> Result<(), ApiError> {
-        let slots: Vec<SlotId> = moves.iter().map(|(slot, _)| *slot).collect();
-        let digests = move |state: State<'_>| slots.iter().map(|slot| parts::digest(state, *slot)).collect();
-        let own: Vec<Hash> = self.read(scene.from, digests).await?;
+        let mut pass = Pass::over(slots_of(&moves));
+        while let Some(query) = pass.query() {
+            let page = self.ask(scene.from, query).await?;
+            pass.compare(page, Page { rows: Vec::new(), cut: false });
+        }
+        let own = Vec::from_iter(pass.digests.into_values());
         let step = |((slot, id), own): ((SlotId, MoveId), Hash)| match scene.holdings.of(id.to, slot).role {
             Role::Taker { sealed: Some(sealed), .. } if sealed == own => (slot, Step::HandOver((id, own, sealed))),
             _ => {
@@ -290,13 +320,12 @@ impl Mover {
     }
 
     /// Reads beside the threads that carry Raft and the lanes.
-    async fn read<T: Send + 'static>(
-        &self,
-        group: &Group,
-        read: impl FnOnce(State<'_>) -> storage::Result<T> + Send + 'static,
-    ) -> Result<T, ApiError> {
+    async fn ask<Q: Query>(&self, group: &Group, query: Q) -> Result<Q::Output, ApiError> {
+        if group.is_mirror() {
+            return Ok(group.query(&query).await?);
+        }
         let group = group.clone();
-        let read = self.work.run(move || group.read(read)).await;
+        let read = self.work.run(move || group.read(|state| query.run(state, &SlotSet::all()))).await;
         Ok(read.ok_or_else(|| ApiError::Internal("reading a slot panicked".into()))??)
     }
 }
@@ -305,8 +334,16 @@ fn each(moves: &Moves, step: impl Fn(MoveId) -> Step) -> Steps {
     moves.iter().map(|(slot, id)| (*slot, step(*id))).collect()
 }
 
-async fn take(group: &Group, steps: Steps) -> Result<(), ApiError> {
-    match group.propose(&of_the_cluster(Command::MoveSlots(MoveSlots { steps })), DEADLINE).await? {
+fn slots_of(moves: &Moves) -> SlotSet {
+    moves.iter().map(|(slot, _)| *slot).collect()
+}
+
+pub(super) async fn take(group: &Group, steps: Steps) -> Result<(), ApiError> {
+    propose(group, Command::MoveSlots(MoveSlots { steps })).await
+}
+
+pub(super) async fn propose(group: &Group, command: Command) -> Result<(), ApiError> {
+    match group.propose(&of_the_cluster(command), DEADLINE).await? {
         Outcome::Refused(refusal) => Err(refusal.into()),
         _ => Ok(()),
     }

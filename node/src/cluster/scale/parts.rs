@@ -1,6 +1,6 @@
-//! What a move reads of this node's replicas, a bounded part at a time: what a taker lacks, what a group has left over, digests.
+//! What a move asks of the replicas, a bounded part at a time. They compare digests, and only rows that differ travel.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::BTreeMap;
 
 use model::audit::merkle::Hash;
 use model::command::move_slots::{Part, Step};
@@ -8,8 +8,11 @@ use model::ids::SlotId;
 use model::limits::{COMMAND_BYTES_MAX, IMAGE_BYTES_MAX};
 use model::scale::Row;
 use model::slot_move::MoveId;
+use model::slots::SlotSet;
 use raft::machine::{Page, State};
 use raft::storage::Result;
+
+use crate::runtime::queries::queries;
 
 /// Rows of one entry of a log at most: each replica indexes them in one go.
 pub const PART_ROWS: usize = 256;
@@ -17,12 +20,30 @@ pub const PART_ROWS: usize = 256;
 const PART_BYTES: usize = 192 * 1024;
 const _: () =
     assert!(IMAGE_BYTES_MAX < COMMAND_BYTES_MAX && PART_BYTES * 4 < COMMAND_BYTES_MAX, "a part fits a command");
+/// A page of digests ends once it covers this many rows or bytes.
+const DIGESTED: (usize, usize) = (2_048, 8 << 20);
 /// Slots move together until they have so many rows: writes to all of them wait while these are compared for the last time.
-const TOGETHER_ROWS: usize = 2_048;
-const TOGETHER_SLOTS: usize = 64;
+pub const TOGETHER_ROWS: usize = 2_048;
+pub const TOGETHER_SLOTS: usize = 64;
 
 /// The steps of one entry.
 pub type Steps = Vec<(SlotId, Step)>;
+/// A row's slot and key.
+pub type Place = (SlotId, Vec<u8>);
+
+queries! {
+    /// The digest of each row of some slots, in order.
+    heavy MoveDigests { slots: SlotSet, after: Option<Place> } -> Page<(Place, Hash)>
+        = |state, _| digests(state, slots, after.as_ref());
+    /// As many of these rows as fit an entry, and at least one. None: there is no such row.
+    heavy MoveRows { places: Vec<Place> } -> Vec<Option<Row>> = |state, _| rows_at(state, places);
+    /// How many of these slots move together.
+    heavy MoveBatch { slots: SlotSet, rows: usize } -> usize = |state, _| together(state, slots, *rows);
+    /// The next rows to delete of slots that have left.
+    heavy MoveLitter { slots: SlotSet, rows: usize } -> Steps = |state, _| litter(state, slots, *rows);
+    /// Those of these slots that have no message in the outbox.
+    heavy MoveDrained { slots: SlotSet } -> SlotSet = |state, _| drained(state, slots);
+}
 
 /// How many rows some steps write.
 pub fn rows_of(steps: &Steps) -> usize {
@@ -34,103 +55,116 @@ pub fn rows_of(steps: &Steps) -> usize {
     steps.iter().map(rows).sum()
 }
 
-/// One pass over some slots, which makes the taker's rows those of the owner.
+fn digests(state: State<'_>, slots: &SlotSet, after: Option<&Place>) -> Result<Page<(Place, Hash)>> {
+    let (mut rows, mut bytes) = (Vec::new(), 0);
+    for slot in slots.iter().filter(|slot| after.is_none_or(|after| after.0 <= *slot)) {
+        let mut next = Some(after.filter(|after| after.0 == slot).map(|after| after.1.clone()).unwrap_or_default());
+        while let Some(key) = next {
+            if rows.len() >= DIGESTED.0 || bytes >= DIGESTED.1 {
+                return Ok(Page { rows, cut: true });
+            }
+            let page = state.slot_rows(slot, &key, (PART_ROWS, PART_BYTES))?;
+            next = page.rows.last().filter(|_| page.cut).map(|row| row.key.clone());
+            for row in page.rows {
+                let mut digest = Hash::default();
+                row.toggle(&mut digest);
+                bytes += row.bytes();
+                rows.push(((slot, row.key), digest));
+            }
+        }
+    }
+    Ok(Page { rows, cut: false })
+}
+
+fn rows_at(state: State<'_>, places: &[Place]) -> Result<Vec<Option<Row>>> {
+    let (mut rows, mut bytes) = (Vec::new(), 0);
+    for (slot, key) in places {
+        let row = state.row(*slot, key)?;
+        bytes += row.as_ref().map_or(0, Row::bytes);
+        if bytes > PART_BYTES && !rows.is_empty() {
+            break;
+        }
+        rows.push(row);
+    }
+    Ok(rows)
+}
+
+/// One pass over the digests of some slots.
 pub struct Pass {
-    left: VecDeque<(SlotId, MoveId)>,
-    /// Of the first of them.
-    after: Vec<u8>,
-    /// Rows that are read at a time.
-    part: usize,
-    /// Of the owner's rows that were read.
+    slots: SlotSet,
+    after: Option<Place>,
+    is_over: bool,
+    /// By slot, of the owner's rows so far.
     pub digests: BTreeMap<SlotId, Hash>,
 }
 
 impl Pass {
-    /// From the beginning, so many rows at a time.
-    pub fn over(moves: &[(SlotId, MoveId)], part: usize) -> Self {
-        Self { left: moves.iter().copied().collect(), after: Vec::new(), part, digests: BTreeMap::new() }
+    pub fn over(slots: SlotSet) -> Self {
+        Self { slots, after: None, is_over: false, digests: slots.iter().map(|slot| (slot, Hash::default())).collect() }
     }
 
-    /// Whether all was read.
-    pub fn is_over(&self) -> bool {
-        self.left.is_empty()
+    /// What to ask both sides next. None at the end.
+    pub fn query(&self) -> Option<MoveDigests> {
+        (!self.is_over).then(|| MoveDigests { slots: self.slots, after: self.after.clone() })
     }
 
-    /// The next rows that differ; each slot that is looked at has a step, since the first makes the group its taker.
-    pub fn next(&mut self, owner: State<'_>, taker: State<'_>) -> Result<Steps> {
-        let (mut steps, mut rows, mut bytes) = (Vec::new(), 0, 0);
-        while let Some((slot, id)) = self.left.front().copied().filter(|_| rows < self.part) {
-            let page = |state: State<'_>| state.slot_rows(slot, &self.after, (self.part - rows, PART_BYTES));
-            let (read, part, upto) = differences(page(owner)?, page(taker)?);
-            bytes += part.put.iter().map(Row::bytes).sum::<usize>();
-            if bytes > PART_BYTES && !steps.is_empty() {
-                break;
+    /// Takes both answers, and returns the rows that differ as far as both reach.
+    pub fn compare(&mut self, owner: Page<(Place, Hash)>, taker: Page<(Place, Hash)>) -> Vec<Place> {
+        let end = |page: &Page<(Place, Hash)>| page.rows.last().filter(|_| page.cut).map(|row| row.0.clone());
+        let upto = end(&owner).into_iter().chain(end(&taker)).min();
+        let within = |row: &(Place, Hash)| upto.as_ref().is_none_or(|upto| row.0 <= *upto);
+        let mut differing = BTreeMap::from_iter(taker.rows.into_iter().filter(within));
+        for (place, digest) in owner.rows.into_iter().filter(within) {
+            self.digests.entry(place.0).or_default().iter_mut().zip(digest).for_each(|(sum, byte)| *sum ^= byte);
+            if differing.remove(&place) != Some(digest) {
+                differing.insert(place, digest);
             }
-            rows += read.len() + part.delete.len();
-            let digest = self.digests.entry(slot).or_default();
-            read.iter().for_each(|row| row.toggle(digest));
-            steps.push((slot, Step::Stage((id, part))));
-            self.after = upto.unwrap_or_default();
-            if !self.after.is_empty() {
-                break;
-            }
-            self.left.pop_front();
         }
-        Ok(steps)
+        (self.is_over, self.after) = (upto.is_none(), upto);
+        differing.into_keys().collect()
     }
 }
 
-/// Of two pages that begin alike, as far as both reach: the owner's rows, what makes the taker's the same, and the last key if more follow.
-fn differences(mut owner: Page<Row>, taker: Page<Row>) -> (Vec<Row>, Part, Option<Vec<u8>>) {
-    let end = |page: &Page<Row>| page.rows.last().filter(|_| page.cut).map(|row| row.key.clone());
-    let upto = end(&owner).into_iter().chain(end(&taker)).min();
-    let within = |row: &Row| upto.as_ref().is_none_or(|upto| row.key <= *upto);
-    owner.rows.retain(within);
-    let mut there: BTreeMap<&[u8], &Row> =
-        taker.rows.iter().filter(|row| within(row)).map(|row| (row.key.as_slice(), row)).collect();
-    let put = owner.rows.iter().filter(|row| there.remove(row.key.as_slice()) != Some(row)).cloned().collect();
-    let delete = there.into_keys().map(<[u8]>::to_vec).collect();
-    (owner.rows, Part { put, delete }, upto)
-}
-
-/// The digest of all rows of a slot.
-pub fn digest(state: State<'_>, slot: SlotId) -> Result<Hash> {
-    let (mut digest, mut after) = (Hash::default(), Vec::new());
-    loop {
-        let mut page = state.slot_rows(slot, &after, (PART_ROWS, PART_BYTES))?;
-        page.rows.iter().for_each(|row| row.toggle(&mut digest));
-        match page.rows.pop().filter(|_| page.cut) {
-            Some(last) => after = last.key,
-            None => return Ok(digest),
+/// The steps that give a taker these rows of the owner.
+pub fn staging(moves: &[(SlotId, MoveId)], rows: impl Iterator<Item = (Place, Option<Row>)>) -> Steps {
+    let mut parts = BTreeMap::<SlotId, Part>::new();
+    for ((slot, key), row) in rows {
+        let part = parts.entry(slot).or_default();
+        match row {
+            Some(row) => part.put.push(row),
+            None => part.delete.push(key),
         }
     }
+    moves.iter().filter_map(|(slot, id)| Some((*slot, Step::Stage((*id, parts.remove(slot)?))))).collect()
 }
 
-/// How many of these slots move together.
-pub fn together(state: State<'_>, moves: &[(SlotId, MoveId)]) -> Result<usize> {
+fn together(state: State<'_>, slots: &SlotSet, most: usize) -> Result<usize> {
     let mut rows = 0;
-    for (count, (slot, _)) in moves.iter().enumerate() {
-        let page = state.slot_rows(*slot, &[], (TOGETHER_ROWS, TOGETHER_ROWS * 2_048))?;
-        rows += if page.cut { TOGETHER_ROWS + 1 } else { page.rows.len() };
-        if rows > TOGETHER_ROWS || count == TOGETHER_SLOTS {
+    for (count, slot) in slots.iter().enumerate() {
+        let page = state.slot_rows(slot, &[], (most - rows, most.saturating_mul(2_048)))?;
+        rows += page.rows.len();
+        if page.cut || rows > most || count == TOGETHER_SLOTS {
             return Ok(count.max(1));
         }
     }
-    Ok(moves.len())
+    Ok(slots.len() as usize)
 }
 
-/// The next rows to go of slots that a group is without, so many at most.
-pub fn litter(state: State<'_>, moves: &[(SlotId, MoveId)], part: usize) -> Result<Steps> {
+fn litter(state: State<'_>, slots: &SlotSet, part: usize) -> Result<Steps> {
     let (mut steps, mut rows) = (Vec::new(), 0);
-    for (slot, _) in moves.iter().take(TOGETHER_SLOTS) {
+    for slot in slots.iter().take(TOGETHER_SLOTS) {
         if rows < part {
-            let page = state.slot_rows(*slot, &[], (part - rows, PART_BYTES))?;
+            let page = state.slot_rows(slot, &[], (part - rows, PART_BYTES))?;
             let keys: Vec<_> = page.rows.into_iter().map(|row| row.key).collect();
             rows += keys.len();
-            steps.push((*slot, if keys.is_empty() { Step::Purged(()) } else { Step::Purge(keys) }));
+            steps.push((slot, if keys.is_empty() { Step::Purged(()) } else { Step::Purge(keys) }));
         }
     }
     Ok(steps)
+}
+
+fn drained(state: State<'_>, slots: &SlotSet) -> Result<SlotSet> {
+    slots.iter().filter_map(|slot| state.has_posted(slot).map(|has| (!has).then_some(slot)).transpose()).collect()
 }
 
 #[cfg(test)]
@@ -142,27 +176,31 @@ mod tests {
     proptest! {
         #[test]
         fn page_by_page_the_taker_comes_to_have_the_rows_of_the_owner_and_each_is_read_once(
-            owner in proptest::collection::btree_map(0..40u8, 0..3u8, 0..30),
-            mut taker in proptest::collection::btree_map(0..40u8, 0..3u8, 0..30),
+            owner in proptest::collection::btree_map(0..32u8, 1..4u8, 0..24),
+            mut taker in proptest::collection::btree_map(0..32u8, 1..4u8, 0..24),
             sizes in (1..6usize, 1..6usize),
         ) {
-            let page = |rows: &BTreeMap<u8, u8>, after: &Option<Vec<u8>>, size| {
-                let all = rows.iter().map(|(key, value)| Row { key: vec![*key], value: vec![*value], beside: Vec::new() });
-                let rest: Vec<Row> = all.filter(|row| Some(&row.key) > after.as_ref()).collect();
+            // Each row has its own byte of the digest.
+            let row = |key: u8, value: u8| -> (Place, Hash) {
+                let digest = std::array::from_fn(|at| if at == usize::from(key) { value } else { 0 });
+                ((SlotId(u16::from(key / 8)), vec![key]), digest)
+            };
+            let page = |rows: &BTreeMap<u8, u8>, after: &Option<Place>, size: usize| {
+                let all = rows.iter().map(|(key, value)| row(*key, *value));
+                let rest = Vec::from_iter(all.filter(|row| Some(&row.0) > after.as_ref()));
                 Page { cut: rest.len() > size, rows: rest.into_iter().take(size).collect() }
             };
-            let (mut after, mut read) = (None, Vec::new());
-            loop {
-                let (rows, part, upto) = differences(page(&owner, &after, sizes.0), page(&taker, &after, sizes.1));
-                read.extend(rows.iter().map(|row| row.key[0]));
-                prop_assert!(part.delete.iter().all(|key| taker.remove(&key[0]).is_some()));
-                prop_assert!(part.put.iter().all(|row| taker.insert(row.key[0], row.value[0]) != Some(row.value[0])));
-                after = upto;
-                if after.is_none() {
-                    break;
+            let mut pass = Pass::over((0..4).map(SlotId).collect());
+            while let Some(MoveDigests { after, .. }) = pass.query() {
+                for (_, key) in pass.compare(page(&owner, &after, sizes.0), page(&taker, &after, sizes.1)) {
+                    let wanted = owner.get(&key[0]).copied();
+                    prop_assert_ne!(taker.remove(&key[0]), wanted);
+                    taker.extend(wanted.map(|value| (key[0], value)));
                 }
             }
-            prop_assert_eq!((read, &taker), (owner.keys().copied().collect::<Vec<_>>(), &owner));
+            let read = pass.digests.values().flat_map(|digest| (0..32u8).zip(*digest)).filter(|(_, value)| *value > 0);
+            prop_assert_eq!(&BTreeMap::from_iter(read), &owner);
+            prop_assert_eq!(taker, owner);
         }
     }
 }

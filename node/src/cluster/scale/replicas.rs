@@ -1,6 +1,6 @@
 //! What runs beside each replica of a records or audit group, from the start of the node or from when the group is added.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
@@ -67,8 +67,8 @@ pub struct Starter {
     /// Where indexes work, and how long they wait for company.
     pub indexing: (Work, Duration),
     pub logs: LogKeeper,
-    /// The groups that were started.
-    pub started: BTreeSet<GroupId>,
+    /// The groups that were started, each with its tasks and what stops them.
+    pub started: BTreeMap<GroupId, (TaskTracker, CancellationToken)>,
     pub tasks: TaskTracker,
     pub stopping: CancellationToken,
 }
@@ -76,19 +76,22 @@ pub struct Starter {
 impl Starter {
     /// Starts what runs beside a replica, unless it runs.
     pub fn start(&mut self, group: &Group) -> Result<(), NodeError> {
+        let (tasks, stopping) = (TaskTracker::new(), self.stopping.child_token());
         match group.id() {
-            id if self.started.contains(&id) => {}
+            id if self.started.contains_key(&id) => return Ok(()),
             GroupId::Directory => {}
-            GroupId::Records(_) => self.start_records(group)?,
+            GroupId::Records(_) => self.start_records(group, &tasks, &stopping)?,
             GroupId::Audit(_) => self.logs.start(group, &self.tasks, &self.stopping)?,
         }
-        self.started.insert(group.id());
+        tasks.close();
+        self.started.insert(group.id(), (tasks.clone(), stopping));
+        self.tasks.spawn(async move { tasks.wait().await }.boxed());
         Ok(())
     }
 
     /// Opens a group's index, and has it fed, its bodies sealed anew and its deadlines watched.
-    fn start_records(&self, group: &Group) -> Result<(), NodeError> {
-        let Self { groups, replicas, records, sweeper, indexes, tables, metrics, indexing, tasks, stopping, .. } = self;
+    fn start_records(&self, group: &Group, tasks: &TaskTracker, stopping: &CancellationToken) -> Result<(), NodeError> {
+        let Self { groups, replicas, records, sweeper, indexes, tables, metrics, indexing, .. } = self;
         let place = match indexes {
             Indexes::Directory(root) => Place::Directory(root.join(group.id().to_string())),
             Indexes::Memory => Place::Memory,
@@ -100,19 +103,22 @@ impl Starter {
         tasks.spawn(replica.clone().keep_indexed(stopping.clone()).boxed());
         tasks.spawn(replica.clone().keep_merged(stopping.clone()).boxed());
         tasks.spawn(records.keys().clone().keep_resealed(group.clone(), stopping.clone()).boxed());
+        tasks.spawn(crate::audit::spread::keep(groups.clone(), group.clone(), stopping.clone()).boxed());
         tasks.spawn(sweeper.clone().keep(groups.clone(), group.clone(), stopping.clone()).boxed());
+        let seeding = super::split::seed(groups.clone(), group.clone(), indexing.0);
+        tasks.spawn(stopping.clone().run_until_cancelled_owned(seeding).map(drop).boxed());
         replicas.0.write().unwrap_or_else(PoisonError::into_inner).insert(group.id(), replica);
         Ok(())
     }
 
-    /// Starts the groups that the directory adds, until the node stops. Must run inside `Seeded::scope`.
+    /// Starts the groups that the directory adds and deletes those that it removes, until the node stops. Must run inside `Seeded::scope`.
     pub async fn keep(mut self, directory: Group) {
         let (mut progress, stopping) = (directory.machine().progress(), self.stopping.clone());
         let work = async {
             loop {
                 let powers = progress.borrow_and_update().powers;
                 if let Err(error) = self.start_added(&directory).await {
-                    tracing::error!(%error, "a group that was added does not start here; it is tried again");
+                    tracing::error!(%error, "starting or deleting a group failed and will be retried");
                     tokio::time::sleep(PAUSE).await;
                 } else if progress.wait_for(|progress| progress.powers != powers).await.is_err() {
                     return;
@@ -120,6 +126,27 @@ impl Starter {
             }
         };
         stopping.run_until_cancelled(work).await;
+    }
+
+    async fn remove(&mut self, directory: &Group, id: GroupId) -> Result<(), NodeError> {
+        if self.started.contains_key(&id) || !self.groups.is_removed(id) {
+            directory.machine().flush().await?;
+            if let Some((tasks, stopping)) = self.started.get(&id) {
+                stopping.cancel();
+                tasks.wait().await;
+            }
+            self.groups.remove(id).await?;
+            self.replicas.0.write().unwrap_or_else(PoisonError::into_inner).remove(&id);
+            self.started.remove(&id);
+            tracing::info!(event = "move", group = %id, "a group was removed");
+        }
+        let Indexes::Directory(root) = &self.indexes else { return Ok(()) };
+        match std::fs::remove_dir_all(root.join(id.to_string())) {
+            Err(error) if error.kind() != std::io::ErrorKind::NotFound => {
+                Err(NodeError::Index { group: id, reason: error.to_string() })
+            }
+            _ => Ok(()),
+        }
     }
 
     async fn start_added(&mut self, directory: &Group) -> Result<(), NodeError> {
@@ -138,6 +165,9 @@ impl Starter {
                 tokio::time::sleep(PAUSE * ((place + usize::from(id.number() as u16)) % founders.len()) as u32).await;
                 Groups::found(group, &founders).await.map_err(NodeError::Groups)?;
             }
+        }
+        for id in directory.read(|state| state.removed_groups()).map_err(unread)? {
+            self.remove(directory, id).await?;
         }
         Ok(())
     }

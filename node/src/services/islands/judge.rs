@@ -138,7 +138,9 @@ impl Api {
             cases.push(Case {
                 index,
                 header,
-                partial: self.was_partial(&payload)?,
+                // The change rows of a removed group are gone, so it counts as one that the answer lacked.
+                partial: self.was_partial(&payload)?
+                    || payload.as_of.iter().any(|it| it.group.parse().is_ok_and(|id| self.0.groups.is_removed(id))),
                 payload,
                 questions: range,
                 late: BTreeMap::new(),

@@ -1,0 +1,168 @@
+//! The commands that split and remove records groups.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::scale::{OrderMove, PLACING, done, refuse_move, unfit};
+use crate::base::ids::{GroupId, NodeId, RequestId};
+use crate::base::limits::RECORDS_GROUPS_MAX;
+use crate::cluster::info::ClusterInfo;
+use crate::cluster::scale::{Held, RemovedGroups, Scale, Split};
+use crate::cluster::slots::SlotSet;
+use crate::records::retention::Tally;
+use crate::storage::ledger::{self, Fact, LedgerEntry, TallyKey};
+use crate::storage::tables::{CARRIED, LAYOUT, LEDGER, REMOVED_GROUPS, SPLIT, WATCH_MARKS};
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
+
+/// The rows and bytes that one `DropLitter` deletes. Replicas must agree on them.
+const LITTER_MAX: (usize, usize) = (2_048, 4 << 20);
+
+/// Adds the next records group, and orders a move to it.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SplitGroup {
+    pub parent: GroupId,
+    pub founder: NodeId,
+    /// The new group's entry in the layout, if there is a layout.
+    pub holders: BTreeSet<NodeId>,
+    pub moving: OrderMove,
+}
+
+/// Removes a group that the proposer has found empty.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RemoveGroup {
+    pub group: GroupId,
+    /// The last move, which was over before the proposer looked.
+    pub follows: Option<RequestId>,
+    /// The group's counts for purge certificates, which the directory keeps from now on.
+    pub tallies: Vec<(TallyKey, Tally)>,
+}
+
+/// Appends entries from the retention ledger of a group that is to be removed, so that later backups still have them.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CarryLedger {
+    pub from: GroupId,
+    /// The number of entries before these.
+    pub after: u64,
+    pub entries: Vec<LedgerEntry>,
+}
+
+pub fn split(view: &dyn View, command: &SplitGroup) -> Read<Effects> {
+    let SplitGroup { parent, founder, holders, moving: OrderMove { order, follows } } = command;
+    let mut scale = view.scale()?;
+    if scale.order.as_ref().is_some_and(|last| last.id == order.id) {
+        return done(Vec::new());
+    }
+    if let Some(reason) = refuse_change(view, *follows)? {
+        return unfit(reason);
+    }
+    let Some(cluster) = view.cluster()?.filter(|cluster| order.to == GroupId::Records(cluster.records_groups)) else {
+        return unfit("another group was added meanwhile; try again");
+    };
+    let next = cluster.records_groups;
+    if next >= RECORDS_GROUPS_MAX {
+        return unfit(format!("all {RECORDS_GROUPS_MAX} names for records groups are used"));
+    }
+    if order.slots.is_empty() {
+        return unfit(format!("{parent} has fewer than two slots"));
+    }
+    // Without founders, no node starts it with an empty state.
+    scale.founders.insert(next, BTreeMap::new());
+    let mut writes = vec![
+        Write::PutScale(Scale { order: Some(order.clone()), ..scale }),
+        Write::PutCluster(ClusterInfo { records_groups: next + 1, ..cluster }),
+        SPLIT.put(&(), &Split { order: order.id, parent: *parent, founder: *founder, is_ready: false })?,
+    ];
+    writes.extend(place(view, order.to, holders.clone())?);
+    done(writes)
+}
+
+/// Lists a new group in the layout, if there is one.
+pub(super) fn place(view: &dyn View, group: GroupId, holders: BTreeSet<NodeId>) -> Read<Option<Write>> {
+    let Some(mut layout) = LAYOUT.read(view, &())? else { return Ok(None) };
+    layout.holders.insert(group, holders);
+    LAYOUT.put(&(), &layout).map(Some)
+}
+
+/// Lets a split hand slots over.
+pub fn ready(view: &dyn View, id: RequestId) -> Read<Effects> {
+    match view.state().open_split().map_err(unreadable)? {
+        Some((split, order)) if order.id == id && !order.stopped => {
+            done(vec![SPLIT.put(&(), &Split { is_ready: true, ..split })?])
+        }
+        _ => unfit("the split was stopped"),
+    }
+}
+
+/// Deletes some of the rows that are left of slots that have moved away.
+pub fn drop_litter(view: &dyn View, slots: &SlotSet) -> Read<Effects> {
+    let (mut writes, mut room) = (Vec::new(), LITTER_MAX);
+    for slot in slots.iter() {
+        let Some(held) = view.held(slot)?.filter(|held| held.litter) else { continue };
+        let page = view.state().slot_rows(slot, &[], room).map_err(unreadable)?;
+        for row in page.rows {
+            room = (room.0.saturating_sub(1), room.1.saturating_sub(row.bytes()));
+            writes.push(Write::DeleteRow(row.key));
+        }
+        writes.extend((!page.cut).then_some(Write::PutHeld(slot, Held { litter: false, ..held })));
+        if page.cut || room.0 == 0 || room.1 == 0 {
+            break;
+        }
+    }
+    done(writes)
+}
+
+/// Entries that do not continue what was carried are a repetition, and change nothing.
+pub fn carry_ledger(view: &dyn View, CarryLedger { from, after, entries }: &CarryLedger) -> Read<Effects> {
+    if CARRIED.read(view, from)?.unwrap_or(0) != *after {
+        return done(Vec::new());
+    }
+    let mut writes = vec![CARRIED.put(from, &(after + entries.len() as u64))?];
+    for (number, entry) in (view.state().ledger_length().map_err(unreadable)? + 1..).zip(entries) {
+        writes.push(LEDGER.put(&number, entry)?);
+    }
+    done(writes)
+}
+
+pub fn remove(view: &dyn View, RemoveGroup { group, follows, tallies }: &RemoveGroup) -> Read<Effects> {
+    if is_removed(view, *group)? {
+        return done(Vec::new());
+    }
+    let groups = view.cluster()?.map_or(0, |cluster| cluster.records_groups);
+    if !matches!(group, GroupId::Records(number) if (1..groups).contains(number)) {
+        return unfit(format!("{group} cannot be removed"));
+    }
+    if let Some(reason) = refuse_change(view, *follows)? {
+        return unfit(reason);
+    }
+    let mut writes = retire(view, *group, view.scale()?)?;
+    writes.extend(ledger::record(view, tallies.iter().cloned().map(Fact::Tally).collect())?);
+    done(writes)
+}
+
+/// The writes that take a group out of the directory. They include `scale`.
+pub(super) fn retire(view: &dyn View, group: GroupId, mut scale: Scale) -> Read<Vec<Write>> {
+    let mut removed = view.state().removed_groups().map_err(unreadable)?;
+    removed.insert(group);
+    scale.founders.retain(|number, _| GroupId::Records(*number) != group);
+    let mut writes = vec![Write::PutScale(scale), REMOVED_GROUPS.put(&(), &RemovedGroups(removed))?];
+    if let Some(mut layout) = LAYOUT.read(view, &())? {
+        layout.holders.remove(&group);
+        writes.push(LAYOUT.put(&(), &layout)?);
+    }
+    if let Some(mut marks) = WATCH_MARKS.read(view, &())? {
+        marks.0.remove(&group);
+        writes.push(WATCH_MARKS.put(&(), &marks)?);
+    }
+    Ok(writes)
+}
+
+pub(super) fn is_removed(view: &dyn View, group: GroupId) -> Read<bool> {
+    Ok(view.state().removed_groups().map_err(unreadable)?.contains(&group))
+}
+
+/// Why the set of groups cannot change now.
+fn refuse_change(view: &dyn View, follows: Option<RequestId>) -> Read<Option<&'static str>> {
+    let is_placing = view.placement()?.is_some_and(|applied| !applied.reached);
+    Ok(refuse_move(view, follows)?.or(is_placing.then_some(PLACING)))
+}

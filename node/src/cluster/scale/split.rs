@@ -1,0 +1,88 @@
+//! The start of a split (decision 91). The founder seeds the new group, and the directory's leader gives it its voters.
+//! The rest is an ordinary move that finds little to copy.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::command::Command;
+use model::command::move_slots::Step as MoveStep;
+use model::ids::{GroupId, SlotId};
+use model::scale::Order;
+use raft::group::{Group, Step};
+use raft::groups::{Groups, SEED_INDEX, Seed};
+use tokio::time::{Instant, sleep};
+
+use super::mover::{DEADLINE, propose, take};
+use super::{Replicas, hindrance};
+use crate::runtime::env::Work;
+use crate::runtime::error::ApiError;
+
+const RETRY: Duration = Duration::from_secs(1);
+/// How long a node may take to say which copies it has.
+const PROBE: Duration = Duration::from_secs(1);
+/// The head start for the search indexes of other nodes, which do not report their progress.
+const INDEX_GRACE: Duration = Duration::from_secs(2);
+
+/// Seeds a group, if a split waits for this node to do so.
+pub async fn seed(groups: Groups, child: Group, work: Work) {
+    while let Err(error) = try_seed(&groups, &child, work).await {
+        tracing::warn!(group = %child.id(), %error, "the copy for a split failed and will be retried");
+        sleep(RETRY).await;
+    }
+}
+
+async fn try_seed(groups: &Groups, child: &Group, work: Work) -> Result<(), ApiError> {
+    let Some((split, order)) = groups.get(GroupId::Directory)?.read(|state| state.open_split())? else { return Ok(()) };
+    let is_mine = split.founder == groups.router().me() && order.to == child.id();
+    if !is_mine || order.stopped || split.is_ready || child.machine().progress().borrow().applied >= SEED_INDEX {
+        return Ok(());
+    }
+    let parent = groups.get(split.parent)?;
+    let steps = order.slots.iter().map(|slot| (slot, MoveStep::Begin(order.to))).collect();
+    take(parent, steps).await?;
+    parent.linearize(DEADLINE).await?;
+    let moved = parent.machine().moved().1;
+    let begun = |slot: SlotId| Some((slot, moved.get(&slot)?.holding.leaving().filter(|(id, _)| id.to == order.to)?.0));
+    let mut seed = Seed::new(parent.clone(), child.clone(), order.slots.iter().filter_map(begun).collect());
+    while !seed.is_complete() {
+        let started = Instant::now();
+        let stepped = work.run(move || seed.step()).await;
+        let (next, bytes) = stepped.ok_or_else(|| ApiError::Internal("copying a slot panicked".into()))??;
+        seed = next;
+        if bytes > 0 {
+            // A busy node copies more slowly.
+            sleep(started.elapsed() / 2).await;
+            groups.throttle(bytes).await;
+        }
+    }
+    seed.start(groups).await?;
+    tracing::info!(event = "move", from = %split.parent, to = %order.to, "the slots of a split were copied");
+    Ok(())
+}
+
+/// Takes one step towards a new group that may be handed slots. Returns whether there was one to take.
+pub async fn make_ready(groups: &Groups, replicas: &Replicas, order: &Order) -> Result<bool, ApiError> {
+    let (directory, child) = (groups.get(GroupId::Directory)?, groups.get(order.to)?);
+    let (status, members) = (child.status(), groups.members()?);
+    let listed = groups.layout()?.and_then(|layout| layout.holders.get(&order.to).cloned());
+    let wanted = listed.unwrap_or_else(|| directory.status().voters);
+    let missing = wanted.difference(&status.voters).next().copied();
+    if let Some(node) = missing {
+        let Some(address) = members.get(&node) else { return Ok(false) };
+        let is_learner = status.learners.contains(&node);
+        let step = if is_learner { Step::Promote(node) } else { Step::AddLearner(node, address.clone()) };
+        let changed = child.change(&step, DEADLINE).await;
+        return Ok(changed.inspect_err(|error| tracing::info!(%node, %error, "a split waits for a replica")).is_ok());
+    }
+    if status.joint || hindrance(groups, order.to)?.is_some() || replicas.get(order.to)?.covered() < SEED_INDEX {
+        return Ok(false);
+    }
+    // A node without a copy would give partial answers. One that is unreachable catches up when it returns.
+    let asked = Vec::from_iter(members.values().map(|address| groups.router().describe(address, PROBE)));
+    let (replies, number) = (join_all(asked).await, order.to.number());
+    if replies.iter().flatten().any(|it| !it.cut_off && !it.mirrors.contains(&number) && !it.replicas.contains(&number)) {
+        return Ok(false);
+    }
+    sleep(INDEX_GRACE).await;
+    propose(directory, Command::SplitReady(order.id)).await.map(|()| true)
+}

@@ -1,0 +1,68 @@
+//! Receives a snapshot at the node's rate. What has arrived stays on disk, so an interrupted transfer continues.
+
+use std::time::Duration;
+
+use model::ids::NodeId;
+use proto::peer;
+use tokio::sync::OwnedMutexGuard;
+use tonic::Status;
+
+use crate::group::Group;
+use crate::groups::Groups;
+use crate::storage::Manifest;
+
+/// One chunk of a snapshot must arrive within this time.
+const CHUNK_DEADLINE: Duration = Duration::from_secs(10);
+const TURN_PAUSE: Duration = Duration::from_millis(100);
+
+/// A group receives one snapshot at a time. With a layout, a sender whose last call timed out waits for that call's
+/// installation, until its own deadline. Otherwise it is told to come again.
+pub(super) async fn turn(groups: &Groups, group: &Group) -> Result<OwnedMutexGuard<()>, Status> {
+    loop {
+        match group.transfer_lock() {
+            Err(_) if matches!(groups.layout(), Ok(Some(_))) => tokio::time::sleep(TURN_PAUSE).await,
+            turn => return turn.map_err(|error| Status::unavailable(error.to_string())),
+        }
+    }
+}
+
+/// Fetches what of a snapshot is not here yet.
+pub(super) async fn fetch(
+    groups: &Groups,
+    group: &Group,
+    from: NodeId,
+    address: &str,
+    snapshot: &bytes::Bytes,
+    manifest: &Manifest,
+) -> Result<(), Status> {
+    let (router, store) = (groups.router(), group.machine().store());
+    let failed = |error: crate::storage::StorageError| Status::internal(error.to_string());
+    let have = store.received(manifest).await.map_err(failed)?;
+    let lacks = manifest.files.iter().zip(&have).map(|(file, have)| file.length.saturating_sub(*have));
+    let lacks = lacks.fold(0, u64::saturating_add);
+    // Whoever sends it, a disk that is filled to its end stops every group of this node (T15).
+    if let Some(room) = router.presence().snapshot_room.filter(|room| lacks > *room) {
+        tracing::error!(group = %group.id(), %from, bytes = lacks, room, "a snapshot does not fit: this node needs more disk");
+        return Err(Status::resource_exhausted(format!("{lacks} bytes of a snapshot, and room for {room}")));
+    }
+    for (number, (file, mut offset)) in manifest.files.iter().zip(have).enumerate() {
+        while offset < file.length {
+            let request = peer::FetchRequest {
+                route: Some(router.route(group.id(), from)),
+                snapshot: snapshot.clone(),
+                file: file.name.clone(),
+                offset,
+            };
+            let reply = router
+                .call("fetch", (address, Some(from)), CHUNK_DEADLINE, async |mut peer| peer.fetch(request).await)
+                .await?;
+            if reply.data.is_empty() {
+                return Err(Status::data_loss(format!("{} ends before its length", file.name)));
+            }
+            store.receive(manifest, number, offset, &reply.data).map_err(failed)?;
+            offset += reply.data.len() as u64;
+            groups.throttle(reply.data.len()).await;
+        }
+    }
+    Ok(())
+}

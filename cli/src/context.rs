@@ -116,7 +116,7 @@ impl Context {
     }
 
     /// The same context as one of its identities.
-    fn taken_as(&self, identity: &Identity) -> Self {
+    pub(crate) fn taken_as(&self, identity: &Identity) -> Self {
         Self {
             user: identity.user.clone(),
             purpose: identity.purpose.clone().unwrap_or_else(|| self.purpose.clone()),

@@ -8,6 +8,7 @@ use serde::Serialize;
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::view::cluster::{Membership, Status};
+use crate::view::shares::Shares;
 
 /// The commands about the cluster.
 #[derive(Debug, clap::Subcommand)]
@@ -16,6 +17,10 @@ pub enum Command {
     Status,
     /// List each group's voters and learners.
     Members,
+    /// Show each node's replicas, its share of the groups and its stored bytes.
+    Shares,
+    /// Add or drain nodes, and spread the groups so that each node holds only its share.
+    Rebalance(super::rebalance::Args),
     /// Add a running node that was started with --join.
     #[command(
         after_help = "Example:\n  portcullis playground add-node 4\n  portcullis cluster add-node 4 127.0.0.1:20010"
@@ -29,7 +34,15 @@ pub enum Command {
         #[arg(long)]
         learner: bool,
     },
-    /// Remove a node permanently.
+    /// Bring a damaged or removed node back under its old ID, and wait until it has caught up.
+    ///
+    /// A node that is down or damaged is first taken out of every group. At its next start it moves damaged data aside.
+    /// The command is safe to interrupt and repeat.
+    Readmit {
+        /// Node ID.
+        node: u64,
+    },
+    /// Remove a node from the cluster.
     RemoveNode {
         /// Node ID.
         node: u64,
@@ -45,7 +58,7 @@ pub enum Command {
     },
     /// Take a snapshot now and purge the log up to it.
     Snapshot {
-        /// Only this group [default: all groups on the contacted node].
+        /// Only this group [default: all replicas on the contacted node].
         #[arg(long)]
         group: Option<GroupId>,
     },
@@ -172,6 +185,32 @@ impl Keys {
     }
 }
 
+/// The status, with the shares if some node lacks a group.
+#[derive(Serialize)]
+struct Overview {
+    #[serde(flatten)]
+    status: Status,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    shares: Option<Shares>,
+}
+
+impl Overview {
+    async fn of(client: &client::Client) -> Result<Self, CliError> {
+        let (status, mut shares) = (Status::from(client.status().await?), None);
+        if status.groups.iter().any(|it| it.voters.len() + it.learners.len() < status.nodes.len()) {
+            match client.shares().await {
+                Ok(told) => shares = Some(told.into()),
+                Err(error) => crate::output::note(format!("the nodes' shares are unavailable: {error}")),
+            }
+        }
+        Ok(Self { status, shares })
+    }
+
+    fn to_text(&self) -> String {
+        format!("{}\n{}", self.status.to_text(), self.shares.as_ref().map(Shares::to_text).unwrap_or_default())
+    }
+}
+
 #[derive(Serialize)]
 struct Leader {
     group: String,
@@ -193,7 +232,7 @@ impl Command {
     /// The function that it is done by.
     fn function(&self) -> Function {
         match self {
-            Self::Status | Self::Members | Self::Keys => Function::ClusterStatus,
+            Self::Status | Self::Shares | Self::Members | Self::Keys => Function::ClusterStatus,
             _ => Function::ClusterAdministration,
         }
     }
@@ -201,15 +240,25 @@ impl Command {
 
 /// Runs one of them.
 pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
-    let client = globals.client_for(command.function())?;
+    let context = globals.acting_for(command.function())?;
+    let client = context.client(globals.context_path()?)?;
     let output = globals.output;
     match command {
-        Command::Status => output.show(&Status::from(client.status().await?), Status::to_text),
+        Command::Status => output.show(&Overview::of(&client).await?, Overview::to_text),
+        Command::Shares => output.show(&Shares::from(client.shares().await?), Shares::to_text),
+        Command::Rebalance(args) => super::rebalance::run(globals, &client, context, args).await,
         Command::Members => output.show(&Membership::from(Status::from(client.status().await?)), Membership::to_text),
         Command::AddNode { node, address, learner } => {
             let message = v1::AddNodeRequest { node, address, learner };
             output.show(&Membership::from(client.add_node(message).await?), Membership::to_text)
         }
+        Command::Readmit { node } => loop {
+            let waiting_for = client.readmit_node(v1::ReadmitNodeRequest { node }).await?.waiting_for;
+            if waiting_for.is_empty() {
+                break output.show(&serde_json::json!({ "node": node }), |_| format!("node {node} is a member again"));
+            }
+            crate::output::note(format!("waiting for {waiting_for}"));
+        },
         Command::RemoveNode { node } => {
             let message = v1::RemoveNodeRequest { node };
             output.show(&Membership::from(client.remove_node(message).await?), Membership::to_text)

@@ -58,7 +58,7 @@ pub enum Command {
 
 const AUDIT_HELP: &str = "\
 The region's nodes log their responses to this group, or to another while it is unavailable. All other nodes
-replicate it. Change and island events stay in audit-0. Give witnesses the new log's key first: nothing is published
+replicate it. Account and island events stay in audit-0. Give witnesses the new log's key first: nothing is published
 until they have it. Groups cannot be removed, and permanent loss of the region requires a restore.
 
 JSON: {\"group\",\"region\",\"added\",\"key\",\"voters\",\"abroad\"}.
@@ -68,7 +68,8 @@ Examples:
   portcullis placement add-audit-group audit-1 --region west";
 
 const HELP: &str =
-    "Every node replicates every group. Voters are chosen from reachable nodes and spread across regions and zones. Nodes
+    "Every node replicates every group until the first `cluster rebalance`; after it, only the voters do.
+Voters are chosen from reachable nodes and spread across regions and zones. Nodes
 at ports are a last resort, and current voters win ties. New voters catch up before old ones are removed. The
 placement continues even if this command or the coordinating node stops.
 
@@ -131,16 +132,26 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     globals.output.show(&placement, Placement::to_text)
 }
 
-async fn apply(
-    client: &Client,
+async fn apply(client: &Client, context: (Context, &Path), wish: Wish, wait: Wait) -> Result<Placement, CliError> {
+    let added = wish.add.clone();
+    follow(client.apply_placement(wish.into()).await?.into(), context, &added, wait).await
+}
+
+/// Waits until a placement is reached. `added` holds `ADDRESS` or `ID=ADDRESS`.
+pub(super) async fn follow(
+    applied: Placement,
     (mut context, path): (Context, &Path),
-    wish: Wish,
+    added: &[String],
     Wait { wait }: Wait,
 ) -> Result<Placement, CliError> {
     // Every node is watched, the new ones too: one that is being removed hears no more of how it goes on.
-    context.endpoints.retain(|known| !wish.add.contains(known));
-    context.endpoints.extend(wish.add.iter().cloned());
-    let applied = Placement::from(client.apply_placement(wish.into()).await?);
+    let added = added.iter().filter_map(|named| named.rsplit('=').next());
+    let directory = applied.groups.iter().find(|it| it.group == "directory");
+    let voters = applied.nodes.iter().filter(|it| directory.is_some_and(|group| group.wanted.contains(&it.node)));
+    for address in added.chain(voters.map(|it| it.address.as_str())) {
+        context.endpoints.retain(|known| known != address);
+        context.endpoints.push(address.to_string());
+    }
     if wait == 0 {
         return Ok(applied);
     }
@@ -165,7 +176,7 @@ async fn apply(
     )))
 }
 
-/// Adds it, and waits until it has a leader and every node is a member.
+/// Adds it, and waits until it has a leader and, under full replication, every node is a member.
 async fn add_audit_group(
     client: &Client,
     message: v1::AddAuditGroupRequest,
@@ -173,8 +184,9 @@ async fn add_audit_group(
 ) -> Result<AuditGroup, CliError> {
     let v1::AddAuditGroupResponse { key, voters, abroad } = client.add_audit_group(message.clone()).await?;
     let (v1::AddAuditGroupRequest { group, region, plan }, begun) = (message, Instant::now());
+    let is_partial = client.shares().await.is_ok_and(|shares| shares.partial);
     let is_whole = |now: v1::PlacementResponse| {
-        let has_all = |it: &v1::PlacedGroup| it.voters.len() + it.learners.len() == now.nodes.len();
+        let has_all = |it: &v1::PlacedGroup| is_partial || it.voters.len() + it.learners.len() == now.nodes.len();
         now.groups.iter().any(|it| it.group == group && it.leader != 0 && has_all(it))
     };
     while !plan && wait > 0 && !client.placement_status().await.is_ok_and(is_whole) {

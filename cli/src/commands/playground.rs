@@ -32,6 +32,9 @@ pub struct Args {
     /// Groups that share the records of a new cluster [default: 2].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=i64::from(RECORDS_GROUPS_MAX)))]
     pub records_groups: Option<u16>,
+    /// New cluster only: keep every group on every node. By default, more than three nodes are rebalanced.
+    #[arg(long)]
+    pub full_replication: bool,
     /// Data directory [default: a temporary directory, deleted on exit].
     #[arg(long, value_name = "DIR")]
     pub data_dir: Option<PathBuf>,
@@ -74,7 +77,7 @@ Examples:
 pub enum Command {
     /// Restart a stopped node; prints {"id","pid"}.
     RestartNode { id: u64 },
-    /// Start another node, to be added with `cluster add-node` or `placement apply --add`.
+    /// Start another node, to be added with `cluster rebalance --add` or `cluster add-node`.
     AddNode {
         id: u64,
         #[command(flatten)]
@@ -140,6 +143,7 @@ pub(crate) async fn with_node(
         command: None,
         nodes: Some(1),
         records_groups: Some(1),
+        full_replication: false,
         data_dir: Some(dir.to_path_buf()),
         ready_file: None,
         plain_text: false,
@@ -161,7 +165,7 @@ pub(crate) async fn with_node(
 
 async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf>>) -> Result<(), CliError> {
     let Args { nodes, records_groups, data_dir, ready_file, plain_text, rate_factor, backups, .. } = args;
-    let Args { restart, ready_within, web, .. } = args;
+    let Args { full_replication, restart, ready_within, web, .. } = args;
     let program = node::program()?;
     let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
     // Kept to the end of this function: then it is removed.
@@ -220,6 +224,7 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
     let witnesses = layout.witnesses(&dir, &entropy)?;
     let ready_file = ready_file.map(|path| absolute(&path)).transpose()?;
     let web = Web::start(web, &dir, &layout, entropy).await?;
+    let rebalances = fresh && !full_replication && layout.nodes.len() > 3;
     let result = supervisor::run_for(
         Settings {
             dir,
@@ -237,6 +242,7 @@ async fn start(globals: &Globals, args: Args, owner: Option<mpsc::Sender<PathBuf
         web,
         requests,
         owner,
+        rebalances,
     )
     .await;
     let _ = std::fs::remove_file(&control);

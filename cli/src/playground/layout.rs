@@ -143,6 +143,9 @@ impl Dir {
     pub fn spools(&self, id: u64) -> [PathBuf; 2] {
         ["a", "b"].map(|device| self.0.join(format!("spool-{id}{device}")))
     }
+    pub fn archive(&self) -> PathBuf {
+        self.0.join("archive")
+    }
     pub fn backups(&self, id: u64) -> PathBuf {
         self.0.join(format!("backup-{id}"))
     }

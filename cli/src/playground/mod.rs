@@ -12,6 +12,7 @@ pub mod people;
 pub mod ports;
 pub mod probe;
 pub mod ready;
+mod rebalance;
 pub mod supervisor;
 pub mod suspension;
 pub mod web;

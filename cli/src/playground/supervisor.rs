@@ -65,6 +65,9 @@ pub struct Supervisor {
     pauses: BTreeMap<u64, Duration>,
     generation: u64,
     serves: bool,
+    is_founded: bool,
+    /// Whether it is ready only after a rebalance.
+    rebalances: bool,
     exited: mpsc::UnboundedSender<Exited>,
     restarts: mpsc::UnboundedSender<u64>,
     again: mpsc::UnboundedSender<Waiting>,
@@ -97,7 +100,7 @@ impl Signals {
 
 /// Runs a playground until a signal ends it.
 pub async fn run(settings: Settings, requests: mpsc::Receiver<Asked>) -> Result<(), CliError> {
-    run_for(settings, Web::default(), requests, None).await
+    run_for(settings, Web::default(), requests, None, false).await
 }
 
 /// The same for a command that uses it: `owner` is sent the context's path, and ends the playground by closing.
@@ -106,6 +109,7 @@ pub(crate) async fn run_for(
     web: Web,
     mut requests: mpsc::Receiver<Asked>,
     owner: Option<mpsc::Sender<PathBuf>>,
+    rebalances: bool,
 ) -> Result<(), CliError> {
     let mut signals = Signals::new()?;
     let (exited, mut exits) = mpsc::unbounded_channel();
@@ -118,6 +122,8 @@ pub(crate) async fn run_for(
         pids: BTreeMap::new(),
         pauses: BTreeMap::new(),
         generation: 0,
+        is_founded: false,
+        rebalances,
         serves: false,
         exited,
         restarts,
@@ -304,8 +310,15 @@ impl Supervisor {
         let probes = nodes.iter().map(|node| is_ready(&node.http));
         let ready = futures_util::future::join_all(probes).await;
         if !nodes.is_empty() && ready.iter().all(|ready| *ready) {
-            if !self.found().await? {
+            self.is_founded = self.is_founded || self.found().await?;
+            if !self.is_founded {
                 return self.late(started, Vec::new());
+            }
+            if self.rebalances {
+                let advanced = super::rebalance::advance(&self.settings.dir).await;
+                self.rebalances = !matches!(advanced, Ok(true));
+                let state = advanced.map_or_else(|error| error.to_string(), |_| "under way".into());
+                return self.late(started, vec![format!("the rebalance ({state})")]);
             }
             self.web.provide_key(&self.settings.dir, &self.settings.layout, self.settings.entropy).await;
             self.web.start_gateway(&self.settings.dir, &self.settings.layout, self.settings.entropy).await?;

@@ -33,6 +33,8 @@ fn playground(dir: &std::path::Path) -> (Supervisor, mpsc::UnboundedReceiver<Exi
         running: BTreeMap::from([(1, running)]),
         pauses: BTreeMap::new(),
         generation: 0,
+        is_founded: false,
+        rebalances: false,
         serves: true,
         exited,
         restarts: mpsc::unbounded_channel().0,

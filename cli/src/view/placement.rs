@@ -97,6 +97,12 @@ impl From<v1::PlacementResponse> for Placement {
 impl Placement {
     /// Nodes, groups, steps.
     pub fn to_text(&self) -> String {
+        self.to_text_of("placement apply")
+    }
+
+    /// The same, naming the command that carries out a plan.
+    pub(crate) fn to_text_of(&self, command: &str) -> String {
+        let planned = format!("Nothing was changed: `portcullis {command}` takes these steps.");
         let nodes = self.nodes.iter().map(|Node { node, address, region, zone, port, alive }| {
             let (zone, port) = (zone.as_deref().unwrap_or("?"), port.as_deref().unwrap_or("-"));
             let silent = if *alive { "" } else { "  DOES NOT ANSWER" };
@@ -117,7 +123,7 @@ impl Placement {
         self.waits.iter().for_each(|waits| text.push_str(&format!("Waits: {waits}.\n")));
         text.push_str(match self.state.as_str() {
             "planned" if self.steps.is_empty() && self.waits.is_none() => "The cluster already has this placement.",
-            "planned" => "Nothing was changed: `portcullis placement apply` takes these steps.",
+            "planned" => planned.as_str(),
             "under-way" => "The placement is under way.",
             "reached" => "The placement was reached.",
             _ => "No placement was ever applied: see `portcullis placement plan`.",

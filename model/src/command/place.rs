@@ -3,10 +3,11 @@
 use serde::{Deserialize, Serialize};
 
 use crate::base::error::RefusalCode;
-use crate::base::ids::RequestId;
-use crate::cluster::placement::{Applied, Placement};
+use crate::base::ids::{GroupId, RequestId};
+use crate::cluster::placement::{Applied, Placement, Plan};
 use crate::command::Outcome;
-use crate::storage::view::{Effects, Read, View, Write};
+use crate::storage::tables::LAYOUT;
+use crate::storage::view::{Effects, Read, View, Write, unreadable};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PutPlacement {
@@ -26,9 +27,50 @@ pub fn put(view: &dyn View, command: &PutPlacement) -> Read<Effects> {
     Ok(Effects { writes, outcome: Outcome::Done(()) })
 }
 
-/// The placement of this id was reached; of another one it says nothing.
+/// [`PutPlacement`] under partial replication.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Rebalance {
+    pub id: RequestId,
+    pub follows: Option<RequestId>,
+    pub plan: Plan,
+}
+
+/// Stores the placement, the layout and the new audit groups together.
+pub fn rebalance(view: &dyn View, command: &Rebalance) -> Read<Effects> {
+    let Rebalance { id, follows, plan: Plan { placement, layout, audit } } = command.clone();
+    let mut effects = put(view, &PutPlacement { id, follows, placement })?;
+    if effects.writes.is_empty() {
+        return Ok(effects);
+    }
+    // Stopping such a split removes its group, and the placement would wait for it for ever.
+    if view.state().open_split().map_err(unreadable)?.is_some_and(|(split, _)| !split.is_ready) {
+        return Ok(Effects::refused(RefusalCode::WrongState, "a split is under way; wait for it, or `portcullis slots stop`"));
+    }
+    let (count, removed) = (view.cluster()?.map_or(0, |it| it.records_groups), view.state().removed_groups().map_err(unreadable)?);
+    if (0..count).map(GroupId::Records).any(|group| layout.holders.contains_key(&group) == removed.contains(&group)) {
+        return Ok(Effects::refused(RefusalCode::StaleVersion, "a records group was added or removed meanwhile"));
+    }
+    if let Some(first) = audit.keys().next().copied() {
+        let mut groups = view.audit_groups()?;
+        if usize::from(first) != groups.all().count() {
+            return Ok(Effects::refused(RefusalCode::StaleVersion, "an audit group was added meanwhile"));
+        }
+        groups.0.extend(audit);
+        effects.writes.push(Write::PutAuditGroups(groups));
+    }
+    effects.writes.push(LAYOUT.put(&(), &layout)?);
+    Ok(effects)
+}
+
+/// The placement of this id was reached, and its drained ports leave. Of another one it says nothing.
 pub fn reached(view: &dyn View, id: RequestId) -> Read<Effects> {
-    let applied = view.placement()?.filter(|applied| applied.id == id);
-    let writes = applied.map(|applied| Write::PutPlacement(Applied { reached: true, ..applied }));
-    Ok(Effects { writes: writes.into_iter().collect(), outcome: Outcome::Done(()) })
+    let mut writes = Vec::new();
+    if let Some(applied) = view.placement()?.filter(|applied| applied.id == id) {
+        if let Some(mut layout) = LAYOUT.read(view, &())? {
+            layout.ports.retain(|node, _| !applied.placement.removed.contains(node));
+            writes.push(LAYOUT.put(&(), &layout)?);
+        }
+        writes.push(Write::PutPlacement(Applied { reached: true, ..applied }));
+    }
+    Ok(Effects { writes, outcome: Outcome::Done(()) })
 }

@@ -7,11 +7,13 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::cluster::layout::Layout;
 use model::command::Command;
 use model::envelope::Caller;
 use model::ids::{GroupId, NodeId, RequestId};
 use model::level::Level;
-use model::placement::{Applied, Cluster, Found, Members, Next, Site, Step, next};
+use model::placement::{Applied, Cluster, Course, Found, Members, Next, Report, Site, Step, foresee, next};
+use model::storage::tables::LAYOUT;
 use model::time::{Clock, Entropy};
 use raft::error::GroupError;
 use raft::group::{self, Group};
@@ -40,6 +42,10 @@ pub struct Survey {
     pub spooling: BTreeSet<NodeId>,
     /// Of each node that answers, the highest feature level that it knows, and its version.
     pub programs: BTreeMap<NodeId, (Level, String)>,
+    /// Of each node that answers.
+    pub reports: BTreeMap<NodeId, Report>,
+    /// None under full replication.
+    pub layout: Option<Arc<Layout>>,
 }
 
 impl Survey {
@@ -57,15 +63,21 @@ impl Survey {
             cluster.groups.insert(group, members);
             addresses.extend(of_group);
         }
+        // Not the cached one, which may be older than the placement that was stored with it.
+        let layout = groups.get(GroupId::Directory)?.read(|state| LAYOUT.get(state.0, &()))?.map(Arc::new);
+        let ports = layout.as_ref().map(|layout| layout.ports.clone()).unwrap_or_default();
+        addresses.extend(ports.clone());
         let (known, logs) =
             groups.get(GroupId::Directory)?.read(|state| Ok((state.nodes()?, state.audit_groups()?)))?;
         cluster.homes = logs.regions().map(|(group, region)| (group, region.to_string())).collect();
         let said = join_all(addresses.values().map(|address| router.describe(address, PROBE))).await;
         let (mut fit_islands, mut spooling, mut programs) = (BTreeSet::new(), BTreeSet::new(), BTreeMap::new());
+        let mut reports = BTreeMap::new();
         for ((node, address), said) in addresses.into_iter().zip(said) {
             let said = said.ok().filter(|said| said.node == node.0 && router.is_of_this_cluster(said));
             let found = match said {
                 Some(said) => {
+                    reports.insert(node, report(&said));
                     fit_islands.extend(said.has_spools.then_some(node));
                     spooling.extend((said.spooled > 0).then_some(node));
                     programs.insert(node, (Level::told(said.level), said.version));
@@ -76,13 +88,13 @@ impl Survey {
                     let once = known.iter().find(|known| known.node == node);
                     let site = once
                         .map(|once| crate::runtime::topology::site(&once.region, "", &once.port))
-                        .unwrap_or_default();
+                        .unwrap_or_else(|| Site { port: ports.contains_key(&node).then(String::new), ..Site::default() });
                     Found { address, site, alive: false }
                 }
             };
             cluster.nodes.insert(node, found);
         }
-        Ok(Self { cluster, fit_islands, spooling, programs })
+        Ok(Self { cluster, fit_islands, spooling, programs, reports, layout })
     }
 
     /// The same, with the nodes that a placement brings.
@@ -90,14 +102,38 @@ impl Survey {
         Self::of(groups, &applied.placement.members.clone().into_iter().collect::<Vec<_>>(), wait).await
     }
 
+    fn course<'a>(&'a self, applied: &'a Applied) -> Option<Course<'a>> {
+        let layout = self.layout.as_deref()?;
+        Some(Course::new(self.cluster.clone(), self.reports.clone(), &applied.placement, layout))
+    }
+
+    /// The remaining steps, and what follows them.
+    pub fn foresee(&self, applied: &Applied) -> (Vec<(GroupId, Step)>, Next) {
+        self.course(applied).map_or_else(|| foresee(&self.cluster, &applied.placement), Course::foresee)
+    }
+
     /// The next step. A node that holds evidence stays a member: one that is none is soon switched off.
     pub fn next(&self, applied: &Applied) -> Next {
+        if let Some(course) = self.course(applied) {
+            return course.next();
+        }
         match next(&self.cluster, &applied.placement) {
             Next::Take(group, Step::Remove(node)) if self.spooling.contains(&node) => {
                 Next::Wait(group, format!("node {node} has not uploaded its spooled events"))
             }
             next => next,
         }
+    }
+}
+
+/// The part of a node's description that placement needs.
+pub fn report(said: &proto::peer::DescribeReply) -> Report {
+    let groups = |numbers: &[u32]| numbers.iter().copied().filter_map(GroupId::from_number).collect();
+    Report {
+        mirrors: groups(&said.mirrors),
+        replicas: groups(&said.replicas),
+        is_ailing: !model::ailment::Ailments(said.ailments).is_well(),
+        is_spooling: said.spooled > 0,
     }
 }
 

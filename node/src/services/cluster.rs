@@ -1,7 +1,7 @@
 //! Looking after the cluster. How it stands is told without the audit log: an operator sees what is wrong even when
 //! nothing else is answered. Changes are audited before they are made, and what came of them after.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::access::function::Function;
@@ -20,8 +20,10 @@ use raft::routing::Share;
 use tonic::{Request, Response, Status};
 
 use super::screening::LOCAL_AGE_MAX;
+use super::readmit::READMIT;
 use super::{Api, Call, REFUSAL_DEADLINE, known_of, recorded_as};
 use crate::audit::Released;
+use crate::cluster::placement::report;
 use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
 
@@ -69,14 +71,30 @@ impl Api {
         self.is_in_touch() && self.is_equipped()
     }
 
-    /// It is not stopping, and every group in use has a leader that it hears and whose word it has applied.
+    /// It is not stopping, and every group in use has a leader that it hears and whose word it has applied. Under partial
+    /// replication a records group needs only a fresh watch set, because lanes go on while it is down.
     pub(crate) fn is_in_touch(&self) -> bool {
+        let is_partial = self.is_partially_replicated();
         let hears = |group: &Group| {
-            group.status().leader.is_some()
-                && group.failure().is_none()
-                && group.staleness().is_some_and(|age| age < LOCAL_AGE_MAX)
+            let age = match is_partial && group.id().is_records() {
+                true => group.watch_staleness(),
+                false => group.leader().and_then(|_| group.staleness()),
+            };
+            group.failure().is_none() && age.is_some_and(|age| age < LOCAL_AGE_MAX)
         };
         !self.0.stopping.is_cancelled() && self.0.groups.in_use().all(hears)
+    }
+
+    fn is_partially_replicated(&self) -> bool {
+        matches!(self.0.groups.layout(), Ok(Some(_)))
+    }
+
+    /// The cluster's members, ports included. Under full replication a node that is still in any group counts.
+    fn member_addresses(&self) -> Result<BTreeMap<NodeId, String>, GroupError> {
+        match self.0.groups.layout()? {
+            Some(_) => self.0.groups.members(),
+            None => Ok(self.0.groups.iter().flat_map(|group| group.status().addresses).collect()),
+        }
     }
 
     /// It knows its slots, its search indexes are there, and it has the root keys that something stands under. Reads every state.
@@ -96,7 +114,7 @@ impl Api {
         let indexed = self.0.replicas.get(group.id()).map_or(0, |replica| replica.covered());
         message::GroupStatus {
             group: group.id().to_string(),
-            role: status.role.name().to_string(),
+            role: if group.is_mirror() { "mirror" } else { status.role.name() }.to_string(),
             leader: status.leader.map_or(0, |leader| leader.0),
             term: status.term,
             last_log: status.last_log,
@@ -113,10 +131,7 @@ impl Api {
 
     pub(super) async fn status(&self) -> Result<Released<message::StatusResponse>, ApiError> {
         let router = self.0.groups.router();
-        let mut addresses = std::collections::BTreeMap::new();
-        for group in self.0.groups.iter() {
-            addresses.extend(group.status().addresses);
-        }
+        let addresses = self.member_addresses()?;
         let probes = addresses.into_iter().map(|(node, address)| async move {
             let said = match node == router.me() {
                 true => Some(router.ailments_of(node)),
@@ -190,7 +205,7 @@ impl Api {
         message::MembershipResponse { groups: self.0.groups.iter().map(members).collect() }
     }
 
-    /// Adds a node to every group: as a learner first, then, once it has caught up, as a voter.
+    /// Adds a node to every group, or under partial replication to the directory: as a learner first, then as a voter.
     async fn add_node(
         &self,
         admitted: &Admitted,
@@ -209,12 +224,58 @@ impl Api {
         if request.learner && self.0.groups.iter().any(votes) {
             return Err(Invalid::new("learner", format!("node {node} is a voter already")).into());
         }
+        if let Some(layout) = self.0.groups.layout()? {
+            if layout.ports.contains_key(&node) {
+                return Err(Invalid::new("node", format!("node {node} is a port node of this cluster already")).into());
+            }
+            self.administer(ADD, admitted, self.add_to_directory(admitted, node, &request)).await?;
+            return Ok(Released::without_record_data(self.members()));
+        }
         let mut steps = vec![Step::AddLearner(node, request.address.clone())];
         if !request.learner {
             steps.push(Step::Promote(node));
         }
         self.administer(ADD, admitted, self.change_every_group(admitted, &steps)).await?;
         Ok(Released::without_record_data(self.members()))
+    }
+
+    async fn add_to_directory(
+        &self,
+        admitted: &Admitted,
+        node: NodeId,
+        request: &message::AddNodeRequest,
+    ) -> Result<(), ApiError> {
+        let (groups, directory) = (&self.0.groups, self.0.groups.get(GroupId::Directory)?);
+        directory.change(&Step::AddLearner(node, request.address.clone()), admitted.left()?).await?;
+        // It answers, and may lead the directory, only with a copy of every group.
+        loop {
+            let said = groups.router().describe(&request.address, PROBE).await.ok().as_ref().map(report);
+            let lacked = groups.ids().find(|group| !said.as_ref().is_some_and(|said| said.has_copy(*group)));
+            let Some(group) = lacked else { break };
+            if admitted.left().unwrap_or_default() < PROBE * 2 {
+                let reason = format!("node {node} has joined and is building its mirror; run the command again");
+                return Err(GroupError::Unknown { group, reason }.into());
+            }
+            tokio::time::sleep(PROBE).await;
+        }
+        if !request.learner {
+            directory.change(&Step::Promote(node), admitted.left()?).await?;
+        }
+        Ok(())
+    }
+
+    /// Under partial replication, only a node that nothing depends on leaves without a rebalance.
+    async fn remove_from_directory(&self, admitted: &Admitted, node: NodeId) -> Result<(), ApiError> {
+        let applied = self.directory(admitted, |state| state.placement()).await?;
+        let (groups, directory) = (&self.0.groups, self.0.groups.get(GroupId::Directory)?);
+        let is_placed = applied.is_some_and(|it| it.placement.members.contains_key(&node))
+            || groups.layout()?.is_some_and(|layout| layout.ports.contains_key(&node))
+            || groups.records().chain(groups.audit()).any(|group| group.status().addresses.contains_key(&node));
+        if is_placed {
+            let text = format!("node {node} is part of the placement; use `portcullis cluster rebalance --drain {node}`");
+            return Err(Refusal::new(RefusalCode::WrongState, text).into());
+        }
+        Ok(directory.change(&Step::Remove(node), admitted.left()?).await?)
     }
 
     /// Takes each step in every group before the next, so that no node comes to lead one group while it lacks another. What was done
@@ -244,14 +305,14 @@ impl Api {
         Ok(())
     }
 
-    fn is_member(&self, node: NodeId) -> bool {
-        self.0.groups.iter().any(|group| group.status().addresses.contains_key(&node))
+    fn is_member(&self, node: NodeId) -> Result<bool, GroupError> {
+        Ok(self.member_addresses()?.contains_key(&node))
     }
 
     /// Whether a node was a member once and is none any more: the directory keeps every node that ever was one.
     fn was_removed(&self, node: NodeId) -> Result<bool, ApiError> {
         let known = self.0.groups.get(GroupId::Directory)?.read(|state| state.nodes())?;
-        Ok(!self.is_member(node) && known.iter().any(|known| known.node == node))
+        Ok(!self.is_member(node)? && known.iter().any(|known| known.node == node))
     }
 
     /// The node at an address, which is to be a member.
@@ -279,7 +340,7 @@ impl Api {
 
     /// One that was removed already is removed; one that never was a member is a mistake.
     pub(super) fn refuse_stranger(&self, field: &str, node: NodeId) -> Result<(), ApiError> {
-        if self.is_member(node) || self.was_removed(node)? {
+        if self.is_member(node)? || self.was_removed(node)? {
             return Ok(());
         }
         Err(Invalid::new(field, format!("node {node} has never been a member of any group")).into())
@@ -287,7 +348,7 @@ impl Api {
 
     /// Whoever removes a node stops it next, and with it the hand-over of what it answered as an island.
     async fn refuse_spooling(&self, node: NodeId) -> Result<(), ApiError> {
-        let Some(address) = self.0.groups.get(GroupId::Audit(0))?.status().addresses.remove(&node) else {
+        let Some(address) = self.member_addresses()?.remove(&node) else {
             return Ok(());
         };
         match self.0.groups.router().describe(&address, PROBE).await.map(|said| said.spooled) {
@@ -317,7 +378,10 @@ impl Api {
         self.refuse_stranger("node", node)?;
         let remove = async {
             self.refuse_spooling(node).await?;
-            self.change_every_group(admitted, &[Step::Remove(node)]).await
+            match self.0.groups.layout()? {
+                Some(_) => self.remove_from_directory(admitted, node).await,
+                None => self.change_every_group(admitted, &[Step::Remove(node)]).await,
+            }
         };
         self.administer(REMOVE, admitted, remove).await?;
         Ok(Released::without_record_data(self.members()))
@@ -344,9 +408,13 @@ impl Api {
         request: message::SnapshotRequest,
     ) -> Result<Released<message::SnapshotResponse>, ApiError> {
         let chosen: Vec<&Group> = match request.group.as_str() {
-            "" => self.0.groups.iter().collect(),
+            "" => self.0.groups.iter().filter(|group| !group.is_mirror()).collect(),
             name => vec![self.0.groups.get(name.parse::<GroupId>()?)?],
         };
+        if let Some(group) = chosen.iter().find(|group| group.is_mirror()) {
+            let holders = Vec::from_iter(group.status().voters.iter().map(NodeId::to_string)).join(", ");
+            return Err(Invalid::new("group", format!("this node only mirrors it; ask one of nodes {holders}")).into());
+        }
         let take = async {
             let mut snapshots = Vec::new();
             for group in chosen {
@@ -375,7 +443,7 @@ impl Api {
         };
         let keys = all.iter().filter(|it| shown(it)).map(key).collect();
         let left = cluster.map(|cluster| register.left(&cluster)).unwrap_or_default();
-        let members = self.member_nodes();
+        let members = self.member_nodes()?;
         let held = register.held.iter().filter(|(node, _)| members.contains(*node));
         let roots = message::RootKeys {
             in_force: register.in_force,
@@ -392,9 +460,10 @@ impl Api {
         Ok(Released::without_record_data(message::KeysResponse { keys, roots: Some(roots) }))
     }
 
-    /// The members of any group.
-    fn member_nodes(&self) -> BTreeSet<NodeId> {
-        self.0.groups.iter().flat_map(|group| group.status().addresses.into_keys()).collect()
+    /// The members of any group, and the ports.
+    fn member_nodes(&self) -> Result<BTreeSet<NodeId>, ApiError> {
+        let in_groups = self.0.groups.iter().flat_map(|group| group.status().addresses.into_keys());
+        Ok(in_groups.chain(self.0.groups.members()?.into_keys()).collect())
     }
 
     async fn rotate_root(
@@ -402,7 +471,7 @@ impl Api {
         admitted: &Admitted,
         request: message::RotateRootRequest,
     ) -> Result<Released<message::KeysResponse>, ApiError> {
-        let members = self.member_nodes();
+        let members = self.member_nodes()?;
         let replace = async { self.0.records.keys().replace_root(request.to, members, admitted.left()?).await };
         self.administer(ROTATE_ROOT, admitted, replace).await?;
         self.keys(|_| false)
@@ -433,7 +502,7 @@ impl Api {
 }
 
 fn used_before(field: &str, node: NodeId) -> ApiError {
-    let text = format!("node {node} was removed and its ID cannot be reused: join with a new ID");
+    let text = format!("node {node} was removed and its ID cannot be reused for a new node: run `portcullis cluster readmit {node}`");
     Invalid::new(field, text).into()
 }
 
@@ -449,6 +518,7 @@ serve! {
     cluster_server::Cluster {
         add_node: ADD => add_node,
         remove_node: REMOVE => remove_node,
+        readmit_node: READMIT => readmit_node,
         transfer_leader: TRANSFER => transfer_leader,
         snapshot: SNAPSHOT => snapshot,
         rotate_root: ROTATE_ROOT => rotate_root,

@@ -10,12 +10,13 @@ use model::command::Command;
 use model::command::place::PutPlacement;
 use model::command::scale::AddAuditGroup;
 use model::error::Invalid;
-use model::ids::{GroupId, NodeId};
+use model::ids::{GroupId, NodeId, RequestId};
 use model::limits::AUDIT_GROUPS_MAX;
-use model::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, foresee};
+use model::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, holders_for};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
+use super::rebalance::{REBALANCE, SHARES};
 use super::{Api, Call};
 use crate::audit::Released;
 use crate::cluster::placement::Survey;
@@ -30,19 +31,30 @@ const ADD_AUDIT_GROUP: Call =
 pub(super) const STATUS: Call = Call { name: "placement_status", kind: EventKind::Administration, need: Need::Status };
 
 /// The state of a placement that is not applied.
-const PLANNED: &str = "planned";
+pub(super) const PLANNED: &str = "planned";
+pub(super) const UNDER_WAY: &str = "under-way";
 /// Nodes that one placement adds, or removes, at most.
 const CHANGED_MAX: usize = 64;
 /// How long the status waits for a group's leader: it is told without one as well.
 const STATUS_WAIT: Duration = Duration::from_millis(300);
 
+/// A checked request, and the cluster as it stands.
+pub(super) struct Proposal {
+    pub survey: Survey,
+    pub wish: Wish,
+    pub removed: BTreeSet<NodeId>,
+    /// The placement that was applied before.
+    pub follows: Option<RequestId>,
+}
+
 impl Api {
-    /// The placement that a request comes to, how the cluster stands, and the placement that was applied before.
-    async fn placed(
+    /// `remove_field` names the nodes to remove in errors.
+    pub(super) async fn proposed_placement(
         &self,
         admitted: &Admitted,
         request: message::PlacementRequest,
-    ) -> Result<(Applied, Survey, Option<Applied>), ApiError> {
+        remove_field: &str,
+    ) -> Result<Proposal, ApiError> {
         let message::PlacementRequest { voters, audit_region, add, remove } = request;
         if add.len().max(remove.len()) > CHANGED_MAX {
             return Err(
@@ -60,19 +72,65 @@ impl Api {
             audit_region: audit_region.map_or(last.audit_region, |region| Some(region).filter(|it| !it.is_empty())),
         };
         let mut further = Vec::new();
-        for address in add {
-            further.push((self.joining("add", &address).await?, address));
+        for named in add {
+            let (id, address) = named.split_once('=').unwrap_or(("", named.as_str()));
+            let node = self.joining("add", address).await?;
+            if !id.is_empty() && id.parse::<u64>() != Ok(node.0) {
+                return Err(Invalid::new("add", format!("node {node} answers at `{address}`, not node {id}")).into());
+            }
+            further.push((node, address.to_string()));
         }
-        let survey = Survey::of(&self.0.groups, &further, admitted.left()?).await?;
         let mut removed: BTreeSet<NodeId> = remove.into_iter().map(NodeId).collect();
         for node in &removed {
-            self.refuse_stranger("remove", *node)?;
+            self.refuse_stranger(remove_field, *node)?;
         }
-        // Who has left some groups leaves the others too: his number is spent.
-        let leaving = before.iter().filter(|before| !before.reached).flat_map(|before| &before.placement.removed);
-        removed.extend(leaving.filter(|node| !survey.cluster.groups.values().all(|members| members.has(**node))));
-        let placement = choose(&survey.cluster, &wish, &removed)?;
-        Ok((Applied { id: admitted.request, placement, reached: false }, survey, before))
+        let follows = before.as_ref().map(|before| before.id);
+        let open = before.filter(|before| !before.reached).map(|before| before.placement);
+        let survey = match open {
+            // An unfinished rebalance goes on: its drains, unless the node is added again, and its new nodes, if they answer.
+            Some(mut open) if self.0.groups.layout()?.is_some() => {
+                open.removed.retain(|node| further.iter().all(|(added, _)| added != node));
+                removed.extend(open.removed);
+                open.members.extend(further);
+                let nodes = Vec::from_iter(open.members);
+                let mut survey = Survey::of(&self.0.groups, &nodes, admitted.left()?).await?;
+                let members = self.0.groups.members()?;
+                survey.cluster.nodes.retain(|node, found| found.alive || members.contains_key(node));
+                survey
+            }
+            open => {
+                let survey = Survey::of(&self.0.groups, &further, admitted.left()?).await?;
+                // A node that has left some groups leaves the others too: its id is spent.
+                let leaving = open.into_iter().flat_map(|open| open.removed);
+                removed.extend(leaving.filter(|node| !survey.cluster.groups.values().all(|members| members.has(*node))));
+                survey
+            }
+        };
+        Ok(Proposal { survey, wish, removed, follows })
+    }
+
+    /// Keeps the cluster's kind of replication.
+    async fn place_voters(
+        &self,
+        admitted: &Admitted,
+        request: message::PlacementRequest,
+        is_dry_run: bool,
+    ) -> Result<Released<message::PlacementResponse>, ApiError> {
+        let call = if is_dry_run { PLAN } else { APPLY };
+        let proposal = self.proposed_placement(admitted, request, "remove").await?;
+        if let Some(layout) = proposal.survey.layout.as_deref().cloned() {
+            return self.place_partially(call, admitted, proposal, layout, is_dry_run).await;
+        }
+        let Proposal { survey, wish, removed, follows } = proposal;
+        let (id, placement) = (admitted.request, choose(&survey.cluster, &wish, &removed)?);
+        let planned = Applied { id, placement: placement.clone(), reached: false };
+        if is_dry_run {
+            self.note(call, admitted, (Verdict::Answered, None)).await?;
+            return Ok(told(PLANNED, &survey, Some(&planned)));
+        }
+        let command = Command::PutPlacement(PutPlacement { id, follows, placement });
+        self.administer(call, admitted, self.order(admitted, command)).await?;
+        Ok(told(UNDER_WAY, &survey, Some(&planned)))
     }
 
     async fn plan_placement(
@@ -80,9 +138,7 @@ impl Api {
         admitted: &Admitted,
         request: message::PlacementRequest,
     ) -> Result<Released<message::PlacementResponse>, ApiError> {
-        let (planned, survey, _) = self.placed(admitted, request).await?;
-        self.note(PLAN, admitted, (Verdict::Answered, None)).await?;
-        Ok(told(PLANNED, &survey, Some(&planned)))
+        self.place_voters(admitted, request, true).await
     }
 
     async fn apply_placement(
@@ -90,11 +146,7 @@ impl Api {
         admitted: &Admitted,
         request: message::PlacementRequest,
     ) -> Result<Released<message::PlacementResponse>, ApiError> {
-        let (planned, survey, before) = self.placed(admitted, request).await?;
-        let command =
-            PutPlacement { id: planned.id, follows: before.map(|it| it.id), placement: planned.placement.clone() };
-        self.administer(APPLY, admitted, self.order(admitted, Command::PutPlacement(command))).await?;
-        Ok(told("under-way", &survey, Some(&planned)))
+        self.place_voters(admitted, request, false).await
     }
 
     async fn add_audit_group(
@@ -110,10 +162,11 @@ impl Api {
         };
         let (placed, mut known) =
             self.directory(admitted, |state| Ok((state.placement()?, state.audit_groups()?))).await?;
-        let cluster = Survey::of(&self.0.groups, &[], STATUS_WAIT).await?.cluster;
+        let survey = Survey::of(&self.0.groups, &[], STATUS_WAIT).await?;
+        let cluster = &survey.cluster;
         let group = match known.0.remove(&number).filter(|there| there.region == region) {
             Some(there) => there,
-            None => founded(&cluster, id, region, placed.map(|applied| applied.placement.wish.voters))?,
+            None => founded(&survey, id, region, placed.map(|applied| applied.placement.wish.voters))?,
         };
         let is_abroad =
             |node: &&NodeId| cluster.nodes.get(*node).is_some_and(|found| found.site.region != group.region);
@@ -137,7 +190,7 @@ impl Api {
         drop(directory.linearize(STATUS_WAIT).await);
         let applied = directory.read(|state| state.placement())?;
         let (state, survey) = match &applied {
-            Some(open) if !open.reached => ("under-way", Survey::towards(&self.0.groups, open, STATUS_WAIT).await?),
+            Some(open) if !open.reached => (UNDER_WAY, Survey::towards(&self.0.groups, open, STATUS_WAIT).await?),
             Some(_) => ("reached", Survey::of(&self.0.groups, &[], STATUS_WAIT).await?),
             None => ("none", Survey::of(&self.0.groups, &[], STATUS_WAIT).await?),
         };
@@ -146,7 +199,8 @@ impl Api {
 }
 
 /// An audit group with the voters that a placement would give it: as many as the last one had, or three of a cluster that has so many.
-fn founded(cluster: &Cluster, group: GroupId, region: String, voters: Option<u32>) -> Result<Added, Invalid> {
+fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>) -> Result<Added, Invalid> {
+    let cluster = &survey.cluster;
     let mut nodes = cluster.nodes.clone();
     // Whoever does not hear the directory does not hear that he is a founder.
     nodes.retain(|node, _| cluster.groups.get(&GroupId::Directory).is_some_and(|members| members.has(*node)));
@@ -159,6 +213,10 @@ fn founded(cluster: &Cluster, group: GroupId, region: String, voters: Option<u32
         ));
     }
     let wish = Wish { voters: voters.unwrap_or(if nodes.len() < 3 { 1 } else { 3 }), audit_region: None };
+    if survey.layout.is_some() {
+        let at_home = Cluster { homes: [(group, region.clone())].into(), ..cluster.clone() };
+        return Ok(Added { region, founders: cluster.addresses(&holders_for(&at_home, &wish, group, BTreeSet::new())?) });
+    }
     let alone =
         Cluster { nodes, groups: [(group, Members::default())].into(), homes: [(group, region.clone())].into() };
     let model::placement::Placement { mut members, voters, .. } = choose(&alone, &wish, &BTreeSet::new())?;
@@ -166,7 +224,7 @@ fn founded(cluster: &Cluster, group: GroupId, region: String, voters: Option<u32
     Ok(Added { region, founders: members })
 }
 
-fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<message::PlacementResponse> {
+pub(super) fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<message::PlacementResponse> {
     let numbers = |nodes: &BTreeSet<NodeId>| nodes.iter().map(|node| node.0).collect::<Vec<_>>();
     let mut body = message::PlacementResponse { state: state.to_string(), ..Default::default() };
     for (node, found) in survey.cluster.nodes.clone() {
@@ -196,13 +254,15 @@ fn told(state: &str, survey: &Survey, applied: Option<&Applied>) -> Released<mes
         body.audit_region = placement.wish.audit_region.clone().unwrap_or_default();
     }
     if let Some(open) = applied.filter(|applied| !applied.reached) {
-        let (steps, end) = foresee(&survey.cluster, &open.placement);
+        let (steps, end) = survey.foresee(open);
         let step = |(group, step): (GroupId, Step)| message::PlacementStep {
             group: group.to_string(),
             step: step.to_string(),
         };
         body.steps = steps.into_iter().map(step).collect();
-        if let (Next::Wait(group, why), _) | (_, Next::Wait(group, why)) = (survey.next(open), end) {
+        // No node builds a mirror for a mere plan.
+        let now = if state == PLANNED && survey.layout.is_some() { Next::Reached } else { survey.next(open) };
+        if let (Next::Wait(group, why), _) | (_, Next::Wait(group, why)) = (now, end) {
             body.waits = format!("{group}: {why}");
         }
     }
@@ -214,6 +274,14 @@ serve! {
         plan: PLAN => plan_placement,
         apply: APPLY => apply_placement,
         add_audit_group: ADD_AUDIT_GROUP => add_audit_group,
+        rebalance: REBALANCE => rebalance_cluster,
+    }
+
+    async fn shares(
+        &self,
+        request: Request<message::SharesRequest>,
+    ) -> Result<Response<Released<message::SharesResponse>>, Status> {
+        self.serve(SHARES, request, async |_, _| self.node_shares().await).await
     }
 
     async fn status(

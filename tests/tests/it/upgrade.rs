@@ -17,7 +17,8 @@ async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_
     let start_at = |level: u16| std::fs::write(&flags, format!("--feature-level {level}")).unwrap();
     start_at(1);
     let node_program = Some(program_with_flags(dir.path(), &format!("$(cat '{}')", flags.display())));
-    let playground = Playground::start_with(PlaygroundOptions { nodes: 5, node_program, ..Default::default() });
+    let mut playground = Playground::prepare(PlaygroundOptions { nodes: 5, node_program, ..Default::default() });
+    playground.start_with_flags(&["--full-replication"]);
     let cli = playground.cli();
     let roll = |node: u64, level: u16| {
         playground.stop_node(node);
@@ -123,4 +124,19 @@ async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_ar
     import("Quilla Vasterling");
     assert_eq!(cli.json(&["source", "undo", "csv"])["reverted"], 1);
     cli.json(&["audit", "verify"]);
+
+    let count = |node| {
+        let cli = playground.cli_of(node);
+        cli.json(&["screen", "--document", "T0000001", "--freshness", "linearizable"]);
+        cli.run(&["lookout", "list", "--all"]).ok().lines().len()
+    };
+    let before = count(1);
+    OVER.store(false, Ordering::Relaxed);
+    let load = tokio::spawn(crate::placement::load(playground.client(), &OVER));
+    crate::released::shard(&playground, 4..=6);
+    OVER.store(true, Ordering::Relaxed);
+    let (done, failed) = load.await.unwrap();
+    assert!(done > 0 && failed.is_empty(), "while sharding, of {done}: {failed:?}");
+    assert_eq!([1, 6].map(count), [before + done; 2], "no record is lost");
+    assert_eq!(cli.json(&["audit", "verify"])["ok"], true);
 }

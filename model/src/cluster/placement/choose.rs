@@ -26,12 +26,7 @@ impl Default for Wish {
 
 /// The placement of a cluster without some of its nodes.
 pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Result<Placement, Invalid> {
-    if ![1, 3, 5, 7].contains(&wish.voters) {
-        return Err(Invalid::new(
-            "voters",
-            "must be 1, 3, 5 or 7: an even number tolerates no additional failures".into(),
-        ));
-    }
+    check(wish)?;
     let staying: BTreeMap<NodeId, &Found> =
         cluster.nodes.iter().filter(|(node, _)| !removed.contains(node)).map(|(node, found)| (*node, found)).collect();
     let (mut voters, mut votes) = (BTreeMap::new(), BTreeMap::<NodeId, usize>::new());
@@ -59,7 +54,17 @@ pub fn choose(cluster: &Cluster, wish: &Wish, removed: &BTreeSet<NodeId>) -> Res
     Ok(Placement { members, voters, removed: removed.clone(), wish: wish.clone() })
 }
 
-fn too_few(wish: &Wish, region: Option<&String>, there: usize) -> Invalid {
+pub(super) fn check(wish: &Wish) -> Result<(), Invalid> {
+    if ![1, 3, 5, 7].contains(&wish.voters) {
+        return Err(Invalid::new(
+            "voters",
+            "must be 1, 3, 5 or 7: an even number tolerates no additional failures".into(),
+        ));
+    }
+    Ok(())
+}
+
+pub(super) fn too_few(wish: &Wish, region: Option<&String>, there: usize) -> Invalid {
     let (field, place) = region.map_or(("voters", String::new()), |region| ("audit_region", format!(" in {region}")));
     Invalid::new(
         field,

@@ -1,12 +1,17 @@
-//! Placement: which nodes vote in which group. Every member holds a copy of every group, so those that do not vote are its
-//! learners, and each region and port with a node answers primary queries by itself (decision 53).
+//! Placement: which nodes vote in which group (decision 53). Under full replication all other members are learners. Under
+//! partial replication they have mirrors, and [`Plan`] and [`Course`] take the place of [`choose`] and [`next`].
 //!
 //! [`choose`] makes a [`Placement`] of what an operator wishes and how the nodes stand; [`next`] says the one step that leads
 //! there safely from wherever the groups are. Neither remembers anything, so whoever takes the steps may die between any two.
 
 mod choose;
+mod course;
+#[cfg(test)]
+mod partial_test;
 #[cfg(test)]
 mod placement_test;
+mod plan;
+mod spread;
 mod steps;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -14,6 +19,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 pub use choose::{Wish, choose};
+pub use course::{Course, Report};
+pub use plan::Plan;
+pub use spread::holders_for;
 pub use steps::{Next, Step, foresee, next};
 
 use crate::base::codec::Stored;
@@ -68,6 +76,11 @@ impl Cluster {
         self.nodes.get(&node).is_some_and(|found| found.alive)
     }
 
+    /// Some nodes with their addresses.
+    pub fn addresses(&self, nodes: &BTreeSet<NodeId>) -> BTreeMap<NodeId, String> {
+        nodes.iter().filter_map(|node| Some((*node, self.nodes.get(node)?.address.clone()))).collect()
+    }
+
     /// The first group that has no majority of living voters beside these nodes, and for which no other stands in.
     pub fn lost_without(&self, nodes: &BTreeSet<NodeId>) -> Option<GroupId> {
         let serves = |voter: &&NodeId| self.is_alive(**voter) && !nodes.contains(voter);
@@ -82,7 +95,7 @@ impl Cluster {
 /// How a cluster is to stand.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Placement {
-    /// Of every group, with their addresses.
+    /// Of the cluster, with their addresses.
     pub members: BTreeMap<NodeId, String>,
     /// By the number of the group.
     pub voters: BTreeMap<u32, BTreeSet<NodeId>>,
@@ -90,6 +103,12 @@ pub struct Placement {
     pub removed: BTreeSet<NodeId>,
     /// What it was chosen by, and the next one is unless somebody says otherwise.
     pub wish: Wish,
+}
+
+impl Placement {
+    fn voters_by_group(&self) -> BTreeMap<GroupId, BTreeSet<NodeId>> {
+        self.voters.iter().filter_map(|(number, nodes)| Some((GroupId::from_number(*number)?, nodes.clone()))).collect()
+    }
 }
 
 /// The placement that was applied last, as the directory keeps it.

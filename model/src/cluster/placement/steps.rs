@@ -30,7 +30,7 @@ pub enum Step {
 impl Step {
     /// Nodes join all groups before any votes anew, and leave last: one that is in some groups only answers nobody, and as a leader
     /// delivers nothing to the others.
-    fn stage(&self) -> u8 {
+    pub(super) fn stage(&self) -> u8 {
         match self {
             Self::AddLearner(..) => 0,
             Self::Promote(_) | Self::Transfer(_) | Self::Demote(_) => 1,

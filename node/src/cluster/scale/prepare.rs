@@ -1,10 +1,11 @@
-//! A group that was added is made like the others before it is given a slot: their feature level, all members, and of
-//! records the first slot map.
+//! A group that was added is made like the others before it is given a slot: their feature level, all members (under
+//! partial replication, enough voters), and of records the first slot map.
 
 use std::time::Duration;
 
 use model::command::Command;
 use model::ids::GroupId;
+use model::storage::tables::LAYOUT;
 use raft::error::GroupError;
 use raft::group::{Group, Step};
 use raft::groups::Groups;
@@ -16,6 +17,8 @@ const DEADLINE: Duration = Duration::from_secs(1);
 enum Lack {
     Command(Box<Command>),
     Member(Step),
+    /// Only a split starts with too few, and it adds them itself.
+    Replicas,
 }
 
 fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
@@ -26,6 +29,11 @@ fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
         Some(map) if own_map.is_none() && group.id().is_records() => Some(Command::AssignSlots(map)),
         _ => None,
     };
+    if let Some(layout) = directory.read(|state| LAYOUT.get(state.0, &()))? {
+        let is_short = layout.holders.get(&group.id()).is_some_and(|wanted| group.status().voters.len() < wanted.len());
+        let replicas = is_short.then_some(Lack::Replicas);
+        return Ok(command.map(Box::new).map(Lack::Command).or(replicas));
+    }
     let (all, own) = (directory.status().addresses, group.status().addresses);
     let missing = all.iter().find(|(node, _)| !own.contains_key(node));
     let missing = missing.map(|(node, address)| Step::AddLearner(*node, address.clone()));
@@ -42,6 +50,7 @@ pub fn hindrance(groups: &Groups, group: GroupId) -> Result<Option<&'static str>
     Ok(lack(groups.get(GroupId::Directory)?, group)?.map(|lack| match lack {
         Lack::Command(_) => "it is being set up",
         Lack::Member(_) => "its members are not those of the directory",
+        Lack::Replicas => "it has too few replicas",
     }))
 }
 

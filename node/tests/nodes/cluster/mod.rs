@@ -196,8 +196,12 @@ pub fn keyring() -> Keyring {
 /// The nodes, by number from 1.
 pub struct Cluster {
     disks: Vec<Disk>,
-    /// The spools of node 1, from its next start on.
+    /// The port nodes that joined.
+    ports: Vec<NodeId>,
+    /// The spools of the first port that joined, or else of node 1, from its next start on.
     pub spools: Vec<MemoryEngine>,
+    /// The audit archive of all nodes, from their next start on.
+    pub archive: Option<Arc<dyn portcullis_node::backup::Vault>>,
     clocks: Vec<Arc<WrongClock>>,
     members: BTreeMap<NodeId, String>,
     nodes: Vec<Option<(Node, Runtime)>>,
@@ -308,7 +312,7 @@ impl Cluster {
         let disks = (0..NODES).map(|_| Disk::new()).collect();
         let clocks = (0..NODES).map(|_| Arc::default()).collect();
         let (nodes, runtime) = (Vec::new(), Runtime::new().unwrap());
-        let mut cluster = Self { disks, spools: Vec::new(), clocks, members, nodes, cuts, gated, runtime };
+        let mut cluster = Self { disks, ports: Vec::new(), spools: Vec::new(), archive: None, clocks, members, nodes, cuts, gated, runtime };
         cluster.power_on();
         cluster
     }
@@ -338,46 +342,83 @@ impl Cluster {
     /// Starts every node on what its disk holds, and waits until they serve.
     pub fn power_on(&mut self) {
         self.nodes.clear();
-        for ((disk, clock), (id, address)) in self.disks.iter().zip(&self.clocks).zip(&self.members) {
-            let config = Config {
-                node: *id,
-                listen: address.clone(),
-                http: None,
-                start: Start::First { cluster: CLUSTER, members: self.members.clone(), records_groups: 2 },
-                keyring: keyring(),
-                region: "test".into(),
-                port: "test".into(),
-                timings: Timings::default(),
-                searches: 2,
-                capacity: Capacity::of(64, None),
-                gated: self.gated,
-                ceremony: None,
-                names: Vec::new(),
-                card_policies: Default::default(),
-                zone: "default".into(),
-                island: Default::default(),
-                bind: None,
-                backups: Default::default(),
-                disk_reserve: 0,
-                level: model::level::Level::NEWEST,
-                index_linger: INDEX_LINGER,
-                cuts: self.cuts.clone(),
-                witnesses: Default::default(),
-            };
-            let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
-            let spools = self.spools.iter().filter(|_| *id == NodeId(1));
-            let env = Env {
-                spools: spools.map(|spool| Arc::new(spool.clone()) as Arc<dyn Engine>).collect(),
-                network: Arc::new(certified::Certified(None)),
-                clock: clock.clone(),
-                gauges: Some(Arc::new(disk.clone())),
-                ..Env::in_memory(Arc::new(disk.clone()))
-            };
-            let node = runtime.block_on(Node::start(config, env)).unwrap();
-            self.nodes.push(Some((node, runtime)));
+        for node in 1..=self.members.len() {
+            self.nodes.push(Some(self.boot(node)));
         }
         let ready = async || self.nodes.iter().flatten().all(|(node, _)| node.ready());
         self.runtime.block_on(until("the cluster is ready", ready));
+    }
+
+    fn boot(&self, node: usize) -> (Node, Runtime) {
+        let (id, disk, clock) = (&NodeId(node as u64), &self.disks[node - 1], &self.clocks[node - 1]);
+        let (address, founders) = (&self.members[id], self.members.clone().into_iter().take(NODES as usize).collect());
+        let config = Config {
+            node: *id,
+            listen: address.clone(),
+            http: None,
+            start: match id.0 <= NODES {
+                true => Start::First { cluster: CLUSTER, members: founders, records_groups: 2 },
+                false => Start::Join(self.address(self.running().first().map_or(1, |node| *node as u64)).into()),
+            },
+            keyring: keyring(),
+            region: "test".into(),
+            port: if self.ports.contains(id) { "2404" } else { "none" }.into(),
+            timings: Timings::default(),
+            searches: 2,
+            capacity: Capacity::of(64, None),
+            gated: self.gated,
+            ceremony: None,
+            names: Vec::new(),
+            card_policies: Default::default(),
+            zone: "default".into(),
+            island: Default::default(),
+            bind: None,
+            backups: Default::default(),
+            disk_reserve: 0,
+            level: model::level::Level::NEWEST,
+            index_linger: INDEX_LINGER,
+            cuts: self.cuts.clone(),
+            witnesses: Default::default(),
+        };
+        let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build().unwrap();
+        let spools = self.spools.iter().filter(|_| id == self.ports.first().unwrap_or(&NodeId(1)));
+        let env = Env {
+            spools: spools.map(|spool| Arc::new(spool.clone()) as Arc<dyn Engine>).collect(),
+            network: Arc::new(certified::Certified(None)),
+            clock: clock.clone(),
+            gauges: Some(Arc::new(disk.clone())),
+            ..Env::in_memory(Arc::new(disk.clone()))
+        };
+        let node = runtime.block_on(Node::start_with_archive(config, env, None, self.archive.clone())).unwrap();
+        (node, runtime)
+    }
+
+    /// Starts one more node, which waits to be added. Returns `ID=ADDRESS`.
+    pub fn join(&mut self, is_port: bool) -> String {
+        let (id, address) = (NodeId(self.members.len() as u64 + 1), free_address());
+        self.members.insert(id, address.clone());
+        self.ports.extend(is_port.then_some(id));
+        self.disks.push(Disk::new());
+        self.clocks.push(Arc::new(WrongClock { ahead_ms: self.clocks[0].ahead_ms.load(Ordering::SeqCst).into() }));
+        self.nodes.push(Some(self.boot(id.0 as usize)));
+        format!("{id}={address}")
+    }
+
+    /// Starts a node that was cut off, on what it had synced. Does not wait until it is ready.
+    pub fn restart(&mut self, node: usize) {
+        let is_free = async || std::net::TcpListener::bind(self.address(node as u64)).is_ok();
+        self.runtime.block_on(until("its address is free", is_free));
+        self.disks[node - 1].memory.crash();
+        self.nodes[node - 1] = Some(self.boot(node));
+    }
+
+    /// The nodes that run.
+    pub fn running(&self) -> Vec<usize> {
+        (1..=self.nodes.len()).filter(|node| self.nodes[node - 1].is_some()).collect()
+    }
+
+    pub fn is_gated(&self) -> bool {
+        self.gated
     }
 
     /// A node that runs.

@@ -153,6 +153,9 @@ impl Cluster {
         let mut outcome = None;
         until("the directory has a leader", async || {
             for (node, address) in &self.members {
+                if !self.running().contains(&(node.0 as usize)) {
+                    continue;
+                }
                 let channel = Channel::from_shared(format!("http://{address}")).unwrap().connect().await.unwrap();
                 let envelope = codec::encode(envelope).unwrap().into();
                 let propose = peer::ProposeRequest { route: Some(route_to(*node)), envelope };

@@ -1,0 +1,53 @@
+//! All that a rebalance stores: the placement, the layout and further audit groups.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::spread::{cores, spread};
+use super::{Cluster, Members, Placement, Wish};
+use crate::audit::groups::Added;
+use crate::base::error::Invalid;
+use crate::base::ids::{GroupId, NodeId};
+use crate::base::limits::AUDIT_GROUPS_MAX;
+use crate::cluster::layout::Layout;
+
+/// A partial placement.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Plan {
+    pub placement: Placement,
+    pub layout: Layout,
+    /// New audit groups by number. They belong to no region.
+    pub audit: BTreeMap<u16, Added>,
+}
+
+impl Plan {
+    /// Keeps the settings of `layout`. Adds audit groups until there is one for every `wish.voters` core nodes, or every
+    /// three if that is more, and enters them in `cluster` with their founders.
+    pub fn new(cluster: &mut Cluster, wish: &Wish, removed: &BTreeSet<NodeId>, mut layout: Layout) -> Result<Self, Invalid> {
+        let cores = cores(cluster, wish, removed);
+        let wanted = (cores.len() / wish.voters.max(3) as usize).min(usize::from(AUDIT_GROUPS_MAX)) as u16;
+        let new: Vec<u16> = (1..wanted).filter(|number| !cluster.groups.contains_key(&GroupId::Audit(*number))).collect();
+        cluster.groups.extend(new.iter().map(|number| (GroupId::Audit(*number), Members::default())));
+        let placement = spread(cluster, wish, removed)?;
+
+        layout.holders = placement.voters_by_group();
+        layout.holders.remove(&GroupId::Directory);
+        // A drained port stays until its spools are empty.
+        layout.ports.retain(|node, _| removed.contains(node));
+        layout.ports.extend(placement.members.clone().into_iter().filter(|(node, _)| !cores.contains(node)));
+        layout.documents.retain(|node| placement.members.contains_key(node));
+
+        let (directory, mut audit) = (cluster.groups.get(&GroupId::Directory).cloned().unwrap_or_default(), BTreeMap::new());
+        for number in new {
+            // Founders that never join would leave the group without a quorum for good.
+            let holders = layout.holders.get(&GroupId::Audit(number));
+            let voters = holders.filter(|it| it.iter().all(|node| directory.has(*node))).unwrap_or(&directory.voters);
+            let founders = cluster.addresses(voters);
+            audit.insert(number, Added { region: String::new(), founders });
+            let leader = voters.iter().copied().find(|node| cluster.is_alive(*node));
+            cluster.groups.insert(GroupId::Audit(number), Members { voters: voters.clone(), leader, ..Members::default() });
+        }
+        Ok(Self { placement, layout, audit })
+    }
+}

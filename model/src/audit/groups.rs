@@ -59,22 +59,21 @@ impl AuditGroups {
     /// The order under a layout, and how many groups at its head take turns. A node uses all that it holds, except those
     /// of other regions. A node that holds none picks one by its id, in its region if it can.
     pub fn preferred_under(&self, layout: &Layout, node: NodeId, region: &str) -> (Vec<GroupId>, usize) {
-        let foreign = Vec::from_iter(self.regions().filter(|(_, of)| !of.is_empty() && *of != region).map(|it| it.0));
-        let (mut held, mut near, mut far) = (Vec::new(), Vec::new(), Vec::new());
-        for group in self.all() {
-            match group {
-                _ if foreign.contains(&group) => far.push(group),
+        let (mut held, mut near, mut shared, mut far) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for (group, of) in std::iter::once((FIRST, "")).chain(self.regions()) {
+            match of {
+                _ if !of.is_empty() && of != region => far.push(group),
                 _ if layout.holds(node, group) == Some(true) => held.push(group),
-                FIRST if !foreign.is_empty() => far.push(group),
+                "" => shared.push(group),
                 _ => near.push(group),
             }
         }
-        for groups in [&mut near, &mut far] {
+        for groups in [&mut near, &mut shared, &mut far] {
             let by = node.0.checked_rem(groups.len() as u64).unwrap_or(0);
             groups.rotate_left(by as usize);
         }
         let turns = held.len().max(1);
-        ([held, near, far].concat(), turns)
+        ([held, near, shared, far].concat(), turns)
     }
 }
 
@@ -119,17 +118,19 @@ mod tests {
         let holders = holders.map(|(log, nodes)| (GroupId::Audit(log), nodes.map(NodeId).into()));
         let layout = Layout { holders: BTreeMap::from(holders), ..Layout::default() };
         let cases = [
-            ([0, 0], 1, [0, 2, 1], 2),
-            ([0, 0], 3, [1, 2, 0], 2),
-            ([0, 0], 6, [0, 1, 2], 1),
-            ([0, 0], 7, [1, 2, 0], 1),
-            ([1, 0], 3, [2, 1, 0], 1),
-            ([1, 0], 6, [2, 0, 1], 1),
-            ([1, 1], 8, [2, 0, 1], 1),
+            (["", ""], 1, [0, 2, 1], 2),
+            (["", ""], 3, [1, 2, 0], 2),
+            (["", ""], 6, [0, 1, 2], 1),
+            (["", ""], 7, [1, 2, 0], 1),
+            (["east", "west"], 3, [2, 0, 1], 1),
+            (["", "west"], 6, [2, 0, 1], 1),
+            (["east", "east"], 9, [0, 2, 1], 1),
         ];
         for (regions, node, order, turns) in cases {
             let expected = (order.map(GroupId::Audit).to_vec(), turns);
-            assert_eq!(of(&regions).preferred_under(&layout, NodeId(node), "r0"), expected, "{regions:?} {node}");
+            let added = regions.map(|region| Added { region: region.into(), founders: BTreeMap::new() });
+            let groups = AuditGroups((1..).zip(added).collect());
+            assert_eq!(groups.preferred_under(&layout, NodeId(node), "west"), expected, "{regions:?} {node}");
         }
     }
 

@@ -119,7 +119,7 @@ impl Api {
 
     /// By purge, the purged records that a caller may know of.
     async fn purge_counts(&self, first: u64, end: u64, sight: &Sight) -> Result<BTreeMap<u64, Counts>> {
-        let mut counts = BTreeMap::<u64, Counts>::new();
+        let (mut counts, mut counted) = (BTreeMap::<u64, Counts>::new(), BTreeMap::<TallyKey, u64>::new());
         let mut groups = Vec::from_iter(self.0.groups.catalogue()?.shards().map(|shard| shard.group().clone()));
         // A restore leaves the counts of a group that it lacks in the directory.
         groups.retain(|group| !matches!(group.id(), GroupId::Audit(_)));
@@ -129,7 +129,11 @@ impl Api {
                 let page = group.query(&PurgeTallies { first, end, after }).await?;
                 (after, more) = (page.rows.last().map(|(key, _)| *key), page.cut);
                 for (key, tally) in page.rows.iter().filter(|(_, tally)| sight.counts(tally)) {
-                    *counts.entry(key.0).or_default().entry(tally.class).or_default() += tally.records;
+                    // While a group is being removed, its tallies are in two places.
+                    let before = counted.entry(*key).or_default();
+                    let new = tally.records.saturating_sub(*before);
+                    *before += new;
+                    *counts.entry(key.0).or_default().entry(tally.class).or_default() += new;
                 }
             }
         }

@@ -5,7 +5,7 @@ use super::event::EventDraft;
 use crate::base::ids::{RecordId, Token};
 
 /// One way to an event.
-#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub enum FoundBy {
     User(String),
     Port(String),

@@ -11,7 +11,7 @@ const TILE_LEVELS: u8 = 8;
 pub const LEAF_BYTES_MAX: usize = u16::MAX as usize;
 
 /// What a file is of.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub enum Kind {
     /// Hashes of subtrees of `256^level` leaves.
     Hashes(u8),
@@ -20,7 +20,7 @@ pub enum Kind {
 }
 
 /// A file of the log.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, serde::Serialize, serde::Deserialize)]
 pub struct Tile {
     pub kind: Kind,
     pub index: u64,

@@ -34,6 +34,10 @@ pub fn decide(view: &dyn View, context: Context, command: &Publish) -> Read<Effe
     let (mut published, shards) = (view.published()?, view.shards()?);
     let before = published.clone();
     let size = command.size;
+    // That year has its final checkpoint, and most of its tree is no longer here.
+    if crate::storage::tables::ARCHIVE.read(view, &())?.is_some_and(|archive| archive.has_root_at(size)) {
+        return Ok(Effects { writes: Vec::new(), outcome: Outcome::Done(()) });
+    }
     match judge(&command.roots, usize::from(command.voters)) {
         Verdict::Root(root) => {
             let own = own_root(view, &shards, size)?;

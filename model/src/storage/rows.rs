@@ -31,6 +31,9 @@ pub enum StorageError {
     Snapshot(String),
     #[error("snapshot {0} is not here any more")]
     NoSnapshot(String),
+    /// Fails the read, but does not stop the node.
+    #[error("audit archive: {0}")]
+    Archive(String),
     /// Not a fault of the store: the rows must be read on a node with a replica.
     #[error("table {0} is not mirrored on this node")]
     NotMirrored(&'static str),
@@ -48,7 +51,7 @@ impl StorageError {
 }
 
 /// What to do about a damaged store.
-pub const REMEDY_DAMAGED: &str = "nothing was changed; move the data directory away, remove this node from the cluster and join it again under a new id";
+pub const REMEDY_DAMAGED: &str = "nothing was changed in the stores; run `portcullis cluster readmit ID` to copy them from the other nodes";
 
 /// Result of a storage call.
 pub type Result<T> = std::result::Result<T, StorageError>;

@@ -1,11 +1,13 @@
 //! No answer without its evidence: an answer is built [`Unreleased`], its event is made durable, and only then it is
 //! [`Released`], the only thing that can be encoded (NoUnauditedAnswer).
 
+pub(crate) mod archive;
 mod home;
 pub(crate) mod island;
 mod pipeline;
 mod publish;
 mod released;
+pub(crate) mod spread;
 pub(crate) mod started;
 mod witness;
 

@@ -25,6 +25,7 @@ use raft::outbox::of_the_cluster;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
+use super::archive::ArchiveMetrics;
 use super::witness::{Answer, Place, WitnessError};
 use crate::runtime::env::Network;
 
@@ -36,6 +37,7 @@ const DEADLINE: Duration = Duration::from_secs(5);
 /// What is published, and why not.
 #[derive(Clone)]
 pub struct PublishMetrics {
+    pub(crate) archive: ArchiveMetrics,
     published: IntGaugeVec,
     witnessed: IntGaugeVec,
     split: IntGaugeVec,
@@ -71,6 +73,7 @@ impl PublishMetrics {
         let failed = IntCounterVec::new(Opts::new("portcullis_audit_publish_failures_total", failed), &["reason"])?;
         registry.register(Box::new(failed.clone()))?;
         Ok(Self {
+            archive: ArchiveMetrics::new(registry)?,
             unpublished: gauge("portcullis_audit_unpublished", unpublished, &["group", "reason"])?,
             away: gauge("portcullis_audit_witnesses_away", away, &["group"])?,
             published: gauge("portcullis_audit_published_leaves", published, &["group"])?,
@@ -242,7 +245,9 @@ impl Publisher {
                 () = stopping.cancelled() => return,
                 () = tokio::time::sleep(EVERY) => {}
             }
-            if let Ok(published) = self.group.read(|state| state.published()) {
+            if self.group.is_mirror() {
+                self.metrics.shows(&Published::default());
+            } else if let Ok(published) = self.group.read(|state| state.published()) {
                 self.metrics.shows(&published);
             }
             if !self.group.leads() {

@@ -1,12 +1,14 @@
 //! Reading the audit: itself audited. Leaves leave as they are stored, so that the reader verifies and need not believe.
 
+use futures_util::StreamExt;
+use futures_util::stream::FuturesUnordered;
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::denied::{Denied, DeniedRecord};
 use model::audit::event::{ChangeKind, EventKind, EventPayload, ReleasedBy, Term, Window};
 use model::audit::groups::{FIRST, told};
 use model::audit::leaf::{Leaf, StoredLeaf, receipt_of};
-use model::audit::merkle::{Hash, empty_root};
+use model::audit::merkle::Hash;
 use model::audit::note::SignerKey;
 use model::audit::published::Published;
 use model::audit::shard::FIRST_YEAR;
@@ -17,11 +19,10 @@ use model::time::UnixMillis;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::Group;
-use raft::machine::State;
-use raft::storage::StorageError;
 
 use super::audit_cut::Sights;
 use super::audit_prove::{PROVE, PROVE_ALL, payload_of};
+use super::audit_reads::{LogHasRecent, LogPublished, LogReceipt, LogSlice, LogTree, Tree};
 use super::audit_search::SEARCH;
 use super::audit_shown::SHOWN;
 use super::findings::FINDINGS;
@@ -60,18 +61,29 @@ impl Api {
         receipt: &str,
     ) -> Result<&Group, ApiError> {
         let Some(receipt) = read_receipt(receipt)?.filter(|_| name.is_empty()) else { return self.audit_group(name) };
-        let has = |group: &&Group| group.read(|state| state.leaf_of(&receipt)).is_ok_and(|index| index.is_some());
-        if let Some(group) = self.0.groups.audit().find(has) {
-            return Ok(group);
+        let (recent, mut reads) = (LogHasRecent { receipt }, FuturesUnordered::new());
+        for group in self.0.groups.audit() {
+            reads.push(has_recent(group, &recent));
         }
-        let behind = self.current_logs(admitted).await?.behind;
-        match (self.0.groups.audit().find(has), behind.first()) {
-            (Some(group), _) => Ok(group),
-            (None, Some(&group)) => {
-                Err(GroupError::Unavailable { group, reason: "no other log has that receipt".into() }.into())
+        while let Some(found) = reads.next().await {
+            if let Some(id) = found {
+                return Ok(self.0.groups.get(id)?);
             }
-            (None, None) => self.audit_group(name),
         }
+        let logs = self.current_logs(admitted).await?;
+        let unsure = |group| GroupError::Unavailable { group, reason: "no other log has that receipt".into() };
+        let mut failure = logs.behind.first().copied().map(unsure);
+        for group in &logs.groups {
+            if logs.lost.contains(&group.id()) {
+                continue;
+            }
+            match group.query(&LogReceipt { receipt }).await {
+                Ok((_, Some(_))) => return Ok(self.0.groups.get(group.id())?),
+                Ok((_, None)) => {}
+                Err(error) => failure = Some(error),
+            }
+        }
+        failure.map_or_else(|| self.audit_group(name), |error| Err(error.into()))
     }
 
     /// What the log of a group is signed with.
@@ -89,16 +101,10 @@ impl Api {
         let group = self.audit_group_of(admitted, &request.group, &request.receipt).await?;
         group.linearize(admitted.left()?).await?;
         let receipt = read_receipt(&request.receipt)?;
-        let (size, leaves) = group.read(|state| {
-            let size = state.shards()?.size();
-            let (from, limit) = match (&receipt, request.from) {
-                (Some(hash), _) => return Ok((size, leaf_of(group, state, hash)?.into_iter().collect())),
-                (None, Some(from)) => (from, limit),
-                // From the end, so that a page that is cut by its bytes lacks the oldest.
-                (None, None) => return Ok((size, state.newest_leaves(limit)?)),
-            };
-            Ok((size, state.leaves(from, limit)?.rows))
-        })?;
+        let (size, leaves) = match receipt {
+            Some(receipt) => group.query(&LogReceipt { receipt }).await.map(|(size, leaf)| (size, Vec::from_iter(leaf)))?,
+            None => group.query(&LogSlice { from: request.from, limit }).await?,
+        };
         if receipt.is_some() && leaves.is_empty() {
             return Err(ApiError::NoRecord);
         }
@@ -224,8 +230,7 @@ impl Api {
         let limit = page_size(request.limit)?;
         let group = self.audit_group(&request.group)?;
         group.linearize(admitted.left()?).await?;
-        let (size, stored) =
-            group.read(|state| Ok((state.shards()?.size(), state.leaves(request.from, limit)?.rows)))?;
+        let (size, stored) = group.query(&LogSlice { from: Some(request.from), limit }).await?;
         let mut leaves = Vec::new();
         for (index, leaf) in stored {
             let payload = payload_of(&leaf)?;
@@ -244,11 +249,7 @@ impl Api {
     ) -> Result<Released<message::PublishedResponse>, ApiError> {
         let group = self.audit_group(&request.group)?;
         group.linearize(admitted.left()?).await?;
-        let (year, shards, published) = group.read(|state| {
-            let shards = state.shards()?;
-            let year = wanted_year(request.year).unwrap_or(shards.newest().year);
-            Ok((year, shards, state.published_of(year)?))
-        })?;
+        let (year, published, years) = group.query(&LogPublished { year: wanted_year(request.year) }).await?;
         let Published { latest, witnessed, split_at } = published;
         let key = self.log_key(group.id())?.for_year(year);
         Ok(Released::without_record_data(message::PublishedResponse {
@@ -258,7 +259,7 @@ impl Api {
             witnessed: witnessed.map(|noted| noted.note).unwrap_or_default(),
             split_at,
             year: year.into(),
-            years: shards.years().iter().map(|shard| shard.year.into()).collect(),
+            years: years.iter().map(|shard| shard.year.into()).collect(),
         }))
     }
 
@@ -272,33 +273,13 @@ impl Api {
         if request.year == 0 && request.old_size > 0 {
             return Err(Invalid::new("year", "is missing: it is required with `old_size`".into()).into());
         }
-        let shards = group.read(|state| state.shards())?;
-        let shard = match wanted_year(request.year) {
-            Some(year) => shards.of_year(year),
-            None => Some(shards.newest()),
-        };
-        let shard = shard.ok_or_else(|| Invalid::new("year", format!("the log has no events of {}", request.year)))?;
-        let now = shards.end(shard) - shard.first;
-        let size = if request.size == 0 { now } else { request.size };
-        if size > now || request.old_size > size {
-            let asked = request.old_size.max(request.size);
-            return Err(
-                Invalid::new("size", format!("the log has {now} leaves; it cannot be asked for {asked}")).into()
-            );
-        }
-        let (root, proof) = group.read(|state| {
-            let proof = match request.old_size {
-                0 => Vec::new(),
-                old => state.consistency(shard, old, size)?,
-            };
-            let root = if size == 0 { None } else { state.root_at(shard.first + size)? };
-            Ok((root.unwrap_or_else(empty_root), proof))
-        })?;
+        let query = LogTree { year: wanted_year(request.year), old: request.old_size, size: request.size };
+        let Tree { shard, size, root, consistency } = group.query(&query).await?.map_err(Invalid::from)?;
         Ok(Released::without_record_data(message::CheckpointResponse {
             group: group.id().to_string(),
             size,
             root: root.to_vec(),
-            consistency: proof.iter().map(|hash| hash.to_vec()).collect(),
+            consistency: consistency.iter().map(|hash| hash.to_vec()).collect(),
             year: shard.year.into(),
             first: shard.first,
             groups: self.0.groups.get(GroupId::Directory)?.read(|state| state.audit_groups())?.all().count() as u32,
@@ -333,22 +314,9 @@ pub(super) fn read_receipt(text: &str) -> Result<Option<Hash>, ApiError> {
     Ok(Some(hash.ok_or_else(|| Invalid::new("receipt", "expected 64 hexadecimal digits".into()))?))
 }
 
-/// The leaf of a receipt.
-pub(super) fn leaf_of(
-    group: &Group,
-    state: State<'_>,
-    receipt: &Hash,
-) -> Result<Option<(u64, StoredLeaf)>, StorageError> {
-    let Some(index) = state.leaf_of(receipt)? else { return Ok(None) };
-    match state.leaves(index, 1)?.rows.pop() {
-        Some((at, leaf)) if at == index && [leaf.hash(), receipt_of(&leaf.bytes)].contains(receipt) => {
-            Ok(Some((at, leaf)))
-        }
-        _ => {
-            let reason = format!("the leaf at {index} is not the one of its receipt");
-            Err(StorageError::Damaged { place: group.id().to_string(), reason })
-        }
-    }
+/// The group, if it answers that it has the receipt. A miss proves nothing.
+async fn has_recent(group: &Group, query: &LogHasRecent) -> Option<GroupId> {
+    matches!(group.query(query).await, Ok(true)).then_some(group.id())
 }
 
 serve! {

@@ -13,10 +13,10 @@ use model::limits::PAGE_BYTES_MAX;
 use model::time::UnixMillis;
 use proto::v1 as message;
 use raft::group::Group;
-use raft::machine::State;
-use raft::storage::StorageError;
+use tokio::time::Instant;
 
 use super::audit_cut::Sights;
+use super::audit_reads::{LogFilter, LogPage, LogPeriod, Order};
 use super::{Api, Call, page_size};
 use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
@@ -67,7 +67,7 @@ impl Api {
         let wanted = self.wanted(&request, &mut sights).await?;
         group.linearize(admitted.left()?).await?;
         let from = request.from.unwrap_or(0);
-        let found = wanted.find(group, from, limit, &mut sights).await?;
+        let found = wanted.find(group, from, (limit, Instant::now() + admitted.left()? / 2), &mut sights).await?;
         let mut events = Vec::new();
         for (index, leaf) in &found.leaves {
             events.push(self.event((group.id(), *index), leaf, &mut sights).await?);
@@ -133,69 +133,39 @@ fn numbers(field: &str, codes: &[String], number: impl Fn(&str) -> Option<u16>) 
 }
 
 impl Wanted {
-    async fn find(&self, group: &Group, from: u64, limit: usize, sights: &mut Sights<'_>) -> Result<Found, ApiError> {
-        // The log only grows, so later reads below `end` agree with this one.
-        let (size, mut next, end) = group.read(|state| {
-            let size = state.shards()?.size();
-            let first = self.since.map_or(Ok(0), |since| state.first_leaf_at(since))?;
-            Ok((size, from.max(first), self.until.map_or(Ok(size), |until| state.end_of_leaves_before(until))?))
-        })?;
+    /// Reads no further page after `stop`, so that a slow archive gives a short answer instead of none.
+    async fn find(&self, group: &Group, from: u64, (limit, stop): (usize, Instant), sights: &mut Sights<'_>) -> Result<Found, ApiError> {
+        // The log only grows, so later reads within the range agree with this one.
+        let (size, all) = group.query(&LogPeriod { since: self.since, until: self.until, with_late: true }).await?;
+        let range = from.max(all.start)..all.end;
+        let mut query = LogPage { ways: self.ways.clone(), range, order: Order::OldestFirst, limit: ROWS };
         let (mut leaves, mut looked_at, mut bytes) = (Vec::new(), 0, 0);
-        while next < end {
-            let (candidates, more) = group.read(|state| self.candidates(state, next, end))?;
-            for (index, leaf) in candidates {
+        loop {
+            let page = group.query(&query).await?;
+            let mut indexes: Vec<u64> = page.rows.iter().map(|(index, _)| *index).collect();
+            if !self.also.is_empty() {
+                let filter = LogFilter { sets: self.also.clone(), indexes };
+                indexes = group.query(&filter).await?;
+            }
+            for (index, leaf) in page.rows {
                 let full = leaves.len() == limit || (bytes >= PAGE_BYTES_MAX && !leaves.is_empty());
                 if full || looked_at == LOOKED_AT_MAX {
                     return Ok(Found { leaves, next: Some(index), size });
                 }
                 looked_at += 1;
-                next = index + 1;
-                if self.is(group, index, &leaf, sights).await? {
+                query.range.start = index + 1;
+                if self.is(index, &leaf, sights).await? && indexes.binary_search(&index).is_ok() {
                     bytes += leaf.bytes.len() + leaf.payload.as_ref().map_or(0, |payload| payload.ciphertext.len());
                     leaves.push((index, leaf));
                 }
             }
-            match more {
-                true => {}
-                false => break,
+            if !page.more || Instant::now() >= stop {
+                return Ok(Found { leaves, next: page.more.then_some(query.range.start), size });
             }
         }
-        Ok(Found { leaves, next: None, size })
     }
 
-    /// The next leaves that may be wanted, and whether more may follow.
-    fn candidates(
-        &self,
-        state: State<'_>,
-        from: u64,
-        end: u64,
-    ) -> Result<(Vec<(u64, StoredLeaf)>, bool), StorageError> {
-        let (mut leaves, more) = match self.ways.is_empty() {
-            true => {
-                let page = state.leaves(from, ROWS)?;
-                (page.rows, page.cut)
-            }
-            false => {
-                let page = state.leaves_found(&self.ways, from, ROWS)?;
-                let mut leaves = Vec::new();
-                for index in page.rows {
-                    leaves.extend(state.leaves(index, 1)?.rows.into_iter().filter(|(at, _)| *at == index));
-                }
-                (leaves, page.cut)
-            }
-        };
-        let ends = leaves.last().is_none_or(|(index, _)| *index >= end);
-        leaves.retain(|(index, _)| *index < end);
-        Ok((leaves, more && !ends))
-    }
-
-    async fn is(
-        &self,
-        group: &Group,
-        index: u64,
-        leaf: &StoredLeaf,
-        sights: &mut Sights<'_>,
-    ) -> Result<bool, ApiError> {
+    async fn is(&self, index: u64, leaf: &StoredLeaf, sights: &mut Sights<'_>) -> Result<bool, ApiError> {
         let opened = leaf.open(index).map_err(|error| ApiError::Internal(error.to_string()))?;
         let (in_time, header) = (opened.is_within(self.since, self.until), opened.header);
         let session = header.circumstances.as_ref().and_then(|it| it.session);
@@ -233,11 +203,6 @@ impl Wanted {
             && !sights.finds_by(record, &header, (index, leaf)).await?
         {
             return Ok(false);
-        }
-        for ways in &self.also {
-            if group.read(|state| state.leaves_found(ways, index, 1))?.rows.first() != Some(&index) {
-                return Ok(false);
-            }
         }
         Ok(true)
     }

@@ -30,6 +30,7 @@ use proto::v1 as message;
 use tokio::time::Instant;
 
 use super::audit_cut::Sights;
+use super::audit_reads::LogPeriod;
 use super::logs::{Logs, Met, Order};
 use super::{Api, Call};
 use crate::audit::{Receipt, Released, Unreleased};
@@ -84,7 +85,7 @@ impl Api {
             }
         };
         let place = match request.page_token.as_str() {
-            "" => begin(&logs, &request)?,
+            "" => begin(&logs, &request).await?,
             token => Place::read(token)
                 .ok_or_else(|| Invalid::new("page_token", "is not a token from this search".into()))?,
         };
@@ -187,20 +188,19 @@ fn codes() -> String {
 }
 
 /// The place where a search begins, as the logs are now.
-fn begin(logs: &Logs, request: &message::FindingsRequest) -> Result<Place, ApiError> {
+async fn begin(logs: &Logs, request: &message::FindingsRequest) -> Result<Place, ApiError> {
     let time = |field: &str, text: &str| {
         if text.trim().is_empty() { Ok(None) } else { UnixMillis::read(field, text).map(Some) }
     };
     let (since, until) = (time("since", &request.since)?, time("until", &request.until)?);
+    let ranges = logs.ranges(LogPeriod { since, until, with_late: false }).await?;
     let mut resumed = [request.from.unwrap_or(0)].into_iter().chain(request.from_added.iter().copied());
     let mut place = Place { from: Vec::new(), end: Vec::new(), at: None };
-    for group in &logs.groups {
-        let (from, end) = group.read(|state| {
-            let from = since.map_or(Ok(0), |since| state.first_leaf_at(since))?;
-            Ok((from, until.map_or_else(|| Ok(state.shards()?.size()), |until| state.first_leaf_at(until))?))
-        })?;
-        place.from.push(from.max(resumed.next().unwrap_or(0)));
-        place.end.push(end);
+    for (group, range) in logs.groups.iter().zip(ranges) {
+        let from = range.start.max(resumed.next().unwrap_or(0));
+        place.from.push(from);
+        // The next search resumes a lost log where this one would have begun.
+        place.end.push(if logs.lost.contains(&group.id()) { from } else { range.end });
     }
     Ok(place)
 }
@@ -267,19 +267,19 @@ impl Look<'_> {
         let ways = [FoundBy::User(profile.user.to_string())];
         let read =
             |from: &[u64]| logs.read(&ways, from.iter().zip(end).map(|(from, end)| *from..*end), Order::OldestFirst);
-        let Some(first) = read(from).next()? else { return Ok(None) };
+        let Some(first) = read(from).next().await? else { return Ok(None) };
         let circle = self.circles.of(profile)?;
         let rules = self.rules;
         let mut watch = Watch::new(rules, &circle.near);
         let time = UnixMillis(self.api.opened(first.index, &first.stored)?.0.recorded_ms);
         let (back, mut begins) = (rules.looks_back_to(time), from.to_vec());
         if back < time {
-            begins = logs.within(Some(back), None)?.iter().zip(from).map(|(all, from)| all.start.min(*from)).collect();
+            begins = logs.within(Some(back), None).await?.iter().zip(from).map(|(all, from)| all.start.min(*from)).collect();
         }
         let (mut reading, mut has_got_on) = (read(&begins), false);
         loop {
             let places = reading.places();
-            let Some(Met { group, log, index, stored }) = reading.next()? else { return Ok(None) };
+            let Some(Met { group, log, index, stored }) = reading.next().await? else { return Ok(None) };
             // One at least, or the search would not go on.
             if has_got_on && self.is_enough() {
                 return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));

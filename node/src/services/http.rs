@@ -6,7 +6,7 @@ use std::future::Future;
 use axum::Router;
 use axum::extract::{Path, State};
 use axum::http::{HeaderValue, StatusCode, header};
-use axum::response::IntoResponse;
+use axum::response::{IntoResponse, Response};
 use axum::routing::get;
 use model::audit::shard::FIRST_YEAR;
 use model::audit::tiles::{Kind, Tile};
@@ -18,6 +18,7 @@ use raft::group::Group;
 
 use crate::runtime::vitals::Vitals;
 use crate::services::Api;
+use crate::services::audit_reads::{LogPublished, LogTile};
 
 /// Serves until `stop` ends.
 pub async fn serve(listener: Box<dyn Listener>, api: Api, stop: impl Future<Output = ()> + Send + 'static) {
@@ -94,14 +95,14 @@ fn failed(error: GroupError) -> StatusCode {
 }
 
 async fn first_checkpoint(api: State<Api>, Path(group): Path<String>) -> Result<impl IntoResponse, StatusCode> {
-    checkpoint_of(&api, &group, FIRST_YEAR)
+    checkpoint_of(&api, &group, FIRST_YEAR).await
 }
 
 async fn checkpoint(
     api: State<Api>,
     Path((group, year)): Path<(String, String)>,
 ) -> Result<impl IntoResponse, StatusCode> {
-    checkpoint_of(&api, &group, later_year(&year)?)
+    checkpoint_of(&api, &group, later_year(&year)?).await
 }
 
 /// A year that stands in an origin.
@@ -111,33 +112,33 @@ fn later_year(text: &str) -> Result<u16, StatusCode> {
 }
 
 /// The newest checkpoint of a year with cosignatures, else the newest.
-fn checkpoint_of(api: &Api, group: &str, year: u16) -> Result<impl IntoResponse + use<>, StatusCode> {
-    let published = audit_group(api, group)?.read(|state| state.published_of(year)).map_err(failed)?;
+async fn checkpoint_of(api: &Api, group: &str, year: u16) -> Result<Response, StatusCode> {
+    let (_, published, _) = audit_group(api, group)?.query(&LogPublished { year: Some(year) }).await.map_err(failed)?;
     let noted = published.witnessed.or(published.latest).ok_or(StatusCode::NOT_FOUND)?;
     let headers = [(header::CONTENT_TYPE, "text/plain; charset=utf-8"), (header::CACHE_CONTROL, "no-store")];
-    Ok((headers, noted.note))
+    Ok((headers, noted.note).into_response())
 }
 
 async fn first_tile(
     api: State<Api>,
     Path((group, path)): Path<(String, String)>,
 ) -> Result<impl IntoResponse, StatusCode> {
-    tile_of(&api, &group, FIRST_YEAR, &path)
+    tile_of(&api, &group, FIRST_YEAR, &path).await
 }
 
 async fn tile(
     api: State<Api>,
     Path((group, year, path)): Path<(String, String, String)>,
 ) -> Result<impl IntoResponse, StatusCode> {
-    tile_of(&api, &group, later_year(&year)?, &path)
+    tile_of(&api, &group, later_year(&year)?, &path).await
 }
 
 /// A tile of hashes. Leaves are for auditors, who sign on for them.
-fn tile_of(api: &Api, group: &str, year: u16, path: &str) -> Result<impl IntoResponse + use<>, StatusCode> {
+async fn tile_of(api: &Api, group: &str, year: u16, path: &str) -> Result<Response, StatusCode> {
     let tile = Tile::parse(path).filter(|tile| tile.kind != Kind::Entries).ok_or(StatusCode::NOT_FOUND)?;
-    let hashes = audit_group(api, group)?.read(|state| state.tile(year, &tile)).map_err(failed)?;
+    let hashes = audit_group(api, group)?.query(&LogTile { year, tile }).await.map_err(failed)?;
     let headers = [(header::CONTENT_TYPE, "application/octet-stream")];
-    Ok((headers, hashes.ok_or(StatusCode::NOT_FOUND)?.concat()))
+    Ok((headers, hashes.ok_or(StatusCode::NOT_FOUND)?.concat()).into_response())
 }
 
 /// A time as HTTP writes it.

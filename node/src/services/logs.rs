@@ -5,34 +5,34 @@ use std::collections::VecDeque;
 use std::ops::Range;
 use std::time::Duration;
 
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 use model::audit::found_by::FoundBy;
 use model::audit::leaf::StoredLeaf;
 use model::ids::GroupId;
-use model::storage;
-use model::storage::tables::LEAVES;
 use model::time::UnixMillis;
 use raft::error::GroupError;
 use raft::group::Group;
-use raft::machine::State;
 
 use super::Api;
+pub(super) use super::audit_reads::Order;
+use super::audit_reads::{Indexed, Leaves, LogPage, LogPeriod, LogPublished};
 use crate::audit::is_in_reach;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 
-/// Rows that are read at a time.
-const ROWS: usize = 512;
-/// A token with more rows than these is read backwards.
-const FORWARD_ROWS_MAX: usize = 16;
+/// The leaves in the first page of a reading, and in its largest.
+const ROWS_FIRST: usize = 32;
+const ROWS_MAX: usize = 512;
 /// One log among several is waited for so long, and for half of a call's time at most.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 
-/// This node's copies of audit logs, in the order of their groups.
+/// Audit logs, in the order of their groups.
 pub(super) struct Logs {
     pub groups: Vec<Group>,
     /// Those that did not answer: their copies may lack the newest events, and whoever reads must be told so.
     pub behind: Vec<GroupId>,
+    /// Those among them of which no replica answers. Nothing is read of them.
+    pub lost: Vec<GroupId>,
 }
 
 impl Api {
@@ -40,7 +40,17 @@ impl Api {
     pub(super) fn logs(&self) -> Logs {
         let groups: Vec<Group> = self.0.groups.audit().cloned().collect();
         let behind = groups.iter().filter(|group| groups.len() > 1 && !is_in_reach(group)).map(Group::id).collect();
-        Logs { groups, behind }
+        Logs { groups, behind, lost: Vec::new() }
+    }
+
+    /// The same for a reader who reports [`Logs::lost`] instead of failing.
+    pub(super) async fn reachable_logs(&self) -> Result<Logs, ApiError> {
+        let known = self.0.groups.get(GroupId::Directory)?.read(|state| state.audit_groups())?;
+        let mut logs = self.logs().probed(WAIT_MAX / 2).await;
+        let starting: Vec<GroupId> = known.all().filter(|id| logs.groups.iter().all(|it| it.id() != *id)).collect();
+        logs.behind.extend(&starting);
+        logs.lost.extend(starting);
+        Ok(logs)
     }
 
     /// All logs, with all that was acknowledged before. A region that is lost takes no history from the others: its copy is read as it is.
@@ -56,7 +66,7 @@ impl Api {
         let silent =
             async |group: &Group| (!is_in_reach(group) || group.linearize(wait).await.is_err()).then(|| group.id());
         let behind = join_all(groups.iter().map(silent)).await.into_iter().flatten().collect();
-        Ok(Logs { groups, behind })
+        Ok(Logs { groups, behind, lost: Vec::new() }.probed(wait / 2).await)
     }
 }
 
@@ -64,7 +74,21 @@ impl Logs {
     /// One log, with all that was acknowledged before.
     pub async fn only(group: &Group, admitted: &Admitted) -> Result<Self, ApiError> {
         group.linearize(admitted.left()?).await?;
-        Ok(Self { groups: vec![group.clone()], behind: Vec::new() })
+        Ok(Self { groups: vec![group.clone()], behind: Vec::new(), lost: Vec::new() })
+    }
+
+    /// Finds out which of the logs that are behind cannot be read at all.
+    async fn probed(mut self, wait: Duration) -> Self {
+        let groups: Vec<Group> = self.groups.iter().filter(|it| self.behind.contains(&it.id())).cloned().collect();
+        let (probe, mut probes) = (LogPublished { year: None }, Vec::new());
+        for group in &groups {
+            probes.push(tokio::time::timeout(wait, group.query(&probe)));
+        }
+        let answers = join_all(probes).await;
+        for (group, answer) in groups.iter().zip(answers) {
+            self.lost.extend((!matches!(answer, Ok(Ok(_)))).then_some(group.id()));
+        }
+        self
     }
 
     /// Those that are behind, as an answer names them.
@@ -73,15 +97,18 @@ impl Logs {
     }
 
     /// Of each log the leaves among which those of a time stand; an island's may have come long after it.
-    pub fn within(&self, since: Option<UnixMillis>, until: Option<UnixMillis>) -> Result<Vec<Range<u64>>, GroupError> {
-        let of = |group: &Group| {
-            group.read(|state| {
-                let first = since.map_or(Ok(0), |since| state.first_leaf_at(since))?;
-                Ok(first
-                    ..until.map_or_else(|| Ok(state.shards()?.size()), |until| state.end_of_leaves_before(until))?)
-            })
-        };
-        self.groups.iter().map(of).collect()
+    pub async fn within(&self, since: Option<UnixMillis>, until: Option<UnixMillis>) -> Result<Vec<Range<u64>>, GroupError> {
+        self.ranges(LogPeriod { since, until, with_late: true }).await
+    }
+
+    /// The leaves of a period in each log.
+    pub async fn ranges(&self, period: LogPeriod) -> Result<Vec<Range<u64>>, GroupError> {
+        let reads: Vec<_> = self.groups.iter().map(|group| self.range_of(group, &period)).collect();
+        try_join_all(reads).await
+    }
+
+    async fn range_of(&self, group: &Group, period: &LogPeriod) -> Result<Range<u64>, GroupError> {
+        if self.lost.contains(&group.id()) { Ok(Range::default()) } else { Ok(group.query(period).await?.1) }
     }
 
     /// Reads those among these leaves of each log that are found by any of the ways; by no way, all of them.
@@ -91,16 +118,12 @@ impl Logs {
         among: impl IntoIterator<Item = Range<u64>>,
         order: Order,
     ) -> Reading<'a> {
-        let part = |(group, left)| Part { group, left, found: VecDeque::new(), is_last: false, head: None };
+        let part = |(group, left): (&'a Group, Range<u64>)| {
+            let more = !left.is_empty() && !self.lost.contains(&group.id());
+            Part { group, left, page: VecDeque::new(), limit: ROWS_FIRST, more, head: None }
+        };
         Reading { ways, order, parts: self.groups.iter().zip(among).map(part).collect() }
     }
-}
-
-/// By the time at which their logs recorded them.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub(super) enum Order {
-    OldestFirst,
-    NewestFirst,
 }
 
 /// A leaf, and where it stands.
@@ -124,9 +147,10 @@ struct Part<'a> {
     group: &'a Group,
     /// What was not handed out yet.
     left: Range<u64>,
-    /// The next indexes that the ways lead to, and whether they are the last.
-    found: VecDeque<u64>,
-    is_last: bool,
+    /// The leaves after `head`, the size of the next page, and whether there may be one.
+    page: VecDeque<Indexed>,
+    limit: usize,
+    more: bool,
     /// The next leaf, with its time where that decides anything.
     head: Option<(u64, u64, StoredLeaf)>,
 }
@@ -139,10 +163,17 @@ impl Reading<'_> {
     }
 
     /// The next leaf.
-    pub fn next(&mut self) -> Result<Option<Met>, ApiError> {
-        let (order, several) = (self.order, self.parts.len() > 1);
+    pub async fn next(&mut self) -> Result<Option<Met>, ApiError> {
+        let (ways, order, several) = (self.ways, self.order, self.parts.len() > 1);
+        let mut reads = Vec::new();
+        for part in &mut self.parts {
+            if part.head.is_none() && part.page.is_empty() && part.more {
+                reads.push(part.fetch(ways, order));
+            }
+        }
+        try_join_all(reads).await?;
         for part in self.parts.iter_mut().filter(|part| part.head.is_none()) {
-            part.head = part.next_index(self.ways, order)?.map(|index| part.leaf(index, several)).transpose()?;
+            part.advance(several)?;
         }
         let heads = self.parts.iter().enumerate().filter_map(|(log, part)| Some((part.head.as_ref()?.0, log)));
         let Some((_, log)) = (if order == Order::OldestFirst { heads.min() } else { heads.max() }) else {
@@ -157,41 +188,18 @@ impl Reading<'_> {
 }
 
 impl Part<'_> {
-    fn next_index(&mut self, ways: &[FoundBy], order: Order) -> Result<Option<u64>, GroupError> {
-        let mut left = self.left.clone();
-        if ways.is_empty() {
-            return Ok(if order == Order::OldestFirst { left.next() } else { left.next_back() });
-        }
-        if self.found.is_empty() && !self.is_last && !left.is_empty() {
-            let (rows, more) = self.group.read(|state| match order {
-                Order::OldestFirst => state.leaves_found(ways, left.start, ROWS).map(|page| (page.rows, page.cut)),
-                Order::NewestFirst => newest_rows(state, ways, &left),
-            })?;
-            self.is_last = !more || rows.last().is_none_or(|last| !left.contains(last));
-            self.found = rows.into_iter().filter(|index| left.contains(index)).collect();
-        }
-        Ok(self.found.pop_front())
+    async fn fetch(&mut self, ways: &[FoundBy], order: Order) -> Result<(), GroupError> {
+        let query = LogPage { ways: ways.to_vec(), range: self.left.clone(), order, limit: self.limit };
+        let Leaves { rows, more } = self.group.query(&query).await?;
+        (self.page, self.more, self.limit) = (rows.into(), more, ROWS_MAX.min(self.limit * 4));
+        Ok(())
     }
 
-    fn leaf(&self, index: u64, timed: bool) -> Result<(u64, u64, StoredLeaf), ApiError> {
-        let damaged = |reason: String| ApiError::Internal(format!("leaf {index} of {}: {reason}", self.group.id()));
-        let row = self.group.read(|state| LEAVES.get(state.0, &index))?;
-        let stored = row.ok_or_else(|| damaged("is missing".into()))?;
-        let opened = timed.then(|| stored.open(index)).transpose().map_err(|error| damaged(error.to_string()))?;
-        Ok((opened.map_or(0, |leaf| leaf.recorded_ms), index, stored))
+    fn advance(&mut self, timed: bool) -> Result<(), ApiError> {
+        let Some((index, stored)) = self.page.pop_front() else { return Ok(()) };
+        let opened = timed.then(|| stored.open(index)).transpose();
+        let opened = opened.map_err(|error| ApiError::Internal(format!("leaf {index} of {}: {error}", self.group.id())))?;
+        self.head = Some((opened.map_or(0, |leaf| leaf.recorded_ms), index, stored));
+        Ok(())
     }
-}
-
-/// The newest leaves before the end of a range that the ways find, and whether the range may hold more.
-fn newest_rows(state: State<'_>, ways: &[FoundBy], range: &Range<u64>) -> storage::Result<(Vec<u64>, bool)> {
-    // Most tokens have few rows or none, and only a forward scan can use the store's Bloom filters.
-    if let [FoundBy::Token(_)] = ways {
-        let page = state.leaves_found(ways, range.start, FORWARD_ROWS_MAX)?;
-        if !page.cut {
-            return Ok((page.rows.into_iter().rev().filter(|index| range.contains(index)).collect(), false));
-        }
-    }
-    let rows = state.newest_found(ways, range.end, ROWS)?;
-    let more = rows.len() == ROWS;
-    Ok((rows, more))
 }

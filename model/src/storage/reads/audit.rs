@@ -2,18 +2,19 @@
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use crate::audit::found_by::FoundBy;
 use crate::audit::leaf::StoredLeaf;
 use crate::audit::published::Published;
-use crate::audit::shard::{Shard, Shards};
+use crate::audit::shard::{Shard, Shards, year_of};
 use crate::audit::tiles::Tile;
 use crate::base::time::UnixMillis;
 use crate::crypto::merkle::{self, Hash, Node, ProofError, ReadNode};
 use crate::crypto::origin::FIRST_YEAR;
 use crate::storage::rows::damaged;
 use crate::storage::tables::*;
-use crate::storage::{Page, Result, State, after_prefix, keys};
+use crate::storage::{Page, Result, State, StorageError, after_prefix, keys};
 
 impl State<'_> {
     /// The years of the audit log, and how many events they have.
@@ -54,10 +55,15 @@ impl State<'_> {
 
     /// The indexes of the newest leaves before one that are found by any of these ways, newest first.
     pub fn newest_found(&self, ways: &[FoundBy], before: u64, limit: usize) -> Result<Vec<u64>> {
+        self.newest_found_in(ways, &(0..before), limit)
+    }
+
+    /// The same within a range.
+    pub fn newest_found_in(&self, ways: &[FoundBy], range: &Range<u64>, limit: usize) -> Result<Vec<u64>> {
         let mut found = BTreeSet::new();
         for way in ways {
             let mut rows = 0;
-            self.scan_back(&keys::leaf_rows(way), &keys::leaf_row(way, before), &mut |key, _| {
+            self.scan_back(&keys::leaf_row(way, range.start), &keys::leaf_row(way, range.end), &mut |key, _| {
                 found.extend(keys::row_leaf(key));
                 rows += 1;
                 rows < limit
@@ -69,6 +75,14 @@ impl State<'_> {
     /// The first leaf that was recorded at a time or later; the log's size if there is none yet.
     pub fn first_leaf_at(&self, time: UnixMillis) -> Result<u64> {
         let (mut below, mut at_least) = (0, self.shards()?.size());
+        // Only a time within an archived year needs that year.
+        for year in self.archive()?.years {
+            if year.number < year_of(time) {
+                below = year.leaves.end;
+            } else if year.number > year_of(time) || time.0 == 0 {
+                at_least = at_least.min(year.leaves.start);
+            }
+        }
         // Log time never runs back.
         while below < at_least {
             let middle = below + (at_least - below) / 2;
@@ -156,6 +170,9 @@ impl State<'_> {
         let computed = compute(&read);
         match damage.take() {
             Some(error) => Err(error),
+            None if computed.is_err() && shard.first < self.archive()?.end() => {
+                Err(StorageError::Archive(format!("{} is archived", shard.year)))
+            }
             None => computed.map_err(|error| damaged(keys::FRONTIER, error.to_string())),
         }
     }

@@ -1,6 +1,9 @@
 //! Reading the accounting of disclosures: entries by record, agency, component and time, page by page, oldest first. Whoever reads sees entries of
 //! records that he may see, and of an agency other than the operator's own ones; the rest is left out, and nothing tells of it.
 
+use std::ops::Range;
+
+use futures_util::future::try_join_all;
 use model::audit::beside::Beside;
 use model::audit::event::EventPayload;
 use model::audit::found_by::FoundBy;
@@ -28,6 +31,10 @@ use crate::services::{Api, page_size};
 const LOOKED_AT_MAX: usize = 5_000;
 /// Leaves of one event that are looked at: more attempts than any answer waits for.
 const ATTEMPTS_MAX: usize = 64;
+/// How long before an entry its other attempts are looked for.
+const ATTEMPTS_MS: u64 = 31 * 24 * 60 * 60 * 1_000;
+/// Leaves whose attempts are looked up in one round.
+const BATCH: usize = 32;
 
 /// Which entries are asked for.
 struct Wanted {
@@ -89,8 +96,8 @@ impl Api {
             let text = "is missing: the cluster has several audit groups; list again from the first page";
             return Err(Invalid::new("from_added", text.into()).into());
         }
-        let from = [request.from.unwrap_or(0)].into_iter().chain(request.from_added.iter().copied());
-        let (found, next) = self.disclosures(&logs, &wanted, from, limit)?;
+        let from = [vec![request.from.unwrap_or(0)], request.from_added.clone()].concat();
+        let (found, next) = self.disclosures(&logs, &wanted, &from, limit).await?;
         let (mut sights, mut entries, mut named) = (Sights::new(self, admitted), Vec::new(), Vec::new());
         for found in &found {
             for record in found.disclosure.records.iter().filter(|record| wanted.is(&found.disclosure, record)) {
@@ -109,28 +116,42 @@ impl Api {
     }
 
     /// The next events that disclose what is asked for, and where the list goes on in each log; nowhere after the last.
-    fn disclosures(
+    async fn disclosures(
         &self,
         logs: &Logs,
         wanted: &Wanted,
-        mut from: impl Iterator<Item = u64>,
+        from: &[u64],
         limit: usize,
     ) -> Result<(Vec<Found>, Vec<u64>), ApiError> {
-        let among = logs.within(wanted.since, wanted.until)?.into_iter();
-        let among = among.map(|all| all.start.max(from.next().unwrap_or(0))..all.end);
+        let mut among = logs.within(wanted.since, wanted.until).await?;
+        for (range, from) in among.iter_mut().zip(from) {
+            range.start = range.start.max(*from);
+        }
+        // The attempts of an event are close in time, so a list of recent entries does not need the archive.
+        let around = logs.within(wanted.since.map(|since| since.before(ATTEMPTS_MS)), None).await?;
         let (way, mut found, mut looked_at, mut entries) = ([self.way(&wanted.way)], Vec::new(), 0, 0);
         let mut reading = logs.read(&way, among, Order::OldestFirst);
         loop {
-            let places = reading.places();
-            let Some(met) = reading.next()? else { return Ok((found, Vec::new())) };
-            // One event may disclose a page of records, and answer and event name each.
-            if found.len() == limit || entries >= PAGE_MAX || looked_at == LOOKED_AT_MAX {
-                return Ok((found, places));
+            let (mut places, mut reads) = (vec![reading.places()], Vec::new());
+            while reads.len() < BATCH.min(limit + 1 - found.len())
+                && let Some(met) = reading.next().await?
+            {
+                places.push(reading.places());
+                reads.push(self.disclosure((logs, around.as_slice()), wanted, met));
             }
-            looked_at += 1;
-            if let Some(one) = self.disclosure(logs, wanted, met)? {
-                entries += one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
-                found.push(one);
+            if reads.is_empty() {
+                return Ok((found, Vec::new()));
+            }
+            for (one, place) in try_join_all(reads).await?.into_iter().zip(places) {
+                // One event may disclose a page of records, and answer and event name each.
+                if found.len() == limit || entries >= PAGE_MAX || looked_at == LOOKED_AT_MAX {
+                    return Ok((found, place));
+                }
+                looked_at += 1;
+                if let Some(one) = one {
+                    entries += one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
+                    found.push(one);
+                }
             }
         }
     }
@@ -140,12 +161,12 @@ impl Api {
     }
 
     /// The disclosure of a leaf, if it is of the time that is asked for, and the one of its event that counts, in whichever logs that stands.
-    fn disclosure(&self, logs: &Logs, wanted: &Wanted, met: Met) -> Result<Option<Found>, ApiError> {
+    async fn disclosure(&self, (logs, around): (&Logs, &[Range<u64>]), wanted: &Wanted, met: Met) -> Result<Option<Found>, ApiError> {
         let leaf = open(&met)?;
         let (way, mut attempts) = ([self.way(&Way::Event(leaf.header.id))], Vec::new());
-        let mut reading = logs.read(&way, std::iter::repeat(0..u64::MAX), Order::OldestFirst);
+        let mut reading = logs.read(&way, around.iter().cloned(), Order::OldestFirst);
         while attempts.len() < ATTEMPTS_MAX
-            && let Some(attempt) = reading.next()?
+            && let Some(attempt) = reading.next().await?
         {
             attempts.push(((attempt.group, attempt.index), open(&attempt)?.header.verdict));
         }

@@ -52,9 +52,9 @@ pub(in crate::services) struct Period {
 
 impl Api {
     /// The period from a time until now.
-    pub(in crate::services) fn period_from(&self, from: UnixMillis) -> Result<Period, ApiError> {
-        let logs = self.logs();
-        Ok(Period { from, leaves: logs.within(Some(from), None)?, logs })
+    pub(in crate::services) async fn period_from(&self, from: UnixMillis) -> Result<Period, ApiError> {
+        let logs = self.reachable_logs().await?;
+        Ok(Period { from, leaves: logs.within(Some(from), None).await?, logs })
     }
 
     /// The crossings from a time on that may be somebody's.
@@ -106,12 +106,13 @@ impl Api {
         let (mut passages, mut leaves) = (Passages::default(), BTreeSet::new());
         let mut sights = Sights::new(self, admitted);
         let mut encounters = BTreeSet::new();
+        passages.is_cut |= !period.logs.lost.is_empty();
         for key in keys(whom) {
             let way = [FoundBy::Token(self.0.records.keys().ring().asked(&key))];
             let (mut reading, mut queries) = (period.logs.read(&way, period.leaves.clone(), Order::NewestFirst), 0);
             // Events of other kinds are found by the same tokens and do not count: they may be about hidden records.
             while queries < PASSAGES_MAX
-                && let Some(Met { group, index, stored, .. }) = reading.next()?
+                && let Some(Met { group, index, stored, .. }) = reading.next().await?
             {
                 admitted.left()?;
                 if !leaves.insert((group, index)) {

@@ -134,7 +134,7 @@ impl Api {
             Some(Subject::Record(id)) => !sights.sees(id).await?,
             _ => false,
         };
-        let mut among = logs.within(wanted.from, wanted.to)?;
+        let mut among = logs.within(wanted.from, wanted.to).await?;
         // A log that was added since the first page has nothing older than that.
         if let Some(before) = if is_hidden { Some(Vec::new()) } else { before } {
             among = among.into_iter().zip(before).map(|(all, before)| all.start..all.end.min(before)).collect();
@@ -170,7 +170,7 @@ impl Api {
         let mut seen = BTreeSet::new();
         loop {
             let places = reading.places();
-            let Some(Met { index, stored, .. }) = reading.next()? else { return Ok(Page { queries, next: None }) };
+            let Some(Met { index, stored, .. }) = reading.next().await? else { return Ok(Page { queries, next: None }) };
             if queries.len() == size || bytes > PAGE_BYTES_MAX || looked_at == QUERIES_LOOKED_AT_MAX {
                 return Ok(Page { queries, next: Some(places) });
             }

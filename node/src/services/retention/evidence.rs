@@ -1,20 +1,23 @@
 //! What keeps an expired audit key. Events cannot be re-encrypted, so the key stays while any of them is still needed.
 
+use std::ops::Range;
+
 use model::audit::found_by::FoundBy;
 use model::audit::subject::Subject;
 use model::data_key::{KeySet, Month};
 use model::disclosure::ledger::Way;
 use model::error::Invalid;
-use model::ids::RecordId;
+use model::ids::{GroupId, RecordId};
 use model::limits::PAGE_MAX;
 use model::records::case::Day;
-use model::storage::tables::{DATA_KEYS, LEAVES};
-use raft::group::Group;
+use model::storage::tables::DATA_KEYS;
 
 use super::Result;
 use crate::gate::Admitted;
 use crate::records::survey::{START, Survey};
 use crate::services::Api;
+use crate::services::audit_reads::LogPeriod;
+use crate::services::logs::{Logs, Met, Order, Reading};
 
 const AUDIT_TERM_MONTHS: u16 = 25 * 12;
 
@@ -22,73 +25,89 @@ const AUDIT_TERM_MONTHS: u16 = 25 * 12;
 struct Events<'a> {
     api: &'a Api,
     admitted: &'a Admitted,
-    log: &'a Group,
+    log: Logs,
     key: u32,
-    indexes: std::ops::Range<u64>,
+    indexes: Vec<Range<u64>>,
 }
 
 impl Events<'_> {
-    /// Whether an event under the key is found by `ways` and is needed, given the records that it disclosed.
-    fn any(&self, ways: &[FoundBy], is_needed: &dyn Fn(Vec<RecordId>) -> Result<bool>) -> Result<bool> {
-        let mut from = self.indexes.start;
-        while let Some(&index) = self.log.read(|state| state.leaves_found(ways, from, 1))?.rows.first()
-            && self.indexes.contains(&index)
-        {
+    /// The next event of a reading that is under the key.
+    async fn next(&self, reading: &mut Reading<'_>) -> Result<Option<Met>> {
+        while let Some(met) = reading.next().await? {
             self.admitted.left()?;
-            from = index + 1;
-            let leaf = self.log.read(|state| LEAVES.get(state.0, &index))?;
-            if let Some(leaf) = leaf.filter(|leaf| leaf.payload.as_ref().is_some_and(|it| it.key == self.key)) {
-                let disclosure = self.api.opened(index, &leaf)?.1.and_then(|payload| payload.disclosure);
-                if is_needed(disclosure.iter().flat_map(|it| &it.records).map(|it| RecordId(it.id)).collect())? {
-                    return Ok(true);
-                }
+            if met.stored.payload.as_ref().is_some_and(|it| it.key == self.key) {
+                return Ok(Some(met));
             }
         }
-        Ok(false)
+        Ok(None)
     }
 
-    fn are_needed(&self, survey: &Survey) -> Result<bool> {
-        let (ring, mut after) = (survey.records.keys().ring(), START.1);
+    async fn concern_a_hold(&self, survey: &Survey) -> Result<bool> {
+        let mut after = START.1;
         loop {
-            let page = survey.holds(None, after, PAGE_MAX)?;
-            let Some((last, _)) = page.last() else { break };
+            self.admitted.left()?;
+            let page = survey.holds(None, after, PAGE_MAX).await?;
+            let Some((last, _)) = page.last() else { return Ok(false) };
             after = *last;
+            let mut ways = Vec::new();
             for &(id, _) in page.iter().filter(|(_, row)| !row.holds.is_empty()) {
-                if self.any(&[FoundBy::Changed(id), FoundBy::Token(ring.asked(&Subject::Record(id)))], &|_| Ok(true))? {
-                    return Ok(true);
-                }
+                ways.extend([FoundBy::Changed(id), FoundBy::Token(survey.records.keys().ring().asked(&Subject::Record(id)))]);
+            }
+            let mut reading = self.log.read(&ways, self.indexes.clone(), Order::OldestFirst);
+            if !ways.is_empty() && self.next(&mut reading).await?.is_some() {
+                return Ok(true);
             }
         }
-        self.any(&[FoundBy::Token(ring.disclosed(&Way::All))], &|disclosed| {
-            disclosed.into_iter().try_fold(false, |exists, id| Ok(exists || survey.record(id)?.is_some()))
-        })
+    }
+
+    async fn disclose_an_existing_record(&self, survey: &Survey) -> Result<bool> {
+        let ways = [FoundBy::Token(survey.records.keys().ring().disclosed(&Way::All))];
+        let mut reading = self.log.read(&ways, self.indexes.clone(), Order::OldestFirst);
+        loop {
+            let mut ids = Vec::new();
+            while ids.len() < PAGE_MAX
+                && let Some(met) = self.next(&mut reading).await?
+            {
+                let disclosure = self.api.opened(met.index, &met.stored)?.1.and_then(|payload| payload.disclosure);
+                ids.extend(disclosure.iter().flat_map(|it| &it.records).map(|it| RecordId(it.id)));
+            }
+            if ids.is_empty() {
+                return Ok(false);
+            }
+            if !survey.find(ids).await?.is_empty() {
+                return Ok(true);
+            }
+        }
     }
 }
 
 impl Api {
     /// Refuses an audit key whose events concern a held record, or account for a disclosure of a record that still exists.
+    /// Fails unless every log can be read.
     pub(super) async fn refuse_needed_evidence(&self, admitted: &Admitted, key: u32) -> Result<()> {
         let schedule = self.current_schedule(admitted).await?;
         let stored = self.directory(admitted, |state| DATA_KEYS.get(state.0, &key)).await?;
         let bucket =
             stored.map(|it| it.bucket).filter(|it| it.set == KeySet::Audit && it.has_expired(admitted.at, &schedule));
         let Some(bucket) = bucket else { return Ok(()) };
-        for log in Vec::from_iter(self.0.groups.audit()) {
-            log.linearize(admitted.left()?).await?;
-        }
+        let known = self.directory(admitted, |state| state.audit_groups()).await?;
+        let logs: Vec<GroupId> = known.all().collect();
         // The month in which it was used and one on either side, for clock skew and late islands.
         let first = Day::read("key", &format!("{}-01", Month(bucket.expires.0.saturating_sub(AUDIT_TERM_MONTHS + 1))))?;
         let (api, caller, start, end) = (self.clone(), admitted.clone(), first.start(), first.plus_months(3).start());
-        let check = move |survey: &Survey| -> Result<()> {
-            for log in api.0.groups.audit() {
-                let indexes = log.read(|state| Ok(state.first_leaf_at(start)?..state.first_leaf_at(end)?))?;
-                if (Events { api: &api, admitted: &caller, log, key, indexes }).are_needed(survey)? {
+        let survey = self.retention_survey(admitted, Day::of(admitted.at)).await?;
+        self.run_survey(async move {
+            for id in logs {
+                let log = Logs::only(api.0.groups.get(id)?, &caller).await?;
+                let indexes = log.ranges(LogPeriod { since: Some(start), until: Some(end), with_late: false }).await?;
+                let events = Events { api: &api, admitted: &caller, log, key, indexes };
+                if events.concern_a_hold(&survey).await? || events.disclose_an_existing_record(&survey).await? {
                     let reason = "protects events about a held record, or disclosures of a record that still exists";
                     return Err(Invalid::new("key", reason.into()).into());
                 }
             }
             Ok(())
-        };
-        self.survey_retention(admitted, Day::of(admitted.at), check).await
+        })
+        .await
     }
 }

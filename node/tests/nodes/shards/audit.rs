@@ -1,0 +1,163 @@
+//! Audit requests at a node without a replica, and archived years.
+
+use std::collections::BTreeMap;
+use std::io;
+use std::sync::{Arc, Mutex};
+
+use model::ids::GroupId;
+use portcullis_node::backup::Vault;
+use serde_json::{Value, json};
+
+use super::PORT;
+use crate::cases::retention::{eventually, hold, travel_to};
+use crate::cluster::Cluster;
+use crate::cluster::people::Person;
+
+const LOG: GroupId = GroupId::Audit(0);
+const USER: &str = "annabel-lee";
+
+#[derive(Default)]
+struct Memory(Mutex<BTreeMap<String, Vec<u8>>>);
+
+impl Vault for Memory {
+    fn read(&self, name: &str) -> io::Result<Option<Vec<u8>>> {
+        Ok(self.0.lock().unwrap().get(name).cloned())
+    }
+    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.0.lock().unwrap().insert(name.into(), bytes.into());
+        Ok(())
+    }
+    fn list(&self, _: &str) -> io::Result<Vec<String>> {
+        panic!("the archive lists nothing")
+    }
+    fn remove(&self, _: &str) -> io::Result<()> {
+        panic!("the archive removes nothing")
+    }
+    fn place(&self) -> String {
+        "memory".into()
+    }
+}
+
+fn call(cluster: &Cluster, (node, user): (usize, &str), method: &str, request: Value) -> Result<Value, String> {
+    let (person, channel) = cluster.run(node, async |channel| (Person::of(&channel, user, "CBP"), channel));
+    cluster.call_json(channel, &person, method, request)
+}
+
+/// Inspects a traveller, and returns the receipt once it can be proved.
+fn inspect(cluster: &Cluster, user: &str) -> Value {
+    let request = json!({"lane": "1", "travellers": [{"name": "Mia Solano"}]});
+    let mut answer = eventually(|| call(cluster, (1, user), "Primary/Inspect", request.clone()).ok());
+    let receipt = answer["audit"]["receipt"].take();
+    eventually(|| call(cluster, (1, "auditor"), "Audit/Prove", json!({"receipt": receipt})).ok());
+    receipt
+}
+
+/// What each kind of reader is told about an inspection.
+fn answers(cluster: &Cluster, node: usize, receipt: &Value) -> Vec<Value> {
+    let ask = |method: &str, request: Value, field: &str| {
+        let part = call(cluster, (node, "auditor"), method, request).expect(method)[field].take();
+        assert!(!part.is_null() && part != json!([]), "{method}");
+        part
+    };
+    let number = |field: &str| ask("Audit/Prove", json!({"receipt": receipt}), field).as_u64().unwrap();
+    let (index, size) = (number("index"), number("place") + 1);
+    vec![
+        ask("Audit/Read", json!({"receipt": receipt}), "events"),
+        ask("Audit/Search", json!({"user": USER, "name": "Mia Solano"}), "events"),
+        ask("Audit/Export", json!({"limit": index + 1}), "leaves"),
+        ask("Audit/Checkpoint", json!({"year": 2100, "size": size, "old_size": 1}), "root"),
+        ask("Audit/ProveAll", json!({"year": 2100, "size": size, "indexes": [index]}), "leaves"),
+        ask("Audit/Published", json!({"year": 2100}), "key"),
+        ask("Audit/Shown", json!({"receipt": receipt}), "event"),
+        ask("Primary/Queries", json!({"officer": USER, "from": "2100-01-01"}), "queries"),
+    ]
+}
+
+/// Restarts all nodes, which empties their caches.
+fn restart(cluster: &mut Cluster) {
+    cluster.power_cut();
+    cluster.power_on();
+}
+
+fn archive(cluster: &mut Cluster) -> Arc<Memory> {
+    let vault = Arc::new(Memory::default());
+    cluster.archive = Some(vault.clone());
+    restart(cluster);
+    travel_to(cluster, "2126-06-15");
+    inspect(cluster, "officer");
+    for node in 1..=3 {
+        let log = cluster.group(node, LOG);
+        let open = eventually(|| log.read(|state| state.shards()).unwrap().of_year(2126)).first;
+        eventually(|| (log.read(|state| state.archive()).unwrap().finished() == open).then_some(()));
+        assert_eq!(log.read(|state| state.leaves(0, 1)).unwrap().rows[0].0, open);
+    }
+    vault
+}
+
+fn in_2100() -> Cluster {
+    let cluster = Cluster::start();
+    travel_to(&cluster, "2100-06-15");
+    cluster
+}
+
+#[test]
+fn a_port_answers_audit_requests_like_a_replica() {
+    let cluster = in_2100();
+    let receipt = inspect(&cluster, USER);
+    let cluster = cluster.sharded();
+    assert!(cluster.group(PORT, LOG).is_mirror());
+    assert_eq!(answers(&cluster, PORT, &receipt), answers(&cluster, 1, &receipt));
+    assert_eq!(call(&cluster, (PORT, "auditor"), "Audit/Findings", json!({})).unwrap()["behind"], json!([]));
+}
+
+#[test]
+fn an_archived_year_reads_as_before_and_a_bad_object_fails_only_its_readers() {
+    let mut cluster = in_2100();
+    let receipt = inspect(&cluster, USER);
+    let before = answers(&cluster, 1, &receipt);
+    let vault = archive(&mut cluster);
+    let objects = std::mem::take(&mut *vault.0.lock().unwrap());
+    assert!(objects.values().all(|bytes| !String::from_utf8_lossy(bytes).contains(USER)));
+    restart(&mut cluster);
+    let cluster = cluster.sharded();
+    for fault in ["is missing", "is damaged"] {
+        for node in [1, PORT] {
+            let error = call(&cluster, (node, "auditor"), "Audit/Read", json!({"receipt": receipt})).unwrap_err();
+            assert!(error.contains(fault), "{error}");
+            call(&cluster, (node, "auditor"), "Primary/Queries", json!({"port": "2404", "from": "2126-06-01"})).unwrap();
+            assert!(cluster.group(node, LOG).failure().is_none());
+        }
+        *vault.0.lock().unwrap() = objects.iter().map(|(name, bytes)| (name.clone(), bytes[1..].to_vec())).collect();
+    }
+    *vault.0.lock().unwrap() = objects;
+    assert_eq!(answers(&cluster, 1, &receipt), before);
+    assert_eq!(answers(&cluster, PORT, &receipt), before);
+}
+
+#[test]
+fn archived_evidence_keeps_its_key_and_is_unreadable_once_the_key_is_destroyed() {
+    let mut cluster = in_2100();
+    inspect(&cluster, USER);
+    let key = eventually(|| {
+        let keys = cluster.group(1, GroupId::Directory).read(|state| state.data_keys()).unwrap();
+        keys.iter().find(|key| key.bucket.to_string() == "audit until 2125-06").map(|key| key.id)
+    });
+    let names = json!([{"kind": "primary", "full": "Ivo Brandt"}]);
+    let create = json!({"lookout": {"subject": "person", "names": names, "action": "refer", "reason": "A test"}});
+    let lookout = call(&cluster, (1, "ann"), "Lookouts/Create", create).unwrap()["id"].take();
+    call(&cluster, (1, "ann"), "Retention/ChangeHold", hold(&lookout, false)).unwrap();
+    let receipt = call(&cluster, (1, "ann"), "Lookouts/Get", json!({"id": lookout})).unwrap()["audit"]["receipt"].take();
+    let vault = archive(&mut cluster);
+    let objects = std::mem::take(&mut *vault.0.lock().unwrap());
+    let destroy = |user: &str| call(&cluster, (1, user), "Retention/DestroyKey", json!({"key": key, "reason": "Term ended"}));
+    assert!(destroy("ann").unwrap_err().contains("audit archive"));
+    *vault.0.lock().unwrap() = objects;
+    assert!(destroy("ann").unwrap_err().contains("held record"));
+    for user in ["ann", "bob"] {
+        call(&cluster, (1, user), "Retention/ChangeHold", hold(&lookout, true)).unwrap();
+    }
+    destroy("ann").and_then(|_| destroy("bob")).unwrap();
+    let ask = |method: &str| call(&cluster, (1, "auditor"), method, json!({"receipt": receipt})).unwrap();
+    eventually(|| (ask("Audit/Read")["events"][0]["payload_destroyed"] == true).then_some(()));
+    assert_ne!(ask("Audit/Prove")["checkpoint"], "");
+}

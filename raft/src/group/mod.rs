@@ -2,6 +2,7 @@
 //! replica of it or a mirror of its watch set.
 
 mod age;
+mod at_leader;
 mod barrier;
 mod company;
 mod members;
@@ -16,7 +17,6 @@ pub use members::Step;
 pub use status::{Role, Status};
 
 use std::collections::BTreeMap;
-use std::future::Future;
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, RwLock};
 use std::time::Duration;
@@ -51,8 +51,6 @@ pub const PROPOSALS_MAX: usize = 4_096;
 const PROPOSALS_KIB_MAX: usize = 64 * 1024;
 /// Linearizable reads that wait for the leader's word.
 pub const BARRIERS_MAX: usize = 8_192;
-/// Pause before a group without a leader is asked again.
-const RETRY_PAUSE: Duration = Duration::from_millis(25);
 /// A single attempt at the leader; a leader that died silently costs no more than this.
 const ATTEMPT: Duration = Duration::from_millis(2_000);
 /// How long an acknowledged write waits for this node's mirror to show it.
@@ -87,6 +85,7 @@ struct Inner {
     catching_up: std::sync::Mutex<purge::CatchingUp>,
     /// The last entry that this node's backup has, and when it said so.
     backed_up: std::sync::Mutex<Option<(u64, Instant)>>,
+    backup_end: std::sync::atomic::AtomicU64,
     /// What the others were seen to have of the committed log while this replica led.
     acknowledged: std::sync::Mutex<BTreeMap<NodeId, u64>>,
 }
@@ -113,6 +112,7 @@ impl Group {
             heard: std::sync::Mutex::default(),
             catching_up: std::sync::Mutex::default(),
             backed_up: std::sync::Mutex::default(),
+            backup_end: Default::default(),
             acknowledged: std::sync::Mutex::default(),
         }));
         if matches!(id, GroupId::Audit(_)) {
@@ -449,63 +449,5 @@ impl Group {
             fault::Kind::Refused => GroupError::Refused { group, reason: fault.text },
             fault::Kind::NoRoom => GroupError::NoRoom { node: NodeId(fault.leader) },
         })
-    }
-
-    /// Runs an attempt at the leader again and again until it succeeds, is refused, or the time is over. `None` is this
-    /// node. What may have taken place is repeated as well, since every command may come twice; if the time ends then, the
-    /// outcome of what `writes` is unknown.
-    async fn at_leader<T, F>(
-        &self,
-        deadline: Duration,
-        each: Duration,
-        writes: bool,
-        attempt: impl Fn(Option<(NodeId, String)>, Duration) -> F,
-    ) -> Result<T, GroupError>
-    where
-        F: Future<Output = Result<T, GroupError>>,
-    {
-        let end = Instant::now() + deadline;
-        let (mut hint, mut sent, mut hinted) = (None, None, false);
-        loop {
-            let leader = hint.take().or_else(|| self.leader());
-            let mut pause = RETRY_PAUSE;
-            let target = match leader {
-                Some(leader) if leader == self.0.router.me() => Some(None),
-                Some(leader) => self.address_of(leader).map(|address| Some((leader, address))),
-                None => None,
-            };
-            let left = end.saturating_duration_since(Instant::now());
-            if let Some(target) = target {
-                let each = left.min(each);
-                let tried = tokio::time::timeout(each, attempt(target, each)).await;
-                match tried {
-                    Ok(Ok(value)) => return Ok(value),
-                    Ok(Err(GroupError::NotLeader { leader: Some(other), .. })) if Some(other) != leader => {
-                        // Somebody knows better; ask there at once, but not again and again: two may name each other.
-                        hint = Some(other);
-                        pause = if hinted { RETRY_PAUSE } else { Duration::ZERO };
-                        hinted = !hinted;
-                    }
-                    Ok(Err(GroupError::NotLeader { .. } | GroupError::Unavailable { .. })) => {}
-                    Ok(Err(error @ GroupError::Unknown { .. })) => sent = Some(error),
-                    // Of this attempt nothing took place; of one before it, who knows.
-                    Ok(Err(error)) => return Err(sent.filter(|_| writes).unwrap_or(error)),
-                    Err(_) => {
-                        let reason = "no answer in time".to_string();
-                        sent = Some(GroupError::Unknown { group: self.0.id, reason });
-                    }
-                }
-            }
-            if Instant::now() + pause >= end {
-                return Err(match sent {
-                    Some(error) if writes => error,
-                    _ => self.unavailable("no leader answered in time"),
-                });
-            }
-            if self.is_mirror() {
-                self.0.upstream.hurry();
-            }
-            tokio::time::sleep(pause).await;
-        }
     }
 }

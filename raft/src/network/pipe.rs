@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use futures_util::StreamExt;
-use futures_util::stream::poll_fn;
+use futures_util::stream::{BoxStream, poll_fn, unfold};
 use proto::peer::pipe_client::PipeClient;
 use proto::peer::{self, call, reply};
 use proto::transport::BoxFuture;
@@ -89,13 +89,30 @@ fn closed() -> Status {
     Status::unavailable("the stream to the peer has ended")
 }
 
+/// The calls in order. Before a heartbeat leaves, tasks that are ready to run may add those of other groups to the same
+/// write. No timer is involved.
+fn gathered(calls: mpsc::Receiver<peer::Call>) -> BoxStream<'static, peer::Call> {
+    let next = |mut calls: mpsc::Receiver<peer::Call>| async move {
+        if let Ok(call) = calls.try_recv() {
+            return Some((call, calls));
+        }
+        let call = calls.recv().await?;
+        if matches!(&call.body, Some(call::Body::Append(append)) if append.entries.is_empty()) {
+            tokio::task::yield_now().await;
+        }
+        Some((call, calls))
+    };
+    unfold(calls, next).fuse().boxed()
+}
+
 fn exchange(
     channel: Channel,
-    mut calls: mpsc::Receiver<peer::Call>,
+    calls: mpsc::Receiver<peer::Call>,
     callers: Arc<Callers>,
 ) -> BoxFuture<'static, Result<(), Status>> {
     let awaited = callers.clone();
-    let calls = poll_fn(move |cx| calls.poll_recv(cx))
+    let mut calls = gathered(calls);
+    let calls = poll_fn(move |cx| calls.poll_next_unpin(cx))
         .filter_map(move |call: peer::Call| ready(awaited.waiting().contains_key(&call.id).then_some(call)));
     Box::pin(async move {
         let mut client = PipeClient::new(channel).max_decoding_message_size(PEER_MESSAGE_BYTES_MAX);
@@ -109,4 +126,22 @@ fn exchange(
         }
         Ok(())
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_heartbeats_of_one_beat_are_ready_for_one_write() {
+        let (unsent, calls) = mpsc::channel(UNSENT_MAX);
+        let write = tokio::spawn(gathered(calls).ready_chunks(UNSENT_MAX).into_future());
+        let heartbeat = |id| peer::Call { id, body: Some(call::Body::Append(Default::default())) };
+        tokio::spawn(async move {
+            unsent.try_send(heartbeat(0)).expect("room");
+            // This runs after the writer has woken.
+            tokio::spawn(async move { unsent.try_send(heartbeat(1)).expect("room") });
+        });
+        assert_eq!(write.await.expect("ends").0, Some(vec![heartbeat(0), heartbeat(1)]));
+    }
 }

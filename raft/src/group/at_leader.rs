@@ -1,0 +1,97 @@
+//! Finds a group's leader, and repeats a request until one answers.
+
+use std::time::Duration;
+
+use model::ids::NodeId;
+use tokio::time::Instant;
+
+use super::Group;
+use crate::error::GroupError;
+
+/// Pause before a group without a leader is asked again.
+const RETRY_PAUSE: Duration = Duration::from_millis(25);
+
+impl Group {
+    /// Runs an attempt at the leader again and again until it succeeds, is refused, or the time is over. `None` is this
+    /// node. What may have taken place is repeated as well, since every command may come twice; if the time ends then, the
+    /// outcome of what `writes` is unknown.
+    pub(super) async fn at_leader<T, F>(
+        &self,
+        deadline: Duration,
+        each: Duration,
+        writes: bool,
+        attempt: impl Fn(Option<(NodeId, String)>, Duration) -> F,
+    ) -> Result<T, GroupError>
+    where
+        F: Future<Output = Result<T, GroupError>>,
+    {
+        let end = Instant::now() + deadline;
+        let (mut hint, mut sent, mut hinted) = (None, None, false);
+        loop {
+            let known = self.leader();
+            let leader = hint.take().or(known);
+            let mut pause = RETRY_PAUSE;
+            let target = match leader {
+                Some(leader) if leader == self.0.router.me() => Some(None),
+                Some(leader) => self.address_of(leader).map(|address| Some((leader, address))),
+                None => None,
+            };
+            let left = end.saturating_duration_since(Instant::now());
+            if let Some(target) = target {
+                let each = left.min(each);
+                let is_forwarded = target.is_some();
+                let tried = tokio::select! {
+                    biased;
+                    tried = tokio::time::timeout(each, attempt(target, each)) => tried,
+                    error = self.leader_replaced(leader, known), if is_forwarded => Ok(Err(error)),
+                };
+                match tried {
+                    Ok(Ok(value)) => return Ok(value),
+                    Ok(Err(GroupError::NotLeader { leader: Some(other), .. })) if Some(other) != leader => {
+                        // Somebody knows better; ask there at once, but not again and again: two may name each other.
+                        hint = Some(other);
+                        pause = if hinted { RETRY_PAUSE } else { Duration::ZERO };
+                        hinted = !hinted;
+                    }
+                    Ok(Err(GroupError::NotLeader { .. } | GroupError::Unavailable { .. })) => {}
+                    Ok(Err(error @ GroupError::Unknown { .. })) => sent = Some(error),
+                    // Of this attempt nothing took place; of one before it, who knows.
+                    Ok(Err(error)) => return Err(sent.filter(|_| writes).unwrap_or(error)),
+                    Err(_) => {
+                        let reason = "no answer in time".to_string();
+                        sent = Some(GroupError::Unknown { group: self.0.id, reason });
+                    }
+                }
+            }
+            if Instant::now() + pause >= end {
+                return Err(match sent {
+                    Some(error) if writes => error,
+                    _ => self.unavailable("no leader answered in time"),
+                });
+            }
+            if self.is_mirror() {
+                self.0.upstream.hurry();
+            }
+            tokio::time::sleep(pause).await;
+        }
+    }
+
+    /// Returns when an answer is overdue and the leader is neither the one that was asked nor the one known at that time.
+    /// A leader that hands over in order answers before that.
+    async fn leader_replaced(&self, asked: Option<NodeId>, known: Option<NodeId>) -> GroupError {
+        let heartbeat = self.shared().heartbeat;
+        tokio::time::sleep(heartbeat).await;
+        let peer = asked.and_then(|node| Some((node, self.address_of(node)?)));
+        let round_trip = peer.map_or(Duration::ZERO, |peer| self.0.router.round_trip(&peer));
+        tokio::time::sleep(round_trip).await;
+        while [None, asked, known].contains(&self.leader()) {
+            let mut pause = RETRY_PAUSE;
+            if self.is_mirror() {
+                self.0.upstream.hurry();
+                pause = round_trip.max(heartbeat / 3);
+            }
+            tokio::time::sleep(pause).await;
+        }
+        GroupError::Unknown { group: self.0.id, reason: "the leader was replaced before it answered".into() }
+    }
+}

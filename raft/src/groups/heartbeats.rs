@@ -1,0 +1,31 @@
+//! One timer sends the heartbeats of all groups, so those for one peer share a write on its pipe. Each group still counts
+//! its own replies. Read barriers and commits do not wait for this timer.
+
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use tokio::time::{sleep_until, timeout_at};
+
+use super::Groups;
+
+impl Groups {
+    pub(super) async fn keep_beating(self) {
+        let period = Duration::from_millis(self.0.timings.heartbeat_ms);
+        loop {
+            let (next, mut beats) = (self.0.shared.next_beat(period), Vec::new());
+            for group in self.iter() {
+                let raft = group.raft();
+                if self.router().past().has_floors() {
+                    raft.runtime_config().elect(group.is_past_floor());
+                }
+                if group.leads() {
+                    // A group that has stopped reports that itself.
+                    beats.push(async move { drop(raft.trigger().heartbeat().await) });
+                }
+            }
+            // A group with a full queue misses this beat, and holds up no other.
+            drop(timeout_at(next, join_all(beats)).await);
+            sleep_until(next).await;
+        }
+    }
+}

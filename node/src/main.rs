@@ -17,7 +17,7 @@ use portcullis_node::gauges::{SystemGauges, storage_memory_mib};
 use portcullis_node::journal::Journal;
 use portcullis_node::metrics::Metrics;
 use portcullis_node::traces::Traces;
-use portcullis_node::{Node, NodeError, backup};
+use portcullis_node::{Node, NodeError, backup, reset};
 use rustix::mm::{MlockAllFlags, mlockall};
 use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 use tokio::signal::unix::{SignalKind, signal};
@@ -86,8 +86,11 @@ fn listen(traces: Option<&Traces>) -> Journal {
 }
 
 /// The command line, with the defaults that depend on the machine.
-fn parse_arguments() -> Result<Arguments, clap::Error> {
-    let matches = Arguments::command().try_get_matches()?;
+fn parse_arguments() -> Result<(Arguments, Option<String>), clap::Error> {
+    let help = "Place for closed audit years, the same for all nodes: an existing shared directory, or s3://BUCKET/PREFIX";
+    // Not a field of `Arguments`, whose fields are a released interface.
+    let archive = clap::Arg::new("archive").long("archive").env("PORTCULLIS_ARCHIVE").hide_env_values(true).value_name("PLACE").help(help);
+    let matches = Arguments::command().arg(archive).try_get_matches()?;
     let mut arguments = Arguments::from_arg_matches(&matches)?;
     if matches.value_source("storage_memory") == Some(ValueSource::DefaultValue) {
         let nodes = std::env::var(NODES_ON_MACHINE).map_or(Ok(NonZeroU64::MIN), |nodes| nodes.parse());
@@ -95,7 +98,7 @@ fn parse_arguments() -> Result<Arguments, clap::Error> {
             |_| clap::Error::raw(ErrorKind::InvalidValue, format!("{NODES_ON_MACHINE} must be a number from 1\n"));
         arguments.storage_memory = storage_memory_mib(nodes.map_err(invalid)?);
     }
-    Ok(arguments)
+    Ok((arguments, matches.get_one::<String>("archive").cloned()))
 }
 
 fn say(text: &str) -> ExitCode {
@@ -115,7 +118,7 @@ fn main() -> ExitCode {
     if let Some(code) = portcullis_node::inspect::asked(&words).or_else(|| backup::command::asked(&words)) {
         return ExitCode::from(code);
     }
-    let arguments = parse_arguments().unwrap_or_else(|error| error.exit());
+    let (arguments, archive) = parse_arguments().unwrap_or_else(|error| error.exit());
     let runtime = match tokio::runtime::Builder::new_multi_thread().enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {
@@ -148,7 +151,21 @@ fn main() -> ExitCode {
             return ExitCode::from(2);
         }
     };
-    match runtime.block_on(run(arguments, config, journal)) {
+    let vault = match arguments.backup_dir.as_deref().map(backup::open_path).transpose() {
+        Ok(vault) => vault,
+        Err(error) => {
+            tracing::error!(%error, "--backup-dir is refused");
+            return ExitCode::from(2);
+        }
+    };
+    let archive = match archive.as_deref().map(backup::open).transpose() {
+        Ok(archive) => archive,
+        Err(error) => {
+            tracing::error!(%error, "--archive is refused");
+            return ExitCode::from(2);
+        }
+    };
+    match runtime.block_on(run(arguments, config, journal, vault, archive)) {
         Ok(()) => ExitCode::SUCCESS,
         Err(error) => {
             tracing::error!(%error, "the node stopped");
@@ -157,7 +174,7 @@ fn main() -> ExitCode {
     }
 }
 
-async fn run(arguments: Arguments, mut config: Config, journal: Journal) -> Result<(), NodeError> {
+async fn run(arguments: Arguments, mut config: Config, journal: Journal, vault: Option<Arc<dyn backup::Vault>>, archive: Option<Arc<dyn backup::Vault>>) -> Result<(), NodeError> {
     let secure =
         |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK_EVERY, clock: Arc::new(SystemClock) });
     let secured =
@@ -166,17 +183,24 @@ async fn run(arguments: Arguments, mut config: Config, journal: Journal) -> Resu
     let network = secured.clone().map_or(Arc::new(Tcp) as Arc<dyn Network>, |secured| secured);
     let env = Env {
         journal,
-        vault: arguments.backup_dir.clone().map(|dir| Arc::new(backup::Directory(dir)) as _),
+        vault,
         gauges: Some(Arc::new(SystemGauges { data_dir: arguments.data_dir.clone(), secured })),
         open_network: Arc::new(channel::Web::trusting(&arguments.witness_ca)),
         ..Env::production((&arguments.data_dir, &arguments.spool_dir), arguments.storage_memory, network)?
     };
     let providers = arguments.oidc_providers.as_deref().map(channel::oidc::Providers::read).transpose();
     let providers = providers.map_err(|error| NodeError::Access(format!("--oidc-providers: {error}")))?;
-    let node = Node::start_with_sign_on(config, env, providers.map(|it| Arc::new(it) as _)).await?;
+    reset::if_taken_out(&arguments.data_dir, &config, &env).await?;
+    let storage = env.storage.clone();
+    let mark = |error: &NodeError| reset::mark_if_damaged(&*storage, error);
+    let node = Node::start_with_archive(config, env, providers.map(|it| Arc::new(it) as _), archive).await.inspect_err(mark)?;
     tokio::select! {
         () = asked_to_stop(arguments.exit_with_stdin) => node.stop().await,
-        error = node.failed() => Err(error),
+        error = node.failed() => {
+            mark(&error);
+            Err(error)
+        }
+        never = reset::keep_peers(node.groups(), &*storage) => match never {},
     }
 }
 

@@ -2,11 +2,11 @@
 
 use model::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
 use model::level::Level;
-use raft::storage::{Engine, StorageError};
+use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 use serde::{Deserialize, Serialize};
 
 /// The file's name.
-const FILE: &str = "NODE.json";
+pub const FILE: &str = "NODE.json";
 
 /// What a node knows of itself.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,11 +33,10 @@ pub enum IdentityError {
     OtherCluster { place: String, found: ClusterId, expected: ClusterId },
     #[error("the key file is not the one that the data in {place} was encrypted with; nothing was changed")]
     OtherKey { place: String },
-    #[error("{place}/{FILE} cannot be read: {reason}; restore it, or remove the node and join it again under a new id")]
+    #[error("{place}/{FILE} cannot be read: {reason}; {REMEDY_DAMAGED}")]
     Damaged { place: String, reason: String },
     #[error(
-        "{place}/{FILE} is missing, but there are logs or states of a node: restore it, or remove the node, give it an \
-             empty data directory and join it again under a new id; nothing was changed"
+        "{place}/{FILE} is missing, but there are logs or states of a node; {REMEDY_DAMAGED}"
     )]
     Lost { place: String },
     #[error("{place} is new: start the node with --cluster-id and --initial-members, or with --join")]

@@ -2,6 +2,7 @@
 
 use model::ids::{ClusterId, Epoch, GroupId};
 use model::level::Level;
+use proto::peer::DescribeReply;
 use raft::network::Router;
 use std::time::Duration;
 
@@ -61,11 +62,15 @@ pub(super) async fn identify(config: &Config, env: &Env, metrics: &Metrics) -> R
     Ok(identity)
 }
 
+/// A router for a node that does not know its cluster yet.
+pub(super) fn outsider(config: &Config, env: &Env, metrics: &Metrics) -> Router {
+    let nobody = (ClusterId([0; 16]), Epoch::FOUNDED);
+    Router::new(nobody, config.node, config.keyring.check(), config.listen.clone(), ground(env, metrics))
+}
+
 async fn join(config: &Config, env: &Env, metrics: &Metrics, address: &str) -> Result<Identity, NodeError> {
     let failed = |reason: String| NodeError::Join { address: address.to_string(), reason };
-    let key_check = config.keyring.check();
-    let nobody = (ClusterId([0; 16]), Epoch::FOUNDED);
-    let router = Router::new(nobody, config.node, key_check, config.listen.clone(), ground(env, metrics));
+    let router = outsider(config, env, metrics);
     let end = tokio::time::Instant::now() + JOIN_DEADLINE;
     let reply = loop {
         match router.describe(address, JOIN_DEADLINE).await {
@@ -76,6 +81,13 @@ async fn join(config: &Config, env: &Env, metrics: &Metrics, address: &str) -> R
             reply => break reply.map_err(|status| failed(status.message().into()))?,
         }
     };
+    identity_from(config, address, &reply)
+}
+
+/// This node's identity in the cluster of the member that replied.
+pub(super) fn identity_from(config: &Config, address: &str, reply: &DescribeReply) -> Result<Identity, NodeError> {
+    let failed = |reason: String| NodeError::Join { address: address.to_string(), reason };
+    let key_check = config.keyring.check();
     let epoch = <[u8; 16]>::try_from(reply.epoch.as_ref()).map_or(Epoch::FOUNDED, Epoch);
     let cluster = <[u8; 16]>::try_from(reply.cluster.as_ref()).map_err(|_| failed("it names no cluster".into()))?;
     let groups: Option<Vec<GroupId>> = reply.groups.iter().map(|number| GroupId::from_number(*number)).collect();

@@ -5,3 +5,5 @@ mod host;
 pub mod join;
 pub mod listener;
 pub mod node;
+#[cfg(feature = "rocksdb")]
+pub mod reset;

@@ -198,6 +198,8 @@ impl Group {
     pub(crate) fn note_acknowledged(&self) {
         let status = self.status();
         let mut acknowledged = self.0.acknowledged.lock().unwrap_or_else(PoisonError::into_inner);
+        // A node that has left may come back empty.
+        acknowledged.retain(|node, _| status.addresses.contains_key(node));
         for (node, matched) in &status.matched {
             let known = acknowledged.entry(*node).or_default();
             // What is not committed may lawfully go again.

@@ -8,7 +8,7 @@ use std::time::Duration;
 use portcullis_tests::{Playground, copy_dir, wait_for};
 
 const ENDS_WITHIN: Duration = Duration::from_secs(15);
-const REMEDY: &str = "join it again under a new id";
+const REMEDY: &str = "portcullis cluster readmit";
 
 /// Every file at or below a path but those that say what happened, with its content.
 fn content(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
@@ -92,6 +92,7 @@ impl Patient {
         // A second start must not take what the first one left for new.
         self.playground.restart(1);
         self.ends(what, names, 2);
+        std::fs::remove_file(self.dir.join("DAMAGED")).expect("the directory is marked");
         let changed: Vec<PathBuf> = differences(&before, &content(untouched));
         assert!(changed.is_empty(), "{what}: something was changed: {changed:?}");
         let others = self.playground.cli();

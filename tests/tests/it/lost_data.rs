@@ -49,7 +49,7 @@ async fn is_refused(playground: &Playground, what: &str) {
         let log = playground.node_log(AWAY);
         let stopped = log.lines().rfind(|line| line.contains("the node stopped"));
         let stopped = stopped.unwrap_or_else(|| panic!("{what}: {log}"));
-        assert!(stopped.contains("join it again under a new id"), "{what}: {stopped}");
+        assert!(stopped.contains("portcullis cluster readmit"), "{what}: {stopped}");
         assert!(!log.contains("panicked"), "{what}: {log}");
     }
     write(playground, 900..902).await;

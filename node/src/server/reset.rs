@@ -1,0 +1,135 @@
+//! The node's part in `portcullis cluster readmit`: once it is in no group, it moves damaged data aside and starts empty.
+//! Spools are in other directories and stay as they are.
+
+use std::collections::BTreeSet;
+use std::convert::Infallible;
+use std::fs::{self, File};
+use std::io;
+use std::path::Path;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::ids::GroupId;
+use raft::groups::Groups;
+use raft::readmission::{DAMAGED_FILE, FLOORS_FILE};
+use raft::storage::rocks::lock_file;
+use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
+use rustix::process::{FlockType, fcntl_getlk};
+
+use super::config::{Config, Start};
+use super::join::{identity_from, outsider};
+use crate::runtime::env::Env;
+use crate::runtime::identity::{self, Identity, IdentityError};
+use crate::runtime::node_error::NodeError;
+use crate::services::metrics::Metrics;
+
+/// The addresses of the directory's voters, one a line, for when the stores cannot be read.
+const PEERS_FILE: &str = "PEERS";
+const PEERS_LOOK: Duration = Duration::from_secs(1);
+const ASK_DEADLINE: Duration = Duration::from_secs(5);
+/// How the names of what is moved aside begin. The log goes first and the states last: in between, the node cannot start.
+const MOVED: [&str; 7] = ["raft-log", "mirror-", "mirrors", "snapshot-", "scrubbed-", "indexes", "groups"];
+
+/// Before the start: resets a damaged or emptied data directory, if a member confirms that this node is in no group.
+pub async fn if_taken_out(data_dir: &Path, config: &Config, env: &Env) -> Result<(), NodeError> {
+    let engine = &*env.storage;
+    let old = match Identity::read(engine, config.node) {
+        Ok(old) => old,
+        Err(IdentityError::Damaged { .. } | IdentityError::Lost { .. }) => None,
+        Err(error) => return Err(error.into()),
+    };
+    if old.is_some() && engine.read_file(DAMAGED_FILE)?.is_none() {
+        return Ok(());
+    }
+    let peers = engine.read_file(PEERS_FILE)?.unwrap_or_default();
+    let mut peers: BTreeSet<String> = String::from_utf8_lossy(&peers).lines().map(String::from).collect();
+    match &config.start {
+        Start::First { members, .. } => peers.extend(members.values().cloned()),
+        Start::Join(member) => peers.extend([member.clone()]),
+        Start::Known => {}
+    }
+    peers.remove(&config.listen);
+    let metrics = Metrics::new(config.searches).map_err(|error| NodeError::Metrics(error.to_string()))?;
+    let router = outsider(config, env, &metrics);
+    let replies = join_all(peers.iter().map(|address| router.ask_floors(address, ASK_DEADLINE))).await;
+    let mut outcome = Ok(());
+    for (address, reply) in peers.iter().zip(replies) {
+        // The node seems to be out, and must not start without floors.
+        if let Some(status) = reply.as_ref().err().filter(|status| status.code() == tonic::Code::Aborted) {
+            outcome = Err(NodeError::Join { address: address.clone(), reason: status.message().into() });
+        }
+        let Some(reply) = reply.ok().filter(|reply| !reply.floors.is_empty()) else { continue };
+        let new = identity_from(config, address, &reply)?;
+        if old.as_ref().is_some_and(|old| (old.cluster, old.epoch) != (new.cluster, new.epoch)) {
+            continue;
+        }
+        let failed = |error: io::Error| StorageError::Broken {
+            what: "moving damaged data aside",
+            place: engine.place(),
+            reason: error.to_string(),
+            remedy: "fix that and restart the node",
+        };
+        refuse_in_use(data_dir).map_err(failed)?;
+        // The floors come first and the mark goes last, so a crash in between repeats the reset.
+        engine.write_file(FLOORS_FILE, &reply.floors)?;
+        let aside = data_dir.join(format!("damaged-{}", env.clock.now().0));
+        move_aside(data_dir, &aside, &MOVED).map_err(failed)?;
+        if old.is_none() {
+            move_aside(data_dir, &aside, &[identity::FILE]).map_err(failed)?;
+            new.write(engine)?;
+        }
+        move_aside(data_dir, &aside, &[DAMAGED_FILE]).map_err(failed)?;
+        tracing::warn!(old_data = %aside.display(), "starting empty; `portcullis cluster readmit` adds this node again");
+        return Ok(());
+    }
+    outcome
+}
+
+fn refuse_in_use(data_dir: &Path) -> io::Result<()> {
+    let Ok(file) = File::open(lock_file(data_dir)) else { return Ok(()) };
+    match fcntl_getlk(file, &FlockType::WriteLock.into())? {
+        Some(_) => Err(io::Error::other("another process uses the directory")),
+        None => Ok(()),
+    }
+}
+
+fn move_aside(data_dir: &Path, aside: &Path, prefixes: &[&str]) -> io::Result<()> {
+    let entries = fs::read_dir(data_dir)?.collect::<io::Result<Vec<_>>>()?;
+    for prefix in prefixes {
+        for entry in entries.iter().filter(|entry| entry.file_name().to_string_lossy().starts_with(*prefix)) {
+            fs::create_dir_all(aside)?;
+            fs::rename(entry.path(), aside.join(entry.file_name()))?;
+            File::open(aside)?.sync_all()?;
+            File::open(data_dir)?.sync_all()?;
+        }
+    }
+    Ok(())
+}
+
+/// Marks the data directory if the node stops because of damage. Errors that pass through Raft keep only their text.
+pub fn mark_if_damaged(engine: &dyn Engine, error: &NodeError) {
+    let reason = error.to_string();
+    if reason.contains(REMEDY_DAMAGED)
+        && let Err(error) = engine.write_file(DAMAGED_FILE, reason.as_bytes())
+    {
+        tracing::error!(%error, "the data directory could not be marked as damaged");
+    }
+}
+
+/// Keeps the file of peers up to date.
+pub async fn keep_peers(groups: &Groups, engine: &dyn Engine) -> Infallible {
+    let mut written = engine.read_file(PEERS_FILE).ok().flatten().unwrap_or_default();
+    loop {
+        if let Ok(status) = groups.get(GroupId::Directory).map(|directory| directory.status()) {
+            let voters = status.voters.iter().filter_map(|voter| status.addresses.get(voter).cloned());
+            let peers = voters.collect::<Vec<_>>().join("\n").into_bytes();
+            if !peers.is_empty() && peers != written {
+                match engine.write_file(PEERS_FILE, &peers) {
+                    Ok(()) => written = peers,
+                    Err(error) => tracing::warn!(%error, "the addresses of the peers were not saved"),
+                }
+            }
+        }
+        tokio::time::sleep(PEERS_LOOK).await;
+    }
+}

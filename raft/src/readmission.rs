@@ -1,0 +1,108 @@
+//! Lets a node that lost its votes and log return under its old id (decision 55).
+//!
+//! It starts empty only when it is in no group, and keeps a **floor** for each: a committed entry at which it was no
+//! member. It ignores leaders and candidates from before the floor, for whom its forgotten promises would still count,
+//! and does not stand for election while it replays older memberships.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use futures_util::future::join_all;
+use model::ids::{GroupId, NodeId};
+use openraft::async_runtime::WatchReceiver;
+use tonic::Status;
+
+use crate::group::Group;
+use crate::groups::Groups;
+use crate::remote::{decode, encode};
+use crate::storage::{Engine, Result, StorageError};
+use crate::types::{LogId, StoredLogId, Vote};
+
+/// The file with the floors, as a member sent them.
+pub const FLOORS_FILE: &str = "FLOORS";
+/// The file that marks a data directory as damaged.
+pub const DAMAGED_FILE: &str = "DAMAGED";
+/// How long the leaders may take to confirm that a node is no member.
+const DEADLINE: Duration = Duration::from_secs(3);
+
+/// What a data directory says about earlier losses.
+#[derive(Default)]
+pub(crate) struct Past {
+    floors: BTreeMap<u32, StoredLogId>,
+    pub is_damaged: bool,
+}
+
+impl Past {
+    pub fn read(engine: &dyn Engine) -> Result<Self> {
+        let floors = engine.read_file(FLOORS_FILE)?.map(|bytes| decode(GroupId::Directory, &bytes)).transpose();
+        let place = format!("{}/{FLOORS_FILE}", engine.place());
+        let floors = floors.map_err(|error| StorageError::Damaged { place, reason: error.to_string() })?;
+        Ok(Self { floors: floors.unwrap_or_default(), is_damaged: engine.read_file(DAMAGED_FILE)?.is_some() })
+    }
+
+    pub fn has_floors(&self) -> bool {
+        !self.floors.is_empty()
+    }
+
+    pub fn floor(&self, group: GroupId) -> Option<LogId> {
+        self.floors.get(&group.number()).copied().map(LogId::from)
+    }
+
+    /// Refuses a leader that was elected before the one that wrote the floor.
+    pub fn admit_leader(&self, group: GroupId, vote: Vote) -> std::result::Result<Vote, Status> {
+        match self.floor(group).is_some_and(|floor| vote.leader_id < floor.leader_id) {
+            true => Err(Status::failed_precondition("the leader was replaced before this node was readmitted")),
+            false => Ok(vote),
+        }
+    }
+}
+
+impl Group {
+    /// Whether this node's log has reached its floor, if it has one.
+    pub(crate) fn is_past_floor(&self) -> bool {
+        let Some(floor) = self.router().past().floor(self.id()) else { return true };
+        self.raft().metrics().borrow_watched().last_log_index >= Some(floor.index)
+    }
+
+    async fn floor_for(&self, node: NodeId) -> Option<(u32, StoredLogId)> {
+        let index = self.linearize(DEADLINE).await.ok()?;
+        let mirrored = self.machine().serving_mirror().map(|mirror| mirror.journal.position());
+        let position = mirrored.unwrap_or_else(|| self.machine().replica_position());
+        let floor = position.applied.filter(|id| id.index >= index && !position.has_member(node))?;
+        Some((self.id().number(), floor))
+    }
+}
+
+impl Groups {
+    /// The encoded floors for a node that the directory knows. Empty for a stranger or a member of a group; None if
+    /// a group does not confirm that the node has left.
+    pub(crate) async fn floors_for(&self, node: NodeId) -> Option<Vec<u8>> {
+        let known = self.get(GroupId::Directory).ok()?.read(|state| state.nodes()).ok()?;
+        if known.iter().all(|known| known.node != node) || self.iter().any(|group| group.address_of(node).is_some()) {
+            return Some(Vec::new());
+        }
+        let mut asked = Vec::new();
+        for group in self.iter() {
+            asked.push(group.floor_for(node));
+        }
+        let floors: Option<BTreeMap<u32, StoredLogId>> = join_all(asked).await.into_iter().collect();
+        encode(GroupId::Directory, &floors?).ok()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::types::StoredVote;
+
+    #[test]
+    fn leaders_from_before_the_floor_are_refused() {
+        let floors = [(GroupId::Directory.number(), StoredLogId { term: 5, node: 2, index: 90 })].into();
+        let past = Past { floors, is_damaged: false };
+        for (term, node, is_admitted) in [(4, 3, false), (5, 1, false), (5, 2, true), (6, 1, true)] {
+            let vote: Vote = StoredVote { term, node, committed: true }.into();
+            assert_eq!(past.admit_leader(GroupId::Directory, vote).is_ok(), is_admitted, "{term} {node}");
+            assert!(past.admit_leader(GroupId::Records(0), vote).is_ok());
+        }
+    }
+}

@@ -1,0 +1,94 @@
+//! One command brings back a damaged or removed node under its old id.
+
+use std::time::Duration;
+
+use portcullis_tests::{Playground, files_below, wait_for};
+use serde_json::json;
+
+use crate::islands::{authorise, status_when, with_a_port};
+use crate::slots::create;
+
+const SOON: Duration = Duration::from_secs(60);
+const NAME: &str = "Persis Almqvist";
+
+/// Damages the log of a stopped node, which then refuses to start.
+fn damage(playground: &Playground, node: u64) {
+    let dir = playground.node_dir(node);
+    std::fs::write(dir.join("raft-log/CURRENT"), "torn").unwrap();
+    playground.restart(node);
+    wait_for("the node marks its data", SOON, || dir.join("DAMAGED").exists().then_some(()));
+}
+
+/// Runs the command, and restarts the node as a service manager would.
+fn readmit(playground: &Playground, node: u64) {
+    let (cli, id) = (playground.cli_of(2), node.to_string());
+    std::thread::scope(|scope| {
+        let command = scope.spawn(|| cli.json(&["cluster", "readmit", &id]));
+        wait_for("the node is readmitted", SOON, || {
+            let _ = cli.run(&["playground", "restart-node", &id]);
+            std::thread::sleep(Duration::from_millis(500));
+            command.is_finished().then_some(())
+        });
+    });
+    playground.wait_ready(node);
+    let kept = files_below(&playground.node_dir(node)).into_iter().filter(|file| file.ends_with("raft-log/CURRENT"));
+    assert_eq!(kept.filter(|file| std::fs::read(file).unwrap() == b"torn").count(), 1, "the old data is kept");
+}
+
+fn assert_finds(playground: &Playground, node: u64, id: &str) {
+    let found = playground.cli_of(node).json(&["screen", "--name", NAME, "--freshness", "linearizable"]);
+    assert_eq!(found["hits"][0]["id"], id, "{found}");
+}
+
+#[test]
+fn a_damaged_founder_and_a_removed_node_vote_again() {
+    let playground = Playground::start();
+    let cli = playground.cli_of(2);
+    let id = create(&cli, NAME, &[]);
+    let voters = || playground.group_at(2, "records-0")["voters"].clone();
+    cli.run(&["cluster", "readmit", "9"]).fails(2, &["never been a member"]);
+    playground.kill(1);
+    damage(&playground, 1);
+    readmit(&playground, 1);
+    assert_finds(&playground, 1, &id);
+
+    cli.json(&["cluster", "remove-node", "3"]);
+    playground.kill(3);
+    playground.restart(3);
+    wait_for("the removed node runs", SOON, || (playground.http(3, "/livez").0 == 200).then_some(()));
+    assert_eq!(voters(), json!([1, 2]), "a restart readmits nobody");
+    cli.json(&["cluster", "readmit", "3"]);
+    playground.wait_ready(3);
+    playground.stop_node(2);
+    assert_finds(&playground, 3, &id);
+    create(&playground.cli_of(1), "Casimir Oyelaran", &[]);
+}
+
+#[test]
+#[ignore = "long: scripts/test --full"]
+fn a_port_and_a_holder_return_to_a_sharded_cluster_and_spooled_events_survive() {
+    let (playground, port) = with_a_port();
+    let cli = playground.cli_of(2);
+    let id = create(&cli, NAME, &[]);
+    cli.json(&["cluster", "rebalance"]);
+    playground.wait_ready(4);
+    authorise(&port);
+    (1..=3).for_each(|node| playground.kill(node));
+    let answer = port.json(&["screen", "--name", NAME]);
+    assert_eq!(answer["audit"]["released_by"], "spool");
+    playground.kill(4);
+    (1..=3).for_each(|node| playground.restart(node));
+    (1..=3).for_each(|node| playground.wait_ready(node));
+    damage(&playground, 4);
+    readmit(&playground, 4);
+    status_when(&port, "the spools are uploaded", |it| it["spools"] == "ready" && it["spooled"] == 0);
+    let receipt = answer["audit"]["receipt"].as_str().unwrap();
+    assert_eq!(cli.json(&["audit", "shown", "--receipt", receipt])["compared"], "same");
+    assert_eq!(playground.group_at(2, "directory")["learners"], json!([]));
+
+    playground.kill(3);
+    damage(&playground, 3);
+    readmit(&playground, 3);
+    playground.stop_node(1);
+    assert_finds(&playground, 3, &id);
+}

@@ -1,8 +1,10 @@
 //! The data directory and the backup that a release wrote still open whole (`formats/README.md`).
 
 use std::process::Command;
+use std::sync::mpsc;
+use std::time::Duration;
 
-use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions, workspace_root};
+use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions, wait_for, workspace_root};
 use serde::Deserialize;
 use serde_json::Value;
 
@@ -92,6 +94,42 @@ fn the_released_data_directory_and_backup_open_with_every_record_and_audit_event
 
     let (_node, cli) = restored(&playground, "--from @backup");
     assert_whole(&playground, &cli, &expected);
+}
+
+/// Raises a cluster to partial replication, adds nodes and rebalances.
+pub(crate) fn shard(playground: &Playground, added: std::ops::RangeInclusive<u64>) {
+    let cli = playground.cli_of(1);
+    assert_eq!(cli.json(&["upgrade", "raise", "11"])["level"], 11);
+    let add = Vec::from_iter(added.clone().map(|node| format!("--add={node}={}", playground.add_node(node, &[]))));
+    cli.json(&Vec::from_iter(["cluster", "rebalance"].into_iter().chain(add.iter().map(String::as_str))));
+    added.for_each(|node| playground.wait_ready(node));
+    for group in ["records-0", "records-1", "audit-0"] {
+        wait_for(&format!("{group} has three replicas"), Duration::from_secs(30), || {
+            let status = playground.group_at(1, group);
+            (status["voters"].as_array()?.len() == 3 && status["learners"].as_array()?.is_empty()).then_some(())
+        });
+    }
+}
+
+#[test]
+fn the_released_cluster_is_grown_and_sharded_under_queries_and_keeps_every_record() {
+    let (mut playground, expected) = unpack();
+    playground.start_again();
+    let cli = playground.cli_of(1);
+    let document = expected.reads.iter().find(|read| read.command[..2] == ["document", "show"]).unwrap();
+    std::thread::scope(|scope| {
+        // Dropped on a panic too, which ends the queries.
+        let (_running, ended) = mpsc::channel::<()>();
+        scope.spawn(move || {
+            while ended.recv_timeout(Duration::from_millis(100)) == Err(mpsc::RecvTimeoutError::Timeout) {
+                let screened = cli.json(&["screen", "--name", "Casimir Oyelaran", "--freshness", "linearizable"]);
+                assert_eq!(screened["partial"], false, "{screened}");
+                assert!(has_all(&cli.json(&["document", "show", &document.command[2]]), &document.answer));
+            }
+        });
+        shard(&playground, 2..=4);
+    });
+    assert_whole(&playground, &playground.cli_of(4), &expected);
 }
 
 /// `PORTCULLIS_OTHER_NODE` names a node with another build of RocksDB. Without it this build takes both turns.

@@ -1,4 +1,4 @@
-# Three nodes and what they share. Each node is a StatefulSet of its own: its number is never used again, its key is its alone, and
+# Three nodes and what they share. Each node is a StatefulSet of its own: its id goes to no other node, its key is its alone, and
 # it has a place. None of that is so of the ordinals of one set.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization

@@ -6,7 +6,9 @@ import shutil
 import subprocess
 import tempfile
 import time
+from collections.abc import Callable, Iterator
 from pathlib import Path
+from typing import Any
 
 K8S = Path(__file__).resolve().parent.parent
 ROOT = K8S.parent
@@ -21,7 +23,7 @@ class Skipped(Exception):
     pass
 
 
-def need(*tools):
+def need(*tools: str) -> None:
     for tool in tools:
         if not shutil.which(tool):
             raise Skipped(f"`{tool}` is not installed (scripts/setup --full)")
@@ -37,14 +39,14 @@ def none(faults):
         raise Failed("\n  " + "\n  ".join(faults))
 
 
-def run(*command, **options):
+def run(*command: Any, **options: Any) -> str:
     done = subprocess.run(command, capture_output=True, text=True, **options)
     if done.returncode:
         raise Failed(f"{' '.join(map(str, command))} ended with {done.returncode}\n{done.stdout}{done.stderr}")
     return done.stdout
 
 
-def eventually(attempt, seconds=180):
+def eventually(attempt: Callable[[], Any], seconds: float = 180) -> Any:
     """Repeats until it neither fails nor finds a connection refused."""
     end = time.monotonic() + seconds
     while True:
@@ -57,7 +59,7 @@ def eventually(attempt, seconds=180):
 
 
 @contextlib.contextmanager
-def scratch():
+def scratch() -> Iterator[Path]:
     """A directory that stays if the check fails."""
     work = Path(tempfile.mkdtemp(prefix="portcullis-k8s-"))
     try:
@@ -68,7 +70,7 @@ def scratch():
 
 
 @contextlib.contextmanager
-def started(log, *command, **options):
+def started(log: Path, *command: Any, **options: Any) -> Iterator[Any]:
     with open(log, "w") as out:
         process = subprocess.Popen(command, stdout=out, stderr=out, **options)
     try:

@@ -5,6 +5,7 @@ import json
 import re
 import shutil
 import subprocess
+from typing import Any
 
 import yaml
 
@@ -40,11 +41,11 @@ def client_pod(name):
     return template(deployment)["spec"]
 
 
-def of_kind(objects, *kinds):
+def of_kind(objects: list[Any], *kinds: str) -> list[Any]:
     return [it for it in objects if it["kind"] in kinds]
 
 
-def template(workload):
+def template(workload: Any) -> Any:
     return (workload["spec"]["jobTemplate"] if workload["kind"] == "CronJob" else workload)["spec"]["template"]
 
 
@@ -88,6 +89,19 @@ def pod_rules(pod):
         yield "an image of a version", re.search(r":\d[^/]*$", container["image"])
 
 
+def flag_of(workload, name):
+    return dict(it.partition("=")[::2] for it in template(workload)["spec"]["containers"][0]["args"]).get(name, "")
+
+
+def place(workload, name):
+    """The S3 prefix or the volume claim behind a flag."""
+    if flag_of(workload, name).startswith("s3://"):
+        return flag_of(workload, name).replace("$(NODE)", template(workload)["metadata"]["labels"]["portcullis/node"])
+    if workload["kind"] == "StatefulSet":
+        return f"backup-{workload['metadata']['name']}-0"
+    return template(workload)["spec"]["volumes"][0]["persistentVolumeClaim"]["claimName"]
+
+
 def cluster_rules(objects):
     sets = of_kind(objects, "StatefulSet")
     nodes = [template(it)["metadata"]["labels"] for it in sets]
@@ -101,9 +115,8 @@ def cluster_rules(objects):
     yield "services of all nodes", all(chosen({"matchLabels": it["spec"]["selector"]}) == nodes for it in of_kind(objects, "Service"))
     regions = [template(it)["metadata"]["annotations"]["portcullis/region"] for it in sets]
     yield "no region with half of the voters", len(set(regions)) == 1 or max(map(regions.count, regions)) * 2 < len(regions)
-    claims = [it["persistentVolumeClaim"]["claimName"] for job in of_kind(objects, "CronJob")
-              for it in template(job)["spec"]["volumes"] if "persistentVolumeClaim" in it]
-    yield "each backup is verified", claims == [f"backup-{it['metadata']['name']}-0" for it in sets]
+    verified = [place(job, "--from") for job in of_kind(objects, "CronJob")]
+    yield "each backup is verified", verified == [place(it, "--backup-dir") for it in sets if not flag_of(it, "--port-code")]
     for it, labels in zip(sets, nodes):
         pod, name = template(it)["spec"], f"node-{labels['portcullis/node']}"
         yield "one pod, restarted by hand", it["spec"]["replicas"] == 1 and it["spec"]["updateStrategy"]["type"] == "OnDelete"

@@ -3,12 +3,12 @@
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 patches:
-  - target: {kind: StatefulSet}
+  - target: {kind: StatefulSet, labelSelector: "!portcullis/joins"}
     patch: |
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: --cluster-id=$(CLUSTER)}
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: --initial-members=$(MEMBERS)}
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: --records-groups=2}
       - {op: add, path: /spec/template/spec/containers/0/args/-, value: --founding-file=/founding/digest}
-      - {op: add, path: /spec/template/spec/containers/0/envFrom, value: [{configMapRef: {name: founding}}]}
+      - {op: add, path: /spec/template/spec/containers/0/envFrom/-, value: {configMapRef: {name: founding}}}
       - {op: add, path: /spec/template/spec/containers/0/volumeMounts/-, value: {name: founding, mountPath: /founding, readOnly: true}}
       - {op: add, path: /spec/template/spec/volumes/-, value: {name: founding, configMap: {name: founding}}}

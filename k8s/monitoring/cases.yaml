@@ -9,6 +9,7 @@ well:
   portcullis_call_seconds_bucket{call="inspect",le="0.15"}: 0+9950x90
   portcullis_group_has_leader{group="audit-0"}: 1x90
   portcullis_group_has_leader{group="audit-0",instance="b"}: 1x90
+  portcullis_group_has_replica{group="audit-0"}: 1x90
   portcullis_group_leader{group="audit-0"}: 1x5 0x5 1x80
   portcullis_group_copy_age_seconds{group="audit-0"}: 0.2x90
   portcullis_group_outbox_messages{group="directory"}: 3x90
@@ -94,6 +95,9 @@ cases:
   a backup stops:
     series: {portcullis_backup_timestamp_seconds: -600x90, portcullis_backup_failures_total: 0+6x90}
     fires: {10: [], 20: [BackupBehind warning, BackupFails warning], 85: [BackupBehind warning, BackupFails warning, NoBackup critical]}
+  only a node without a replica has a backup:
+    series: {'portcullis_group_has_replica{group="audit-0"}': 0x90}
+    fires: {20: [], 35: [GroupNotBackedUp critical]}
   the base is old:
     series: {portcullis_backup_base_timestamp_seconds: -100000x90}
     fires: {20: [BackupBehind warning]}

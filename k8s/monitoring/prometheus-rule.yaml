@@ -58,7 +58,7 @@ spec:
           for: 2m
           labels: {severity: warning}
           annotations:
-            summary: "{{ $labels.instance }} has a replica that may be more than a minute stale."
+            summary: "{{ $labels.instance }} has a replica or mirror that may be more than a minute stale."
             runbook: docs/runbooks.md#portculliscopyold
     - name: portcullis-cluster
       rules:
@@ -165,6 +165,14 @@ spec:
           annotations:
             summary: "No node has a backup from the last hour."
             runbook: docs/runbooks.md#portcullisnobackup
+        - alert: PortcullisGroupNotBackedUp
+          expr: |
+            max by (job, group) (portcullis_group_has_replica and on (job, instance) time() - portcullis_backup_timestamp_seconds < 3600) == 0
+          for: 30m
+          labels: {severity: critical}
+          annotations:
+            summary: "No node with a replica of {{ $labels.group }} has a backup from the last hour."
+            runbook: docs/runbooks.md#portcullisgroupnotbackedup
         - alert: PortcullisBackupBehind
           expr: time() - portcullis_backup_timestamp_seconds > 600 or time() - portcullis_backup_base_timestamp_seconds > 26 * 3600
           for: 15m

@@ -60,7 +60,7 @@ groups:
         for: 2m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} has a replica that may be more than a minute stale."
+          summary: "{{ $labels.instance }} has a replica or mirror that may be more than a minute stale."
           runbook: docs/runbooks.md#portculliscopyold
 
   - name: portcullis-cluster
@@ -170,6 +170,15 @@ groups:
         annotations:
           summary: "No node has a backup from the last hour."
           runbook: docs/runbooks.md#portcullisnobackup
+      # A node backs up only its replicas. While no node has a backup, the rule above fires instead.
+      - alert: PortcullisGroupNotBackedUp
+        expr: |
+          max by (job, group) (portcullis_group_has_replica and on (job, instance) time() - portcullis_backup_timestamp_seconds < 3600) == 0
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "No node with a replica of {{ $labels.group }} has a backup from the last hour."
+          runbook: docs/runbooks.md#portcullisgroupnotbackedup
       # The log is shipped every 10 s and a base is taken every 24 hours, unless the nodes are told otherwise.
       - alert: PortcullisBackupBehind
         expr: time() - portcullis_backup_timestamp_seconds > 600 or time() - portcullis_backup_base_timestamp_seconds > 26 * 3600

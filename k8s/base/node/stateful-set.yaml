@@ -57,6 +57,7 @@ spec:
             - --tls-key=/secrets/node/tls.key
             - --tls-ca=/trust/ca.pem
             - --tls-crl=/trust/revoked.pem
+          envFrom: []
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

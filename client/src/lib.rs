@@ -9,6 +9,7 @@ mod batch;
 mod call;
 mod cases;
 mod cluster;
+mod completeness;
 mod config;
 mod documents;
 mod endpoints;
@@ -56,6 +57,7 @@ use std::time::Duration;
 use model::ids::RequestId;
 use model::time::{Clock, Entropy};
 
+pub use completeness::Completeness;
 pub use config::{Config, ConfigError};
 pub use error::{ClientError, ErrorKind, SLOW_DOWN};
 pub use forward::Credentials;

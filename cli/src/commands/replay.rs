@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 use std::pin::pin;
 use std::time::Duration;
 
-use client::{Client, ClientError, v1};
+use client::{Client, ClientError, Completeness, v1};
 use futures_util::StreamExt;
 use generator::border::{DOCUMENTS, LOOKOUTS, Manifest};
 use model::access::function::Function;
@@ -72,6 +72,7 @@ JSON: {"people","vehicles","queries","referred","true_hits","missed","false_hits
 "p50_ms","p99_ms"}. `queries` counts lane requests and `referred` those referred. `true_hits` counts people and
 vehicles stopped for the right record, `missed` those not stopped for it, and `false_hits` unlisted ones that were
 stopped. `errors` counts failed or partial responses. Exits 1 on any error or if recall is below 0.995.
+"degraded", if present, counts responses that lacked only history or an issuer record; they are not errors.
 --secondary adds "secondary":{"opened","closed","confirmed","rejected","overridden","seizures","dispositions"}, read
 back from the cluster. Its overrides stay in force, so a second replay has fewer false hits."#;
 
@@ -110,12 +111,14 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     });
     let mut calls = pin!(calls.buffer_unordered(usize::from(concurrency)));
     let (mut day, mut in_a_row, mut referred) = (Day::default(), 0, Vec::new());
+    let mut degraded = 0;
     let mut progress = Progress::new("replay", crossings);
     while let Some((scene, Crossed { answer, took, failure, referrals })) = calls.next().await {
         referred.extend(referrals);
         in_a_row = if failure.is_some() { in_a_row + 1 } else { 0 };
         // What was not answered is counted with its answer.
         day.errors += u64::from(failure.is_some() && answer.is_some());
+        degraded += u64::from(answer.as_ref().map(Completeness::of) == Some(Completeness::Degraded));
         day.take(&scene, answer, took);
         if let Some(error) = failure {
             if in_a_row == FAILURES_IN_A_ROW_MAX {
@@ -133,8 +136,12 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     // After the lanes, so that overrides and case work do not change their figures.
     let secondary = if secondary { Some(work(globals, &referred, &mut day.errors).await?) } else { None };
     let summary = Summary::new(&mut day, seconds);
-    let text = summary.to_text(&day) + &secondary.as_ref().map(Outcomes::to_text).unwrap_or_default();
-    globals.output.show(&Report { summary: &summary, secondary }, |_| text)?;
+    let degraded = (degraded > 0).then_some(degraded);
+    let gaps = degraded.map(|count| format!("Answered without history or an issuer record: {count}.\n"));
+    let text = summary.to_text(&day)
+        + &gaps.unwrap_or_default()
+        + &secondary.as_ref().map(Outcomes::to_text).unwrap_or_default();
+    globals.output.show(&Report { summary: &summary, degraded, secondary }, |_| text)?;
     match summary.errors {
         0 if summary.found_share >= FOUND_LEAST => Ok(()),
         0 => Err(CliError::Failed(format!("{} listed travellers or vehicles were missed", summary.missed))),
@@ -146,6 +153,8 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
 struct Report<'a> {
     #[serde(flatten)]
     summary: &'a Summary,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    degraded: Option<u64>,
     #[serde(skip_serializing_if = "Option::is_none")]
     secondary: Option<Outcomes>,
 }

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use client::v1;
+use client::{Completeness, v1};
 use generator::border::{Crossing, Truth, Why};
 use model::lookout::Action;
 
@@ -46,7 +46,7 @@ pub struct Day {
     pub missed: u64,
     /// People and vehicles who were stopped though nobody looks for them.
     pub false_hits: u64,
-    /// Calls that failed, or whose answer was not whole.
+    /// Calls that failed, or whose answer lacked a required check.
     pub errors: u64,
     /// People by port, and by hour.
     pub ports: BTreeMap<String, u64>,
@@ -69,7 +69,8 @@ impl Day {
         *self.ports.entry(crossing.port.clone()).or_default() += people;
         *self.hours.entry(crossing.at.chars().skip(11).take(2).collect()).or_default() += people;
         self.queries += 1;
-        self.errors += u64::from(answer.as_ref().is_none_or(|answer| !answer.unchecked.is_empty()));
+        self.errors +=
+            u64::from(answer.as_ref().is_none_or(|answer| Completeness::of(answer) == Completeness::Incomplete));
         if answer.is_some() {
             self.micros.push(u32::try_from(took.as_micros()).unwrap_or(u32::MAX));
         }
@@ -226,6 +227,16 @@ mod tests {
         assert_eq!((stopped.true_hits, stopped.missed, stopped.false_hits), (0, 0, 1));
         assert_eq!(stopped.special[&Why::Namesake], Share { stopped: 1, all: 1 });
         assert_eq!(day(&namesake, answer([None, None], None)).special[&Why::Namesake], Share { stopped: 0, all: 1 });
+    }
+
+    #[test]
+    fn a_degraded_answer_is_judged_and_is_not_an_error() {
+        let wanted = scene(&[(1, Why::Exact, "FBI-1")]);
+        for (gap, errors) in [("issuer record not checked", 0), ("how the document stands is not known", 1)] {
+            let unchecked = vec![format!("traveller 2: {gap}")];
+            let counted = day(&wanted, answer([None, None], None).map(|it| v1::InspectResponse { unchecked, ..it }));
+            assert_eq!((counted.errors, counted.missed), (errors, 1));
+        }
     }
 
     #[test]

@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use crate::names::Names;
 use crate::phases::etcd::Work;
+use crate::phases::scale::ScaleFlags;
 use crate::phases::targets::TargetFlags;
 use crate::phases::users::UserFlags;
 
@@ -49,6 +50,7 @@ Phases run in this order, whatever the order of the flag:
   day           a day at the border with faults on schedule; start it by bench/day, which gives it a network of its own
   targets       each performance target with its result, as bench/targets prints them; only where it is asked for
   users         --accounts users sign in and some of them work, at the usual rate limits; only where it is asked for
+  scale         each scaling target and the unit costs for sizing, as bench/scale prints them; only where it is asked for
 
 A run on tmpfs measures no disk: the report names the file system of the data directory.";
 
@@ -78,6 +80,7 @@ pub enum Phase {
     Day,
     Targets,
     Users,
+    Scale,
 }
 
 /// The form of the report on stdout.
@@ -94,7 +97,7 @@ pub enum Form {
 #[derive(Debug, Parser)]
 #[command(name = "portcullis-bench", version, after_help = HELP, args_override_self = true)]
 pub struct Args {
-    /// What to measure; everything but lane, manifest, slots, purge, etcd, day, targets and users if left out.
+    /// What to measure; everything but lane, manifest, slots, purge, etcd, day, targets, users and scale if left out.
     #[arg(long, value_enum, value_delimiter = ',', value_name = "PHASES")]
     pub phase: Vec<Phase>,
     /// Numbers of concurrent clients.
@@ -114,7 +117,7 @@ pub struct Args {
     /// Names on that list and of its travellers. Borders and single new lookouts always have generated names.
     #[arg(long, value_enum, default_value_t)]
     pub names: Names,
-    /// Persons at the border of the phases targets and users; a tenth as many are looked for.
+    /// Persons at the border of the phases targets, users and scale; a tenth as many are looked for.
     #[arg(long, default_value_t = 5_000, value_name = "N", value_parser = clap::value_parser!(u32).range(100..=5_000_000))]
     pub border: u32,
     /// Accounts of the phases people and users.
@@ -150,7 +153,7 @@ pub struct Args {
     /// List, travellers and new lookouts follow from it.
     #[arg(long, default_value_t = 1, value_name = "N")]
     pub seed: u64,
-    /// How many leaders are killed.
+    /// How many leaders are killed or stopped.
     #[arg(long, default_value_t = 5, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=1000))]
     pub failovers: u16,
     /// Directory of sdn.csv, alt.csv and add.csv, for the phases import and memory.
@@ -175,6 +178,8 @@ pub struct Args {
     pub targets: TargetFlags,
     #[command(flatten)]
     pub users: UserFlags,
+    #[command(flatten)]
+    pub scale: ScaleFlags,
 }
 
 impl Args {
@@ -200,6 +205,7 @@ impl Args {
                 Phase::Day,
                 Phase::Targets,
                 Phase::Users,
+                Phase::Scale,
             ]
             .contains(&phase))
             || self.phase.contains(&phase)

@@ -85,15 +85,27 @@ pub struct Cluster {
 impl Cluster {
     /// Starts a cluster on a directory that does not exist yet, and waits until all its groups lead and serve.
     pub async fn start(program: &Path, dir: &Path, records_groups: u16, manner: Manner) -> Result<Self, BenchError> {
+        Self::start_sized(program, dir, NODES, records_groups, manner).await
+    }
+
+    /// The same with any number of nodes. More than three share the groups between them.
+    pub async fn start_sized(
+        program: &Path,
+        dir: &Path,
+        nodes: usize,
+        records_groups: u16,
+        manner: Manner,
+    ) -> Result<Self, BenchError> {
         // A cluster that was there before would bring its own records, and the figures would be of something else.
         std::fs::create_dir(dir).map_err(|error| BenchError::path(dir, error))?;
         let dir = dir.canonicalize().map_err(|error| BenchError::path(dir, error))?;
-        Self::launch(program, dir, records_groups, manner).await
+        Self::launch(program, dir, nodes, records_groups, manner).await
     }
 
     /// Stops the cluster and starts it on the same data with the usual rate limits and quotas.
     pub async fn with_usual_rates(self) -> Result<Self, BenchError> {
         let (program, dir, records_groups) = (self.program.clone(), self.dir.clone(), self.records_groups);
+        let nodes = self.nodes.len();
         drop(self);
         // A playground keeps its rate factor in this file; its flag applies only to a new cluster.
         let path = dir.join("playground.json");
@@ -103,14 +115,20 @@ impl Cluster {
         std::fs::write(&path, layout.to_string()).map_err(|error| BenchError::path(&path, error))?;
         // Only a playground that had to be killed leaves it behind.
         let _ = std::fs::remove_file(ready_file(&dir));
-        Self::launch(&program, dir, records_groups, Manner::UsualRates).await
+        Self::launch(&program, dir, nodes, records_groups, Manner::UsualRates).await
     }
 
-    async fn launch(program: &Path, dir: PathBuf, records_groups: u16, manner: Manner) -> Result<Self, BenchError> {
+    async fn launch(
+        program: &Path,
+        dir: PathBuf,
+        nodes: usize,
+        records_groups: u16,
+        manner: Manner,
+    ) -> Result<Self, BenchError> {
         let remarks = remarks(&dir);
         let log = File::create(&remarks).map_err(|error| BenchError::path(&remarks, error))?;
         let mut command = Command::new(program);
-        command.args(["playground", "--nodes", &NODES.to_string(), "--records-groups", &records_groups.to_string()]);
+        command.args(["playground", "--nodes", &nodes.to_string(), "--records-groups", &records_groups.to_string()]);
         command.arg("--no-portal").args(manner.flags());
         command.arg("--data-dir").arg(&dir).arg("--ready-file").arg(ready_file(&dir));
         command.stdin(Stdio::null()).stdout(Stdio::null()).stderr(log);
@@ -153,6 +171,21 @@ impl Cluster {
     /// The nodes.
     pub fn nodes(&self) -> &[Node] {
         &self.nodes
+    }
+
+    /// Starts one more node, with flags of `playground add-node`. It is not a member yet.
+    pub async fn add_node(&mut self, flags: &[&str]) -> Result<Node, BenchError> {
+        let id = (self.nodes.len() + 1).to_string();
+        let mut arguments = vec!["playground", "add-node", id.as_str()];
+        arguments.extend_from_slice(flags);
+        let node: Node = self.run(&arguments).await?;
+        self.nodes.push(node.clone());
+        Ok(node)
+    }
+
+    /// The data directory of a node.
+    pub fn data_dir(&self, node: &Node) -> PathBuf {
+        self.dir.join(format!("node-{}", node.id))
     }
 
     /// CPU seconds that all nodes have used so far.

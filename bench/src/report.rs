@@ -19,6 +19,7 @@ use crate::phases::lane::Lane;
 use crate::phases::memory::Memory;
 use crate::phases::overload::{Loaded, Overload};
 use crate::phases::people::People;
+use crate::phases::scale::Scale;
 use crate::phases::sign_on::SignOn;
 use crate::phases::slots::Span;
 use crate::phases::targets::Targets;
@@ -52,6 +53,7 @@ pub struct Report {
     pub day: Option<Day>,
     pub targets: Option<Targets>,
     pub users: Option<Users>,
+    pub scale: Option<Scale>,
 }
 
 impl Report {
@@ -83,6 +85,7 @@ impl Report {
             day: None,
             targets: None,
             users: None,
+            scale: None,
         }
     }
 
@@ -114,5 +117,6 @@ impl Report {
             + self.day.as_ref().map_or(0, Day::errors)
             + self.targets.as_ref().map_or(0, Targets::errors)
             + self.users.as_ref().map_or(0, Users::errors)
+            + self.scale.as_ref().map_or(0, Scale::errors)
     }
 }

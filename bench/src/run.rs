@@ -14,8 +14,8 @@ use crate::error::BenchError;
 use crate::machine::Header;
 use crate::output::{Output, note};
 use crate::phases::{
-    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, overload, people, purge, sign_on,
-    slots, targets, timing, users,
+    audit, day, etcd, failover, flood, gate, idle, import, lane, manifest, memory, overload, people, purge, scale,
+    sign_on, slots, targets, timing, users,
 };
 use crate::report::Report;
 use crate::sample::Sample;
@@ -110,6 +110,9 @@ pub async fn run(args: &Args) -> Result<u64, BenchError> {
     }
     if args.wants(Phase::Users) {
         run.users(&config).await?;
+    }
+    if args.wants(Phase::Scale) {
+        run.scale().await?;
     }
     output.document(&run.report)?;
     Ok(run.report.errors())
@@ -265,6 +268,13 @@ impl Run<'_> {
             targets::measure((&self.program, &self.dir), (&self.population, &self.supply), self.args).await?;
         self.output.text(&targets::to_text(&measured))?;
         self.report.targets = Some(measured);
+        Ok(())
+    }
+
+    async fn scale(&mut self) -> Result<(), BenchError> {
+        let measured = scale::measure(&self.program, &self.dir, &self.supply, self.args).await;
+        self.output.text(&measured.to_text())?;
+        self.report.scale = Some(measured);
         Ok(())
     }
 

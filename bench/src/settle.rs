@@ -14,7 +14,7 @@ const QUIET: Duration = Duration::from_millis(1_200);
 /// All nodes together use less than this at rest.
 const RESTING_CORES: f64 = 0.3;
 /// How long a node waits before it commits its index.
-const INDEX_COMMIT_DELAY: Duration = Duration::from_secs(5);
+pub const INDEX_COMMIT_DELAY: Duration = Duration::from_secs(5);
 /// It is measured then even so, and said.
 const MAX: Duration = Duration::from_secs(60);
 

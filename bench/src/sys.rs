@@ -10,6 +10,8 @@ pub enum Signal {
     Interrupt,
     Terminate,
     Kill,
+    Stop,
+    Continue,
 }
 
 /// Sends a signal to a process; one that has gone already is no error.
@@ -19,6 +21,8 @@ pub fn send(pid: u32, signal: Signal) {
         Signal::Interrupt => libc::SIGINT,
         Signal::Terminate => libc::SIGTERM,
         Signal::Kill => libc::SIGKILL,
+        Signal::Stop => libc::SIGSTOP,
+        Signal::Continue => libc::SIGCONT,
     };
     // 0 and 1 would mean others than the process that was started.
     if let Ok(pid) = libc::pid_t::try_from(pid)

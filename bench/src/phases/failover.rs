@@ -17,7 +17,7 @@ use crate::settle::settle;
 use crate::work::Supply;
 
 /// The group whose leader is killed, and to which all writes go.
-const GROUP: GroupId = GroupId::Records(0);
+pub const GROUP: GroupId = GroupId::Records(0);
 /// Writes go on for this long before the kill.
 const BEFORE: Duration = Duration::from_millis(500);
 /// Without a write acknowledged for so long, the cluster did not recover.
@@ -84,7 +84,8 @@ pub async fn measure(
     })
 }
 
-fn median_and_max(mut values: Vec<f64>) -> (f64, f64) {
+/// Both are 0 without values.
+pub fn median_and_max(mut values: Vec<f64>) -> (f64, f64) {
     values.sort_by(f64::total_cmp);
     let (Some(low), Some(high)) = (values.get(values.len().saturating_sub(1) / 2), values.get(values.len() / 2)) else {
         return (0.0, 0.0);
@@ -202,7 +203,7 @@ async fn writes(client: Client, supply: Arc<Supply>, slots: Arc<SlotMap>, killed
 }
 
 /// A write whose record belongs to the group: where it goes follows from its request id.
-fn to_group(client: &Client, supply: &Supply, slots: &SlotMap) -> v1::CreateLookoutRequest {
+pub fn to_group(client: &Client, supply: &Supply, slots: &SlotMap) -> v1::CreateLookoutRequest {
     loop {
         let id = client.new_request_id();
         if slots.owns(GROUP, RecordId::of_request(id).slot()) {

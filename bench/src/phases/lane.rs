@@ -47,6 +47,16 @@ pub struct Loaded {
     seconds: f64,
 }
 
+impl Loaded {
+    /// Fails if a row was rejected.
+    pub fn require_all(&self) -> Result<(), BenchError> {
+        match self.rejected {
+            0 => Ok(()),
+            rejected => Err(BenchError::read(self.source.as_str(), format!("{rejected} rows were rejected"))),
+        }
+    }
+}
+
 /// Inspections at one rate.
 #[derive(Debug, Serialize)]
 pub struct Rate {

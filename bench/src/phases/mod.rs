@@ -14,6 +14,7 @@ pub mod memory;
 pub mod overload;
 pub mod people;
 pub mod purge;
+pub mod scale;
 pub mod sign_on;
 pub mod slots;
 pub mod targets;

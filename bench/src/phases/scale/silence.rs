@@ -1,0 +1,67 @@
+//! Stops a leader with SIGSTOP, which leaves its connections open, and times the next write through each other node.
+
+use std::time::{Duration, Instant};
+
+use futures_util::TryFutureExt;
+use futures_util::future::try_join_all;
+use model::slots::SlotMap;
+
+use super::GROUPS;
+use super::results::{Limit, Scale};
+use super::setup::{Setup, retry};
+use super::traffic::lane_at;
+use crate::error::BenchError;
+use crate::phases::failover::{GROUP, leader, median_and_max, to_group};
+use crate::settle::settle;
+use crate::sys::{Signal, send};
+use crate::work::Supply;
+
+/// Time for all threads to stop, so that the old leader cannot take the write. It is part of the result.
+const STOPPING: Duration = Duration::from_millis(50);
+
+/// A process that is stopped until this is dropped.
+struct Stopped(u32);
+
+impl Stopped {
+    fn new(pid: u32) -> Self {
+        send(pid, Signal::Stop);
+        Self(pid)
+    }
+}
+
+impl Drop for Stopped {
+    fn drop(&mut self) {
+        send(self.0, Signal::Continue);
+    }
+}
+
+pub(super) async fn measure(setup: &Setup<'_>, supply: &Supply, results: &mut Scale) -> Result<(), BenchError> {
+    let (cluster, slots) = (setup.sharded("silence", GROUPS).await?, SlotMap::even(GROUPS));
+    let lanes = cluster.nodes().iter().map(|node| lane_at(&cluster, node)).collect::<Result<Vec<_>, _>>()?;
+    let (work, mut tries) = ("silent leader", Vec::new());
+    for number in 1..=setup.args.failovers {
+        for lane in &lanes {
+            retry(|| lane.create_lookout(to_group(lane, supply, &slots))).await?;
+        }
+        tokio::time::sleep(setup.args.times().0).await;
+        settle(&cluster).await?;
+        let id = leader(&cluster, &GROUP.to_string()).await?;
+        let node = cluster.nodes().iter().find(|node| node.id == id);
+        let node = node.ok_or_else(|| BenchError::Cluster(format!("leader {id} is not in the ready file")))?;
+        let (begun, _stopped) = (Instant::now(), Stopped::new(node.pid));
+        tokio::time::sleep(STOPPING).await;
+        let others = lanes.iter().zip(cluster.nodes()).filter(|(_, node)| node.id != id);
+        let writes = others.map(|(lane, _)| {
+            lane.create_lookout(to_group(lane, supply, &slots)).map_ok(move |_| begun.elapsed().as_secs_f64())
+        });
+        let seconds: Vec<f64> = try_join_all(writes).await?;
+        let first = seconds.iter().copied().fold(f64::NAN, f64::min);
+        results.figure(work, &format!("try {number}, seconds to the next write"), first);
+        results.figure(work, &format!("try {number}, seconds until both other nodes wrote"), median_and_max(seconds).1);
+        tries.push(first);
+    }
+    let (median, slowest) = median_and_max(tries);
+    results.target(work, "seconds to the next write, median", Limit::Under(1.0), median);
+    results.target(work, "seconds to the next write, slowest", Limit::Under(1.0), slowest);
+    Ok(())
+}

@@ -143,6 +143,8 @@ pub fn aims(bug: KnownBug) -> &'static [&'static str] {
         Bug::BackupWithoutBarrier | Bug::LanesNotMended => &["Restored"],
         Bug::PurgeTooEarly | Bug::PurgeIgnoresHold | Bug::RestoreResurrects => &["Retained"],
         Bug::NoOtherLogStandsIn => &["Available", "Live", "Islands"],
+        Bug::SkippedShard | Bug::StaleRoute => &["Complete"],
+        Bug::WatchMarkIgnored => &["Dated"],
         Bug::ReceiptNamesTheHomeLog => &["NoUnauditedAnswer"],
         Bug::TokensStayBehind | Bug::EveryCopyAnswers => &["NoMissedLookout", "TwoWorlds"],
     }
@@ -188,6 +190,10 @@ fn kept_world(bug: KnownBug) -> Option<&'static str> {
         }
         KnownBug::PurgeTooEarly | KnownBug::PurgeIgnoresHold | KnownBug::RestoreResurrects => {
             Some(include_str!("../worlds/purges-race-holds-and-moves.json"))
+        }
+        KnownBug::SkippedShard => Some(include_str!("../worlds/a-port-reaches-a-shard-only-through-mirrors.json")),
+        KnownBug::StaleRoute | KnownBug::WatchMarkIgnored => {
+            Some(include_str!("../worlds/a-mirror-lags-through-a-move.json"))
         }
         _ => None,
     }

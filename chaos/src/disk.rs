@@ -62,6 +62,7 @@ struct Control {
     /// A sync takes so many microseconds, drawn between the two.
     sync_us: (u64, u64),
     full: bool,
+    stalls_mirrors: bool,
     /// After so many received pieces of a snapshot the driver is told.
     pieces_until_cut: Option<u64>,
     cut: bool,
@@ -71,8 +72,15 @@ struct Control {
 impl Disk {
     /// An empty disk.
     pub fn new(node: u64, rng: Rng, sync_us: (u64, u64), sight: Sight) -> Self {
-        let control =
-            Control { rng, sync_us, full: false, pieces_until_cut: None, cut: false, spools: Default::default() };
+        let control = Control {
+            rng,
+            sync_us,
+            full: false,
+            stalls_mirrors: false,
+            pieces_until_cut: None,
+            cut: false,
+            spools: Default::default(),
+        };
         let (memory, control) = (MemoryEngine::default(), Arc::new(Mutex::new(control)));
         Self { node, memory, control, sight, brink: Brink::default() }
     }
@@ -94,6 +102,16 @@ impl Disk {
     /// Fills it up, or makes room again.
     pub fn set_full(&self, full: bool) {
         self.control().full = full;
+    }
+
+    /// Makes the syncs of records mirrors hang, or lets them finish.
+    pub fn stall_mirrors(&self, stalls: bool) {
+        self.control().stalls_mirrors = stalls;
+    }
+
+    /// The side that has the complete mirror of a group.
+    fn mirror_side(&self, group: GroupId) -> Option<u8> {
+        self.memory.read_file(&format!("mirror-{group}")).ok()??.first().copied()
     }
 
     /// Asks to be told when so many pieces of a snapshot have come, or no more to be told.
@@ -136,8 +154,17 @@ impl Disk {
 
     /// What a state holds now: the keys of its records' versions, what is linked, notices, and its leaves.
     pub fn holds(&self, group: GroupId) -> Holds {
+        self.holds_in(group, self.memory.state(group).ok().map(|store| store as Arc<dyn Store>))
+    }
+
+    /// The same of a mirror.
+    pub fn mirror_holds(&self, group: GroupId) -> Holds {
+        self.holds_in(group, self.mirror_side(group).and_then(|side| self.memory.mirror(group, side).ok()))
+    }
+
+    fn holds_in(&self, group: GroupId, store: Option<Arc<dyn Store>>) -> Holds {
         let mut holds = Holds::default();
-        if let Ok(store) = self.memory.state(group) {
+        if let Some(store) = store {
             holds.remains = self.sight.seen().remains(&*store).unwrap_or_default();
             drop(store.scan(&[0x11], &[0x12], &mut |key, value| {
                 let newest = codec::decode::<StoredRecord>(value).ok().map(|it| (it.header.id, it.header.version));
@@ -233,7 +260,7 @@ impl Engine for Disk {
         Ok(Arc::new(State { disk: self.clone(), group, store }))
     }
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {
-        self.memory.mirror(group, side)
+        Ok(Arc::new(Mirror { disk: self.clone(), group, side, store: self.memory.mirror(group, side)? }))
     }
     fn read_file(&self, name: &str) -> Result<Option<Vec<u8>>> {
         self.memory.read_file(name)
@@ -367,6 +394,42 @@ impl Store for Log {
     }
 }
 
+struct Mirror {
+    disk: Disk,
+    group: GroupId,
+    side: u8,
+    store: Arc<dyn Store>,
+}
+
+impl Before for Mirror {
+    type Behind = dyn Store;
+    fn behind(&self) -> &dyn Store {
+        &*self.store
+    }
+}
+
+impl Store for Mirror {
+    fn write(&self, batch: Batch) -> Result<()> {
+        self.disk.room()?;
+        let is_complete = self.disk.mirror_side(self.group) == Some(self.side);
+        self.disk.sight.write_mirror((self.disk.node, self.group, self.side), is_complete, &*self.store, batch)
+    }
+    fn sync(&self) -> BoxFuture<'_, Result<()>> {
+        let sync = self.store.sync();
+        Box::pin(async move {
+            self.disk.synced().await;
+            while self.group.is_records() && self.disk.control().stalls_mirrors {
+                tokio::time::sleep(Duration::from_millis(20)).await;
+            }
+            self.disk.room()?;
+            sync.await
+        })
+    }
+    fn view(&self, read: &mut dyn FnMut(&dyn Reader) -> Result<()>) -> Result<()> {
+        self.store.view(read)
+    }
+}
+
 struct State {
     disk: Disk,
     group: GroupId,
@@ -388,7 +451,7 @@ impl Store for State {
             self.disk.brink.reached(Step::Committed);
         }
         self.disk.sight.state_written(self.disk.node, self.group, &batch, &*self.store);
-        self.store.write(batch)?;
+        self.disk.sight.write_replica(self.disk.node, self.group, &*self.store, batch)?;
         if events {
             self.disk.brink.reached(Step::Applied);
         }

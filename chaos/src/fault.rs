@@ -203,6 +203,30 @@ pub enum Kind {
     LoseAuditGroup {
         down_ms: u64,
     },
+    /// An operator rebalances, with the settings of the world.
+    Rebalance {
+        add: Vec<u64>,
+        drain: Vec<u64>,
+    },
+    /// An operator splits a records group.
+    SplitGroup {
+        group: u16,
+    },
+    /// Two or three replicas of a records group lose power, while the directory and an audit group keep their quorums.
+    LoseShard {
+        down_ms: u64,
+    },
+    /// Nothing passes between a node and the replicas of a records group.
+    CutFromShard {
+        node: u64,
+        group: u16,
+        for_ms: u64,
+    },
+    /// Syncs of a node's records mirrors hang, so each stops at its next change.
+    StallMirrors {
+        node: u64,
+        for_ms: u64,
+    },
 }
 
 /// Of a hundred worlds whose nodes all have this program, in so many slots move.
@@ -260,6 +284,13 @@ impl Kind {
             Self::StopMove => "move stopped",
             Self::AddAuditGroup { .. } => "audit group added",
             Self::LoseAuditGroup { .. } => "audit group lost",
+            Self::Rebalance { drain, .. } if !drain.is_empty() => "rebalance that drains a node",
+            Self::Rebalance { add, .. } if !add.is_empty() => "rebalance that adds a node",
+            Self::Rebalance { .. } => "rebalance",
+            Self::SplitGroup { .. } => "group to be split",
+            Self::LoseShard { .. } => "shard lost",
+            Self::CutFromShard { .. } => "node cut off from a shard",
+            Self::StallMirrors { .. } => "mirrors stalled",
         }
     }
 
@@ -281,6 +312,8 @@ impl Kind {
             | Self::AddNode { node, .. }
             | Self::LoseSpool { node, .. }
             | Self::Program { node, .. }
+            | Self::CutFromShard { node, .. }
+            | Self::StallMirrors { node, .. }
             | Self::RemoveNode { node } => *node >= number,
             Self::Partition { a, b, .. } | Self::Delay { a, b, .. } | Self::Hold { a, b, .. } => (*a).max(*b) >= number,
             Self::OneWay { from, to, .. } | Self::Drop { from, to } | Self::HalfOpen { from, to } => {
@@ -289,6 +322,7 @@ impl Kind {
             Self::Isolate { nodes, .. } | Self::Split { nodes, .. } => nodes.iter().any(|node| *node >= number),
             Self::HalfOpenClients { to } | Self::Transfer { to, .. } => *to >= number,
             Self::Place { replaced, .. } => replaced.iter().any(|(_, new)| *new >= number),
+            Self::Rebalance { add, drain } => add.iter().chain(drain).any(|node| *node >= number),
             Self::CrashAll { .. }
             | Self::Night { .. }
             | Self::RotateKeys
@@ -296,6 +330,8 @@ impl Kind {
             | Self::AddGroup
             | Self::AddAuditGroup { .. }
             | Self::LoseAuditGroup { .. }
+            | Self::SplitGroup { .. }
+            | Self::LoseShard { .. }
             | Self::MoveSlots { .. }
             | Self::StopMove => false,
         }
@@ -306,6 +342,7 @@ impl Kind {
         match self {
             Self::Rot { node, .. } | Self::RemoveNode { node } => *node == number,
             Self::Place { replaced, .. } => replaced.iter().any(|(old, _)| *old == number),
+            Self::Rebalance { drain, .. } => drain.contains(&number),
             _ => false,
         }
     }
@@ -314,6 +351,7 @@ impl Kind {
     pub fn brings(&self) -> Vec<u64> {
         match self {
             Self::AddNode { node, .. } => vec![*node],
+            Self::Rebalance { add, .. } => add.clone(),
             Self::Place { replaced, .. } => replaced.iter().map(|(_, new)| *new).collect(),
             _ => Vec::new(),
         }

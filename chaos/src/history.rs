@@ -44,6 +44,9 @@ pub enum Call {
     Certificates,
     Queue,
     Note { request: RequestId, message: v1::ChangeCaseRequest },
+    Issue { document: String },
+    Travels { document: String },
+    GetCrossing { id: String },
 }
 
 /// What a client was told.
@@ -70,6 +73,7 @@ pub enum Answer {
     Accepted(v1::ChangeResponse),
     Certificates(v1::ListPurgeCertificatesResponse),
     Cases(v1::ListCasesResponse),
+    Crossing(Box<v1::GetCrossingResponse>),
 }
 
 /// A question about somebody, with its answer.
@@ -84,6 +88,8 @@ pub struct Operation {
     /// Who asks.
     pub user: String,
     pub call: Call,
+    /// Set if the call need only be answered while this node is healthy, because it asks no other.
+    pub node: Option<u64>,
     /// Place in the order of all beginnings and ends.
     pub begun: u64,
     pub begun_ms: u64,
@@ -124,8 +130,23 @@ impl History {
         let begun = inner.order;
         let number = inner.operations.len();
         event!(self.trace, "call {number} {user} {}", call.name());
-        inner.operations.push(Operation { user: user.to_string(), call, begun, begun_ms, deadline_ms, ended: None });
+        inner.operations.push(Operation {
+            user: user.to_string(),
+            call,
+            node: None,
+            begun,
+            begun_ms,
+            deadline_ms,
+            ended: None,
+        });
         number
+    }
+
+    /// Notes that a call goes to one node alone.
+    pub fn aim(&self, number: usize, node: u64) {
+        if let Some(operation) = self.inner().operations.get_mut(number) {
+            operation.node = Some(node);
+        }
     }
 
     /// A call has ended.
@@ -178,6 +199,7 @@ fn digest(answer: &Answer) -> u64 {
         Answer::Versions(it) => it.encode_to_vec(),
         Answer::Certificates(it) => it.encode_to_vec(),
         Answer::Cases(it) => it.encode_to_vec(),
+        Answer::Crossing(it) => it.encode_to_vec(),
         Answer::Done => Vec::new(),
     };
     let mut hasher = DefaultHasher::new();
@@ -220,6 +242,9 @@ impl Call {
             Self::Certificates => "list of certificates",
             Self::Queue => "secondary queue",
             Self::Note { .. } => "note on a case",
+            Self::Issue { .. } => "entry of a passport",
+            Self::Travels { .. } => "list of a passport's crossings",
+            Self::GetCrossing { .. } => "get of a crossing",
         }
     }
 }

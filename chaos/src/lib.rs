@@ -23,6 +23,7 @@ pub mod people;
 pub mod pool;
 pub mod process;
 pub mod rng;
+pub mod sharding;
 pub mod sight;
 pub mod totals;
 pub mod trace;

@@ -42,6 +42,9 @@ enum Command {
         /// Begin no more seeds after so many minutes
         #[arg(long)]
         minutes: Option<u64>,
+        /// Only the seeds of sharded worlds, which start at 10101
+        #[arg(long)]
+        sharded: bool,
     },
     /// Runs one seed, and prints its world and the hash of its trace
     Replay {
@@ -94,6 +97,9 @@ enum Command {
     World { seed: u64 },
     /// Runs each seed in two processes and compares the hashes of their traces (Replayable)
     Twice {
+        /// Only the seeds of sharded worlds, which start at 10101
+        #[arg(long)]
+        sharded: bool,
         #[arg(long, default_value_t = 20)]
         seeds: u64,
         #[arg(long, default_value_t = 1)]
@@ -108,6 +114,9 @@ enum Command {
     },
     /// Says what the seeds that this program has passed reached
     Report {
+        /// Only the seeds of sharded worlds, which start at 10101
+        #[arg(long)]
+        sharded: bool,
         #[arg(long, default_value_t = 500)]
         seeds: u64,
         #[arg(long, default_value_t = 1)]
@@ -139,12 +148,12 @@ type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;
 
 fn run(command: Command) -> Result<bool> {
     match command {
-        Command::Run { seeds, first_seed, minutes } => {
+        Command::Run { seeds, first_seed, minutes, sharded } => {
             let until = minutes.map(|minutes| Instant::now() + Duration::from_secs(60 * minutes));
-            many(first_seed, Some(seeds), until)
+            many(first_seed, sharded, Some(seeds), until)
         }
         Command::Soak { hours, first_seed } => {
-            many(first_seed, None, Some(Instant::now() + Duration::from_secs_f64(hours * 3_600.0)))
+            many(first_seed, false, None, Some(Instant::now() + Duration::from_secs_f64(hours * 3_600.0)))
         }
         Command::Replay { seed, verbose, log, bug } => replay(World::of(seed), verbose, log, bug),
         Command::Scenario { file, verbose, log, bug } => {
@@ -166,8 +175,8 @@ fn run(command: Command) -> Result<bool> {
             say(&serde_json::to_string_pretty(&World::of(seed))?)?;
             Ok(true)
         }
-        Command::Report { seeds, first_seed } => report(first_seed, seeds),
-        Command::Twice { seeds, first_seed } => twice(first_seed, seeds),
+        Command::Report { seeds, first_seed, sharded } => report(first_seed, sharded, seeds),
+        Command::Twice { seeds, first_seed, sharded } => twice(first_seed, sharded, seeds),
         Command::One { seed, bug, world_on_stdin } => {
             plant(bug)?;
             let world = if world_on_stdin {
@@ -225,13 +234,18 @@ fn replay(world: World, verbose: bool, log: Option<String>, bug: Option<String>)
     Ok(outcome.passed())
 }
 
-fn many(first_seed: u64, seeds: Option<u64>, until: Option<Instant>) -> Result<bool> {
+/// So many seeds from one on: all, or those of sharded worlds.
+fn chosen(first: u64, sharded: bool, count: u64) -> impl Iterator<Item = u64> {
+    let first = if sharded { first.max(chaos::sharding::FIRST_SEED) } else { first };
+    (first..u64::MAX).filter(move |seed| !sharded || World::of(*seed).sharded.is_some()).take(count as usize)
+}
+
+fn many(first_seed: u64, sharded: bool, seeds: Option<u64>, until: Option<Instant>) -> Result<bool> {
     let mut ledger = Ledger::open()?;
     let mut totals = Totals::default();
     let mut failed: Option<Outcome> = None;
-    let last = seeds.map_or(u64::MAX, |seeds| first_seed.saturating_add(seeds));
-    let known: Vec<u64> =
-        (first_seed..last).take_while(|seed| seeds.is_some() || ledger.passed(*seed).is_some()).collect();
+    let all = || chosen(first_seed, sharded, seeds.unwrap_or(u64::MAX));
+    let known: Vec<u64> = all().take_while(|seed| seeds.is_some() || ledger.passed(*seed).is_some()).collect();
     for seed in known.iter().filter(|seed| ledger.passed(**seed).is_some()) {
         ledger.passed(*seed).into_iter().for_each(|outcome| totals.add(outcome));
     }
@@ -240,7 +254,7 @@ fn many(first_seed: u64, seeds: Option<u64>, until: Option<Instant>) -> Result<b
     }
     let passed: std::collections::BTreeSet<u64> =
         known.into_iter().filter(|seed| ledger.passed(*seed).is_some()).collect();
-    let jobs = (first_seed..last)
+    let jobs = all()
         .filter(|seed| !passed.contains(seed))
         .take_while(|_| until.is_none_or(|until| Instant::now() < until))
         .map(Job::seed);
@@ -270,17 +284,20 @@ fn many(first_seed: u64, seeds: Option<u64>, until: Option<Instant>) -> Result<b
     Ok(false)
 }
 
-fn twice(first_seed: u64, seeds: u64) -> Result<bool> {
+fn twice(first_seed: u64, sharded: bool, seeds: u64) -> Result<bool> {
     let mut first: std::collections::BTreeMap<u64, Outcome> = Default::default();
     let (mut equal, mut different) = (0, Vec::new());
-    pool::run((first_seed..first_seed + seeds).flat_map(|seed| [Job::seed(seed), Job::seed(seed)]), |job, outcome| {
-        match first.remove(&job.seed) {
-            None => drop(first.insert(job.seed, outcome)),
-            Some(other) if !outcome.trace_hash.is_empty() && other.trace_hash == outcome.trace_hash => equal += 1,
-            Some(_) => different.push(job.seed),
-        }
-        true
-    })?;
+    pool::run(
+        chosen(first_seed, sharded, seeds).flat_map(|seed| [Job::seed(seed), Job::seed(seed)]),
+        |job, outcome| {
+            match first.remove(&job.seed) {
+                None => drop(first.insert(job.seed, outcome)),
+                Some(other) if !outcome.trace_hash.is_empty() && other.trace_hash == outcome.trace_hash => equal += 1,
+                Some(_) => different.push(job.seed),
+            }
+            true
+        },
+    )?;
     say(&format!("{equal} pairs of equal hashes, {} different", different.len()))?;
     for seed in &different {
         say(&format!("seed {seed} DIFFERS: compare `replay {seed} --verbose` of two processes"))?;
@@ -288,10 +305,10 @@ fn twice(first_seed: u64, seeds: u64) -> Result<bool> {
     Ok(different.is_empty() && equal == seeds)
 }
 
-fn report(first_seed: u64, seeds: u64) -> Result<bool> {
+fn report(first_seed: u64, sharded: bool, seeds: u64) -> Result<bool> {
     let ledger = Ledger::open()?;
     let mut totals = Totals::default();
-    (first_seed..first_seed + seeds).filter_map(|seed| ledger.passed(seed)).for_each(|outcome| totals.add(outcome));
+    chosen(first_seed, sharded, seeds).filter_map(|seed| ledger.passed(seed)).for_each(|outcome| totals.add(outcome));
     if totals.seeds == 0 {
         say(
             "this program has passed none of these seeds yet; run them first: cargo run --release -p chaos -- run --seeds 500",
@@ -303,7 +320,10 @@ fn report(first_seed: u64, seeds: u64) -> Result<bool> {
     for (mark, (seeds, times)) in &totals.marks {
         say(&format!("{seeds:>8} {times:>10}  {mark}"))?;
     }
-    let missing = chaos::marks::missing(&totals);
+    let missing = match sharded {
+        true => Vec::from_iter(chaos::marks::SHARDED.iter().copied().filter(|it| !totals.marks.contains_key(*it))),
+        false => chaos::marks::missing(&totals),
+    };
     for mark in &missing {
         say(&format!("{:>8} {:>10}  {mark}: NOT REACHED", 0, 0))?;
     }

@@ -148,6 +148,29 @@ pub const RECORD_KEEPING: &[&str] = &[
     "two officers' notes conflicted",
 ];
 
+/// What a long run of sharded worlds must reach.
+pub const SHARDED: &[&str] = &[
+    "a bad passport was left to a later check",
+    "a bad passport was referred",
+    "a document was found later",
+    "a lane named a missing history",
+    "a lane went on without a shard",
+    "a mirror was compared",
+    "a record that moved",
+    "a replica was deleted",
+    "a split was accepted",
+    "answered by an island",
+    "fault: mirrors stalled",
+    "fault: node cut off from a shard",
+    "fault: rebalance that adds a node",
+    "fault: rebalance that drains a node",
+    "fault: shard lost",
+    "get of a crossing",
+    "rebalanced",
+    "rebalanced after an upgrade",
+    "the backups of several nodes were restored",
+];
+
 /// Those that were not reached.
 pub fn missing(totals: &Totals) -> Vec<&'static str> {
     MUST_REACH.iter().chain(RECORD_KEEPING).copied().filter(|mark| !totals.marks.contains_key(*mark)).collect()

@@ -62,7 +62,10 @@ fn candidates(world: &World) -> Vec<World> {
     fewer(|world| {
         // The last node, if no fault names it, and as long as three are left.
         let names_it = |fault: &crate::fault::Fault| fault.kind.names(world.nodes);
-        if world.nodes <= 3 || world.faults.iter().any(names_it) {
+        if world.nodes <= 3
+            || (world.sharded.is_some() && (world.nodes == 4 || world.is_port(world.nodes)))
+            || world.faults.iter().any(names_it)
+        {
             return false;
         }
         world.nodes -= 1;

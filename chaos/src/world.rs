@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fault::{self, Fault};
 use crate::rng::Rng;
+use crate::sharding::{self, Sharding};
 
 /// What a run is made of. The same world gives the same run.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -52,7 +53,7 @@ pub struct World {
     /// Whether nodes begin with the oldest program, and are upgraded.
     #[serde(default)]
     pub upgraded: bool,
-    /// Whether its first two nodes keep backups.
+    /// Whether its first two nodes keep backups; in a sharded world, all of them.
     #[serde(default)]
     pub backed_up: bool,
     /// Whether lookouts on one subject differ in their action, so that it matters which of them a short answer shows.
@@ -61,6 +62,9 @@ pub struct World {
     /// Whether two officers load old crossings, hold and purge them, and write to the same secondary inspections.
     #[serde(default)]
     pub record_keeping: bool,
+    /// Set if the cluster is rebalanced to three replicas per group.
+    #[serde(default)]
+    pub sharded: Option<Sharding>,
     /// The list that subjects are taken from has so many.
     pub subjects: u64,
     pub clients: Clients,
@@ -155,6 +159,7 @@ impl World {
             backed_up: Rng::new(seed, 19).percent(BACKED_UP_PERCENT),
             mixed_actions: true,
             record_keeping: false,
+            sharded: None,
             work_ms: *rng.pick(&[0, 1, 5, 30]).unwrap_or(&0),
             clocks: Vec::new(),
             subjects: *rng.pick(&[60, 150, 300]).unwrap_or(&60),
@@ -225,8 +230,14 @@ impl World {
             (world.record_keeping, world.backed_up) = (true, true);
             world.faults.extend(fault::early_midnight(&world, &mut Rng::new(seed, 22)));
         }
+        sharding::draw(&mut world);
         world.faults.sort_by_key(|fault| fault.at_ms);
         world
+    }
+
+    /// Whether a node stands at a port.
+    pub fn is_port(&self, node: u64) -> bool {
+        self.port.is_some_and(|port| port.node == node) || self.sharded.as_ref().is_some_and(|it| it.port == Some(node))
     }
 
     /// Whether a node has spools: one that is to be removed or replaced would take its evidence with it.
@@ -317,8 +328,11 @@ impl fmt::Display for World {
         if let Some(Port { node, spared }) = self.port {
             writeln!(f, "  islands; the port's node is {node}, and is spared: {spared}")?;
         }
+        if let Some(sharding) = &self.sharded {
+            writeln!(f, "  {sharding:?}")?;
+        }
         if self.backed_up {
-            writeln!(f, "  nodes 1 and 2 keep backups")?;
+            writeln!(f, "  {} keep backups", if self.sharded.is_some() { "all nodes" } else { "nodes 1 and 2" })?;
         }
         if self.record_keeping {
             writeln!(f, "  two officers hold and purge records, and share secondary inspections")?;

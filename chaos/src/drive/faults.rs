@@ -27,6 +27,7 @@ pub(super) enum Heal {
     Release(u64, u64),
     Sync(u64),
     Room(u64),
+    Mirrors(u64),
     Clock(u64, i64),
     /// A machine that stood still asks for the time.
     Woken(u64),
@@ -99,7 +100,9 @@ impl Driver {
             // Whoever is cut off is looked at as it is.
             Heal::Reconnect(_) | Heal::Uncut(_) | Heal::Spared(_) => Vec::new(),
             Heal::Latency(a, b) | Heal::Release(a, b) => vec![*a, *b],
-            Heal::Sync(node) | Heal::Room(node) | Heal::Clock(node, _) | Heal::Woken(node) => vec![*node],
+            Heal::Sync(node) | Heal::Mirrors(node) | Heal::Room(node) | Heal::Clock(node, _) | Heal::Woken(node) => {
+                vec![*node]
+            }
         };
         if !nodes.is_empty() {
             self.disturb(&nodes, at);
@@ -130,6 +133,7 @@ impl Driver {
                     node.disk.set_full(false);
                 }
             }
+            Heal::Mirrors(node) => self.nodes.get(&node).into_iter().for_each(|it| it.disk.stall_mirrors(false)),
             Heal::Uncut(node) => {
                 if let Some(node) = self.nodes.get(&node) {
                     node.disk.cut_after_pieces(None);
@@ -312,6 +316,7 @@ impl Driver {
                 }
             }
             Kind::Rot { node, group, number } => {
+                let group = group.map(|group| self.held_like(node, group));
                 let rotted = self.nodes.get(&node).and_then(|node| node.disk.rot(Kind::which(group), number));
                 if rotted.is_none() {
                     return false;
@@ -337,6 +342,7 @@ impl Driver {
             Kind::Redeliver { node } => return self.redeliver(node),
             Kind::Forge { node } => return self.forge(node, now),
             Kind::Transfer { group, to } => {
+                let to = self.holder_like(to, group);
                 self.disturb(&[], now);
                 self.orders.give(Order::Transfer { group, to });
             }
@@ -366,6 +372,26 @@ impl Driver {
                     self.crash(sim, voter.0, Left::Nothing, true, now + down_ms);
                 }
                 return !voters.is_empty();
+            }
+            Kind::Rebalance { add, drain } => {
+                add.iter().for_each(|new| self.start_new(sim, *new, now));
+                self.orders.give(Order::Rebalance { add, drain });
+            }
+            Kind::SplitGroup { group } => self.orders.give(Order::Split { group }),
+            Kind::LoseShard { down_ms } => {
+                let lost = self.losable_replicas();
+                lost.iter().for_each(|node| self.crash(sim, *node, Left::Nothing, true, now + down_ms));
+                return !lost.is_empty();
+            }
+            Kind::CutFromShard { node, group, for_ms } => {
+                let holders = self.voters().remove(&GroupId::Records(group)).unwrap_or_default();
+                for holder in holders.into_iter().filter(|holder| *holder != node) {
+                    self.harm(sim, Kind::Partition { a: node, b: holder, for_ms }, now);
+                }
+            }
+            Kind::StallMirrors { node, for_ms } => {
+                self.nodes.get(&node).into_iter().for_each(|host| host.disk.stall_mirrors(true));
+                self.heal_at(now + for_ms, Heal::Mirrors(node));
             }
             Kind::RotateKeys => self.orders.give(Order::RotateKeys),
             Kind::AddNode { node, learner } => {

@@ -1,6 +1,7 @@
 //! One run of a world: the nodes, the clients and the network, a millisecond at a time, with the faults as they come due.
 
 mod faults;
+mod shards;
 mod steady;
 
 use faults::Heal;
@@ -76,12 +77,16 @@ pub struct Run {
     pub sight: Sight,
     /// Members of each group at the end, and where each live node stands in it.
     pub stands: Vec<Stand>,
+    /// The same of the mirrors.
+    pub mirrors: Vec<Stand>,
     /// By node, the highest values that its queues had.
     pub queues: BTreeMap<u64, BTreeMap<String, f64>>,
     /// By node, how many records its indexes held at the end.
     pub indexes: BTreeMap<u64, BTreeMap<String, f64>>,
     /// Spans of time in which a quorum of every group was well, and had been for a while.
     pub steady: Vec<Steady>,
+    /// Spans of time in which a records group was down, and lanes had to go on without it.
+    pub bridged: Vec<Steady>,
     /// By node, when its machine stood still, from and to.
     pub stood: BTreeMap<u64, Vec<(u64, u64)>>,
     /// By node, where it kept backups.
@@ -156,16 +161,32 @@ pub fn run(world: World, trace: Trace) -> Run {
             break;
         }
     }
-    let stands = driver.stands();
+    let (stands, mirrors) = (driver.stands(false), driver.stands(true));
     let queues = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().queues.clone())).collect();
     let indexes = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().indexes.clone())).collect();
     let stood = driver.nodes.iter().map(|(id, node)| (*id, node.stood.clone())).collect();
     let closed = driver.closed_ms.is_some();
     driver.end();
-    let Driver { trace, history, sight, steady, office, vaults, .. } = driver;
+    let Driver { trace, history, sight, steady, bridged, office, vaults, .. } = driver;
     drop(sim);
     let (subjects, travellers) = (office.subjects, office.travellers);
-    Run { world, trace, history, sight, stands, queues, indexes, steady, stood, vaults, closed, subjects, travellers }
+    Run {
+        world,
+        trace,
+        history,
+        sight,
+        stands,
+        mirrors,
+        queues,
+        indexes,
+        steady,
+        bridged,
+        stood,
+        vaults,
+        closed,
+        subjects,
+        travellers,
+    }
 }
 
 struct Driver {
@@ -189,6 +210,7 @@ struct Driver {
     /// Until when something was wrong that is not one node's.
     disturbed_ms: u64,
     steady: Vec<Steady>,
+    bridged: Vec<Steady>,
     /// Messages that were in an outbox, to be delivered again.
     posted: Vec<model::outbox::Posted>,
     next_node: u64,
@@ -210,6 +232,9 @@ impl Driver {
     fn new(world: Arc<World>, trace: Trace) -> Self {
         let history = History::new(trace.clone());
         let sight = Sight::new(trace.clone());
+        if world.sharded.is_some() {
+            sight.expect_mirrors();
+        }
         let office = Office::new(world.clone(), history.clone(), trace.clone());
         let next_node = world.faults.iter().flat_map(|fault| fault.kind.brings()).fold(world.nodes, u64::max) + 1;
         let early_ms = world.faults.iter().find_map(|fault| match fault.kind {
@@ -219,7 +244,7 @@ impl Driver {
         Self {
             rng: Rng::new(world.seed, 4),
             faults: world.faults.iter().cloned().collect(),
-            vaults: (1..=2).filter(|_| world.backed_up).map(|node| (node, Vault::new(trace.clone()))).collect(),
+            vaults: BTreeMap::new(),
             world,
             trace,
             history,
@@ -234,6 +259,7 @@ impl Driver {
             walls: Vec::new(),
             disturbed_ms: 0,
             steady: Vec::new(),
+            bridged: Vec::new(),
             posted: Vec::new(),
             next_node,
             early_ms: early_ms.unwrap_or(0),
@@ -319,6 +345,9 @@ impl Driver {
             stood: Vec::new(),
             bridge,
         };
+        if self.world.backed_up && (id <= 2 || self.world.sharded.is_some()) {
+            self.vaults.insert(id, Vault::new(self.trace.clone()));
+        }
         self.nodes.insert(id, node);
     }
 
@@ -483,10 +512,13 @@ impl Driver {
 
     /// Operators take a damaged node out and another one in.
     fn replace(&mut self, sim: &mut Sim<'_>, id: u64, now: u64) {
-        self.orders.give(Order::Remove { node: id });
         let fresh = self.next_node;
         self.next_node += 1;
         self.start_new(sim, fresh, now);
+        if self.world.sharded.is_some() {
+            return self.orders.give(Order::Rebalance { add: vec![fresh], drain: vec![id] });
+        }
+        self.orders.give(Order::Remove { node: id });
         self.orders.give(Order::Add { node: fresh, learner: false });
     }
 
@@ -516,15 +548,16 @@ impl Driver {
         }
     }
 
-    /// How the replicas stand now.
-    fn stands(&self) -> Vec<Stand> {
+    /// How the replicas, or the mirrors, stand now.
+    fn stands(&self, of_mirrors: bool) -> Vec<Stand> {
         let mut stands = Vec::new();
         for node in self.nodes.values() {
             let Some(groups) = node.slot.inside().groups.clone() else { continue };
-            for group in groups.iter() {
+            for group in groups.iter().filter(|group| group.is_mirror() == of_mirrors) {
                 let outbox = group.read(|state| state.outbox_length(1_000)).unwrap_or(0);
                 let digest = self.sight.seen().replica(node.id, group.id()).and_then(|(_, digest)| digest);
-                let (status, holds) = (group.status(), node.disk.holds(group.id()));
+                let holds = if of_mirrors { node.disk.mirror_holds(group.id()) } else { node.disk.holds(group.id()) };
+                let status = group.status();
                 stands.push(Stand { node: node.id, group: group.id(), status, outbox, holds, digest });
             }
         }

@@ -27,6 +27,13 @@ pub struct Steady {
     pub well: BTreeSet<u64>,
 }
 
+fn extend(spans: &mut Vec<Steady>, well: BTreeSet<u64>, now: u64) {
+    match spans.last_mut() {
+        Some(last) if last.to_ms + 40 >= now && last.well == well => last.to_ms = now,
+        _ => spans.push(Steady { from_ms: now, to_ms: now, well }),
+    }
+}
+
 impl Driver {
     /// Notes the spans in which enough nodes are well, and have been for a while, that everything must be answered.
     pub(super) fn look_at_steadiness(&mut self, now: u64) {
@@ -71,17 +78,19 @@ impl Driver {
         };
         // Another stands in for an audit group that was added.
         match groups.iter().find(is_lost) {
-            Some(lost) if lost.id() <= FIRST => return,
+            Some(lost) if lost.id() <= FIRST => {
+                if self.world.sharded.is_some() && self.must_bridge_a_shard(&well) {
+                    extend(&mut self.bridged, well, now);
+                }
+                return;
+            }
             Some(lost) if !lost.status().voters.is_empty() => self.trace.mark("steady without an audit group"),
             _ => {}
         }
         if serving < members.len() {
             self.trace.mark("steady while a node was away");
         }
-        match self.steady.last_mut() {
-            Some(last) if last.to_ms + 40 >= now && last.well == well => last.to_ms = now,
-            _ => self.steady.push(Steady { from_ms: now, to_ms: now, well }),
-        }
+        extend(&mut self.steady, well, now);
     }
 
     /// Whether some node knows of a move that is not over.
@@ -97,7 +106,7 @@ impl Driver {
         let committed = self.sight.seen().committed.clone();
         let up = self.nodes.values().filter(|node| node.meant == Meant::Up);
         up.filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
-            groups.iter().any(|group| {
+            groups.iter().filter(|group| !group.is_mirror()).any(|group| {
                 committed.get(&group.id()).is_some_and(|index| group.status().applied < *index)
                     || group.read(|state| state.outbox_length(1)).is_ok_and(|messages| messages > 0)
             })

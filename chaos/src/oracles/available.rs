@@ -1,5 +1,6 @@
 //! Available: primary queries are answered within their deadline while a quorum of every group is well and has been for a
 //! while, however the other nodes fare. That a port is answered without one is judged in [`super::islands`].
+//! In a sharded cluster, lanes are also answered, and their decisions taken, while a records group is down.
 
 use std::collections::BTreeSet;
 
@@ -19,9 +20,14 @@ pub(super) const SKEW_MS: u64 = 500;
 
 /// The time without trouble that all of a call lies in, if it does: everything must work there.
 pub(super) fn steady_time<'a>(case: &Case<'a>, operation: &Operation) -> Option<&'a Steady> {
+    span_of(&case.run.steady, operation)
+}
+
+fn span_of<'a>(spans: &'a [Steady], operation: &Operation) -> Option<&'a Steady> {
     let must_end = operation.begun_ms + operation.deadline_ms;
     let ended = operation.ended.as_ref().map_or(must_end, |(_, at, _)| *at);
-    case.run.steady.iter().find(|span| span.from_ms <= operation.begun_ms && ended <= span.to_ms)
+    let span = spans.iter().find(|span| span.from_ms <= operation.begun_ms && ended <= span.to_ms);
+    span.filter(|span| operation.node.is_none_or(|node| span.well.contains(&node)))
 }
 
 /// Whether what was taken away from the caller during the call ended the session that it had begun.
@@ -61,16 +67,21 @@ fn told(answer: &Answer) -> Option<(bool, &v1::AuditRef)> {
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = super::islands::available(case);
     for (number, operation) in case.operations.iter().enumerate() {
+        let bridged = span_of(&case.run.bridged, operation);
         let is_judged = match &operation.call {
             Call::Screen { message } => message.freshness != "linearizable",
             Call::Inspect { .. } => true,
+            Call::Dispose { .. } => bridged.is_some(),
             _ => false,
         };
         // The port asks one node alone, whether it is there or not.
         if !is_judged || operation.user == crate::people::PORT_CHIEF {
             continue;
         }
-        let Some(steady) = steady_time(case, operation) else { continue };
+        let Some(steady) = steady_time(case, operation).or(bridged) else { continue };
+        if bridged.is_some() {
+            case.run.trace.mark("a lane went on without a shard");
+        }
         match &operation.ended {
             None => {
                 found.push((operation.begun_ms, format!("question {number} of {} was never answered", operation.user)))

@@ -7,11 +7,12 @@ use model::audit::event::EventPayload;
 use model::audit::leaf::{Leaf, receipt_of};
 use model::audit::merkle::Hash;
 use model::ids::{GroupId, from_hex};
+use model::island::carries_decision;
 use model::seal::{Keyring, Scope};
 use prost::Message;
 use sha2::{Digest, Sha256};
 
-use crate::history::{Answer, Operation};
+use crate::history::{Answer, Call, Operation};
 use crate::sight::Seen;
 
 /// An event, opened.
@@ -117,7 +118,17 @@ impl Evidence {
     /// Whether an island decided on a call.
     pub fn is_decided_alone(&self, operation: &Operation) -> bool {
         self.of_primary(operation).is_some_and(Event::is_decided_alone)
-            || matches!(operation.answer(), Some(Answer::Disposed(answer)) if answer.pending)
+            || (matches!(operation.answer(), Some(Answer::Disposed(answer)) if answer.pending)
+                && !self.is_deferred(operation))
+    }
+
+    /// Whether connected nodes alone took a decision whose records group was down. They have none of an island's excuses.
+    fn is_deferred(&self, operation: &Operation) -> bool {
+        let Call::Dispose { request, .. } = &operation.call else { return false };
+        let own = Vec::from_iter(
+            self.events().filter(|it| it.leaf.header.id == request.0 && carries_decision(&it.leaf.header)),
+        );
+        !own.is_empty() && own.iter().all(|event| event.leaf.spooled.is_none())
     }
 
     /// All events.
@@ -150,6 +161,9 @@ fn bodies(answer: &Answer) -> Vec<(v1::AuditRef, Vec<u8>)> {
         }
         Answer::Crossed(it) => {
             vec![(receipt(&it.audit), v1::CrossingsResponse { audit: None, ..it.clone() }.encode_to_vec())]
+        }
+        Answer::Crossing(it) => {
+            vec![(receipt(&it.audit), v1::GetCrossingResponse { audit: None, ..(**it).clone() }.encode_to_vec())]
         }
         Answer::Walked(it) => {
             vec![(receipt(&it.audit), v1::LinksResponse { audit: None, ..it.clone() }.encode_to_vec())]

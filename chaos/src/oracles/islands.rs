@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{Purpose, RecordId};
+use model::ids::{GroupId, Purpose, RecordId};
 use model::record::RecordState;
 use model::screen::Score;
 use search::{PreparedQuery, PreparedRecord, Scorer};
@@ -23,16 +23,18 @@ const GAP_MAX_MS: u64 = 2_000;
 
 pub(super) fn judge(case: &Case<'_>) -> Findings {
     let mut found = chains(case);
-    let mut told: BTreeMap<u64, BTreeSet<(RecordId, u64)>> = BTreeMap::new();
+    let mut told: BTreeMap<(GroupId, u64), BTreeSet<(RecordId, u64)>> = BTreeMap::new();
     for event in case.evidence.events() {
         let Some(late) = &event.payload.late else { continue };
-        case.run.trace.mark(if event.payload.results.is_empty() {
+        case.run.trace.mark(if !late.documents.is_empty() {
+            "a document was found later"
+        } else if event.payload.results.is_empty() {
             "a revoked officer on an island"
         } else {
             "a late hit"
         });
         let results = event.payload.results.iter().map(|result| (RecordId(result.id), result.version));
-        if told.insert(late.answer, results.collect()).is_some() {
+        if told.insert((event.group, late.answer), results.collect()).is_some() {
             found.push((event.applied_ms, format!("event {} is judged twice", late.answer)));
         }
     }
@@ -41,7 +43,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             continue;
         };
         case.run.trace.mark(if event.is_decided_alone() { "answered by an island" } else { "released by the spools" });
-        let told = told.remove(&event.leaf.index).unwrap_or_default();
+        let told = told.remove(&(event.group, event.leaf.index)).unwrap_or_default();
         if !case.follows_from_positions(event) {
             continue;
         }

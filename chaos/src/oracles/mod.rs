@@ -5,6 +5,7 @@ mod append_only_audit;
 mod available;
 pub mod bounds;
 mod case_log;
+mod complete;
 pub mod dated;
 mod deadlines;
 mod durable;
@@ -17,12 +18,14 @@ mod linearizable;
 mod links;
 mod live;
 mod moved;
+mod no_false_clear;
 mod no_missed_lookout;
 mod no_unaudited_answer;
 mod no_unauthorised_byte;
 mod notices;
 mod outbox_once;
 mod overridden;
+mod placed;
 mod powers;
 mod restored;
 mod retained;
@@ -118,7 +121,7 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         evidence: &evidence,
         powers: &powers,
     };
-    let oracles: [(&'static str, Judge); 30] = [
+    let oracles: [(&'static str, Judge); 33] = [
         ("SameState", same_state::judge),
         ("Durable", durable::judge),
         ("Sealed", sealed::judge),
@@ -141,6 +144,9 @@ pub fn judge(run: &Run) -> Vec<Violation> {
         ("Islands", islands::judge),
         ("Links", links::judge),
         ("Moved", moved::judge),
+        ("Placed", placed::judge),
+        ("Complete", complete::judge),
+        ("NoFalseClear", no_false_clear::judge),
         ("Restored", restored::judge),
         ("Retained", retained::judge),
         ("CaseLog", case_log::judge),

@@ -169,7 +169,7 @@ fn told_of_hidden(case: &Case<'_>, operation: &Operation) -> Option<String> {
 /// that others are asked from.
 fn compartments(case: &Case<'_>) -> Findings {
     let mut found = Vec::new();
-    for stand in case.run.stands.iter().filter(|stand| stand.group.is_records()) {
+    for stand in case.run.stands.iter().chain(&case.run.mirrors).filter(|stand| stand.group.is_records()) {
         let mut newest: BTreeMap<RecordId, u64> = BTreeMap::new();
         newest.extend(stand.holds.versions.iter().copied());
         let in_force = newest.into_iter().filter_map(|key| case.seen.versions.get(&key)).filter(|seen| {

@@ -221,11 +221,13 @@ pub fn function_of(operation: &Operation) -> Option<Function> {
     Some(match &operation.call {
         Call::Inspect { .. } => Function::PrimaryQuery,
         Call::Dispose { .. } => Function::CrossingRecord,
-        Call::Crossings { .. } | Call::Archive => Function::QueryHistory,
+        Call::Crossings { .. } | Call::Archive | Call::Travels { .. } | Call::GetCrossing { .. } => {
+            Function::QueryHistory
+        }
         Call::Hold { .. } => Function::LegalHold,
         Call::Purge { .. } | Call::Certificates => Function::RetentionManage,
         Call::Queue | Call::Note { .. } => Function::SecondaryInspect,
-        Call::Link { .. } => Function::RecordCreate,
+        Call::Link { .. } | Call::Issue { .. } => Function::RecordCreate,
         Call::EndLink { .. } => Function::RecordRemove,
         Call::Walk { .. } => Function::RecordView,
         Call::Advance { .. } => Function::LookoutUpdate,
@@ -254,6 +256,7 @@ pub fn decided_at(case: &Case<'_>, operation: &Operation) -> UnixMillis {
         Some(Answer::Screened(answer)) => answer.audit.as_ref(),
         Some(Answer::Inspected(answer)) => answer.audit.as_ref(),
         Some(Answer::Crossed(answer)) => answer.audit.as_ref(),
+        Some(Answer::Crossing(answer)) => answer.audit.as_ref(),
         Some(Answer::Walked(answer)) => answer.audit.as_ref(),
         Some(Answer::Record(answer)) => answer.audit.as_ref(),
         Some(Answer::Listed(answer)) => answer.audit.as_ref(),

@@ -1,15 +1,16 @@
 //! Restored: a backup has all that was committed when it was asked for, whatever befell its node. What is restored of one moment has every
 //! version of every record up to there, in the group that answers for it, and has lost no event on its way. Groups of any moments, of any
 //! nodes, are made to agree: every lane goes on where its receiver stands.
+//! The backups of a sharded cluster are restored together, and its last ones cover every group.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::backup::{Plan, Wish};
 use model::ids::{GroupId, NodeId, SlotId};
 use model::outbox::{Destination, Lane};
 use model::scale::Holdings;
-use node::backup::{Archive, BackupError, Found, Picks, rehearse};
+use node::backup::{Archive, BackupError, Found, Picks, pick, rehearse};
 use raft::restore::{RestoreError, Restoring};
 use raft::storage::memory::MemoryEngine;
 
@@ -53,6 +54,14 @@ fn judged(case: &Case<'_>) -> Judged {
             all.push(found);
         }
     }
+    let is_sharded = case.run.world.sharded.is_some();
+    if is_sharded && case.run.world.backed_up && case.run.closed {
+        let (restored, plan) = restore(&pick(&all, &wish())?)??;
+        lost_no_event(&plan)?;
+        has_all_records(case, &restored, &plan)?;
+        lanes_go_on(&restored)?;
+        case.run.trace.mark("the backups of several nodes were restored");
+    }
     let mut moment = |among: &[&Found]| {
         let mut found = Found::clone(rng.pick(among)?);
         found.chain.0.truncate(rng.between(1, found.chain.0.len() as u64) as usize);
@@ -67,9 +76,9 @@ fn judged(case: &Case<'_>) -> Judged {
     };
     for _ in 0..MOMENTS {
         let Some(found) = moment(&all.iter().collect::<Vec<_>>()) else { return Ok(()) };
-        let (restored, plan) = restore(&groups(&found).into_iter().map(|group| (group, found.clone())).collect())??;
-        if let Some(lost) = plan.may_be_lost.iter().find(|sentence| sentence.contains("lost on their way")) {
-            return Err(format!("of one moment: {lost}").into());
+        let Some((restored, plan)) = restore_moment(case, &found, &all)? else { continue };
+        if !is_partial(case, &found) {
+            lost_no_event(&plan)?;
         }
         has_all_records(case, &restored, &plan)?;
         lanes_go_on(&restored)?;
@@ -78,10 +87,9 @@ fn judged(case: &Case<'_>) -> Judged {
     let of_any = |group: GroupId| {
         Some((group, moment(&all.iter().filter(|it| it.chain.state(group).is_some()).collect::<Vec<_>>())?))
     };
-    let picks =
-        all.iter().map(groups).max_by_key(Vec::len).unwrap_or_default().into_iter().filter_map(of_any).collect();
+    let picks = all.iter().flat_map(groups).collect::<BTreeSet<_>>().into_iter().filter_map(of_any).collect();
     match restore(&picks)? {
-        Err(BackupError::Restore(RestoreError::Slots(_))) if !case.seen.adoptions.is_empty() => {}
+        Err(error) if is_of_unequal_times(case, &error) => {}
         Err(BackupError::Refused(why)) if why.contains("under a key that the directory") => {}
         restored => {
             lanes_go_on(&restored?.0)?;
@@ -91,11 +99,51 @@ fn judged(case: &Case<'_>) -> Judged {
     Ok(())
 }
 
-pub(super) fn restore(picks: &Picks) -> Judged<Result<(Restoring, Plan), BackupError>> {
+fn lost_no_event(plan: &Plan) -> Judged {
+    let lost = plan.may_be_lost.iter().find(|sentence| sentence.contains("lost on their way"));
+    lost.map_or(Ok(()), |lost| Err(format!("of one moment: {lost}").into()))
+}
+
+/// Whether a backup says that it needs those of other nodes.
+fn is_partial(case: &Case<'_>, found: &Found) -> bool {
+    case.run.world.sharded.is_some() && found.chain.last().is_some_and(|(_, last)| !last.behind.is_empty())
+}
+
+/// Whether a restore was refused because a slot moved between its backups, or a shard had none yet.
+fn is_of_unequal_times(case: &Case<'_>, error: &BackupError) -> bool {
+    match error {
+        BackupError::Restore(RestoreError::Slots(_)) => !case.seen.adoptions.is_empty(),
+        BackupError::Refused(why) => case.run.world.sharded.is_some() && why.contains("there is no backup of"),
+        _ => false,
+    }
+}
+
+/// Restores a backup; a partial one together with all others as they were then. None if those are rightly refused.
+pub(super) fn restore_moment(case: &Case<'_>, found: &Found, all: &[Found]) -> Judged<Option<(Restoring, Plan)>> {
+    let (last, manifest) = found.chain.last().ok_or("a backup has no manifest")?;
+    if !is_partial(case, found) {
+        return Ok(Some(restore(&manifest.groups.keys().map(|group| (*group, found.clone())).collect())??));
+    }
+    let written_ms = |digest| case.run.vaults.values().map(|vault| vault.written_ms(digest)).max();
+    let mut then = all.to_vec();
+    then.retain_mut(|other| {
+        other.chain.0.retain(|(digest, _)| written_ms(*digest) <= written_ms(*last));
+        !other.chain.0.is_empty()
+    });
+    match restore(&pick(&then, &wish())?)? {
+        Err(error) if is_of_unequal_times(case, &error) => Ok(None),
+        restored => Ok(Some(restored?)),
+    }
+}
+
+fn wish() -> Wish {
     let members = [(NodeId(1_000), "restored:1".to_string())].into();
-    let wish = Wish { reason: String::new(), planned: Default::default(), members, turned_back: BTreeMap::new() };
+    Wish { reason: String::new(), planned: Default::default(), members, turned_back: BTreeMap::new() }
+}
+
+fn restore(picks: &Picks) -> Judged<Result<(Restoring, Plan), BackupError>> {
     let runtime = tokio::runtime::Builder::new_current_thread().build()?;
-    Ok(runtime.block_on(rehearse(Arc::new(MemoryEngine::default()), picks, wish, &|_, _| {})))
+    Ok(runtime.block_on(rehearse(Arc::new(MemoryEngine::default()), picks, wish(), &|_, _| {})))
 }
 
 pub(super) fn holdings(restored: &Restoring) -> Judged<Holdings> {

@@ -1,6 +1,7 @@
 //! What passes through the disks of all nodes, and what must always hold of it: Raft's own invariants, equal states at equal
 //! positions, logs that only grow. Kept as it happens, so that a violation is found at the millisecond in which it happens.
 
+mod mirrors;
 mod purges;
 mod rules;
 mod seen;
@@ -153,6 +154,7 @@ impl Sight {
     pub fn lost(&self, node: u64) {
         let mut seen = self.seen();
         seen.written_votes.remove(&node);
+        seen.watch_sets.iter_mut().for_each(|sets| sets.forget(node));
         seen.replicas.retain(|(of, _), _| *of != node);
     }
 
@@ -183,6 +185,7 @@ impl Sight {
         let now = self.trace.now_ms();
         let mut seen = self.seen();
         seen.snapshots_installed += 1;
+        seen.watch_sets.iter_mut().for_each(|sets| sets.forget(node));
         if let Some((at, voters)) = members_of(state) {
             seen.members.entry((node, group)).or_default().insert(at, voters);
         }
@@ -202,6 +205,14 @@ impl Sight {
     pub fn state_written(&self, node: u64, group: GroupId, batch: &Batch, state: &dyn Reader) {
         let now = self.trace.now_ms();
         let mut seen = self.seen();
+        if matches!(&batch[..], [Op::DeleteRange(from, to)] if *from == [0] && *to == [0xff]) {
+            // The replica may start again from the first entry. Its vote stays.
+            event!(self.trace, "deleted {node} {group}");
+            self.trace.mark("a replica was deleted");
+            seen.members.remove(&(node, group));
+            seen.replicas.insert((node, group), Replica { digest: Some(0), ..Replica::default() });
+            return;
+        }
         let mut replica = seen.replicas.get(&(node, group)).cloned().unwrap_or_default();
         let mut moved = false;
         let mut indexes: BTreeMap<(RecordId, u64), u64> = BTreeMap::new();

@@ -15,6 +15,7 @@ use model::time::UnixMillis;
 use raft::StoredVote;
 use raft::storage::memory::Which;
 
+use super::mirrors::WatchSets;
 use super::{SeenPurge, Violation};
 
 /// A version of a record, and the log entry that made it.
@@ -125,6 +126,8 @@ pub struct Seen {
     pub(super) members: BTreeMap<(u64, GroupId), BTreeMap<u64, Voters>>,
     pub(super) written_votes: BTreeMap<u64, Vec<(GroupId, StoredVote)>>,
     pub(super) rotted: BTreeSet<(u64, Which)>,
+    /// None in a world without mirrors.
+    pub(super) watch_sets: Option<WatchSets>,
 }
 
 impl Seen {

@@ -20,6 +20,11 @@ pub(super) fn is_at_the_lane(desk: &Desk) -> bool {
 /// One encounter.
 pub(super) async fn encounter(desk: &mut Desk) {
     let message = inspection(desk);
+    encounter_of(desk, message).await;
+}
+
+/// One encounter with these travellers.
+pub(super) async fn encounter_of(desk: &mut Desk, message: v1::InspectRequest) {
     let number = desk.office.history.begin(&desk.user, deadline(), Call::Inspect { message: message.clone() });
     let told = desk.client.inspect(message.clone()).await.map(Box::new);
     let decided = told.as_ref().ok().map(|answer| disposition(&message, answer));

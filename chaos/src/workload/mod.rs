@@ -14,6 +14,7 @@ mod officer;
 pub mod operator;
 mod personnel;
 pub mod port;
+pub mod regulars;
 mod retention;
 mod secondary;
 mod stranger;
@@ -147,6 +148,12 @@ struct Desk {
 }
 
 impl Desk {
+    /// Another desk in the same session, with a random stream of its own.
+    fn beside(&self, number: u64) -> Self {
+        let rng = Rng::new(self.rng.clone().number(), number);
+        Self { office: self.office.clone(), client: self.client.clone(), user: self.user.clone(), rng, calls: 0 }
+    }
+
     /// Waits a drawn time before the next call; false when the day is over.
     async fn next(&mut self) -> bool {
         let longest = self.office.world.clients.pause_ms;
@@ -283,7 +290,7 @@ fn config_of(world: &World, user: &str, nodes: Vec<u64>, deadline: Duration) -> 
     let purpose = if world.gated { people::purpose_of(user) } else { PURPOSE };
     Config {
         deadline,
-        attempt: Duration::from_millis(1_000),
+        attempt: if user == regulars::READER { deadline } else { Duration::from_millis(1_000) },
         attempt_write: Duration::from_millis(2_000),
         ..Config::new(endpoints, user, people::agency_of(user), people::STATION, purpose)
     }
@@ -300,6 +307,22 @@ async fn keep_records(desk: Desk, means: Means) {
         Desk { office: desk.office.clone(), client: desk.client.clone(), user: desk.user.clone(), rng, calls: 0 };
     drop(tokio::spawn(secondary::work(other, colleague.clone())));
     retention::work(desk, colleague, means).await;
+}
+
+/// The first agency and the first officer also look after the regulars: a ceremony has no room for more accounts.
+fn start_regulars(role: Role, mut desk: Desk, means: &Means) {
+    match role {
+        Role::Agency => drop(tokio::spawn(regulars::issue(desk))),
+        Role::Officer => {
+            if !desk.office.world.gated
+                && let Some(client) = client_of(&desk.office.world, regulars::READER, means, QUESTION_DEADLINE)
+            {
+                (desk.client, desk.user) = (client, regulars::READER.into());
+            }
+            drop(tokio::spawn(regulars::cross(desk)));
+        }
+        _ => {}
+    }
 }
 
 /// Runs the people of one process.
@@ -319,6 +342,9 @@ pub async fn work(office: Office, staff: Vec<(Role, u64)>, means: Means) {
         };
         let rng = Rng::new(office.world.seed, mix(role as u64 + 10, number));
         let desk = Desk { office: office.clone(), client, user, rng, calls: 0 };
+        if office.world.sharded.is_some() && number == 0 {
+            start_regulars(role, desk.beside(0), &means);
+        }
         drop(match role {
             Role::Officer => tokio::spawn(officer::work(desk)),
             Role::Agency => tokio::spawn(agency::work(desk, number)),

@@ -30,18 +30,28 @@ pub enum Order {
     AddAuditGroup { number: u16, region: u64 },
     Move { to: u16, slots: String },
     StopMove,
+    Rebalance { add: Vec<u64>, drain: Vec<u64> },
+    Split { group: u16 },
 }
 
 impl Order {
     /// Whether it changes who votes or leads.
     pub fn changes(&self) -> bool {
-        matches!(self, Self::Transfer { .. } | Self::Add { .. } | Self::Remove { .. } | Self::Place { .. })
+        matches!(
+            self,
+            Self::Transfer { .. }
+                | Self::Add { .. }
+                | Self::Remove { .. }
+                | Self::Place { .. }
+                | Self::Rebalance { .. }
+        )
     }
 
     /// The nodes that are switched off when it is carried out.
     pub fn removes(&self) -> Vec<u64> {
         match self {
             Self::Remove { node } => vec![*node],
+            Self::Rebalance { drain, .. } => drain.clone(),
             Self::Place { replaced, .. } => replaced.iter().map(|(old, _)| *old).collect(),
             _ => Vec::new(),
         }
@@ -80,6 +90,16 @@ impl Orders {
     pub fn changes_pending(&self) -> bool {
         let desk = self.desk();
         desk.changing || desk.waiting.iter().any(Order::changes)
+    }
+
+    /// Ends when the first rebalance gives way to a drain. It may be waiting for the damaged node that is to be drained.
+    async fn superseded(&self, order: &Order) {
+        if *order != (Order::Rebalance { add: Vec::new(), drain: Vec::new() }) {
+            std::future::pending::<()>().await;
+        }
+        while self.desk().waiting.iter().all(|next| next.removes().is_empty()) {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
 
     /// Whether something is under way or waits.
@@ -131,7 +151,11 @@ pub async fn work(office: Office, orders: Orders, means: Means) {
             tokio::time::sleep(Duration::from_millis(20)).await;
             continue;
         };
-        let done = carry_out(&office, &client, &order).await;
+        let done = tokio::select! {
+            biased;
+            done = carry_out(&office, &client, &order) => done,
+            () = orders.superseded(&order) => false,
+        };
         event!(office.trace, "order {order:?} {done}");
         office.trace.mark(if done { "order carried out" } else { "order given up" });
         let mut desk = orders.desk();
@@ -146,10 +170,11 @@ const ATTEMPTS: u64 = 40;
 async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
     let attempts = match order {
         Order::Add { .. } | Order::Remove { .. } | Order::Place { .. } | Order::AddGroup => ATTEMPTS,
+        Order::Rebalance { .. } => ATTEMPTS * 2,
         // Its region may have no node left.
         Order::AddAuditGroup { .. } => ATTEMPTS / 4,
         // It is refused while the one before is under way, and other orders wait.
-        Order::Move { .. } => ATTEMPTS / 4,
+        Order::Move { .. } | Order::Split { .. } => ATTEMPTS / 4,
         _ => 1,
     };
     for tried in 0..attempts {
@@ -164,7 +189,8 @@ async fn carry_out(office: &Office, client: &Client, order: &Order) -> bool {
         if let Ok(told) = told {
             office.history.end(number, told.map(|()| Answer::Done));
         }
-        if done || is_too_new {
+        // A rebalance raises the level itself, and may reach a node that has not heard of that.
+        if done || (is_too_new && !matches!(order, Order::Rebalance { .. })) {
             return done;
         }
         tokio::time::sleep(Duration::from_millis(500)).await;
@@ -214,17 +240,51 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
         Order::Place { voters, replaced } => {
             let (add, remove) = replaced.iter().map(|(old, new)| (host::address(*new), *old)).unzip();
             let wish = v1::PlacementRequest { voters: *voters, add, remove, ..Default::default() };
-            let (nodes, leaving) = (client.per_endpoint(Duration::from_secs(2)), order.removes());
-            // Given again, it goes to one that stays: without a gate, a node that has left holds a change for longer than this operator waits.
-            let staying = (1..).zip(&nodes).filter(|(node, _)| !leaving.contains(node)).map(|(_, client)| client);
-            let through = if tried > 0 && !leaving.is_empty() { staying.cycle().nth(tried as usize) } else { None };
-            let applied = through.unwrap_or(client).apply_placement(wish).await?;
-            let is_reached = |now: v1::PlacementResponse| now.id == applied.id && now.state == "reached";
-            // As the command line does: a node that is being removed hears no more of how it goes on.
-            while !join_all(nodes.iter().map(Client::placement_status)).await.into_iter().flatten().any(is_reached) {
-                tokio::time::sleep(Duration::from_millis(500)).await;
-            }
+            let applied = contact(client, order, tried).apply_placement(wish).await?;
+            reached(client, &applied.id).await;
             Ok(())
         }
+        Order::Rebalance { add, drain } => {
+            let (through, sharding) = (contact(client, order, tried), office.world.sharded.clone().unwrap_or_default());
+            if office.world.upgraded {
+                // If the level stays too low, the rebalance says so.
+                drop(through.raise_level(v1::RaiseLevelRequest { level: Level::NEWEST.0.into() }).await);
+            }
+            let nodes = Vec::from_iter(sharding.port.filter(|_| sharding.port_has_documents));
+            let request = v1::RebalanceRequest {
+                add: add.iter().copied().map(host::address).collect(),
+                drain: drain.clone(),
+                require_issuer_record: Some(sharding.requires_issuer_record),
+                documents_at: Some(v1::NodeIds { nodes }),
+                ..Default::default()
+            };
+            let applied = through.rebalance(request).await?;
+            reached(client, &applied.id).await;
+            office.trace.mark(if office.world.upgraded { "rebalanced after an upgrade" } else { "rebalanced" });
+            Ok(())
+        }
+        Order::Split { group } => {
+            client.split_group(v1::SplitGroupRequest { group: GroupId::Records(*group).to_string() }).await?;
+            office.trace.mark("a split was accepted");
+            Ok(())
+        }
+    }
+}
+
+/// A repeated order goes to a node that stays: without a gate, one that has left holds a change for longer than this
+/// operator waits.
+fn contact(client: &Client, order: &Order, tried: u64) -> Client {
+    let (nodes, leaving) = (client.per_endpoint(Duration::from_secs(2)), order.removes());
+    let staying = (1..).zip(&nodes).filter(|(node, _)| !leaving.contains(node)).map(|(_, client)| client);
+    let through = if tried > 0 && !leaving.is_empty() { staying.cycle().nth(tried as usize) } else { None };
+    through.unwrap_or(client).clone()
+}
+
+/// Asks every node, as the command line does: one that is being removed hears no more of the progress.
+async fn reached(client: &Client, id: &str) {
+    let nodes = client.per_endpoint(Duration::from_secs(2));
+    let is_reached = |now: v1::PlacementResponse| now.id == id && now.state == "reached";
+    while !join_all(nodes.iter().map(Client::placement_status)).await.into_iter().flatten().any(is_reached) {
+        tokio::time::sleep(Duration::from_millis(500)).await;
     }
 }

@@ -12,18 +12,23 @@ use super::holds::Hold;
 use super::moved_after;
 use crate::host::keyring;
 use crate::oracles::Case;
-use crate::oracles::restored::{Judged, has_all_records, holdings, restore};
+use crate::oracles::restored::{Judged, has_all_records, holdings, restore_moment};
 use crate::rng::Rng;
 
 /// Restores the first backup that has a record which was purged later, and a random other one: if possible, one with a
 /// record which was held later.
 pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
-    let mut backups = Vec::new();
+    let (mut backups, mut all) = (Vec::new(), Vec::new());
+    // A node copies the ledgers of remote groups without a barrier, so they are current only once all is quiet.
+    let is_current = |node: u64| {
+        case.run.world.sharded.is_none() || (case.run.closed && case.run.stands.iter().any(|it| it.node == node))
+    };
     let vaults = case.run.vaults.iter().filter(|(node, _)| !case.seen.rotted(**node) && !case.seen.purges.is_empty());
-    for (_, vault) in vaults {
+    for (_, vault) in vaults.filter(|(node, _)| is_current(**node)) {
         let archive = Archive { vault: Arc::new(vault.unpruned()), ring: Arc::new(keyring()) };
         for name in archive.backups()? {
             let (Some(found), None) = archive.find(&name)? else { continue };
+            all.push(found.clone());
             for (at, (digest, manifest)) in found.chain.0.iter().enumerate() {
                 let (written_ms, ledger_ms) = (vault.written_ms(*digest), vault.newest_begun_ms());
                 let later =
@@ -44,7 +49,7 @@ pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
     let other = others
         .into_iter()
         .max_by_key(|it| holds.iter().any(|hold| it.keeps(case, hold) && hold.begun_ms > it.written_ms));
-    [first].into_iter().chain(other).try_for_each(|it| it.check(case, holds))
+    [first].into_iter().chain(other).try_for_each(|it| it.check(case, holds, &all))
 }
 
 /// Whether a backup includes the log entry that created a record.
@@ -68,10 +73,9 @@ impl Backup {
         has_record && hold.released_ms.is_none() && hold.acknowledged_ms < self.ledger_ms
     }
 
-    fn check(&self, case: &Case<'_>, holds: &[Hold<'_>]) -> Judged {
+    fn check(&self, case: &Case<'_>, holds: &[Hold<'_>], all: &[Found]) -> Judged {
         let Self { found, written_ms, ledger_ms, purged_later } = self;
-        let (_, manifest) = found.chain.last().ok_or("a backup has no manifest")?;
-        let (restored, plan) = restore(&manifest.groups.keys().map(|group| (*group, found.clone())).collect())??;
+        let Some((restored, plan)) = restore_moment(case, found, all)? else { return Ok(()) };
         has_all_records(case, &restored, &plan)?;
         let holdings = holdings(&restored)?;
         for group in restored.groups().filter(|group| group.is_records()) {

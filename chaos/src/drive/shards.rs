@@ -1,0 +1,87 @@
+//! Where the replicas are, for the faults that aim at them and for the time in which lanes must do without them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::ids::GroupId;
+use model::storage::tables::WATCH_MARKS;
+use raft::groups::Groups;
+
+use super::Driver;
+
+type Voters = BTreeMap<GroupId, BTreeSet<u64>>;
+
+fn has_quorum(voters: &BTreeSet<u64>, is_up: &dyn Fn(u64) -> bool) -> bool {
+    voters.iter().filter(|voter| is_up(**voter)).count() * 2 > voters.len()
+}
+
+/// Whether the directory and some audit group have a quorum.
+fn can_answer(voters: &Voters, is_up: &dyn Fn(u64) -> bool) -> bool {
+    voters.get(&GroupId::Directory).is_some_and(|voters| has_quorum(voters, is_up))
+        && voters.range(GroupId::Audit(0)..).any(|(_, voters)| has_quorum(voters, is_up))
+}
+
+impl Driver {
+    fn groups_of(&self, node: u64) -> Option<Groups> {
+        self.nodes.get(&node)?.slot.inside().groups.clone()
+    }
+
+    /// The voters of each group, by its most advanced copy.
+    pub(super) fn voters(&self) -> Voters {
+        let mut copies = Vec::new();
+        for groups in self.nodes.keys().filter_map(|node| self.groups_of(*node)) {
+            copies.extend(groups.iter().map(|group| (group.id(), group.status())));
+        }
+        copies.sort_by_key(|(_, status)| status.applied);
+        let mut voters = Voters::new();
+        voters.extend(copies.into_iter().map(|(id, status)| (id, status.voters.iter().map(|it| it.0).collect())));
+        voters
+    }
+
+    /// All three replicas of a records group, or else two, without which lanes can still be answered.
+    pub(super) fn losable_replicas(&mut self) -> BTreeSet<u64> {
+        let (voters, mut choices) = (self.voters(), Vec::<BTreeSet<u64>>::new());
+        for (_, all) in voters.iter().filter(|(group, all)| group.is_records() && all.len() == 3) {
+            choices.push(all.clone());
+            choices.extend(all.iter().map(|spared| all - &BTreeSet::from([*spared])));
+        }
+        choices.retain(|lost| !lost.iter().any(|node| self.world.is_port(*node)));
+        choices.retain(|lost| can_answer(&voters, &|node| !lost.contains(&node)));
+        self.rng.shuffle(&mut choices);
+        choices.into_iter().max_by_key(BTreeSet::len).unwrap_or_default()
+    }
+
+    /// The node, or a voter of the group if the node only mirrors it.
+    pub(super) fn holder_like(&mut self, node: u64, group: u32) -> u64 {
+        let Some(group) = GroupId::from_number(group).filter(|group| self.mirrors(node, *group)) else { return node };
+        let voters = Vec::from_iter(self.voters().remove(&group).unwrap_or_default());
+        self.rng.pick(&voters).copied().unwrap_or(node)
+    }
+
+    /// The group, or one that the node holds if it only mirrors that.
+    pub(super) fn held_like(&self, node: u64, group: u32) -> u32 {
+        if !GroupId::from_number(group).is_some_and(|group| self.mirrors(node, group)) {
+            return group;
+        }
+        self.voters().into_keys().rfind(|other| !self.mirrors(node, *other)).map_or(group, |other| other.number())
+    }
+
+    fn mirrors(&self, node: u64, group: GroupId) -> bool {
+        self.groups_of(node).is_some_and(|groups| groups.get(group).is_ok_and(|group| group.is_mirror()))
+    }
+
+    /// Whether these nodes must answer lanes although a records group is down: one of them has reached its watch mark.
+    pub(super) fn must_bridge_a_shard(&self, well: &BTreeSet<u64>) -> bool {
+        let copies = Vec::from_iter(well.iter().filter_map(|node| self.groups_of(*node)));
+        let directory = copies.first().and_then(|groups| groups.get(GroupId::Directory).ok());
+        let marks = directory.and_then(|it| it.read(|state| WATCH_MARKS.get(state.0, &())).ok().flatten());
+        let Some(marks) = marks else { return false };
+        let (voters, is_well) = (self.voters(), |node: u64| well.contains(&node));
+        let lost =
+            Vec::from_iter(voters.iter().filter(|(id, voters)| id.is_records() && !has_quorum(voters, &is_well)));
+        let is_copied = |id: GroupId| {
+            let applied = copies.iter().filter_map(|groups| groups.get(id).ok()).map(|it| it.status().applied).max();
+            marks.0.get(&id).is_some_and(|mark| applied >= Some(*mark))
+        };
+        can_answer(&voters, &is_well) && !lost.is_empty() && lost.iter().all(|(id, _)| is_copied(**id))
+    }
+}

@@ -1,0 +1,115 @@
+//! Worlds with partial replication, and their faults.
+
+use serde::{Deserialize, Serialize};
+
+use crate::drive::STEADY_AFTER_MS;
+use crate::fault::{Fault, Kind};
+use crate::process::Standstill;
+use crate::rng::Rng;
+use crate::world::World;
+
+/// Lower seeds are never sharded, so the worlds of `bug-seeds.txt` do not change.
+pub const FIRST_SEED: u64 = 10_101;
+/// The share of the worlds with four or more nodes.
+const SHARDED_PERCENT: u64 = 40;
+
+/// The settings of a world's rebalances.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Sharding {
+    /// The node that is to hold no group. In a world with islands it is the island's.
+    pub port: Option<u64>,
+    pub port_has_documents: bool,
+    pub requires_issuer_record: bool,
+}
+
+/// Shards some worlds, after everything else was drawn.
+pub fn draw(world: &mut World) {
+    let rng = &mut Rng::new(world.seed, 24);
+    if world.seed < FIRST_SEED || world.nodes < 4 || !rng.percent(SHARDED_PERCENT) {
+        return;
+    }
+    let port = world.port.map(|port| port.node).or(rng.percent(50).then_some(world.nodes));
+    world.sharded =
+        Some(Sharding { port, port_has_documents: rng.percent(25), requires_issuer_record: rng.percent(25) });
+    world.records_groups = world.records_groups.max(if adds_group(world) { 1 } else { 2 });
+    world.calm_ms += 30_000;
+    let (is_upgraded, keeps_audit_loss) = (world.upgraded, rng.percent(30));
+    world.faults.retain(|fault| match fault.kind {
+        // A second rebalance takes their place.
+        Kind::Place { .. } | Kind::RemoveNode { .. } => false,
+        // A damaged node is replaced by a rebalance, which needs the newest level.
+        Kind::Rot { node, .. } => !is_upgraded && Some(node) != port,
+        Kind::LoseAuditGroup { .. } => keeps_audit_loss,
+        _ => true,
+    });
+    let (mut start_ms, end_ms) = (world.settle_ms - 500, world.settle_ms + world.faulty_ms);
+    for fault in world.faults.iter_mut().filter(|it| matches!(it.kind, Kind::Program { .. } | Kind::RaiseLevel)) {
+        fault.at_ms = world.settle_ms + (fault.at_ms - world.settle_ms) / 3;
+        start_ms = start_ms.max(fault.at_ms);
+    }
+    let later = |rng: &mut Rng| rng.between(start_ms + 6_000, end_ms);
+    let mut faults = vec![(start_ms, Kind::Rebalance { add: Vec::new(), drain: Vec::new() })];
+    faults.extend(second_rebalance(world, rng).map(|kind| (later(rng), kind)));
+    let (node, group) = (port.unwrap_or(world.nodes), rng.below(world.records_groups.into()) as u16);
+    faults.extend(growth(world, (node, group), later(rng), rng));
+    if rng.percent(50) {
+        faults.push((later(rng), Kind::CutFromShard { node, group, for_ms: rng.between(2_000, 7_000) }));
+    }
+    if rng.percent(40) {
+        faults.push((later(rng), Kind::LoseShard { down_ms: rng.between(2_000, 7_000) }));
+    }
+    if !world.faults.iter().any(|fault| matches!(fault.kind, Kind::LoseAuditGroup { .. })) && rng.percent(70) {
+        faults.push((end_ms + 8_000, Kind::LoseShard { down_ms: STEADY_AFTER_MS + 7_000 }));
+    }
+    world.faults.extend(faults.into_iter().map(|(at_ms, kind)| Fault { at_ms, kind }));
+}
+
+fn adds_group(world: &World) -> bool {
+    world.faults.iter().any(|fault| fault.kind == Kind::AddGroup)
+}
+
+/// Adds, drains or replaces a core node. A world loses one node at most, and keeps three core nodes.
+fn second_rebalance(world: &World, rng: &mut Rng) -> Option<Kind> {
+    if world.faults.iter().any(|fault| matches!(fault.kind, Kind::Rot { .. })) || rng.percent(40) {
+        return None;
+    }
+    let cores = Vec::from_iter((1..=world.nodes).filter(|node| !world.is_port(*node)));
+    let new = world.faults.iter().flat_map(|fault| fault.kind.brings()).fold(world.nodes, u64::max) + 1;
+    let drain = Vec::from_iter(rng.pick(&cores).copied().filter(|_| rng.percent(60)));
+    let add = Vec::from_iter((drain.is_empty() || cores.len() <= 3 || rng.percent(40)).then_some(new));
+    Some(Kind::Rebalance { add, drain })
+}
+
+/// A split or a move, unless the world has one, and a node whose mirrors lag meanwhile.
+fn growth(world: &World, (node, group): (u64, u16), at_ms: u64, rng: &mut Rng) -> Vec<(u64, Kind)> {
+    let mut faults = Vec::new();
+    if !adds_group(world) && rng.percent(75) {
+        let moved = Kind::MoveSlots { to: group, slots: "384-639".into() };
+        faults.push((at_ms, if rng.percent(60) { Kind::SplitGroup { group } } else { moved }));
+    }
+    if !world.port.is_some_and(|port| port.spared) && rng.percent(60) {
+        let for_ms = rng.between(3_000, 10_000);
+        faults.push((at_ms - 1_500, Kind::StallMirrors { node, for_ms: for_ms + 4_000 }));
+        // Only a node whose clock stood still trusts a route for longer than the old owner keeps its rows.
+        faults.extend(rng.percent(40).then_some((at_ms, Kind::Pause { node, for_ms, how: Standstill::Machine })));
+    }
+    faults
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn sharded_worlds_keep_their_port_and_lose_one_node_at_most() {
+        assert!((1..1_500).all(|seed| World::of(seed).sharded.is_none()));
+        let worlds = Vec::from_iter((FIRST_SEED..FIRST_SEED + 500).map(World::of).filter(|it| it.sharded.is_some()));
+        assert!(worlds.iter().any(|world| world.upgraded) && worlds.iter().any(|world| world.port.is_some()));
+        for world in worlds {
+            let ended =
+                Vec::from_iter((1..=world.nodes).filter(|node| world.faults.iter().any(|it| it.kind.ends(*node))));
+            assert!(ended.len() <= 1 && !ended.iter().any(|node| world.is_port(*node)), "{world}");
+        }
+    }
+}

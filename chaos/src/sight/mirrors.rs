@@ -1,0 +1,117 @@
+//! Mirrored: after every write, a complete mirror has the watch set that the replicas had at its log index. A document's
+//! status is encrypted, so documents are checked at the end instead (`oracles/placed.rs`).
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use model::codec;
+use model::ids::GroupId;
+use model::record::{RecordKind, StoredRecord};
+use model::storage::tables::RECORDS;
+use model::storage::watch;
+use raft::Position;
+use raft::storage::{Batch, Op, Result, Store, keys};
+
+use super::{Sight, hash_of, is_local};
+use crate::event;
+
+/// Digests of watch sets.
+#[derive(Default)]
+pub(super) struct WatchSets {
+    /// By node, group and the side of a mirror. A missing one is computed at the next write.
+    current: BTreeMap<(u64, GroupId, Option<u8>), u64>,
+    at_index: BTreeMap<(GroupId, u64), u64>,
+}
+
+impl WatchSets {
+    /// The node's stores have changed without a write.
+    pub(super) fn forget(&mut self, node: u64) {
+        self.current.retain(|(of, ..), _| *of != node);
+    }
+}
+
+/// 0 for a row that is not compared.
+fn row_digest(group: GroupId, key: &[u8], value: &[u8]) -> u64 {
+    let is_watched = match key.starts_with(RECORDS.tag) {
+        true => codec::decode::<StoredRecord>(value).is_ok_and(|record| record.header.kind == RecordKind::Lookout),
+        false => watch::project(group, &vec![Op::Put(key.to_vec(), value.to_vec())]).is_ok_and(|it| !it.is_empty()),
+    };
+    if is_watched && !is_local(key) { hash_of([key, value]) } else { 0 }
+}
+
+impl Sight {
+    /// Starts comparing watch sets. Worlds without mirrors save the work.
+    pub fn expect_mirrors(&self) {
+        self.seen().watch_sets = Some(WatchSets::default());
+    }
+
+    /// Writes to a replica, and notes its watch set.
+    pub fn write_replica(&self, node: u64, group: GroupId, store: &dyn Store, batch: Batch) -> Result<()> {
+        let reached = self.write_copy((node, group, None), store, batch)?;
+        let mut seen = self.seen();
+        let reached = reached.filter(|_| !seen.damaged(node, group));
+        if let Some((sets, (index, digest))) = seen.watch_sets.as_mut().zip(reached) {
+            sets.at_index.entry((group, index)).or_insert(digest);
+        }
+        Ok(())
+    }
+
+    /// Writes to a mirror, and checks it unless it is still being copied.
+    pub fn write_mirror(
+        &self,
+        (node, group, side): (u64, GroupId, u8),
+        is_complete: bool,
+        store: &dyn Store,
+        batch: Batch,
+    ) -> Result<()> {
+        let reached = self.write_copy((node, group, Some(side)), store, batch)?;
+        let Some((index, digest)) = reached.filter(|_| is_complete) else { return Ok(()) };
+        event!(self.trace, "mirrored {node} {group} {index} {digest:x}");
+        self.trace.mark("a mirror was compared");
+        let mut seen = self.seen();
+        let expected = seen.watch_sets.as_ref().and_then(|sets| sets.at_index.get(&(group, index)).copied());
+        // There is no digest of an index at which only a damaged replica stood.
+        if expected.map_or(!seen.applied.contains_key(&(group, index)), |expected| expected != digest) {
+            let what = format!("{group} at entry {index}: the mirror on node {node} is not a replica's watch set");
+            seen.violated("Mirrored", self.trace.now_ms(), what);
+        }
+        Ok(())
+    }
+
+    /// Returns the copy's log index and digest, if the batch has a position.
+    fn write_copy(
+        &self,
+        copy: (u64, GroupId, Option<u8>),
+        store: &dyn Store,
+        batch: Batch,
+    ) -> Result<Option<(u64, u64)>> {
+        let mut seen = self.seen();
+        let Some(sets) = &mut seen.watch_sets else { return store.write(batch).map(|()| None) };
+        let (mut known, mut changed, mut index) = (sets.current.remove(&copy), BTreeSet::new(), None);
+        for op in &batch {
+            match op {
+                Op::Put(key, value) if key == keys::APPLIED => {
+                    index = codec::decode::<Position>(value).ok().map(|position| position.index());
+                }
+                Op::Put(key, _) | Op::Delete(key) => {
+                    changed.insert(key.clone());
+                }
+                Op::DeleteRange(from, _) => known = known.filter(|_| is_local(from)),
+            }
+        }
+        let of_changed = || {
+            let rows = changed.iter().filter_map(|key| Some(row_digest(copy.1, key, &store.get(key).ok()??)));
+            rows.fold(0, u64::wrapping_add)
+        };
+        let unchanged = known.map(|digest| digest.wrapping_sub(of_changed()));
+        store.write(batch)?;
+        let mut digest = unchanged.map_or(0, |digest| digest.wrapping_add(of_changed()));
+        if unchanged.is_none() {
+            drop(store.scan(&[0], &[0xff], &mut |key, value| {
+                digest = digest.wrapping_add(row_digest(copy.1, key, value));
+                true
+            }));
+        }
+        sets.current.insert(copy, digest);
+        Ok(index.map(|index| (index, digest)))
+    }
+}

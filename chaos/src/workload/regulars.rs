@@ -1,0 +1,135 @@
+//! A few regular travellers in a sharded world. Their passports are entered, they cross, and every node is asked about them.
+
+use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
+
+use client::{ClientError, v1};
+use futures_util::future::join;
+
+use super::{Desk, QUESTION_DEADLINE, lane};
+use crate::history::{Answer, Call};
+
+/// Who asks in a world without accounts. An attempt of this user outlasts a node's wait for a silent group.
+pub(super) const READER: &str = "reader";
+const REGULARS: u64 = 9;
+/// Fewer than a lane shows, so that its history is complete.
+const CROSSINGS_EACH: u64 = 4;
+
+/// What the issuer says of a regular's passport.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Passport {
+    Valid,
+    /// Valid, but issued to another person. Only the issuer record shows that.
+    Borrowed,
+    Stolen,
+}
+
+impl Passport {
+    /// None if the number is not a regular's.
+    pub fn of(document: &str) -> Option<Self> {
+        let number: usize = document.strip_prefix("RGQ")?.parse().ok()?;
+        Some([Self::Valid, Self::Borrowed, Self::Stolen][number % 3])
+    }
+}
+
+fn traveller(number: u64) -> v1::Traveller {
+    v1::Traveller {
+        name: "Quillon Zabrowik".into(),
+        birth_date: "1961-02-03".into(),
+        document: format!("RGQ{:06}", number % REGULARS),
+        document_kind: "passport".into(),
+        document_country: "CAN".into(),
+        ..Default::default()
+    }
+}
+
+fn inspection(first: u64, count: u64) -> v1::InspectRequest {
+    let travellers = (first..first + count).map(traveller).collect();
+    v1::InspectRequest { lane: "4".into(), travellers, ..Default::default() }
+}
+
+/// Enters the passports, some before the rebalance and some after it.
+pub(super) async fn issue(mut desk: Desk) {
+    for number in 0..REGULARS {
+        if !desk.next().await {
+            return;
+        }
+        let shown = traveller(number);
+        let passport = Passport::of(&shown.document);
+        let (name, birth_date) = match passport {
+            Some(Passport::Borrowed) => ("Edith Marsh".to_string(), "1988-11-24".to_string()),
+            _ => (shown.name, shown.birth_date),
+        };
+        let document = Some(v1::TravelDocument {
+            kind: shown.document_kind,
+            number: shown.document.clone(),
+            country: shown.document_country,
+            names: vec![name],
+            birth_date,
+            expires: "2033-01-01".into(),
+            status: if passport == Some(Passport::Stolen) { "stolen" } else { "valid" }.into(),
+            ..Default::default()
+        });
+        let created = desk.client.create_document(v1::CreateDocumentRequest { document, ..Default::default() });
+        desk.call(&desk.client, Call::Issue { document: shown.document }, created, Answer::Changed).await;
+        tokio::time::sleep(Duration::from_millis(500 * number)).await;
+    }
+}
+
+/// Starts the readers of each node, and records the crossings.
+pub(super) async fn cross(mut desk: Desk) {
+    let listed: Arc<Mutex<String>> = Arc::default();
+    for (node, client) in (1..).zip(desk.client.per_endpoint(QUESTION_DEADLINE)) {
+        drop(tokio::spawn(inspect(Desk { client: client.clone(), ..desk.beside(100 + node) }, node)));
+        drop(tokio::spawn(read(Desk { client, ..desk.beside(node) }, node, listed.clone())));
+    }
+    for number in 0..REGULARS * CROSSINGS_EACH {
+        if !desk.next().await {
+            return;
+        }
+        lane::encounter_of(&mut desk, inspection(number, 1)).await;
+        tokio::time::sleep(Duration::from_millis(40 * number)).await;
+    }
+}
+
+/// Inspects regulars at one node. It does not wait for lists, which hang while a mirror lags.
+async fn inspect(mut desk: Desk, node: u64) {
+    while desk.next().await {
+        let message = inspection(desk.rng.below(REGULARS), desk.rng.between(1, 3));
+        let call = Call::Inspect { message: message.clone() };
+        let answer = async { desk.client.inspect(message).await.map(Box::new).map(Answer::Inspected) };
+        ask(&desk, node, call, answer).await;
+        tokio::time::sleep(Duration::from_millis(4 * desk.office.world.clients.pause_ms)).await;
+    }
+}
+
+/// Lists a regular's crossings at one node, and gets the crossing that any node has `listed` last.
+async fn read(mut desk: Desk, node: u64, listed: Arc<Mutex<String>>) {
+    while desk.next().await {
+        let document = traveller(desk.rng.below(REGULARS)).document;
+        let id = listed.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let list = ask(&desk, node, Call::Travels { document: document.clone() }, async {
+            let message = v1::CrossingsRequest { document, page_size: 100, ..Default::default() };
+            let answer = desk.client.crossings(message).await;
+            if let Some(newest) = answer.as_ref().ok().and_then(|answer| answer.crossings.first()) {
+                listed.lock().unwrap_or_else(PoisonError::into_inner).clone_from(&newest.id);
+            }
+            answer.map(Answer::Crossed)
+        });
+        let get = async {
+            if !id.is_empty() {
+                let message = v1::GetCrossingRequest { id: id.clone() };
+                let answer = async { desk.client.get_crossing(message).await.map(Box::new).map(Answer::Crossing) };
+                ask(&desk, node, Call::GetCrossing { id }, answer).await;
+            }
+        };
+        join(list, get).await;
+        tokio::time::sleep(Duration::from_millis(4 * desk.office.world.clients.pause_ms)).await;
+    }
+}
+
+async fn ask(desk: &Desk, node: u64, call: Call, answer: impl Future<Output = Result<Answer, ClientError>>) {
+    let number = desk.office.history.begin(&desk.user, QUESTION_DEADLINE.as_millis() as u64, call);
+    desk.office.history.aim(number, node);
+    desk.office.history.end(number, answer.await);
+}

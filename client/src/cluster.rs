@@ -17,7 +17,12 @@ impl Client {
         self.unary(self.change(), message, rpc::cluster::ADD_NODE).await
     }
 
-    /// Takes a node out of the cluster, for good.
+    /// Brings a damaged or removed node back. Repeat it until the answer waits for nothing.
+    pub async fn readmit_node(&self, message: v1::ReadmitNodeRequest) -> Result<v1::ReadmitNodeResponse, ClientError> {
+        self.unary(self.change(), message, rpc::cluster::READMIT_NODE).await
+    }
+
+    /// Takes a node out of the cluster.
     pub async fn remove_node(&self, message: v1::RemoveNodeRequest) -> Result<v1::MembershipResponse, ClientError> {
         self.unary(self.change(), message, rpc::cluster::REMOVE_NODE).await
     }

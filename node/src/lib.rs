@@ -29,4 +29,6 @@ pub use runtime::{env, journal};
 pub use runtime::{gauges, traces};
 pub use server::config;
 pub use server::node::Node;
+#[cfg(feature = "rocksdb")]
+pub use server::reset;
 pub use services::{metrics, other_world};

@@ -87,9 +87,15 @@ fn listen(traces: Option<&Traces>) -> Journal {
 
 /// The command line, with the defaults that depend on the machine.
 fn parse_arguments() -> Result<(Arguments, Option<String>), clap::Error> {
-    let help = "Place for closed audit years, the same for all nodes: an existing shared directory, or s3://BUCKET/PREFIX";
+    let help =
+        "Place for closed audit years, the same for all nodes: an existing shared directory, or s3://BUCKET/PREFIX";
     // Not a field of `Arguments`, whose fields are a released interface.
-    let archive = clap::Arg::new("archive").long("archive").env("PORTCULLIS_ARCHIVE").hide_env_values(true).value_name("PLACE").help(help);
+    let archive = clap::Arg::new("archive")
+        .long("archive")
+        .env("PORTCULLIS_ARCHIVE")
+        .hide_env_values(true)
+        .value_name("PLACE")
+        .help(help);
     let matches = Arguments::command().arg(archive).try_get_matches()?;
     let mut arguments = Arguments::from_arg_matches(&matches)?;
     if matches.value_source("storage_memory") == Some(ValueSource::DefaultValue) {
@@ -174,7 +180,13 @@ fn main() -> ExitCode {
     }
 }
 
-async fn run(arguments: Arguments, mut config: Config, journal: Journal, vault: Option<Arc<dyn backup::Vault>>, archive: Option<Arc<dyn backup::Vault>>) -> Result<(), NodeError> {
+async fn run(
+    arguments: Arguments,
+    mut config: Config,
+    journal: Journal,
+    vault: Option<Arc<dyn backup::Vault>>,
+    archive: Option<Arc<dyn backup::Vault>>,
+) -> Result<(), NodeError> {
     let secure =
         |files| Secured::over(Arc::new(Tcp), Settings { files, look_every: LOOK_EVERY, clock: Arc::new(SystemClock) });
     let secured =
@@ -193,7 +205,9 @@ async fn run(arguments: Arguments, mut config: Config, journal: Journal, vault: 
     reset::if_taken_out(&arguments.data_dir, &config, &env).await?;
     let storage = env.storage.clone();
     let mark = |error: &NodeError| reset::mark_if_damaged(&*storage, error);
-    let node = Node::start_with_archive(config, env, providers.map(|it| Arc::new(it) as _), archive).await.inspect_err(mark)?;
+    let node = Node::start_with_archive(config, env, providers.map(|it| Arc::new(it) as _), archive)
+        .await
+        .inspect_err(mark)?;
     tokio::select! {
         () = asked_to_stop(arguments.exit_with_stdin) => node.stop().await,
         error = node.failed() => {

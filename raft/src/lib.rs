@@ -15,6 +15,7 @@ pub mod metrics;
 mod mirror;
 pub mod network;
 pub mod outbox;
+pub mod readmission;
 mod released;
 pub mod remote;
 pub mod restore;

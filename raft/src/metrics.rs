@@ -136,6 +136,7 @@ pub struct GroupMetrics {
     last_log: IntGaugeVec,
     lag: IntGaugeVec,
     leader_known: IntGaugeVec,
+    has_replica: IntGaugeVec,
     stored: IntGaugeVec,
 }
 
@@ -190,6 +191,7 @@ impl GroupMetrics {
                 "Size of this node's replica or mirror of the group, without the log and the search index.",
                 &["group", "copy"],
             )?,
+            has_replica: gauge("portcullis_group_has_replica", "1 for a replica, 0 for a mirror.", &["group"])?,
             leader_known: gauge(
                 "portcullis_group_has_leader",
                 "1 if the group's leader is known and was in contact within 5 s.",
@@ -198,7 +200,7 @@ impl GroupMetrics {
         };
         let gauges = [&metrics.leader, &metrics.role, &metrics.applied, &metrics.last_log, &metrics.lag];
         let more = [&metrics.stored, &metrics.leader_known, &metrics.proposals, &metrics.reads, &metrics.outbox];
-        for vec in gauges.into_iter().chain(more) {
+        for vec in gauges.into_iter().chain(more).chain([&metrics.has_replica]) {
             registry.register(Box::new(vec.clone()))?;
         }
         for vec in [&metrics.applied_entries, &metrics.delivered, &metrics.undelivered, &metrics.snapshots] {
@@ -242,7 +244,7 @@ impl GroupMetrics {
     /// Drops the gauges of a removed group, so that no alert stays on. Those that were never set are absent anyway.
     pub(crate) fn forget(&self, group: &str) {
         let Self { leader, leader_known, applied, last_log, lag, proposals, reads, outbox, .. } = self;
-        for gauge in [leader, leader_known, applied, last_log, lag, proposals, reads, outbox] {
+        for gauge in [leader, leader_known, applied, last_log, lag, proposals, reads, outbox, &self.has_replica] {
             drop(gauge.remove_label_values(&[group]));
         }
         for role in Role::ALL {

@@ -58,6 +58,7 @@ pub mod portal;
 pub mod primary;
 pub mod query;
 pub mod question;
+pub mod rebalance;
 pub mod replay;
 pub mod report;
 pub mod retention;

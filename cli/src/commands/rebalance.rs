@@ -47,7 +47,8 @@ Examples:
 pub(super) async fn run(globals: &Globals, client: &Client, context: Context, args: Args) -> Result<(), CliError> {
     let Args { add, drain, require_issuer_record, documents_at, snapshot_mib, dry_run: plan, wait } = args;
     let documents_at = documents_at.map(|nodes| v1::NodeIds { nodes });
-    let request = v1::RebalanceRequest { add: add.clone(), drain, require_issuer_record, documents_at, snapshot_mib, plan };
+    let request =
+        v1::RebalanceRequest { add: add.clone(), drain, require_issuer_record, documents_at, snapshot_mib, plan };
     let mut placement = Placement::from(client.rebalance(request).await?);
     if !plan {
         placement = follow(placement, (context, globals.context_path()?), &add, wait).await?;

@@ -108,12 +108,12 @@ impl Running {
         (id, generation): (u64, u64),
         exited: mpsc::UnboundedSender<Exited>,
     ) -> Result<Self, CliError> {
-        Self::start_among(1, program, arguments, log, (id, generation), exited)
+        Self::start_among((1, None), program, arguments, log, (id, generation), exited)
     }
 
-    /// The same for one of several nodes, which share the machine's memory.
+    /// The same for one of several nodes, which share the machine's memory and an audit archive.
     pub(super) fn start_among(
-        nodes: usize,
+        (nodes, archive): (usize, Option<PathBuf>),
         program: &Path,
         arguments: &[String],
         log: &Path,
@@ -130,6 +130,11 @@ impl Running {
         let (log_from, out, err) = open().map_err(|error| CliError::path(log, error))?;
         let mut command = Command::new(program);
         command.env("PORTCULLIS_NODES_ON_MACHINE", nodes.max(1).to_string());
+        // Not the flag, which an older node would refuse.
+        if let Some(archive) = archive.filter(|_| std::env::var_os("PORTCULLIS_ARCHIVE").is_none()) {
+            std::fs::create_dir_all(&archive).map_err(|error| CliError::path(&archive, error))?;
+            command.env("PORTCULLIS_ARCHIVE", archive);
+        }
         // A group of its own: Ctrl-C in the terminal is for the playground, which then ends the nodes in order.
         command.args(arguments).process_group(0).kill_on_drop(true);
         command.stdin(Stdio::piped()).stdout(Stdio::from(out)).stderr(Stdio::from(err));

@@ -192,7 +192,7 @@ impl Supervisor {
         arguments.extend(self.web.node_argument());
         self.generation += 1;
         let running = Running::start_among(
-            layout.nodes.len(),
+            (layout.nodes.len(), Some(dir.archive())),
             program,
             &arguments,
             &dir.log(node.id),

@@ -93,7 +93,9 @@ struct CoveredGroup {
 }
 
 /// For each group, the nodes that back it up and the latest time until which one of them is complete, or 0.
-pub(crate) fn by_group<'a>(answers: impl Iterator<Item = &'a v1::BackupsResponse>) -> BTreeMap<String, (Vec<u64>, u64)> {
+pub(crate) fn by_group<'a>(
+    answers: impl Iterator<Item = &'a v1::BackupsResponse>,
+) -> BTreeMap<String, (Vec<u64>, u64)> {
     let mut groups = BTreeMap::<String, (Vec<u64>, u64)>::new();
     let answers = Vec::from_iter(answers);
     for told in answers.iter().flat_map(|answer| &answer.groups) {

@@ -30,6 +30,7 @@ pub mod query;
 pub mod record;
 pub mod replay;
 pub mod retention;
+pub mod shares;
 pub mod slots;
 pub mod source;
 pub mod subject;

@@ -40,7 +40,8 @@ impl From<v1::SharesResponse> for Shares {
             replica_bytes: it.reachable.then_some(it.replica_bytes),
             mirror_bytes: it.reachable.then_some(it.mirror_bytes),
         };
-        let (nodes, snapshot_mib) = (nodes.into_iter().map(share).collect(), (snapshot_mib > 0).then_some(snapshot_mib));
+        let (nodes, snapshot_mib) =
+            (nodes.into_iter().map(share).collect(), (snapshot_mib > 0).then_some(snapshot_mib));
         Self { partial, nodes, require_issuer_record, documents_at, snapshot_mib }
     }
 }

@@ -205,7 +205,8 @@ impl Diagnosis {
                     "wait if it has just started; otherwise check its network link and disk (`portcullis top`)",
                 );
             }
-            let has_mirror = |it: &&Seen| it.now.status.groups.iter().any(|it| it.group == *name && it.role == "mirror");
+            let has_mirror =
+                |it: &&Seen| it.now.status.groups.iter().any(|it| it.group == *name && it.role == "mirror");
             for node in seen.iter().filter(has_mirror).map(Seen::node).filter(|node| !is_lost(*node)) {
                 if age(node).is_some_and(|age| !(0.0..COPY_SECONDS).contains(&age)) {
                     let remedy = "wait if it has just started; otherwise check its link to the core nodes";

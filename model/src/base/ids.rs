@@ -10,7 +10,7 @@ use crate::base::error::Invalid;
 use crate::base::limits::{CODE_CHARS_MAX, SLOTS};
 use crate::base::time::UnixMillis;
 
-/// A node of the cluster; never used again after the node was removed.
+/// A node of the cluster; never given to another node.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct NodeId(pub u64);

@@ -96,9 +96,11 @@ mod tests {
         while let Some((year, from)) = due(world.state())? {
             let Export { rows, next } = Export::read(world.state(), &year, &from, 5)?;
             let ends = rows.0.keys().next().cloned().zip(rows.0.keys().next_back().cloned());
-            let segment = ends.map(|(first, last)| Segment { year: year.number, first, last, digest: [0; 32], bytes: 1 });
+            let segment =
+                ends.map(|(first, last)| Segment { year: year.number, first, last, digest: [0; 32], bytes: 1 });
             objects.extend(segment.as_ref().map(|it| ((it.year, it.first.clone()), Arc::new(rows.clone()))));
-            let fetch = |it: &Segment| -> Result<Arc<SegmentRows>> { Ok(objects[&(it.year, it.first.clone())].clone()) };
+            let fetch =
+                |it: &Segment| -> Result<Arc<SegmentRows>> { Ok(objects[&(it.year, it.first.clone())].clone()) };
             verify(&Archived { local: world.state(), fetch: Some(&fetch) }, &year, &rows)?;
             let step = system(Command::ArchiveRows(ArchiveRows { year: year.number, from, next, segment }));
             assert_eq!([world.apply(&step), world.apply(&step)], [Outcome::Done(()), Outcome::Done(())]);

@@ -44,9 +44,13 @@ pub fn rebalance(view: &dyn View, command: &Rebalance) -> Read<Effects> {
     }
     // Stopping such a split removes its group, and the placement would wait for it for ever.
     if view.state().open_split().map_err(unreadable)?.is_some_and(|(split, _)| !split.is_ready) {
-        return Ok(Effects::refused(RefusalCode::WrongState, "a split is under way; wait for it, or `portcullis slots stop`"));
+        return Ok(Effects::refused(
+            RefusalCode::WrongState,
+            "a split is under way; wait for it, or `portcullis slots stop`",
+        ));
     }
-    let (count, removed) = (view.cluster()?.map_or(0, |it| it.records_groups), view.state().removed_groups().map_err(unreadable)?);
+    let (count, removed) =
+        (view.cluster()?.map_or(0, |it| it.records_groups), view.state().removed_groups().map_err(unreadable)?);
     if (0..count).map(GroupId::Records).any(|group| layout.holders.contains_key(&group) == removed.contains(&group)) {
         return Ok(Effects::refused(RefusalCode::StaleVersion, "a records group was added or removed meanwhile"));
     }

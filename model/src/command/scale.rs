@@ -69,7 +69,8 @@ pub fn add_group(view: &dyn View, context: Context, AddGroup { number, founders 
     }
     let mut scale = view.scale()?;
     scale.founders.insert(next, founders.clone());
-    let mut writes = vec![Write::PutScale(scale), Write::PutCluster(ClusterInfo { records_groups: next + 1, ..cluster })];
+    let mut writes =
+        vec![Write::PutScale(scale), Write::PutCluster(ClusterInfo { records_groups: next + 1, ..cluster })];
     writes.extend(growth::place(view, GroupId::Records(next), founders.keys().copied().collect())?);
     done(writes)
 }

@@ -209,6 +209,11 @@ impl Keyring {
         Self::single(ROOT_KEY_FIRST, *self.roots.lasting("portcullis/ledger"))
     }
 
+    /// The keyring for the audit archive, whose objects outlive every root key.
+    pub fn for_archive(&self) -> Self {
+        Self::single(ROOT_KEY_FIRST, *self.roots.lasting("portcullis/archive"))
+    }
+
     /// The bucket of a key of data.
     pub fn bucket(&self, id: u32) -> Option<Bucket> {
         self.data.get(&id).map(|(bucket, _)| *bucket)

@@ -1,6 +1,7 @@
 //! How a group's state is stored. [`tables`] declares each table once; reads, writes, slot moves, key rotation, restores and
 //! integrity checks follow from the declarations. The engine behind [`Reader`] is handed in.
 
+pub mod archive;
 mod encoding;
 mod history;
 pub mod keys;

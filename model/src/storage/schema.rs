@@ -70,7 +70,7 @@ pub enum Retention {
 }
 
 /// A ciphertext and what it belongs to.
-#[derive(Debug, Clone, PartialEq, Eq)]
+#[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
 pub struct BodyRow {
     pub body: Body,
     pub sealed: Sealed,

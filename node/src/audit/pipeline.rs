@@ -130,7 +130,13 @@ impl Pipeline {
         metrics: AuditMetrics,
     ) -> Self {
         let (queue, waiting) = mpsc::channel(AUDIT_QUEUE_MAX);
-        let home = Home { groups, region, diverted: metrics.diverted.clone(), order: Default::default(), turn: Default::default() };
+        let home = Home {
+            groups,
+            region,
+            diverted: metrics.diverted.clone(),
+            order: Default::default(),
+            turn: Default::default(),
+        };
         tokio::spawn(worker(Arc::new(home), waiting, metrics.clone()));
         Self { queue, keys, entropy, steps, metrics }
     }

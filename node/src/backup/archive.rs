@@ -234,7 +234,12 @@ impl Archive {
     /// Removes the backups from before a time but for the newest so many, and the objects that only they had: nobody pushes out what he
     /// wants gone by asking for new ones. Returns the first manifests of those that stay.
     /// `elsewhere` has the last entry of each group that other nodes have backed up.
-    pub(super) fn prune(&self, keep: usize, before: UnixMillis, elsewhere: &BTreeMap<GroupId, u64>) -> Result<Vec<Manifest>> {
+    pub(super) fn prune(
+        &self,
+        keep: usize,
+        before: UnixMillis,
+        elsewhere: &BTreeMap<GroupId, u64>,
+    ) -> Result<Vec<Manifest>> {
         let (mut kept, mut all_known) = (Vec::<Manifest>::new(), true);
         for name in self.backups()?.into_iter().rev() {
             // One that is damaged takes the place of none that is whole, and nothing goes that it may name.

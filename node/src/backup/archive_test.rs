@@ -98,7 +98,11 @@ fn what_two_backups_share_is_written_once_mended_by_the_second_and_goes_with_the
     assert_eq!(back_up(&archive, &["other", "first"]), 2 * one);
     verified(&archive).expect("all three are whole");
     back_up(&archive, &["other"]);
-    assert_eq!(archive.prune(2, WRITTEN, &BTreeMap::new()).expect("prunes").len(), 4, "what is young stays, however many follow");
+    assert_eq!(
+        archive.prune(2, WRITTEN, &BTreeMap::new()).expect("prunes").len(),
+        4,
+        "what is young stays, however many follow"
+    );
     assert_eq!((archive.prune(2, LATER, &BTreeMap::new()).expect("prunes").len(), objects().len()), (2, 2));
 
     // One that is damaged counts for none, and nothing goes that it may name.
@@ -147,7 +151,9 @@ fn the_last_backup_of_a_moved_group_stays_until_another_node_has_passed_it() {
         manifest
     };
     let without = Manifest { behind: vec![moved], ..plain.clone() };
-    for (backup, number, manifest) in [(2, 0, with_group(3)), (3, 0, with_group(5)), (3, 1, with_group(9)), (4, 0, without)] {
+    for (backup, number, manifest) in
+        [(2, 0, with_group(3)), (3, 0, with_group(5)), (3, 1, with_group(9)), (4, 0, without)]
+    {
         archive.seal(&format!("backup-{backup:08}"), number, &manifest).expect("writes");
     }
     for (end, expected) in [(None, vec![3, 4]), (Some(8), vec![3, 4]), (Some(9), vec![4])] {

@@ -113,7 +113,8 @@ fn check(dir: &Path) -> Result<(), InspectError> {
         damage.extend(check_logs(dir).err().map(|error| ("the log".to_string(), error.to_string())));
         while let Some(group) = left.pop_first() {
             let replica = (group.to_string(), StoppedState::open(dir, group));
-            let mirror = StoppedState::open_mirror(dir, group).transpose().map(|it| (format!("the mirror of {group}"), it));
+            let mirror =
+                StoppedState::open_mirror(dir, group).transpose().map(|it| (format!("the mirror of {group}"), it));
             for (name, store) in [replica].into_iter().chain(mirror) {
                 let listed = |state: State<'_>| Ok::<_, StorageError>((state.added()?, state.removed_groups()?));
                 match store.and_then(|store| intact(State(&store)).and(listed(State(&store)))) {

@@ -364,7 +364,8 @@ impl Keeper {
             move || archive.next()
         })
         .await?;
-        let replicas: Vec<_> = Placed::of(&self.groups)?.local.iter().map(|group| self.groups.for_backup(group)).collect();
+        let replicas: Vec<_> =
+            Placed::of(&self.groups)?.local.iter().map(|group| self.groups.for_backup(group)).collect();
         let mut needed = BTreeMap::new();
         for replica in &replicas {
             needed.insert(replica.group(), replica.applied()?.0);

@@ -20,9 +20,9 @@ use raft::error::GroupError;
 use raft::restore::RestoreError;
 use raft::storage::StorageError;
 
+pub use crate::runtime::vault::Vault;
 #[cfg(feature = "rocksdb")]
 pub use crate::runtime::vault::{Directory, open, open_path};
-pub use crate::runtime::vault::Vault;
 pub use archive::{Archive, Found};
 pub(crate) use keeper::{BackupMetrics, Backups, Keeper};
 pub(crate) use restore::{NO_SIGNERS, can_be_approved};

@@ -20,7 +20,8 @@ pub(super) fn open(place: &Path) -> Result<Arc<dyn Vault>> {
 
 /// The folders of a shared place that each hold one node's backups. Empty if it is a node's own place.
 pub(super) fn node_folders(vault: &dyn Vault) -> io::Result<Vec<String>> {
-    let is_of_a_node = |names: &[String]| names.iter().any(|it| [OWNER, OBJECTS, ledger::FOLDER].contains(&it.as_str()));
+    let is_of_a_node =
+        |names: &[String]| names.iter().any(|it| [OWNER, OBJECTS, ledger::FOLDER].contains(&it.as_str()));
     let (names, mut folders) = (vault.list("")?, Vec::new());
     if is_of_a_node(&names) {
         return Ok(folders);

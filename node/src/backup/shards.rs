@@ -54,7 +54,8 @@ impl Placed {
     pub fn of(groups: &Groups) -> Result<Self> {
         let (is_sharded, me) = (groups.layout()?.is_some(), groups.router().me());
         // Until its mirror is built, a node reads an empty or outdated replica of a group that it is not in.
-        let is_local = |group: &Group| !group.is_mirror() && (!is_sharded || group.status().addresses.contains_key(&me));
+        let is_local =
+            |group: &Group| !group.is_mirror() && (!is_sharded || group.status().addresses.contains_key(&me));
         let exempt = groups.get(GroupId::Directory)?.read(exempt)?;
         let (local, remote) = groups.iter().filter(|group| !exempt.contains(&group.id())).cloned().partition(is_local);
         Ok(Self { local, remote, is_sharded })

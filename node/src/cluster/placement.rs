@@ -86,9 +86,10 @@ impl Survey {
                 }
                 None => {
                     let once = known.iter().find(|known| known.node == node);
-                    let site = once
-                        .map(|once| crate::runtime::topology::site(&once.region, "", &once.port))
-                        .unwrap_or_else(|| Site { port: ports.contains_key(&node).then(String::new), ..Site::default() });
+                    let site =
+                        once.map(|once| crate::runtime::topology::site(&once.region, "", &once.port)).unwrap_or_else(
+                            || Site { port: ports.contains_key(&node).then(String::new), ..Site::default() },
+                        );
                     Found { address, site, alive: false }
                 }
             };

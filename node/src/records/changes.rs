@@ -163,7 +163,12 @@ impl ChangeLog<'_> {
     }
 
     /// The next existing records of a dataset, by slot and id: an order that slot moves do not affect.
-    pub async fn existing(&self, dataset: Dataset, after: Option<RecordId>, limit: usize) -> Result<Page<StoredRecord>> {
+    pub async fn existing(
+        &self,
+        dataset: Dataset,
+        after: Option<RecordId>,
+        limit: usize,
+    ) -> Result<Page<StoredRecord>> {
         let routing = self.0.routing()?;
         let pages = routing.query_all(&ExistingRecords { dataset, after, limit }).await?;
         let place = |record: &StoredRecord| (record.header.id.slot(), record.header.id);

@@ -35,9 +35,7 @@ pub enum IdentityError {
     OtherKey { place: String },
     #[error("{place}/{FILE} cannot be read: {reason}; {REMEDY_DAMAGED}")]
     Damaged { place: String, reason: String },
-    #[error(
-        "{place}/{FILE} is missing, but there are logs or states of a node; {REMEDY_DAMAGED}"
-    )]
+    #[error("{place}/{FILE} is missing, but there are logs or states of a node; {REMEDY_DAMAGED}")]
     Lost { place: String },
     #[error("{place} is new: start the node with --cluster-id and --initial-members, or with --join")]
     New { place: String },

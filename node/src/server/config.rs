@@ -36,7 +36,7 @@ pub(crate) use crate::runtime::topology::{NO_PORT, is_loopback, members_of};
          unusable data directory, 4 data directory of another node or cluster, or wrong key."
 )]
 pub struct Arguments {
-    /// Node ID, starting at 1; the ID of a removed node cannot be reused
+    /// Node ID, starting at 1; a removed node returns only through `portcullis cluster readmit`
     #[arg(long)]
     pub node_id: u64,
     /// API address advertised to clients and peers, HOST:PORT
@@ -93,7 +93,7 @@ pub struct Arguments {
     #[arg(long, value_name = "N", default_value_t = IslandLimits::default().spooled_max)]
     #[arg(value_parser = clap::value_parser!(u64).range(10..=100_000_000))]
     pub spool_events: u64,
-    /// Existing directory for encrypted backups; use one per node, on a separate device
+    /// Place for encrypted backups, one per node: an existing directory on a separate device, or s3://BUCKET/PREFIX
     #[arg(long, value_name = "DIR")]
     pub backup_dir: Option<PathBuf>,
     /// Hours between incremental state backups

@@ -1,14 +1,25 @@
 //! Serves the queries and mirrors of other nodes.
 
+use std::sync::Arc;
+
+use model::audit::archive::{Segment, SegmentRows};
+use model::ids::GroupId;
 use model::record::StoredRecord;
+use model::storage::StorageError;
 use model::travel_document::{DocumentStatus, TravelDocument};
 use raft::remote::{Handler, Host};
 
+use crate::audit::archive::Objects;
 use crate::records::Records;
 use crate::runtime::env::{BoxFuture, Work};
 
 /// Every query that a peer may send.
-const QUERIES: &[&[Handler]] = &[crate::services::lane_queries::QUERIES, crate::backup::shards::QUERIES, 
+const QUERIES: &[&[Handler]] = &[
+    crate::services::audit_reads::QUERIES,
+    crate::cluster::scale::MOVE_QUERIES,
+    crate::cluster::scale::REMOVAL_QUERIES,
+    crate::services::lane_queries::QUERIES,
+    crate::backup::shards::QUERIES,
     crate::cluster::retention::destroy::QUERIES,
     crate::cluster::retention::manifests::QUERIES,
     crate::records::survey_reads::QUERIES,
@@ -17,10 +28,12 @@ const QUERIES: &[&[Handler]] = &[crate::services::lane_queries::QUERIES, crate::
     crate::records::changes::QUERIES,
     crate::records::entries::QUERIES,
     crate::records::notices::QUERIES,
-    crate::records::sharded::QUERIES,];
+    crate::records::sharded::QUERIES,
+];
 
 pub(super) struct PeerHost {
     pub records: Records,
+    pub archive: Option<Arc<Objects>>,
     pub work: Work,
 }
 
@@ -31,6 +44,11 @@ impl Host for PeerHost {
 
     fn is_reported(&self, document: &StoredRecord) -> bool {
         !self.records.open_as::<TravelDocument>(document).is_ok_and(|it| it.status == DocumentStatus::Valid)
+    }
+
+    fn segment(&self, group: GroupId, segment: &Segment) -> Result<Arc<SegmentRows>, StorageError> {
+        let missing = || StorageError::Archive(format!("{} is archived; start the node with --archive", segment.year));
+        self.archive.as_ref().ok_or_else(missing)?.fetch(group, segment)
     }
 
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()> {

@@ -19,6 +19,7 @@ use super::host::PeerHost;
 use super::join::{ground, identify};
 use super::listener::{STORED_EVERY, listen, serve};
 use crate::audit::Pipeline;
+use crate::audit::archive::{Archiver, Objects};
 use crate::audit::island;
 use crate::audit::island::Island;
 use crate::audit::started::Started;
@@ -33,12 +34,13 @@ use crate::keys::passwords::Passwords;
 use crate::records::Records;
 use crate::records::deadlines::Sweeper;
 use crate::records::entries::Entries;
-use crate::records::sharded::ShardedStore;
 use crate::records::near::Colleagues;
 use crate::records::notices::Notices;
+use crate::records::sharded::ShardedStore;
 use crate::runtime::env::{BoxFuture, Env};
 use crate::runtime::node_error::NodeError;
 use crate::runtime::topology::{of_the_node, site};
+use crate::runtime::vault::Vault;
 use crate::server::config::{Config, Start};
 use crate::services::metrics::Metrics;
 use crate::services::{self, http};
@@ -79,17 +81,28 @@ impl Node {
         env: Env,
         id_tokens: Option<Arc<dyn TokenVerifier>>,
     ) -> BoxFuture<'static, Result<Self, NodeError>> {
+        Self::start_with_archive(config, env, id_tokens, None)
+    }
+
+    /// The same, with the place for closed audit years that all nodes share.
+    pub fn start_with_archive(
+        config: Config,
+        env: Env,
+        id_tokens: Option<Arc<dyn TokenVerifier>>,
+        archive: Option<Arc<dyn Vault>>,
+    ) -> BoxFuture<'static, Result<Self, NodeError>> {
         let mut seed = [0; 8];
         env.entropy.fill(&mut seed);
         // Election timeouts are drawn from this seed, in production as in the simulation.
         let seed = u64::from_le_bytes(seed);
-        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, id_tokens, seed)))
+        Box::pin(raft::Seeded::scope(seed, Self::start_seeded(config, env, id_tokens, archive, seed)))
     }
 
     async fn start_seeded(
         config: Config,
         env: Env,
         id_tokens: Option<Arc<dyn TokenVerifier>>,
+        archive: Option<Arc<dyn Vault>>,
         seed: u64,
     ) -> Result<Self, NodeError> {
         let unregistered = |error: prometheus::Error| NodeError::Metrics(error.to_string());
@@ -131,7 +144,9 @@ impl Node {
         let keys = Keys::new(config.keyring.clone(), directory.clone(), clock, entropy, metrics.keys.clone());
         refuse_other_root_keys(&keys)?;
         let records = Records::new(keys.clone());
-        let host: Arc<dyn Host> = Arc::new(PeerHost { records: records.clone(), work: env.work });
+        let archive = archive.map(|vault| Arc::new(Objects::new(vault, &config.keyring)));
+        let host: Arc<dyn Host> =
+            Arc::new(PeerHost { archive: archive.clone(), records: records.clone(), work: env.work });
         groups.serve_peers(&host);
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
@@ -235,6 +250,11 @@ impl Node {
             metrics: metrics.retention.clone(),
         };
         tasks.spawn(retention.keep(stopping.clone()).boxed());
+        if let Some(objects) = archive {
+            let archiver =
+                Archiver { groups: groups.clone(), objects, work: env.work, metrics: metrics.publish.archive.clone() };
+            tasks.spawn(stopping.clone().run_until_cancelled_owned(archiver.keep()).boxed());
+        }
         let replicas = Replicas::default();
         let logs = LogKeeper {
             groups: groups.clone(),

@@ -102,7 +102,9 @@ impl Api {
         group.linearize(admitted.left()?).await?;
         let receipt = read_receipt(&request.receipt)?;
         let (size, leaves) = match receipt {
-            Some(receipt) => group.query(&LogReceipt { receipt }).await.map(|(size, leaf)| (size, Vec::from_iter(leaf)))?,
+            Some(receipt) => {
+                group.query(&LogReceipt { receipt }).await.map(|(size, leaf)| (size, Vec::from_iter(leaf)))?
+            }
             None => group.query(&LogSlice { from: request.from, limit }).await?,
         };
         if receipt.is_some() && leaves.is_empty() {

@@ -210,7 +210,12 @@ fn tree(state: State<'_>, year: Option<u16>, old: u64, asked: u64) -> Result<Che
     Ok(Ok(Tree { shard, size, root: root.unwrap_or_else(empty_root), consistency }))
 }
 
-fn proofs(state: State<'_>, (year, size): (u16, u64), indexes: &[u64], receipts: &[Hash]) -> Result<Checked<Vec<Proven>>> {
+fn proofs(
+    state: State<'_>,
+    (year, size): (u16, u64),
+    indexes: &[u64],
+    receipts: &[Hash],
+) -> Result<Checked<Vec<Proven>>> {
     let shards = state.shards()?;
     let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
     let has = shards.end(shard) - shard.first;

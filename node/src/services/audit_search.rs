@@ -134,7 +134,13 @@ fn numbers(field: &str, codes: &[String], number: impl Fn(&str) -> Option<u16>) 
 
 impl Wanted {
     /// Reads no further page after `stop`, so that a slow archive gives a short answer instead of none.
-    async fn find(&self, group: &Group, from: u64, (limit, stop): (usize, Instant), sights: &mut Sights<'_>) -> Result<Found, ApiError> {
+    async fn find(
+        &self,
+        group: &Group,
+        from: u64,
+        (limit, stop): (usize, Instant),
+        sights: &mut Sights<'_>,
+    ) -> Result<Found, ApiError> {
         // The log only grows, so later reads within the range agree with this one.
         let (size, all) = group.query(&LogPeriod { since: self.since, until: self.until, with_late: true }).await?;
         let range = from.max(all.start)..all.end;

@@ -19,8 +19,8 @@ use raft::outbox::of_the_cluster;
 use raft::routing::Share;
 use tonic::{Request, Response, Status};
 
-use super::screening::LOCAL_AGE_MAX;
 use super::readmit::READMIT;
+use super::screening::LOCAL_AGE_MAX;
 use super::{Api, Call, REFUSAL_DEADLINE, known_of, recorded_as};
 use crate::audit::Released;
 use crate::cluster::placement::report;
@@ -272,7 +272,8 @@ impl Api {
             || groups.layout()?.is_some_and(|layout| layout.ports.contains_key(&node))
             || groups.records().chain(groups.audit()).any(|group| group.status().addresses.contains_key(&node));
         if is_placed {
-            let text = format!("node {node} is part of the placement; use `portcullis cluster rebalance --drain {node}`");
+            let text =
+                format!("node {node} is part of the placement; use `portcullis cluster rebalance --drain {node}`");
             return Err(Refusal::new(RefusalCode::WrongState, text).into());
         }
         Ok(directory.change(&Step::Remove(node), admitted.left()?).await?)
@@ -502,7 +503,9 @@ impl Api {
 }
 
 fn used_before(field: &str, node: NodeId) -> ApiError {
-    let text = format!("node {node} was removed and its ID cannot be reused for a new node: run `portcullis cluster readmit {node}`");
+    let text = format!(
+        "node {node} was removed and its ID cannot be reused for a new node: run `portcullis cluster readmit {node}`"
+    );
     Invalid::new(field, text).into()
 }
 

@@ -274,7 +274,8 @@ impl Look<'_> {
         let time = UnixMillis(self.api.opened(first.index, &first.stored)?.0.recorded_ms);
         let (back, mut begins) = (rules.looks_back_to(time), from.to_vec());
         if back < time {
-            begins = logs.within(Some(back), None).await?.iter().zip(from).map(|(all, from)| all.start.min(*from)).collect();
+            begins =
+                logs.within(Some(back), None).await?.iter().zip(from).map(|(all, from)| all.start.min(*from)).collect();
         }
         let (mut reading, mut has_got_on) = (read(&begins), false);
         loop {

@@ -97,7 +97,11 @@ impl Logs {
     }
 
     /// Of each log the leaves among which those of a time stand; an island's may have come long after it.
-    pub async fn within(&self, since: Option<UnixMillis>, until: Option<UnixMillis>) -> Result<Vec<Range<u64>>, GroupError> {
+    pub async fn within(
+        &self,
+        since: Option<UnixMillis>,
+        until: Option<UnixMillis>,
+    ) -> Result<Vec<Range<u64>>, GroupError> {
         self.ranges(LogPeriod { since, until, with_late: true }).await
     }
 
@@ -198,7 +202,8 @@ impl Part<'_> {
     fn advance(&mut self, timed: bool) -> Result<(), ApiError> {
         let Some((index, stored)) = self.page.pop_front() else { return Ok(()) };
         let opened = timed.then(|| stored.open(index)).transpose();
-        let opened = opened.map_err(|error| ApiError::Internal(format!("leaf {index} of {}: {error}", self.group.id())))?;
+        let opened =
+            opened.map_err(|error| ApiError::Internal(format!("leaf {index} of {}: {error}", self.group.id())))?;
         self.head = Some((opened.map_or(0, |leaf| leaf.recorded_ms), index, stored));
         Ok(())
     }

@@ -102,7 +102,8 @@ impl Api {
                 let survey = Survey::of(&self.0.groups, &further, admitted.left()?).await?;
                 // A node that has left some groups leaves the others too: its id is spent.
                 let leaving = open.into_iter().flat_map(|open| open.removed);
-                removed.extend(leaving.filter(|node| !survey.cluster.groups.values().all(|members| members.has(*node))));
+                removed
+                    .extend(leaving.filter(|node| !survey.cluster.groups.values().all(|members| members.has(*node))));
                 survey
             }
         };
@@ -215,7 +216,10 @@ fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>)
     let wish = Wish { voters: voters.unwrap_or(if nodes.len() < 3 { 1 } else { 3 }), audit_region: None };
     if survey.layout.is_some() {
         let at_home = Cluster { homes: [(group, region.clone())].into(), ..cluster.clone() };
-        return Ok(Added { region, founders: cluster.addresses(&holders_for(&at_home, &wish, group, BTreeSet::new())?) });
+        return Ok(Added {
+            region,
+            founders: cluster.addresses(&holders_for(&at_home, &wish, group, BTreeSet::new())?),
+        });
     }
     let alone =
         Cluster { nodes, groups: [(group, Members::default())].into(), homes: [(group, region.clone())].into() };

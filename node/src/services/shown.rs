@@ -46,7 +46,10 @@ impl Api {
         }
         let shown: Vec<_> = payload.records().collect();
         for (id, _) in shown {
-            let restricted = self.record_of_answer((id, 0), fetched).await?.filter(|record| record.header.level == AccessLevel::Four);
+            let restricted = self
+                .record_of_answer((id, 0), fetched)
+                .await?
+                .filter(|record| record.header.level == AccessLevel::Four);
             if restricted.is_some_and(|record| admitted.cut.admit(Hidden::new(record)).is_ok()) {
                 return Err(ApiError::StepUpNeeded);
             }

@@ -108,7 +108,12 @@ impl Api {
     }
 
     /// The voters of a new group: by zone and load if there is a layout, and otherwise those of the directory.
-    fn first_holders(&self, cluster: &Cluster, group: GroupId, founder: Option<NodeId>) -> Result<BTreeSet<NodeId>, ApiError> {
+    fn first_holders(
+        &self,
+        cluster: &Cluster,
+        group: GroupId,
+        founder: Option<NodeId>,
+    ) -> Result<BTreeSet<NodeId>, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
         if self.0.groups.layout()?.is_none() {
             return Ok(directory.status().voters);

@@ -23,6 +23,7 @@ mod reports;
 mod resets;
 mod roots;
 mod services;
+mod shards;
 mod shown;
 mod signed;
 mod stolen_disk;

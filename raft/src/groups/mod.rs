@@ -1,10 +1,10 @@
 //! All groups of a node, replicated or mirrored, and what runs beside each: its outbox, its snapshots, its mirror.
 
 mod discard;
+mod heartbeats;
 mod remove;
 mod seed;
 mod throttle;
-mod heartbeats;
 
 pub use seed::{SEED_INDEX, Seed};
 

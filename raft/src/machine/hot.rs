@@ -10,8 +10,17 @@ use model::storage::tables::{
 
 use crate::storage::{Op, Reader, Result, Visit, after_prefix};
 
-const TABLES: [&[u8]; 9] =
-    [LEVEL.tag, FENCE.tag, HELD.tag, FLOORS.tag, POSTED.tag, CURSORS.tag, CHANGE_HEADS.tag, PUBLISHED.tag, HOME_LOGS.tag];
+const TABLES: [&[u8]; 9] = [
+    LEVEL.tag,
+    FENCE.tag,
+    HELD.tag,
+    FLOORS.tag,
+    POSTED.tag,
+    CURSORS.tag,
+    CHANGE_HEADS.tag,
+    PUBLISHED.tag,
+    HOME_LOGS.tag,
+];
 /// A full cache starts again empty.
 const ROWS_MAX: usize = 16_384;
 /// A tag and a slot.

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use futures_util::StreamExt;
-use futures_util::stream::{BoxStream, poll_fn, unfold};
+use futures_util::stream::{Stream, unfold};
 use proto::peer::pipe_client::PipeClient;
 use proto::peer::{self, call, reply};
 use proto::transport::BoxFuture;
@@ -91,7 +91,7 @@ fn closed() -> Status {
 
 /// The calls in order. Before a heartbeat leaves, tasks that are ready to run may add those of other groups to the same
 /// write. No timer is involved.
-fn gathered(calls: mpsc::Receiver<peer::Call>) -> BoxStream<'static, peer::Call> {
+fn gathered(calls: mpsc::Receiver<peer::Call>) -> impl Stream<Item = peer::Call> + Send + Unpin {
     let next = |mut calls: mpsc::Receiver<peer::Call>| async move {
         if let Ok(call) = calls.try_recv() {
             return Some((call, calls));
@@ -102,7 +102,7 @@ fn gathered(calls: mpsc::Receiver<peer::Call>) -> BoxStream<'static, peer::Call>
         }
         Some((call, calls))
     };
-    unfold(calls, next).fuse().boxed()
+    Box::pin(unfold(calls, next).fuse())
 }
 
 fn exchange(
@@ -111,8 +111,7 @@ fn exchange(
     callers: Arc<Callers>,
 ) -> BoxFuture<'static, Result<(), Status>> {
     let awaited = callers.clone();
-    let mut calls = gathered(calls);
-    let calls = poll_fn(move |cx| calls.poll_next_unpin(cx))
+    let calls = gathered(calls)
         .filter_map(move |call: peer::Call| ready(awaited.waiting().contains_key(&call.id).then_some(call)));
     Box::pin(async move {
         let mut client = PipeClient::new(channel).max_decoding_message_size(PEER_MESSAGE_BYTES_MAX);

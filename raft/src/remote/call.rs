@@ -43,6 +43,7 @@ impl Group {
         call: Call,
         accept: &Accept<'_, T>,
     ) -> Result<T, GroupError> {
+        let mut cause: Option<GroupError> = None;
         let (mut peers, mut attempts) = (peers.into_iter(), FuturesUnordered::new());
         loop {
             let ended = match peers.next() {
@@ -58,9 +59,11 @@ impl Group {
                     ended
                 }
             };
-            let ended = ended.ok_or_else(|| self.unavailable("none of its replicas answered"))?;
+            let ended = ended
+                .ok_or_else(|| cause.take().unwrap_or_else(|| self.unavailable("none of its replicas answered")))?;
             match ended.unwrap_or_else(|error| Err(self.unavailable(error.to_string()))).and_then(|it| accept(&it)) {
                 Ok(answer) => return Ok(answer),
+                Err(error) if super::archive::is_archive_fault(&error) => cause = Some(error),
                 Err(error) => tracing::debug!(call = call.name, %error, "a peer did not serve a call"),
             }
         }

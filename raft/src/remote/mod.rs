@@ -1,13 +1,15 @@
 //! Reads of groups that may be on other nodes. A [`Query`] runs where the rows are and returns them still encrypted; the
 //! node that answers the user filters and audits.
 
+mod archive;
 mod call;
 mod shard;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, OnceLock, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
+use model::audit::archive::{Segment, SegmentRows};
 use model::codec;
 use model::ids::{GroupId, NodeId};
 use model::record::StoredRecord;
@@ -34,6 +36,8 @@ pub trait Query: Serialize + DeserializeOwned + Send + Sync + 'static {
     const NAME: &'static str;
     /// Whether it may scan or return much. If so, it stays off the threads and streams that serve lanes.
     const IS_HEAVY: bool;
+    /// Whether it sees the archived years of an audit log.
+    const READS_ARCHIVE: bool = false;
     type Output: Serialize + DeserializeOwned + Send + 'static;
 
     /// `state` has only the rows of `slots`.
@@ -46,6 +50,7 @@ pub struct Handler {
     pub name: &'static str,
     is_heavy: bool,
     run: Run,
+    run_with_archive: Run,
 }
 
 type Run = fn(GroupId, State<'_>, &SlotSet, &[u8]) -> storage::Result<Result<Vec<u8>, GroupError>>;
@@ -53,10 +58,14 @@ type Run = fn(GroupId, State<'_>, &SlotSet, &[u8]) -> storage::Result<Result<Vec
 impl Handler {
     pub const fn of<Q: Query>() -> Self {
         let run: Run = |group, state, slots, query| match decode::<Q>(group, query) {
+            Ok(query) => Ok(encode(group, &archive::run_locally(&query, state, slots)?)),
+            Err(error) => Ok(Err(error)),
+        };
+        let run_with_archive: Run = |group, state, slots, query| match decode::<Q>(group, query) {
             Ok(query) => Ok(encode(group, &query.run(state, slots)?)),
             Err(error) => Ok(Err(error)),
         };
-        Self { name: Q::NAME, is_heavy: Q::IS_HEAVY, run }
+        Self { name: Q::NAME, is_heavy: Q::IS_HEAVY, run, run_with_archive }
     }
 }
 
@@ -65,6 +74,10 @@ pub trait Host: Send + Sync {
     fn handler(&self, name: &str) -> Option<Handler>;
     /// Whether a travel document is reported lost, stolen or revoked. True if that cannot be told.
     fn is_reported(&self, document: &StoredRecord) -> bool;
+    /// Loads a segment of an audit log's archive. It may block.
+    fn segment(&self, _group: GroupId, _segment: &Segment) -> storage::Result<Arc<SegmentRows>> {
+        Err(storage::StorageError::Archive("this host has none".into()))
+    }
     /// Runs work off the threads that carry Raft.
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()>;
 }
@@ -76,6 +89,7 @@ pub(crate) struct Shared {
     pub heartbeat: Duration,
     started: Instant,
     heavy: Semaphore,
+    archive: Arc<Semaphore>,
     /// When each peer was last late or unreachable.
     suspects: Mutex<BTreeMap<NodeId, Instant>>,
 }
@@ -83,7 +97,14 @@ pub(crate) struct Shared {
 impl Shared {
     pub fn new(heartbeat: Duration) -> Self {
         let (host, suspects) = Default::default();
-        Self { host, heartbeat, started: Instant::now(), heavy: Semaphore::new(HEAVY_MAX), suspects }
+        Self {
+            host,
+            heartbeat,
+            started: Instant::now(),
+            heavy: Semaphore::new(HEAVY_MAX),
+            archive: Semaphore::new(HEAVY_MAX).into(),
+            suspects,
+        }
     }
 
     /// The next multiple of a period. Tasks that wake together share one write to each peer.

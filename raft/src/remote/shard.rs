@@ -14,7 +14,8 @@ use model::slots::SlotSet;
 use proto::transport::BoxFuture;
 use serde::{Deserialize, Serialize};
 
-use super::{Call, Query, decode, encode};
+use super::archive::run_locally;
+use super::{Call, Handler, Query, decode, encode};
 use crate::error::GroupError;
 use crate::group::Group;
 use crate::groups::Groups;
@@ -134,7 +135,11 @@ impl Group {
     /// Runs a query here or on another node, on a state that is no older than this node's copy. To read records, use
     /// [`Share::query`](crate::routing::Share::query), which leaves out the slots that are moving.
     pub async fn query<Q: Query>(&self, query: &Q) -> Result<Q::Output, GroupError> {
-        self.query_among(query, None, || self.read(|state| query.run(state, &SlotSet::all()))).await
+        match self.query_among(query, None, || self.read(|state| run_locally(query, state, &SlotSet::all()))).await {
+            Err(GroupError::Storage(storage::StorageError::Archive(_))) if Q::READS_ARCHIVE => {}
+            answer => return answer,
+        }
+        decode(self.id(), &self.query_archive(Handler::of::<Q>(), encode(self.id(), query)?).await?)
     }
 
     pub(crate) async fn query_among<Q: Query>(
@@ -158,6 +163,7 @@ impl Group {
             self.host()?.handler(name).ok_or_else(|| self.unavailable("this node does not know the query"))?;
         let Shard::Local(replica) = self.shard() else { return Err(GroupError::NoReplica { group: id }) };
         self.applied(at_least, CATCH_UP).await?;
+        let again = matches!(id, GroupId::Audit(_)).then(|| query.clone());
         let run = move || -> Result<Vec<u8>, GroupError> {
             let known = replica.0.machine().moved();
             let mut output = replica.read(|state| match &slots {
@@ -170,7 +176,14 @@ impl Group {
             output.extend(replica.read(|state| state.position())?.index().to_be_bytes());
             Ok(output)
         };
-        let output = self.work(handler.is_heavy, run).await?;
+        let output = match (self.work(handler.is_heavy, run).await, again) {
+            (Err(GroupError::Storage(storage::StorageError::Archive(_))), Some(query)) => {
+                let mut output = self.query_archive(handler, query).await?;
+                output.extend(self.read(|state| state.position())?.index().to_be_bytes());
+                output
+            }
+            (output, _) => output?,
+        };
         // A larger message would end the stream, with the other calls on it.
         (output.len() <= MESSAGE_BYTES_MAX).then_some(output).ok_or_else(|| self.unavailable("the answer is too large"))
     }

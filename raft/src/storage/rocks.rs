@@ -209,7 +209,12 @@ impl Engine for RocksEngine {
         // A state that a snapshot replaces is unlinked while readers still hold it: all its files must be open already.
         options.set_max_open_files(-1);
         let db = open_state(&options, &home.join(&current))?;
-        Ok(Arc::new(RocksState { home, options, digests: Digests::default(), open: RwLock::new(Open { db: Arc::new(db), number }) }))
+        Ok(Arc::new(RocksState {
+            home,
+            options,
+            digests: Digests::default(),
+            open: RwLock::new(Open { db: Arc::new(db), number }),
+        }))
     }
 
     fn mirror(&self, group: GroupId, side: u8) -> Result<Arc<dyn Store>> {

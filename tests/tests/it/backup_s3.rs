@@ -56,13 +56,16 @@ fn backups_in_s3_survive_an_outage_and_are_restored_from_a_shared_prefix() {
 
     drop(server);
     create(&cli, "Persis Almqvist", &[]);
-    wait_for("the outage is reported", SOON, || cli.json(&["backup", "status"])["nodes"][0]["failure"].as_str().map(drop));
+    wait_for("the outage is reported", SOON, || {
+        cli.json(&["backup", "status"])["nodes"][0]["failure"].as_str().map(drop)
+    });
     let _server = minio(dir.path(), &address);
     let all = listed(&cli);
     wait_for_backup(&playground);
     playground.kill_all();
 
-    let list: Value = serde_json::from_str(&done(offline(&playground, "backup list --from s3://backups/site"))).unwrap();
+    let list: Value =
+        serde_json::from_str(&done(offline(&playground, "backup list --from s3://backups/site"))).unwrap();
     assert!((1..=3).all(|node| list["backups"].as_array().unwrap().iter().any(|it| it["node"] == node)), "{list}");
     done(offline(&playground, "backup verify --from s3://backups/site/node-2/"));
     let salvage = "backup salvage --data-dir @data/node-3 --to s3://backups/salvage";

@@ -42,7 +42,12 @@ pub struct Course<'a> {
 
 impl<'a> Course<'a> {
     /// Nodes that do not answer have no report.
-    pub fn new(cluster: Cluster, reports: BTreeMap<NodeId, Report>, placement: &'a Placement, layout: &'a Layout) -> Self {
+    pub fn new(
+        cluster: Cluster,
+        reports: BTreeMap<NodeId, Report>,
+        placement: &'a Placement,
+        layout: &'a Layout,
+    ) -> Self {
         let voters = placement.voters_by_group();
         Self { cluster, reports, placement, layout, leaders: leaders(&voters), voters }
     }
@@ -70,7 +75,8 @@ impl<'a> Course<'a> {
         loop {
             let directory = self.cluster.groups.get(&GroupId::Directory);
             for (node, report) in &mut self.reports {
-                let has_joined = directory.is_some_and(|it| it.has(*node)) || report.mirrors.contains(&GroupId::Directory);
+                let has_joined =
+                    directory.is_some_and(|it| it.has(*node)) || report.mirrors.contains(&GroupId::Directory);
                 if has_joined && report.mirrors.len().min(report.replicas.len()) < all.len() {
                     (report.mirrors, report.replicas) = (all.clone(), all.clone());
                 }
@@ -94,8 +100,10 @@ impl<'a> Course<'a> {
     }
 
     fn of_group(&self, group: GroupId, members: &Members, voters: &BTreeSet<NodeId>) -> Next {
-        let joining = self.placement.members.iter().filter(|(node, _)| group == GroupId::Directory || voters.contains(node));
-        let joins = joining.filter(|(node, _)| !members.has(**node)).map(|(node, address)| self.join(group, *node, address));
+        let joining =
+            self.placement.members.iter().filter(|(node, _)| group == GroupId::Directory || voters.contains(node));
+        let joins =
+            joining.filter(|(node, _)| !members.has(**node)).map(|(node, address)| self.join(group, *node, address));
         let promotions = voters.intersection(&members.learners).map(|node| self.promote(group, *node));
         let shrinks = voters.is_subset(&members.voters).then(|| self.shrink(group, members, voters));
         most_urgent(joins.chain(promotions).chain(shrinks))
@@ -151,7 +159,8 @@ impl<'a> Course<'a> {
 
     fn leave(&self, group: GroupId, node: NodeId) -> Next {
         let (is_alive, is_drained) = (self.cluster.is_alive(node), self.placement.removed.contains(&node));
-        let (has_mirror, remove) = (self.says(node, |it| it.mirrors.contains(&group)), Next::Take(group, Step::Remove(node)));
+        let (has_mirror, remove) =
+            (self.says(node, |it| it.mirrors.contains(&group)), Next::Take(group, Step::Remove(node)));
         match group {
             GroupId::Directory if is_drained => {
                 match self.cluster.groups.iter().find(|(other, members)| **other != group && members.has(node)) {

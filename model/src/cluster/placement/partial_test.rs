@@ -9,7 +9,8 @@ use crate::cluster::layout::Layout;
 fn cluster(zones: &[u8]) -> Cluster {
     let sites = zones.iter().map(|zone| Site { zone: zone.to_string(), ..Site::default() });
     let sites = sites.chain([Site { port: Some("2404".into()), ..Site::default() }]);
-    let nodes = (1..).zip(sites).map(|(id, site)| (NodeId(id), Found { address: format!("node-{id}"), site, alive: true }));
+    let nodes =
+        (1..).zip(sites).map(|(id, site)| (NodeId(id), Found { address: format!("node-{id}"), site, alive: true }));
     let members = Members { voters: (1..=3).map(NodeId).collect(), leader: Some(NodeId(1)), ..Members::default() };
     let groups = (0..6).map(GroupId::Records).chain([GroupId::Directory, GroupId::Audit(0)]);
     Cluster { nodes: nodes.collect(), groups: groups.map(|it| (it, members.clone())).collect(), homes: BTreeMap::new() }
@@ -67,7 +68,10 @@ fn a_node_without_copies_neither_leaves_a_group_nor_votes() {
     let report = Report { replicas, ..Report::default() };
     while let Next::Take(group, step) = course(&cluster, &plan, &report).next() {
         let may_vote = ![GroupId::Directory, GroupId::Records(5)].contains(&group);
-        assert!(matches!(step, Step::AddLearner(..)) || (may_vote && !matches!(step, Step::Remove(_))), "{group}: {step}");
+        assert!(
+            matches!(step, Step::AddLearner(..)) || (may_vote && !matches!(step, Step::Remove(_))),
+            "{group}: {step}"
+        );
         cluster.groups.entry(group).or_default().take(&step);
     }
     assert!(matches!(course(&cluster, &plan, &report).next(), Next::Wait(..)));

@@ -24,10 +24,16 @@ pub struct Plan {
 impl Plan {
     /// Keeps the settings of `layout`. Adds audit groups until there is one for every `wish.voters` core nodes, or every
     /// three if that is more, and enters them in `cluster` with their founders.
-    pub fn new(cluster: &mut Cluster, wish: &Wish, removed: &BTreeSet<NodeId>, mut layout: Layout) -> Result<Self, Invalid> {
+    pub fn new(
+        cluster: &mut Cluster,
+        wish: &Wish,
+        removed: &BTreeSet<NodeId>,
+        mut layout: Layout,
+    ) -> Result<Self, Invalid> {
         let cores = cores(cluster, wish, removed);
         let wanted = (cores.len() / wish.voters.max(3) as usize).min(usize::from(AUDIT_GROUPS_MAX)) as u16;
-        let new: Vec<u16> = (1..wanted).filter(|number| !cluster.groups.contains_key(&GroupId::Audit(*number))).collect();
+        let new: Vec<u16> =
+            (1..wanted).filter(|number| !cluster.groups.contains_key(&GroupId::Audit(*number))).collect();
         cluster.groups.extend(new.iter().map(|number| (GroupId::Audit(*number), Members::default())));
         let placement = spread(cluster, wish, removed)?;
 
@@ -38,7 +44,8 @@ impl Plan {
         layout.ports.extend(placement.members.clone().into_iter().filter(|(node, _)| !cores.contains(node)));
         layout.documents.retain(|node| placement.members.contains_key(node));
 
-        let (directory, mut audit) = (cluster.groups.get(&GroupId::Directory).cloned().unwrap_or_default(), BTreeMap::new());
+        let (directory, mut audit) =
+            (cluster.groups.get(&GroupId::Directory).cloned().unwrap_or_default(), BTreeMap::new());
         for number in new {
             // Founders that never join would leave the group without a quorum for good.
             let holders = layout.holders.get(&GroupId::Audit(number));
@@ -46,7 +53,9 @@ impl Plan {
             let founders = cluster.addresses(voters);
             audit.insert(number, Added { region: String::new(), founders });
             let leader = voters.iter().copied().find(|node| cluster.is_alive(*node));
-            cluster.groups.insert(GroupId::Audit(number), Members { voters: voters.clone(), leader, ..Members::default() });
+            cluster
+                .groups
+                .insert(GroupId::Audit(number), Members { voters: voters.clone(), leader, ..Members::default() });
         }
         Ok(Self { placement, layout, audit })
     }

@@ -64,7 +64,9 @@ pub(super) fn leaders(voters: &Holders) -> BTreeMap<GroupId, NodeId> {
             let idlest = voters[group].iter().copied().min_by_key(|node| load(&leaders, *group, *node));
             leaders.insert(*group, idlest.into_iter().collect());
         }
-        even_out(&mut leaders, class, &nodes, &|group, _, after| after.is_subset(&voters[&group]).then_some((false, 0)));
+        even_out(&mut leaders, class, &nodes, &|group, _, after| {
+            after.is_subset(&voters[&group]).then_some((false, 0))
+        });
     }
     leaders.into_iter().filter_map(|(group, leader)| Some((group, *leader.first()?))).collect()
 }

@@ -105,7 +105,13 @@ impl Archiver {
 }
 
 /// Verifies and stores the rows of one step.
-fn export(log: &Group, objects: &Objects, year: &Year, from: Vec<u8>, is_first: bool) -> Result<ArchiveRows, GroupError> {
+fn export(
+    log: &Group,
+    objects: &Objects,
+    year: &Year,
+    from: Vec<u8>,
+    is_first: bool,
+) -> Result<ArchiveRows, GroupError> {
     let id = log.id();
     // A leader that was given another place than its predecessor must not scatter the archive.
     if is_first && let Some(newest) = log.read(|state| SEGMENTS.scan(state.0).reversed().values(1))?.pop() {

@@ -59,7 +59,8 @@ impl Objects {
             tracing::warn!(%error, %name, "an object of the audit archive cannot be read");
             failed(format!("{name} cannot be read; see the node's log"))
         })?;
-        let object = object.ok_or_else(|| failed(format!("{name} is missing; check --archive, or restore the object")))?;
+        let object =
+            object.ok_or_else(|| failed(format!("{name} is missing; check --archive, or restore the object")))?;
         let digest: Hash = Sha256::digest(&object).into();
         if digest != segment.digest {
             return Err(failed(format!("{name} is damaged; restore the object")));

@@ -13,7 +13,7 @@ mod split;
 
 pub use logs::LogKeeper;
 pub use mover::Mover;
-pub use prepare::{add_replicas, hindrance};
 pub(crate) use parts::QUERIES as MOVE_QUERIES;
+pub use prepare::hindrance;
 pub(crate) use removal::{QUERIES as REMOVAL_QUERIES, remove_group};
 pub use replicas::{Replicas, Starter};

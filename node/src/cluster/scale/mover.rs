@@ -21,10 +21,12 @@ use raft::remote::Query;
 use tokio::time::Instant;
 use tokio_util::sync::CancellationToken;
 
-use super::{Replicas, split};
 use super::pace::{Distance, Pace};
-use super::parts::{self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, TOGETHER_ROWS, TOGETHER_SLOTS, rows_of};
+use super::parts::{
+    self, MoveBatch, MoveDrained, MoveLitter, MoveRows, PART_ROWS, Pass, Steps, TOGETHER_ROWS, TOGETHER_SLOTS, rows_of,
+};
 use super::prepare::{hindrance, prepare};
+use super::{Replicas, split};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
@@ -265,7 +267,8 @@ impl Mover {
             let (owner, taker) = try_join(self.ask(scene.from, owner), self.ask(scene.to, taker)).await?;
             let mut differing = pass.compare(owner, taker);
             while !differing.is_empty() {
-                let (count, begun) = (differing.len().min(if frozen { PART_ROWS } else { pace.rows() }), Instant::now());
+                let (count, begun) =
+                    (differing.len().min(if frozen { PART_ROWS } else { pace.rows() }), Instant::now());
                 let rows = self.ask(scene.from, MoveRows { places: differing[..count].to_vec() }).await?;
                 let count = count.min(rows.len());
                 let steps = parts::staging(moves, differing.drain(..count).zip(rows));

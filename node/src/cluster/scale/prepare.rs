@@ -22,7 +22,11 @@ enum Lack {
 }
 
 fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
-    let told = |group: &Group| group.read(|state| Ok((state.level()?, state.slot_map()?)));
+    // The mirror of an audit group has no slot map to read.
+    let told = |group: &Group| {
+        let is_audit = matches!(group.id(), GroupId::Audit(_));
+        group.read(|state| Ok((state.level()?, if is_audit { None } else { state.slot_map()? })))
+    };
     let ((level, map), (own_level, own_map)) = (told(directory)?, told(group)?);
     let command = match map {
         _ if own_level < level => Some(Command::RaiseLevel(level)),

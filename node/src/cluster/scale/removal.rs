@@ -71,7 +71,12 @@ fn refuse(group: GroupId, reason: &str) -> Result<(), ApiError> {
 }
 
 /// Removes an empty group from the directory. Each node then deletes its copy.
-pub async fn remove_group(groups: &Groups, id: GroupId, discards_notices: bool, time: Duration) -> Result<(), ApiError> {
+pub async fn remove_group(
+    groups: &Groups,
+    id: GroupId,
+    discards_notices: bool,
+    time: Duration,
+) -> Result<(), ApiError> {
     let (directory, end) = (groups.get(GroupId::Directory)?, Instant::now() + time / 2);
     directory.linearize(DEADLINE).await?;
     let (scale, removed) = directory.read(|state| Ok((state.scale()?, state.removed_groups()?)))?;

@@ -80,7 +80,8 @@ pub async fn make_ready(groups: &Groups, replicas: &Replicas, order: &Order) -> 
     // A node without a copy would give partial answers. One that is unreachable catches up when it returns.
     let asked = Vec::from_iter(members.values().map(|address| groups.router().describe(address, PROBE)));
     let (replies, number) = (join_all(asked).await, order.to.number());
-    if replies.iter().flatten().any(|it| !it.cut_off && !it.mirrors.contains(&number) && !it.replicas.contains(&number)) {
+    if replies.iter().flatten().any(|it| !it.cut_off && !it.mirrors.contains(&number) && !it.replicas.contains(&number))
+    {
         return Ok(false);
     }
     sleep(INDEX_GRACE).await;

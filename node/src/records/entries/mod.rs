@@ -13,8 +13,8 @@ use model::command::{Changed, Command, Outcome};
 use model::envelope::Envelope;
 use model::error::{Invalid, RefusalCode};
 use model::ids::{RecordId, RequestId};
-use model::records::entry::{EntryId, StoredEntry};
 pub use model::records::entry::{CHANGES_MAX, Collection, Span, Usage};
+use model::records::entry::{EntryId, StoredEntry};
 use model::storage::tables::{COLLECTIONS, ENTRIES};
 use model::storage::{Page, Slotted};
 use model::time::{Entropy, UnixMillis};
@@ -157,7 +157,9 @@ impl Entries {
                     return;
                 }
                 let watched = match progress {
-                    Some(mut progress) => !matches!(tokio::time::timeout(REROUTE, progress.changed()).await, Ok(Err(_))),
+                    Some(mut progress) => {
+                        !matches!(tokio::time::timeout(REROUTE, progress.changed()).await, Ok(Err(_)))
+                    }
                     None => false,
                 };
                 if !watched {

@@ -59,7 +59,8 @@ impl Replica {
                 let lasted: BTreeMap<RecordId, _> = part.iter().copied().collect();
                 let mut records = BTreeMap::new();
                 for (id, ((_, version), _)) in &lasted {
-                    let record = routing.holder(id.slot())?.read_watch(|state| state.version(DATASET, *id, *version))?;
+                    let record =
+                        routing.holder(id.slot())?.read_watch(|state| state.version(DATASET, *id, *version))?;
                     records.extend(record.filter(|it| it.header.state == RecordState::Active).map(|it| (*id, it)));
                 }
                 let ids: Vec<RecordId> = records.keys().copied().collect();

@@ -103,8 +103,11 @@ impl Api {
         let (mut batch, mut terms) = (Batch::default(), vec![term("query", id)]);
         for partner in partners {
             let name = &partner.declaration.name;
-            let status =
-                if query.subjects.is_empty() { status::WITHHELD } else { self.partner_status(admitted, partner).await? };
+            let status = if query.subjects.is_empty() {
+                status::WITHHELD
+            } else {
+                self.partner_status(admitted, partner).await?
+            };
             let due = self.0.gate.now().after(u64::from(partner.deadline_ms) + RELAY_MS);
             query.recipients.push(Recipient { partner: name.clone(), status: status.into(), due_ms: due.0 });
             if status != status::PENDING {

@@ -35,7 +35,11 @@ impl Api {
     }
 
     /// `pending` if a query can be queued for a partner, or else why not.
-    pub(super) async fn partner_status(&self, admitted: &Admitted, partner: &Partner) -> Result<&'static str, ApiError> {
+    pub(super) async fn partner_status(
+        &self,
+        admitted: &Admitted,
+        partner: &Partner,
+    ) -> Result<&'static str, ApiError> {
         let name = &partner.declaration.name;
         let (queue, usage) = (queue(name), self.0.entries.usage(queue(name)).await?);
         Ok(if self.interface_agreement(&partner.declaration, admitted.at)?.is_none() {

@@ -209,7 +209,7 @@ impl Api {
                 let Some(crossings) = findings.unless_missing("crossings", searched)? else { continue };
                 crossings
             } else {
-                self.queries_like(reader, &whom, &self.period_from(from)?).await?
+                self.queries_like(reader, &whom, &self.period_from(from).await?).await?
             };
             findings.unchecked.extend(passages.is_cut.then_some(OLDER_PASSAGES));
             findings.rows.extend(passages.all.iter().filter_map(|passage| Row::of_passage(passage, alike)));

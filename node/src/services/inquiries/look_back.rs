@@ -94,7 +94,7 @@ impl Api {
         let is_behind = !self.catch_up(admitted).await?.behind.is_empty();
         let (missed, is_cut) = self
             .aside(admitted, move |api, admitted| async move {
-                let period = api.period_from(admitted.at.before(u64::from(days) * DAY_MS))?;
+                let period = api.period_from(admitted.at.before(u64::from(days) * DAY_MS)).await?;
                 api.missed(&admitted, &record, &period).await
             })
             .await?;
@@ -184,7 +184,7 @@ impl Api {
         while let Some(Written(_, first)) = batch.get(next) {
             let (all, from) = (batch.clone(), first.at.before(u64::from(LOOK_BACK_DAYS) * DAY_MS));
             let turn = move |api: Self, _: Admitted| async move {
-                let (period, begun, mut looks) = (api.period_from(from)?, Instant::now(), Vec::new());
+                let (period, begun, mut looks) = (api.period_from(from).await?, Instant::now(), Vec::new());
                 for written in all[next..].iter().take(TURN_MAX) {
                     looks.push(api.find_missed(written, &period, lacks_shard).await);
                     if begun.elapsed() >= TURN {
@@ -211,7 +211,12 @@ impl Api {
     }
 
     /// Notices go to a lookout's creator, so they cover only that user's own writes and what that user may read.
-    async fn find_missed(&self, Written(id, writer): &Written, period: &Period, lacks_shard: bool) -> Result<Option<Missed>, ApiError> {
+    async fn find_missed(
+        &self,
+        Written(id, writer): &Written,
+        period: &Period,
+        lacks_shard: bool,
+    ) -> Result<Option<Missed>, ApiError> {
         let Some(reader) = self.0.gate.also_as(&writer.renewed(DEADLINE), Function::QueryHistory) else {
             return Ok(None);
         };

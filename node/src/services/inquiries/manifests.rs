@@ -44,7 +44,9 @@ impl Api {
             let (mut walk, mut candidates) =
                 (self.walk_cases(admitted, &[Listing::Person(key).key()], (Some(from), None)), 0);
             while let Some(row) = walk.next_row().await? {
-                let Some(entry) = self.see_apis_record::<Passenger>(&reader, walk.record(row).await?)? else { continue };
+                let Some(entry) = self.see_apis_record::<Passenger>(&reader, walk.record(row).await?)? else {
+                    continue;
+                };
                 candidates += 1;
                 if candidates > PASSAGES_MAX {
                     findings.unchecked.push(OLDER_ENTRIES);

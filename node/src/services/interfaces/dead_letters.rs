@@ -128,11 +128,15 @@ impl Api {
         let (of, after) =
             (Letters::of(&request.interface), Some(request.page_token.as_str()).filter(|it| !it.is_empty()));
         after.map_or(Ok(()), |token| check_code("page_token", token))?;
-        let page = self.0.entries.list(of.heads, Span { after, ..Span::new("", page_size(request.page_size)?) }).await?;
+        let page =
+            self.0.entries.list(of.heads, Span { after, ..Span::new("", page_size(request.page_size)?) }).await?;
         let marks = self.0.entries.all(of.replays, "").await?;
         let marked: BTreeSet<String> = marks.into_iter().map(|mark| mark.key).collect();
-        let letters =
-            page.rows.iter().map(|head| Self::letter_summary(head, marked.contains(&head.key))).collect::<Result<_>>()?;
+        let letters = page
+            .rows
+            .iter()
+            .map(|head| Self::letter_summary(head, marked.contains(&head.key)))
+            .collect::<Result<_>>()?;
         let next_page_token = page.rows.last().filter(|_| page.cut).map(|it| it.key.clone()).unwrap_or_default();
         let body = v1::DeadLettersResponse { letters, next_page_token, audit: None };
         self.release_interface(admitted, EventKind::InterfaceView, body, Vec::new()).await
@@ -158,7 +162,8 @@ impl Api {
     }
 
     pub(super) async fn whole_letter(&self, of: Letters, head: &Entry) -> Result<v1::DeadLetter> {
-        let body = self.0.entries.get(of.bodies, &head.key).await?.map(|it| it.message::<v1::DeadLetter>()).transpose()?;
+        let body =
+            self.0.entries.get(of.bodies, &head.key).await?.map(|it| it.message::<v1::DeadLetter>()).transpose()?;
         let v1::DeadLetter { items, payload, .. } = body.unwrap_or_default();
         let replay = self.0.entries.get(of.replays, &head.key).await?.is_some();
         Ok(v1::DeadLetter { items, payload, ..Self::letter_summary(head, replay)? })

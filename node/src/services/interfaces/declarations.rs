@@ -84,7 +84,10 @@ impl Api {
     }
 
     async fn interface_with_status(&self, admitted: &Admitted, interface: &Interface) -> Result<v1::InterfaceRecord> {
-        Ok(v1::InterfaceRecord { status: Some(self.interface_status(interface, admitted.at).await?), ..record(interface) })
+        Ok(v1::InterfaceRecord {
+            status: Some(self.interface_status(interface, admitted.at).await?),
+            ..record(interface)
+        })
     }
 }
 

@@ -111,7 +111,8 @@ impl Api {
             if !is_own && (request.release || lease.is_held(now)) {
                 return Ok(None);
             }
-            let kept = self.0.entries.get(state, EPOCH).await?.filter(|_| is_own && !request.release).map(|it| it.version);
+            let kept =
+                self.0.entries.get(state, EPOCH).await?.filter(|_| is_own && !request.release).map(|it| it.version);
             lease.renew(request, now);
             let mut batch = Batch::default();
             batch.put_json(state, LEASE, unchanged, &lease, None)?;
@@ -147,7 +148,13 @@ impl Api {
     /// Catches up with an interface's working state, and refuses an epoch that has ended.
     pub(super) async fn check_lease_epoch(&self, admitted: &Admitted, interface: &str, epoch: u64) -> Result<()> {
         self.0.entries.catch_up(state_of(interface), admitted.left()?).await?;
-        self.0.entries.get(state_of(interface), EPOCH).await?.filter(|it| it.version == epoch).map(drop).ok_or_else(lost)
+        self.0
+            .entries
+            .get(state_of(interface), EPOCH)
+            .await?
+            .filter(|it| it.version == epoch)
+            .map(drop)
+            .ok_or_else(lost)
     }
 
     pub(super) async fn stored_lease(&self, interface: &str) -> Result<(Lease, Expect)> {

@@ -11,9 +11,9 @@ use model::source::Harm;
 
 use super::item::{Body, Item};
 use super::{Link, Result};
-use crate::records::store::Trace;
 use crate::keys::expiry::bucket_of_crossing;
 use crate::records::Heading;
+use crate::records::store::Trace;
 use crate::services::Api;
 
 pub(super) const UNCHANGED: &str = "unchanged";
@@ -34,7 +34,13 @@ pub(super) struct Planned {
 }
 
 impl Api {
-    pub(super) async fn plan_item(&self, link: &Link, item: &Item, stored: Option<StoredRecord>, trace: Trace) -> Result<Plan> {
+    pub(super) async fn plan_item(
+        &self,
+        link: &Link,
+        item: &Item,
+        stored: Option<StoredRecord>,
+        trace: Trace,
+    ) -> Result<Plan> {
         let (id, dataset, new) = (item.id, item.kind.dataset(), item.received);
         let last = trace.received;
         match last {

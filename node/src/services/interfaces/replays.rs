@@ -118,7 +118,8 @@ impl Api {
         check_code("id", &id)?;
         self.check_lease_epoch(admitted, &interface, epoch).await?;
         let (letters, mut batch) = (Letters::of(&interface), fenced(&interface, epoch)?);
-        let (entry, mark) = (self.0.entries.get(letters.heads, &id).await?, self.0.entries.get(letters.replays, &id).await?);
+        let (entry, mark) =
+            (self.0.entries.get(letters.heads, &id).await?, self.0.entries.get(letters.replays, &id).await?);
         if let Some(entry) = entry.filter(|_| mark.is_some()) {
             if error.is_empty() {
                 letters.delete(&mut batch, &entry);

@@ -88,7 +88,12 @@ impl Api {
     }
 
     /// Creates a decision's records. Returns an event as well if its request id belongs to another decision.
-    async fn create_decided(&self, log: &Group, node: &Caller, leaf: u64) -> Result<(Pending, Option<EventDraft>), ApiError> {
+    async fn create_decided(
+        &self,
+        log: &Group,
+        node: &Caller,
+        leaf: u64,
+    ) -> Result<(Pending, Option<EventDraft>), ApiError> {
         let pending = self.pending_at(log, leaf)?;
         let records = self
             .decision_records(

@@ -37,7 +37,7 @@ use crate::services::asked::question_of;
 use crate::services::audit_reads::LogPage;
 use crate::services::audit_shown::Given;
 use crate::services::input::Asks;
-use crate::services::logs::{Order, read_page};
+use crate::services::logs::Order;
 use crate::services::screening::results;
 
 /// Between two looks for answers.
@@ -169,7 +169,7 @@ impl Api {
     /// An event of an audit log, with what is left of its payload.
     pub(super) async fn event_at(&self, log: &Group, index: u64) -> Result<(EventHeader, EventPayload), ApiError> {
         let query = LogPage { ways: Vec::new(), range: index..index + 1, order: Order::OldestFirst, limit: 1 };
-        let row = read_page(log, &query).await?.rows.pop();
+        let row = log.query(&query).await?.rows.pop();
         let (_, stored) = row.ok_or_else(|| ApiError::Internal(format!("audit leaf {index} is missing")))?;
         let (leaf, payload) = self.opened(index, &stored)?;
         Ok((leaf.header, payload.unwrap_or_default()))
@@ -288,9 +288,7 @@ impl Api {
         for case in cases {
             let mut all: Vec<_> = case.late.values().map(|missed| (&missed.result, NoticeKind::LateHit)).collect();
             for result in case.payload.hits() {
-                all.extend(
-                    self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)),
-                );
+                all.extend(self.is_wished(result, &case.header.user)?.then_some((result, NoticeKind::Encountered)));
             }
             for (result, kind) in all {
                 notices

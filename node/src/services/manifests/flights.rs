@@ -137,7 +137,9 @@ impl Api {
             if walk.taken > QUALITY_FLIGHTS_MAX || rows.len() >= QUALITY_CARRIERS_MAX {
                 break true;
             }
-            let Some(Opened { header, body: flight }) = self.see_apis_record::<Flight>(admitted, walk.record(row).await?)? else {
+            let Some(Opened { header, body: flight }) =
+                self.see_apis_record::<Flight>(admitted, walk.record(row).await?)?
+            else {
                 continue;
             };
             let plan = flight.plan();

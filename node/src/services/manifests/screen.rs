@@ -165,8 +165,7 @@ impl Api {
     ) -> Result<()> {
         let findings = &mut screened.screening.findings;
         for hit in &screened.hits {
-            let content =
-                self.0.store.watched(hit.id, Some(hit.version))?.ok_or(ApiError::NoRecord)?.header.content;
+            let content = self.0.store.watched(hit.id, Some(hit.version))?.ok_or(ApiError::NoRecord)?.header.content;
             for ground in of_hits(1, std::slice::from_ref(hit)) {
                 findings.insert(Finding { cause: ground.cause, lookout: ground.record, content });
             }

@@ -149,7 +149,8 @@ impl Api {
                 }
                 looked_at += 1;
                 if let Some(one) = one {
-                    entries += one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
+                    entries +=
+                        one.disclosure.records.iter().filter(|record| wanted.is(&one.disclosure, record)).count();
                     found.push(one);
                 }
             }
@@ -161,7 +162,12 @@ impl Api {
     }
 
     /// The disclosure of a leaf, if it is of the time that is asked for, and the one of its event that counts, in whichever logs that stands.
-    async fn disclosure(&self, (logs, around): (&Logs, &[Range<u64>]), wanted: &Wanted, met: Met) -> Result<Option<Found>, ApiError> {
+    async fn disclosure(
+        &self,
+        (logs, around): (&Logs, &[Range<u64>]),
+        wanted: &Wanted,
+        met: Met,
+    ) -> Result<Option<Found>, ApiError> {
         let leaf = open(&met)?;
         let (way, mut attempts) = ([self.way(&Way::Event(leaf.header.id))], Vec::new());
         let mut reading = logs.read(&way, around.iter().cloned(), Order::OldestFirst);

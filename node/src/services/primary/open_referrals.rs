@@ -87,7 +87,8 @@ impl Api {
             body.referrals.push(row);
         }
         let payload = EventPayload { results, ..admitted.payload() };
-        self.release_with(admitted, Unreleased::new(body, None, admitted.event(REFERRALS.kind), payload), &fetched).await
+        self.release_with(admitted, Unreleased::new(body, None, admitted.event(REFERRALS.kind), payload), &fetched)
+            .await
     }
 
     /// The port's pending and open cases, oldest first, and whether some may be missing.
@@ -99,7 +100,8 @@ impl Api {
             let query = OpenReferrals { token, limit: LOOKED_AT_MAX, bytes: bytes_max(share.group()) };
             calls.push(reach.query(share, query));
         }
-        let pending = self.pending_decisions((admitted, &reach), PendingKey::Port { port, refers: true }, LOOKED_AT_MAX);
+        let pending =
+            self.pending_decisions((admitted, &reach), PendingKey::Port { port, refers: true }, LOOKED_AT_MAX);
         let (pending, answers) = join(pending, join_all(calls)).await;
         let (pending, mut more) = pending?;
         for answer in answers {
@@ -117,7 +119,8 @@ impl Api {
         for record in stored.into_iter().take(LOOKED_AT_MAX) {
             if (&record.header.owner, record.header.level) == (agency, AccessLevel::One) {
                 let (id, created) = (record.header.id, record.header.created.clone());
-                known.insert(id, Referred { id, created, case: self.0.records.open_as(&record)?, stored: Some(record) });
+                known
+                    .insert(id, Referred { id, created, case: self.0.records.open_as(&record)?, stored: Some(record) });
             }
         }
         let mut known = Vec::from_iter(known.into_values());
@@ -151,7 +154,8 @@ impl Api {
     ) -> message::OpenReferral {
         let mut crossing = referral.crossing.clone().without_enhanced_document();
         if let Some(DocumentUsed { number, .. }) = &crossing.document
-            && (ssn::guarded(number) != *number || self.is_enhanced_within(reach, &IssuerRecords::new(), number).await.unwrap_or(true))
+            && (ssn::guarded(number) != *number
+                || self.is_enhanced_within(reach, &IssuerRecords::new(), number).await.unwrap_or(true))
         {
             crossing.document = None;
         }

@@ -170,7 +170,9 @@ impl Api {
         let mut seen = BTreeSet::new();
         loop {
             let places = reading.places();
-            let Some(Met { index, stored, .. }) = reading.next().await? else { return Ok(Page { queries, next: None }) };
+            let Some(Met { index, stored, .. }) = reading.next().await? else {
+                return Ok(Page { queries, next: None });
+            };
             if queries.len() == size || bytes > PAGE_BYTES_MAX || looked_at == QUERIES_LOOKED_AT_MAX {
                 return Ok(Page { queries, next: Some(places) });
             }

@@ -51,7 +51,10 @@ impl Events<'_> {
             after = *last;
             let mut ways = Vec::new();
             for &(id, _) in page.iter().filter(|(_, row)| !row.holds.is_empty()) {
-                ways.extend([FoundBy::Changed(id), FoundBy::Token(survey.records.keys().ring().asked(&Subject::Record(id)))]);
+                ways.extend([
+                    FoundBy::Changed(id),
+                    FoundBy::Token(survey.records.keys().ring().asked(&Subject::Record(id))),
+                ]);
             }
             let mut reading = self.log.read(&ways, self.indexes.clone(), Order::OldestFirst);
             if !ways.is_empty() && self.next(&mut reading).await?.is_some() {

@@ -44,7 +44,8 @@ impl Api {
         let (head, _) = self.subscription_head(address).await?;
         let last = request.after.unwrap_or(head.progress.acknowledged).min(head.progress.hits);
         let (after, size) = (hit_key(last), size.min(PAGE_HITS_MAX).min((head.progress.hits - last) as usize));
-        let page = self.0.entries.list(address.results(), Span { after: Some(&after), ..Span::new("hit/", size) }).await?;
+        let page =
+            self.0.entries.list(address.results(), Span { after: Some(&after), ..Span::new("hit/", size) }).await?;
         let subscription = Some(head.message(admitted.at));
         let mut body = message::SubscriptionHitsResponse { subscription, last, ..Default::default() };
         let (mut shown, mut bytes, mut undelivered) = (Vec::new(), 0, BTreeSet::new());

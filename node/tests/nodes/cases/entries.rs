@@ -58,7 +58,11 @@ fn entries_survive_a_slot_move_a_key_rotation_and_a_power_cut_and_then_expire() 
         entries.catch_up(queue, DEADLINE).await.unwrap();
         assert!(!entries.changed(queue, version, std::time::Duration::from_millis(20)).await);
     });
-    let read = cluster.run(1, async |_| entries.all(queue, "").await).unwrap().into_iter().map(|entry| (entry.version, entry.value));
+    let read = cluster
+        .run(1, async |_| entries.all(queue, "").await)
+        .unwrap()
+        .into_iter()
+        .map(|entry| (entry.version, entry.value));
     assert!(read.eq([(first, large), (version, b"held".into())]));
 
     travel_to(&cluster, &tomorrow.plus(1).to_string());

@@ -312,7 +312,18 @@ impl Cluster {
         let disks = (0..NODES).map(|_| Disk::new()).collect();
         let clocks = (0..NODES).map(|_| Arc::default()).collect();
         let (nodes, runtime) = (Vec::new(), Runtime::new().unwrap());
-        let mut cluster = Self { disks, ports: Vec::new(), spools: Vec::new(), archive: None, clocks, members, nodes, cuts, gated, runtime };
+        let mut cluster = Self {
+            disks,
+            ports: Vec::new(),
+            spools: Vec::new(),
+            archive: None,
+            clocks,
+            members,
+            nodes,
+            cuts,
+            gated,
+            runtime,
+        };
         cluster.power_on();
         cluster
     }

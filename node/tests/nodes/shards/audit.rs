@@ -124,7 +124,8 @@ fn an_archived_year_reads_as_before_and_a_bad_object_fails_only_its_readers() {
         for node in [1, PORT] {
             let error = call(&cluster, (node, "auditor"), "Audit/Read", json!({"receipt": receipt})).unwrap_err();
             assert!(error.contains(fault), "{error}");
-            call(&cluster, (node, "auditor"), "Primary/Queries", json!({"port": "2404", "from": "2126-06-01"})).unwrap();
+            call(&cluster, (node, "auditor"), "Primary/Queries", json!({"port": "2404", "from": "2126-06-01"}))
+                .unwrap();
             assert!(cluster.group(node, LOG).failure().is_none());
         }
         *vault.0.lock().unwrap() = objects.iter().map(|(name, bytes)| (name.clone(), bytes[1..].to_vec())).collect();
@@ -146,10 +147,12 @@ fn archived_evidence_keeps_its_key_and_is_unreadable_once_the_key_is_destroyed()
     let create = json!({"lookout": {"subject": "person", "names": names, "action": "refer", "reason": "A test"}});
     let lookout = call(&cluster, (1, "ann"), "Lookouts/Create", create).unwrap()["id"].take();
     call(&cluster, (1, "ann"), "Retention/ChangeHold", hold(&lookout, false)).unwrap();
-    let receipt = call(&cluster, (1, "ann"), "Lookouts/Get", json!({"id": lookout})).unwrap()["audit"]["receipt"].take();
+    let receipt =
+        call(&cluster, (1, "ann"), "Lookouts/Get", json!({"id": lookout})).unwrap()["audit"]["receipt"].take();
     let vault = archive(&mut cluster);
     let objects = std::mem::take(&mut *vault.0.lock().unwrap());
-    let destroy = |user: &str| call(&cluster, (1, user), "Retention/DestroyKey", json!({"key": key, "reason": "Term ended"}));
+    let destroy =
+        |user: &str| call(&cluster, (1, user), "Retention/DestroyKey", json!({"key": key, "reason": "Term ended"}));
     assert!(destroy("ann").unwrap_err().contains("audit archive"));
     *vault.0.lock().unwrap() = objects;
     assert!(destroy("ann").unwrap_err().contains("held record"));

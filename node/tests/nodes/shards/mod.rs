@@ -2,8 +2,8 @@
 //! `Cluster::gated_with(&[OPERATOR, ..]).sharded()`. Data that is written before is migrated.
 
 mod audit;
-mod lane;
 mod growth;
+mod lane;
 mod placement;
 mod records;
 mod retention;
@@ -63,7 +63,8 @@ impl Cluster {
             };
             let members = || {
                 let applied = |node| self.group(node, GroupId::Directory).read(|state| state.placement()).unwrap();
-                let applied = self.running().into_iter().filter_map(applied).find(|it| it.id.to_string() == begun.id)?;
+                let applied =
+                    self.running().into_iter().filter_map(applied).find(|it| it.id.to_string() == begun.id)?;
                 Some(applied.placement.members)
             };
             until("the rebalance is done", async || {
@@ -90,7 +91,8 @@ impl Cluster {
     pub fn lose(&mut self, group: GroupId) -> [usize; 2] {
         let others: Vec<GroupId> = self.node(self.running()[0]).groups().ids().filter(|id| *id != group).collect();
         let holders = self.holders(group);
-        let is_harmless = |pair: &[usize; 2]| others.iter().all(|id| pair.iter().any(|it| !self.holders(*id).contains(it)));
+        let is_harmless =
+            |pair: &[usize; 2]| others.iter().all(|id| pair.iter().any(|it| !self.holders(*id).contains(it)));
         let pairs = [[1, 2], [0, 2], [0, 1]].map(|pair| pair.map(|at| holders[at]));
         let pair = pairs.into_iter().find(is_harmless).expect("two replicas that share no other group");
         for node in pair {

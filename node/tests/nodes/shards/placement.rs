@@ -48,7 +48,9 @@ fn a_dead_holder_and_a_port_leave_only_by_a_drain_and_settings_are_kept() {
             let refused = call!(&operator, cluster_client::ClusterClient.remove_node(v1::RemoveNodeRequest { node }));
             assert!(refused.unwrap_err().message().contains("--drain"));
         }
-        for (add, drain, text) in [(vec![format!("1{new}")], vec![], "not node 17"), (vec![], vec![1, 2, 3, 4], "3 voters")] {
+        for (add, drain, text) in
+            [(vec![format!("1{new}")], vec![], "not node 17"), (vec![], vec![1, 2, 3, 4], "3 voters")]
+        {
             let request = v1::RebalanceRequest { add, drain, ..Default::default() };
             let refused = call!(&operator, placement_client::PlacementClient.rebalance(request)).unwrap_err();
             assert!(refused.message().contains(text), "{refused}");

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 
 use super::PORT;
 use crate::cases::retention::{PNG, counts, crossing_id, eventually, hold, load, order, travel_to};
-use crate::cluster::people::Person;
 use crate::cluster::Cluster;
+use crate::cluster::people::Person;
 
 fn try_call(cluster: &Cluster, (node, user): (usize, &str), call: &str, request: Value) -> Result<Value, String> {
     let (person, channel) = cluster.run(node, async |channel| (Person::of(&channel, user, "CBP"), channel));
@@ -30,7 +30,8 @@ fn with_expired_crossings() -> Cluster {
     let lacks_a_group = |node: &usize| cluster.node(*node).groups().records().any(|group| group.is_mirror());
     let node = cluster.holders(GroupId::Directory).into_iter().find(lacks_a_group).unwrap();
     eventually(|| {
-        let _ = try_call(&cluster, (1, "operator"), "Cluster/TransferLeader", json!({"group": "directory", "to": node}));
+        let _ =
+            try_call(&cluster, (1, "operator"), "Cluster/TransferLeader", json!({"group": "directory", "to": node}));
         cluster.group(node, GroupId::Directory).leads().then_some(())
     });
     cluster

@@ -57,9 +57,9 @@ pub enum Command {
 }
 
 const AUDIT_HELP: &str = "\
-The region's nodes log their responses to this group, or to another while it is unavailable. All other nodes
-replicate it. Account and island events stay in audit-0. Give witnesses the new log's key first: nothing is published
-until they have it. Groups cannot be removed, and permanent loss of the region requires a restore.
+The region's nodes log their responses to this group, or to another while it is unavailable. Until a rebalance,
+all nodes replicate it. Account and island events stay in audit-0. Give witnesses the new log's key first: nothing is published
+until they have it. Audit groups cannot be removed, and permanent loss of the region requires a restore.
 
 JSON: {\"group\",\"region\",\"added\",\"key\",\"voters\",\"abroad\"}.
 

@@ -5,6 +5,7 @@ use client::{Client, v1};
 use super::placement::{Wait, follow};
 use crate::context::{Context, Globals};
 use crate::error::CliError;
+use crate::output::note;
 use crate::view::placement::Placement;
 
 /// Flags of `cluster rebalance`.
@@ -48,10 +49,47 @@ pub(super) async fn run(globals: &Globals, client: &Client, context: Context, ar
     let Args { add, drain, require_issuer_record, documents_at, snapshot_mib, dry_run: plan, wait } = args;
     let documents_at = documents_at.map(|nodes| v1::NodeIds { nodes });
     let request =
-        v1::RebalanceRequest { add: add.clone(), drain, require_issuer_record, documents_at, snapshot_mib, plan };
+        v1::RebalanceRequest { add: add.clone(), drain: drain.clone(), require_issuer_record, documents_at, snapshot_mib, plan };
     let mut placement = Placement::from(client.rebalance(request).await?);
+    warnings(&placement, &drain).into_iter().for_each(note);
     if !plan {
         placement = follow(placement, (context, globals.context_path()?), &add, wait).await?;
     }
     globals.output.show(&placement, |placement| placement.to_text_of("cluster rebalance"))
+}
+
+/// What the plan does to nodes that did not answer.
+fn warnings(placement: &Placement, drained: &[u64]) -> Vec<String> {
+    let mut lines = Vec::new();
+    for node in placement.nodes.iter().filter(|it| !it.alive).map(|it| it.node) {
+        let lost = placement.groups.iter().filter(|it| it.voters.contains(&node) && !it.wanted.contains(&node));
+        let lost = Vec::from_iter(lost.map(|it| it.group.as_str())).join(", ");
+        if drained.contains(&node) {
+            lines.push(format!(
+                "Warning: node {node} does not answer, so its spools cannot be checked. Keep its disks: they may hold \
+                 events that the audit log lacks."
+            ));
+        } else if !lost.is_empty() {
+            lines.push(format!(
+                "Warning: node {node} does not answer, so other nodes replace it in {lost}. Rebalance again when it is back."
+            ));
+        }
+    }
+    lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_plan_says_what_it_does_to_silent_nodes() {
+        let nodes = (1..=4).map(|node| v1::PlacedNode { node, alive: node == 1, ..Default::default() }).collect();
+        let group = v1::PlacedGroup { group: "records-0".into(), voters: vec![1, 2], ..Default::default() };
+        let plan = Placement::from(v1::PlacementResponse { nodes, groups: vec![group], ..Default::default() });
+        let lines = warnings(&plan, &[3]);
+        assert_eq!(lines.len(), 2);
+        assert!(lines[0].contains("node 2") && lines[0].contains("records-0"));
+        assert!(lines[1].contains("node 3") && lines[1].contains("spools"));
+    }
 }

@@ -10,6 +10,7 @@ use model::travel_document::{DocumentStatus, TravelDocument};
 use raft::remote::{Handler, Host};
 
 use crate::audit::archive::Objects;
+use crate::cluster::scale::Replicas;
 use crate::records::Records;
 use crate::runtime::env::{BoxFuture, Work};
 
@@ -34,6 +35,7 @@ const QUERIES: &[&[Handler]] = &[
 pub(super) struct PeerHost {
     pub records: Records,
     pub archive: Option<Arc<Objects>>,
+    pub replicas: Replicas,
     pub work: Work,
 }
 
@@ -49,6 +51,15 @@ impl Host for PeerHost {
     fn segment(&self, group: GroupId, segment: &Segment) -> Result<Arc<SegmentRows>, StorageError> {
         let missing = || StorageError::Archive(format!("{} is archived; start the node with --archive", segment.year));
         self.archive.as_ref().ok_or_else(missing)?.fetch(group, segment)
+    }
+
+    fn check_segment(&self, group: GroupId, segment: &Segment) -> Result<(), StorageError> {
+        let missing = || StorageError::Archive("the node was started without --archive".into());
+        self.archive.as_ref().ok_or_else(missing)?.read(group, segment).map(drop)
+    }
+
+    fn indexed(&self, group: GroupId) -> u64 {
+        self.replicas.get(group).map_or(0, |replica| replica.covered())
     }
 
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()> {

@@ -145,8 +145,9 @@ impl Node {
         refuse_other_root_keys(&keys)?;
         let records = Records::new(keys.clone());
         let archive = archive.map(|vault| Arc::new(Objects::new(vault, &config.keyring)));
+        let replicas = Replicas::default();
         let host: Arc<dyn Host> =
-            Arc::new(PeerHost { archive: archive.clone(), records: records.clone(), work: env.work });
+            Arc::new(PeerHost { archive: archive.clone(), replicas: replicas.clone(), records: records.clone(), work: env.work });
         groups.serve_peers(&host);
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());
@@ -255,7 +256,6 @@ impl Node {
                 Archiver { groups: groups.clone(), objects, work: env.work, metrics: metrics.publish.archive.clone() };
             tasks.spawn(stopping.clone().run_until_cancelled_owned(archiver.keep()).boxed());
         }
-        let replicas = Replicas::default();
         let logs = LogKeeper {
             groups: groups.clone(),
             ring: config.keyring.clone(),

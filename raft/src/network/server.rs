@@ -214,7 +214,7 @@ impl PeerService {
                 && group.id() == GroupId::Directory
                 && group.silence().is_some_and(|silence| silence < heartbeat * 4)
             {
-                router.0.removed.store(false, std::sync::atomic::Ordering::Relaxed);
+                router.forget_removal();
             }
         }
         let (kind, matched, vote) = match reply {
@@ -262,10 +262,12 @@ impl PeerService {
     ) -> Result<peer::ShardReply, Status> {
         let (group, from) = self.admit(remote, request.route.as_ref())?;
         if !self.is_in_cluster(from) {
-            return Err(Status::permission_denied(format!("node {from} is not a member of the cluster")));
+            let reason = if self.was_removed(from) { REMOVED } else { "is not a member of the cluster" };
+            return Err(Status::permission_denied(format!("node {from} {reason}")));
         }
         let answer = match request.name.as_str() {
             crate::mirror::PULL => Box::pin(group.answer_pull(&request.body)).await,
+            crate::remote::PROBE => Box::pin(group.answer_probe(&request.body)).await,
             name => Box::pin(group.answer_query(name, &request.body)).await,
         };
         let (fault, clock_ms) = (answer.as_ref().err().map(fault_of), self.groups.router().clock().now().0);

@@ -3,6 +3,7 @@
 
 mod archive;
 mod call;
+mod probe;
 mod shard;
 
 use std::collections::BTreeMap;
@@ -21,6 +22,8 @@ use tokio::sync::Semaphore;
 use tokio::time::Instant;
 
 pub(crate) use call::{Call, Peer};
+pub(crate) use probe::PROBE;
+pub use probe::Probe;
 pub use shard::{Catalogue, LocalReplica, RemoteGroup, Shard};
 
 use crate::error::GroupError;
@@ -78,6 +81,10 @@ pub trait Host: Send + Sync {
     fn segment(&self, _group: GroupId, _segment: &Segment) -> storage::Result<Arc<SegmentRows>> {
         Err(storage::StorageError::Archive("this host has none".into()))
     }
+    /// Checks that the archive itself, not a cache, has a segment intact. It may block.
+    fn check_segment(&self, group: GroupId, segment: &Segment) -> storage::Result<()>;
+    /// The log index that a group's search index covers; 0 if there is none.
+    fn indexed(&self, group: GroupId) -> u64;
     /// Runs work off the threads that carry Raft.
     fn offload(&self, work: Box<dyn FnOnce() + Send>) -> BoxFuture<'_, ()>;
 }

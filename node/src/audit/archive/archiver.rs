@@ -17,6 +17,7 @@ use raft::group::Group;
 use raft::groups::Groups;
 use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
+use raft::remote::Probe;
 
 use super::Objects;
 use crate::runtime::env::Work;
@@ -81,6 +82,13 @@ impl Archiver {
             let (group, objects) = (log.clone(), self.objects.clone());
             let step = self.work.run(move || export(&group, &objects, &year, from, is_first)).await;
             let step = step.ok_or_else(|| StorageError::Archive("the export panicked".into()))??;
+            if let Some(segment) = &step.segment {
+                // A folder that only this node sees would become the only copy.
+                let status = log.status();
+                let mut voters = Vec::from_iter(status.addresses);
+                voters.retain(|(node, _)| status.voters.contains(node));
+                log.probe(voters, &Probe::Segment(segment.clone())).await?;
+            }
             log.propose(&of_the_cluster(Command::ArchiveRows(step)), DEADLINE).await?;
             is_first = false;
             tokio::time::sleep(PAUSE).await;

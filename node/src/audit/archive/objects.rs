@@ -53,7 +53,7 @@ impl Objects {
     }
 
     /// Reads a segment from the store.
-    pub(super) fn read(&self, group: GroupId, segment: &Segment) -> Result<SegmentRows> {
+    pub fn read(&self, group: GroupId, segment: &Segment) -> Result<SegmentRows> {
         let name = name_of(group, segment);
         let object = self.vault.read(&name).map_err(|error| {
             tracing::warn!(%error, %name, "an object of the audit archive cannot be read");

@@ -28,13 +28,19 @@ queries! {
 impl RetentionWorker {
     /// Makes one pass over all records for these keys.
     pub(super) async fn destroy(&self, keys: &[RetiredKey]) -> Result<()> {
+        let (scale, split) = self.directory.read(|state| Ok((state.scale()?, state.open_split()?)))?;
         // A moving slot has a second copy that cannot be re-encrypted.
-        if self.groups.linearize(DEADLINE).await?.holdings().restless().is_empty() {
+        if split.is_none() && self.groups.linearize(DEADLINE).await?.holdings().restless().is_empty() {
             let fence = Fence { purge: 0, keys: keys.iter().map(|key| key.id).collect() };
             self.fence(&fence).await?;
             let (routing, mut used) = (self.groups.linearize(DEADLINE).await?, BTreeSet::new());
             for share in Vec::from_iter(routing.shares()) {
                 used.extend(self.rescue(share, keys).await?);
+            }
+            // A group that was added or split off meanwhile may lack the fence.
+            self.directory.linearize(DEADLINE).await?;
+            if self.directory.read(|state| state.scale())?.founders != scale.founders {
+                return Ok(());
             }
             for key in keys {
                 if !used.contains(&key.id) {

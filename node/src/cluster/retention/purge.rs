@@ -16,7 +16,7 @@ use model::storage::tables::PROFILES;
 use raft::machine::BodyRow;
 use raft::routing::Share;
 
-use super::{DEADLINE, Result, RetentionWorker, manifests, paced, propose};
+use super::{DEADLINE, RETRY, Result, RetentionWorker, manifests, paced, propose};
 use crate::records::CROSSINGS;
 use crate::records::survey::{Assessment, Cursor, Parent, START, Status, Survey};
 use crate::records::survey_reads::SurveyBodies;
@@ -133,6 +133,12 @@ impl RetentionWorker {
         }
         let pass = match progress.pass {
             Pass::Done => {
+                // Until a split ends, either half may have an old copy of a purged record. A later split copies none.
+                self.directory.linearize(DEADLINE).await?;
+                if self.directory.read(|state| state.open_split())?.is_some() {
+                    tokio::time::sleep(RETRY).await;
+                    return Ok(());
+                }
                 self.purge_accounts(&purge).await?;
                 return self.certify(&purge, progress.incomplete).await;
             }

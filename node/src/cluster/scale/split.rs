@@ -10,6 +10,7 @@ use model::ids::{GroupId, SlotId};
 use model::scale::Order;
 use raft::group::{Group, Step};
 use raft::groups::{Groups, SEED_INDEX, Seed};
+use raft::remote::Probe;
 use tokio::time::{Instant, sleep};
 
 use super::mover::{DEADLINE, propose, take};
@@ -20,8 +21,6 @@ use crate::runtime::error::ApiError;
 const RETRY: Duration = Duration::from_secs(1);
 /// How long a node may take to say which copies it has.
 const PROBE: Duration = Duration::from_secs(1);
-/// The head start for the search indexes of other nodes, which do not report their progress.
-const INDEX_GRACE: Duration = Duration::from_secs(2);
 
 /// Seeds a group, if a split waits for this node to do so.
 pub async fn seed(groups: Groups, child: Group, work: Work) {
@@ -77,13 +76,21 @@ pub async fn make_ready(groups: &Groups, replicas: &Replicas, order: &Order) -> 
     if status.joint || hindrance(groups, order.to)?.is_some() || replicas.get(order.to)?.covered() < SEED_INDEX {
         return Ok(false);
     }
-    // A node without a copy would give partial answers. One that is unreachable catches up when it returns.
+    // A node without an indexed copy would give partial answers. One that is unreachable catches up when it returns.
     let asked = Vec::from_iter(members.values().map(|address| groups.router().describe(address, PROBE)));
     let (replies, number) = (join_all(asked).await, order.to.number());
-    if replies.iter().flatten().any(|it| !it.cut_off && !it.mirrors.contains(&number) && !it.replicas.contains(&number))
-    {
+    let mut reachable = Vec::new();
+    for ((node, address), reply) in members.iter().zip(replies) {
+        let Some(reply) = reply.ok().filter(|reply| reply.node == node.0 && !reply.cut_off) else { continue };
+        if !reply.mirrors.contains(&number) && !reply.replicas.contains(&number) {
+            tracing::info!(%node, "a split waits for a mirror");
+            return Ok(false);
+        }
+        reachable.push((*node, address.clone()));
+    }
+    if let Err(error) = child.probe(reachable, &Probe::Indexed(SEED_INDEX)).await {
+        tracing::info!(%error, "a split waits for a search index");
         return Ok(false);
     }
-    sleep(INDEX_GRACE).await;
     propose(directory, Command::SplitReady(order.id)).await.map(|()| true)
 }

@@ -164,3 +164,23 @@ fn archived_evidence_keeps_its_key_and_is_unreadable_once_the_key_is_destroyed()
     eventually(|| (ask("Audit/Read")["events"][0]["payload_destroyed"] == true).then_some(()));
     assert_ne!(ask("Audit/Prove")["checkpoint"], "");
 }
+
+#[test]
+fn rows_stay_local_until_every_voter_can_read_the_archive() {
+    let mut cluster = in_2100();
+    inspect(&cluster, USER);
+    let vaults = [Arc::new(Memory::default()), Arc::new(Memory::default())];
+    cluster.archive = Some(vaults[0].clone());
+    restart(&mut cluster);
+    cluster.archive = Some(vaults[1].clone());
+    cluster.cut_off(3);
+    cluster.restart(3);
+    travel_to(&cluster, "2126-06-15");
+    inspect(&cluster, "officer");
+    let archived = |cluster: &Cluster| cluster.group(1, LOG).read(|state| state.archive()).unwrap().bytes;
+    eventually(|| vaults.iter().any(|vault| !vault.0.lock().unwrap().is_empty()).then_some(()));
+    std::thread::sleep(std::time::Duration::from_secs(1));
+    assert_eq!(archived(&cluster), 0);
+    restart(&mut cluster);
+    eventually(|| (archived(&cluster) > 0).then_some(()));
+}

@@ -627,3 +627,21 @@ async fn a_damaged_row_does_not_go_into_the_digest_of_a_copy() {
         assert!(Overlay::new(&**taker.store()).row(slot, &key).is_err(), "{key:02x?} was read");
     }
 }
+
+#[tokio::test]
+async fn a_new_copy_continues_the_search_feed_unless_there_is_a_gap() {
+    let machine = machine();
+    let at = |index| crate::Position {
+        applied: Some(crate::StoredLogId { term: 1, node: 1, index }),
+        ..crate::Position::start()
+    };
+    for (start, change, indexes, trimmed) in [(5, 7, vec![7], 5), (7, 9, vec![7, 9], 5), (10, 11, vec![11], 10)] {
+        let mirror = machine.empty_mirror(false).await.expect("opens");
+        let row = (keys::feed(change, 0), Some(codec::encode(&fed(change).change).expect("encodes")));
+        mirror.write(at(start), Default::default()).expect("writes");
+        mirror.write(at(change), [row].into()).expect("writes");
+        machine.adopt_mirror(mirror).await.expect("adopts");
+        machine.switch_copy(model::ids::NodeId(1)).await.expect("switches");
+        assert_eq!(feed_of(&machine), (Vec::from_iter(indexes.into_iter().map(fed)), trimmed));
+    }
+}

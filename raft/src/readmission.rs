@@ -58,10 +58,12 @@ impl Past {
 }
 
 impl Group {
-    /// Whether this node's log has reached its floor, if it has one.
+    /// Whether this node's log has reached its floor, if it has one. A mirror is a floor too: the node may have deleted
+    /// its log, and must not vote for itself under an old membership.
     pub(crate) fn is_past_floor(&self) -> bool {
-        let Some(floor) = self.router().past().floor(self.id()) else { return true };
-        self.raft().metrics().borrow_watched().last_log_index >= Some(floor.index)
+        let floor = self.router().past().floor(self.id()).map(|floor| floor.index);
+        let floor = floor.max(self.machine().mirror().map(|mirror| mirror.index()));
+        self.raft().metrics().borrow_watched().last_log_index >= floor
     }
 
     async fn floor_for(&self, node: NodeId) -> Option<(u32, StoredLogId)> {

@@ -1,5 +1,6 @@
 //! Finds a group's leader, and repeats a request until one answers.
 
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use model::ids::NodeId;
@@ -29,7 +30,7 @@ impl Group {
         let (mut hint, mut sent, mut hinted) = (None, None, false);
         loop {
             let known = self.leader();
-            let leader = hint.take().or(known);
+            let leader = hint.take().or(known).or_else(|| self.guess_leader());
             let mut pause = RETRY_PAUSE;
             let target = match leader {
                 Some(leader) if leader == self.0.router.me() => Some(None),
@@ -74,6 +75,15 @@ impl Group {
             }
             tokio::time::sleep(pause).await;
         }
+    }
+
+    /// A removed port cannot pull and so learns of no leader, but must still hand over its spool. It asks each voter in turn.
+    fn guess_leader(&self) -> Option<NodeId> {
+        if !self.0.router.was_removed() || !self.is_mirror() {
+            return None;
+        }
+        let (voters, turn) = (self.status().voters, self.0.upstream.guesses.fetch_add(1, Ordering::Relaxed));
+        voters.iter().nth(turn.checked_rem(voters.len() as u64)? as usize).copied()
     }
 
     /// Returns when an answer is overdue and the leader is neither the one that was asked nor the one known at that time.

@@ -367,7 +367,9 @@ impl Group {
             };
             let reply = reply.map_err(|status| self.lost(status))?;
             self.fault(reply.fault)?;
-            self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
+            if self.is_mirror() {
+                self.0.upstream.written.fetch_max(reply.index, Ordering::Relaxed);
+            }
             if self.is_mirror() && envelope.caller.is_some() && may_change_watch_set(&envelope.command) {
                 // The caller's next request is likely to come here. The write stands either way.
                 self.0.upstream.hurry();

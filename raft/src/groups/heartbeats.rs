@@ -15,9 +15,7 @@ impl Groups {
             let (next, mut beats) = (self.0.shared.next_beat(period), Vec::new());
             for group in self.iter() {
                 let raft = group.raft();
-                if self.router().past().has_floors() {
-                    raft.runtime_config().elect(group.is_past_floor());
-                }
+                raft.runtime_config().elect(group.is_past_floor());
                 if group.leads() {
                     // A group that has stopped reports that itself.
                     beats.push(async move { drop(raft.trigger().heartbeat().await) });

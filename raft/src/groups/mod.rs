@@ -115,6 +115,8 @@ impl Place {
 
 struct Inner {
     router: Router,
+    /// The addresses of members that the node was started with.
+    contacts: BTreeSet<String>,
     /// A place for every group that there may be: one is added while the others are in use.
     groups: BTreeMap<GroupId, Place>,
     throttle: throttle::Throttle,
@@ -174,6 +176,7 @@ impl Groups {
         let places = places.chain((1..AUDIT_GROUPS_MAX).map(GroupId::Audit));
         let groups = Self(Arc::new(Inner {
             router,
+            contacts: members.clone(),
             groups: places.map(|id| (id, Place::default())).collect(),
             throttle: Default::default(),
             last_records: AtomicU16::new(0),
@@ -259,7 +262,9 @@ impl Groups {
     ) -> BoxFuture<'static, Result<Raft, String>> {
         let Inner { router, config, beat, .. } = &*self.0;
         let network = GroupNetworks { router: router.clone(), machine: machine.clone(), group };
-        let raft = beat.scope(Raft::new(router.me().0, config.clone(), network, log, machine.clone()));
+        let enable_elect = config.enable_elect && machine.mirror().is_none();
+        let config = Arc::new(openraft::Config { enable_elect, ..openraft::Config::clone(config) });
+        let raft = beat.scope(Raft::new(router.me().0, config, network, log, machine.clone()));
         Box::pin(async move { raft.await.map_err(|error| error.to_string()) })
     }
 
@@ -284,6 +289,17 @@ impl Groups {
         let mut members = self.get(GroupId::Directory)?.status().addresses;
         members.extend(self.layout()?.iter().flat_map(|layout| layout.ports.clone()));
         Ok(members)
+    }
+
+    /// The nodes at those start-up addresses that this node's copy of the directory does not list.
+    pub(crate) async fn unlisted_contacts(&self, deadline: Duration) -> Vec<(NodeId, String)> {
+        let (listed, mut found) = (BTreeSet::from_iter(self.members().unwrap_or_default().into_values()), Vec::new());
+        for address in &self.0.contacts - &listed {
+            let said = self.router().describe(&address, deadline).await;
+            let said = said.ok().filter(|said| self.router().is_of_this_cluster(said));
+            found.extend(said.map(|said| (NodeId(said.node), address)));
+        }
+        found
     }
 
     fn look_after(&self, group: &Group) {

@@ -13,6 +13,9 @@ use crate::mirror::{Journal, Mirror};
 use crate::storage::{Op, Result, StorageError, Store, keys};
 use crate::types::Position;
 
+/// A search index that is further behind than this many changes is rebuilt when reads turn to another copy.
+const CARRIED_FEED_MAX: usize = 50_000;
+
 #[derive(Default)]
 pub(super) struct Copies {
     current: RwLock<Current>,
@@ -45,6 +48,20 @@ async fn wipe(store: &dyn Store) -> Result<()> {
         store.compact().await?;
     }
     Ok(())
+}
+
+/// Extends the new copy's search feed back to where the old one's begins, so that the search index continues.
+fn carry_feed(old: &dyn Store, new: &dyn Store) -> Result<()> {
+    let (from, to) = (State(old).feed_trimmed()?, State(new).feed_trimmed()?);
+    if from >= to || State(old).position()?.index() < to {
+        return Ok(());
+    }
+    let mut batch = vec![Op::Put(keys::FEED_TRIMMED.to_vec(), from.to_be_bytes().to_vec())];
+    old.scan(&keys::feed(from + 1, 0), &keys::feed(to + 1, 0), &mut |key, value| {
+        batch.push(Op::Put(key.to_vec(), value.to_vec()));
+        batch.len() <= CARRIED_FEED_MAX
+    })?;
+    if batch.len() <= CARRIED_FEED_MAX { new.write(batch) } else { Ok(()) }
 }
 
 impl Machine {
@@ -136,6 +153,10 @@ impl Machine {
     }
 
     fn serve(&self, mirror: Option<Arc<Mirror>>, reads_mirror: bool) -> Result<()> {
+        match mirror.as_ref().filter(|_| reads_mirror) {
+            Some(mirror) => carry_feed(&*self.serving_store(), &*mirror.store)?,
+            None => self.serving_mirror().map_or(Ok(()), |old| carry_feed(&*old.store, &*self.0.store))?,
+        }
         let mut current = self.0.copies.current.write().unwrap_or_else(PoisonError::into_inner);
         let is_another = reads_mirror || current.reads_mirror;
         self.0.moves.fetch_add(is_another.into(), Ordering::SeqCst);

@@ -30,6 +30,8 @@ const HEDGE_AFTER: Duration = Duration::from_millis(150);
 const DEADLINE: Duration = Duration::from_secs(2);
 const DEADLINE_MAX: Duration = Duration::from_secs(16);
 const RETRY_PAUSE: Duration = Duration::from_millis(50);
+/// While the directory is out of reach, one in this many pulls also tries the addresses from the command line.
+const CONTACTS_EVERY: u64 = 16;
 
 /// What the users of a mirror share with its follower.
 #[derive(Default)]
@@ -42,7 +44,9 @@ pub(crate) struct Upstream {
     wake: Notify,
     /// 0: unknown.
     leader: AtomicU64,
-    /// The last entry that this node has proposed. Its remote reads include it.
+    /// How often a voter was asked in place of an unknown leader.
+    pub guesses: AtomicU64,
+    /// The last entry that this node has proposed or read remotely while it had no replica. Its queries include it.
     pub written: AtomicU64,
 }
 
@@ -98,6 +102,8 @@ struct Follower {
     groups: Groups,
     group: Group,
     building: Option<Building>,
+    /// The same, while a pull updates the mirror that serves.
+    paused: Option<Building>,
     /// All are for the current target, and are dropped when it changes.
     pulls: FuturesUnordered<BoxFuture<'static, Pulled>>,
     due: Instant,
@@ -108,8 +114,9 @@ struct Follower {
 
 /// Runs until it is dropped, or storage fails.
 pub(crate) async fn follow(groups: Groups, group: Group) {
-    let (building, pulls, took) = Default::default();
-    let mut follower = Follower { groups, group, building, pulls, took, due: Instant::now(), deadline: DEADLINE };
+    let (building, paused, pulls, took) = Default::default();
+    let mut follower =
+        Follower { groups, group, building, paused, pulls, took, due: Instant::now(), deadline: DEADLINE };
     loop {
         match follower.step().await {
             Ok(()) => {}
@@ -134,6 +141,7 @@ impl Follower {
             |layout: &&Arc<Layout>| group.is_mirror() || layout.holds(me, group.id()) == Some(false) || !is_member();
         let Some(layout) = layout.as_ref().filter(is_wanted) else {
             self.pulls.clear();
+            self.paused = None;
             if layout.is_some() && (self.building.take().is_some() || machine.mirror().is_some()) {
                 machine.drop_mirrors().await?;
             }
@@ -141,7 +149,8 @@ impl Follower {
             return Ok(());
         };
         let wants_documents = group.id().is_records() && layout.documents.contains(&me);
-        let Some(target) = self.target().filter(|target| target.has_all_documents == wants_documents) else {
+        let fits = |target: &Arc<Mirror>| self.paused.is_some() || target.has_all_documents == wants_documents;
+        let Some(target) = self.target().filter(fits) else {
             return self.rebuild(wants_documents).await;
         };
         let is_port = layout.ports.contains_key(&me);
@@ -158,11 +167,25 @@ impl Follower {
         }
         tokio::select! {
             biased;
-            Some(pulled) = self.pulls.next() => return self.take(&target, pulled).await,
+            Some(pulled) = self.pulls.next() => {
+                self.take(&target, pulled).await?;
+                self.alternate();
+            }
             () = group.upstream().wake.notified() => {}
             () = sleep_until(self.due), if has_room => {}
         }
         Ok(())
+    }
+
+    /// A mirror that is replaced only to gain or lose documents gets every other pull, so that it stays fresh.
+    fn alternate(&mut self) {
+        let both = self.building.as_ref().zip(self.group.machine().serving_mirror());
+        let differ = both.is_some_and(|(new, old)| new.mirror.has_all_documents != old.has_all_documents);
+        if differ || self.paused.is_some() {
+            self.pulls.clear();
+            std::mem::swap(&mut self.building, &mut self.paused);
+            self.due = Instant::now();
+        }
     }
 
     /// The mirror that pulls are for.
@@ -184,7 +207,7 @@ impl Follower {
     }
 
     fn pull(&self, target: &Mirror, layout: &Layout, is_port: bool) -> Result<BoxFuture<'static, Pulled>, GroupError> {
-        let group = self.group.clone();
+        let (groups, group) = (self.groups.clone(), self.group.clone());
         let pull = Pull {
             after: Some(target.index()).filter(|index| *index > 0),
             page_from: self.building.as_ref().and_then(|building| building.page_from.clone()),
@@ -201,6 +224,7 @@ impl Follower {
             hedge_after: HEDGE_AFTER + self.round_trip(),
             deadline: self.deadline,
         };
+        let is_building = self.building.is_some();
         Ok(Box::pin(async move {
             // A replica that is about to be dropped is copied without the network.
             if pull.page_from.is_some()
@@ -219,7 +243,13 @@ impl Follower {
                     .filter(|it| it.confirmed.is_some() || it.page.is_some() || Some(it.position.index()) > pull.after)
                     .ok_or_else(|| group.unavailable("the source has nothing new"))
             };
-            let update = group.hedged(sources, call, &accept).await.ok();
+            let mut update = group.hedged(sources, call.clone(), &accept).await.ok();
+            let is_lost = group.id() == GroupId::Directory && group.silence().is_none_or(|it| it > DEADLINE_MAX);
+            if update.is_none() && is_lost && (number.is_multiple_of(CONTACTS_EVERY) || is_building) {
+                // Every core node that the mirror knows may have been replaced.
+                let contacts = groups.unlisted_contacts(DEADLINE).await;
+                update = group.hedged(contacts, call, &accept).await.ok();
+            }
             Pulled { number, sent, update, met_gap: met_gap.into_inner() }
         }))
     }
@@ -235,7 +265,8 @@ impl Follower {
                 upstream.leader.store(0, Ordering::Relaxed);
             }
             sleep(RETRY_PAUSE).await;
-            return if met_gap { self.rebuild(target.has_all_documents).await } else { Ok(()) };
+            let must_copy = met_gap && self.paused.is_none();
+            return if must_copy { self.rebuild(target.has_all_documents).await } else { Ok(()) };
         };
         self.took = [sent.elapsed(), self.took[0]];
         self.deadline = (sent.elapsed() * 2).clamp(DEADLINE, DEADLINE_MAX);
@@ -260,6 +291,15 @@ impl Follower {
         if let Some(index) = update.confirmed.filter(|_| group.is_mirror()) {
             group.pulled(sent, index, self.round_trip());
             upstream.confirmed.send_modify(|last| *last = (*last).max((number, index)));
+            let (router, is_current) = (group.router(), group.applied_now() >= index);
+            // A peer that is behind may have taken this port for a removed node.
+            if router.was_removed()
+                && is_current
+                && group.id() == GroupId::Directory
+                && self.groups.members()?.contains_key(&router.me())
+            {
+                router.forget_removal();
+            }
         }
         if needs_sync {
             target.store.sync().await?;

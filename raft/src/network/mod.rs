@@ -209,6 +209,10 @@ impl Router {
         self.0.removed.load(Ordering::Relaxed)
     }
 
+    pub(crate) fn forget_removal(&self) {
+        self.0.removed.store(false, Ordering::Relaxed);
+    }
+
     /// The node that it speaks for.
     pub fn me(&self) -> NodeId {
         self.0.me

@@ -148,7 +148,12 @@ impl Group {
         slots: Option<SlotSet>,
         locally: impl FnOnce() -> Result<Q::Output, GroupError>,
     ) -> Result<Q::Output, GroupError> {
-        match (!self.is_mirror()).then(locally) {
+        // A replica that has just taken over may lack what this node wrote or read remotely. The switch does not wait for
+        // that, because under load it might never happen.
+        let (is_local, written) = (!self.is_mirror(), self.upstream().written.load(Ordering::Relaxed));
+        let is_local =
+            is_local && (self.applied_now() >= written || Box::pin(self.applied(written, CATCH_UP)).await.is_ok());
+        match is_local.then(locally) {
             // The replica may have left just now.
             None | Some(Err(GroupError::NoReplica { .. })) => {}
             Some(answer) => return answer,

@@ -177,7 +177,7 @@ impl Engine for RocksEngine {
         options.set_recycle_log_file_num(0);
         let db = DB::open(&options, &path).map_err(|error| broken("opening the log", &path, error))?;
         sync_dir(&self.root)?;
-        Ok(Arc::new(RocksLog { db: Arc::new(db), path }))
+        Ok(Arc::new(RocksLog { db: Arc::new(db), path, mirror_writes: None }))
     }
 
     fn state(&self, group: GroupId) -> Result<Arc<dyn StateStore>> {
@@ -230,7 +230,7 @@ impl Engine for RocksEngine {
         let db = DB::open(&options, &path).map_err(|error| broken("opening a mirror", &path, error))?;
         sync_dir(&home)?;
         sync_dir(&self.root)?;
-        Ok(Arc::new(RocksLog { db: Arc::new(db), path }))
+        Ok(Arc::new(RocksLog { db: Arc::new(db), path, mirror_writes: Some(Default::default()) }))
     }
 
     fn remove_group(&self, group: GroupId) -> Result<()> {
@@ -256,6 +256,8 @@ impl Engine for RocksEngine {
 }
 
 struct RocksLog {
+    /// Counts the writes of a mirror. None for the Raft log.
+    mirror_writes: Option<std::sync::atomic::AtomicU64>,
     db: Arc<DB>,
     path: PathBuf,
 }
@@ -433,7 +435,16 @@ impl Store for RocksLog {
     }
 
     fn write(&self, batch: Batch) -> Result<()> {
-        write(&self.db, batch, true)
+        // Most writes of a mirror only replace its position. Without a flush they fill the WAL to the size of a write buffer.
+        const FLUSH_EVERY: u64 = 1_024;
+        write(&self.db, batch, true)?;
+        let count = self.mirror_writes.as_ref().map(|it| it.fetch_add(1, std::sync::atomic::Ordering::Relaxed) + 1);
+        if count.is_some_and(|count| count.is_multiple_of(FLUSH_EVERY)) {
+            let mut options = FlushOptions::default();
+            options.set_wait(false);
+            self.db.flush_opt(&options).map_err(|error| broken("flushing a mirror", &self.path, error))?;
+        }
+        Ok(())
     }
 
     fn sync(&self) -> BoxFuture<'_, Result<()>> {

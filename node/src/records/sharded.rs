@@ -28,6 +28,10 @@ use crate::runtime::queries::queries;
 
 /// Records that a list reads at a time at least.
 const LIST_CHUNK_MIN: usize = 100;
+/// Tally tokens in a page.
+const TALLIES_MAX: usize = 64;
+/// The crossings after which a query starts no further token.
+const TALLIED_MAX: u64 = 50_000;
 /// How long a read waits for a shard. It outlasts an election.
 const PATIENCE_MAX: Duration = Duration::from_secs(5);
 
@@ -63,9 +67,26 @@ queries! {
         Ok(newest_first(lists.collect::<raft::storage::Result<_>>()?, *limit))
     };
     light StoreUntallied {} -> SlotSet = |state, slots| state.untallied(*slots);
-    light StoreNextTally { after: Option<Token> } -> Option<(Token, StoredRecord)> = |state, _| state.next_tally(*after);
-    heavy StoreTally { token: Token, days: Range<Day>, except: SlotSet } -> Vec<u64>
-        = |state, _| state.tally(*token, days.clone(), except);
+    heavy StoreNextTallies { after: Option<Token> } -> Vec<(Token, StoredRecord)> = |state, _| {
+        let mut page = Vec::<(Token, StoredRecord)>::new();
+        while page.len() < TALLIES_MAX {
+            let Some(next) = state.next_tally(page.last().map(|last| last.0).or(*after))? else { break };
+            page.push(next);
+        }
+        Ok(page)
+    };
+    heavy StoreTallies { tokens: Vec<Token>, days: Range<Day>, except: SlotSet } -> Vec<Vec<u64>> = |state, _| {
+        let (mut page, mut counted) = (Vec::new(), 0);
+        for token in tokens {
+            let counts = state.tally(*token, days.clone(), except)?;
+            counted += counts.iter().sum::<u64>();
+            page.push(counts);
+            if counted >= TALLIED_MAX {
+                break;
+            }
+        }
+        Ok(page)
+    };
     heavy StoreInSlot { of: (Dataset, SlotId), after: Option<RecordId>, limit: usize } -> Page<StoredRecord>
         = |state, _| state.slot_records(*of, *after, *limit);
     heavy StoreAttached { token: Token } -> Vec<StoredRecord> = |state, _| {
@@ -192,15 +213,19 @@ impl RecordStore for ShardedStore {
         Ok(self.all(StoreUntallied {}).await?.into_iter().flat_map(SlotSet::iter).collect())
     }
 
-    async fn next_tally(&self, after: Option<Token>) -> Result<Option<(Token, StoredRecord)>> {
-        Ok(self.all(StoreNextTally { after }).await?.into_iter().flatten().min_by_key(|(token, _)| *token))
+    async fn next_tallies(&self, after: Option<Token>) -> Result<Vec<(Token, StoredRecord)>> {
+        let groups = self.all(StoreNextTallies { after }).await?;
+        Ok(BTreeMap::from_iter(groups.into_iter().flatten()).into_iter().take(TALLIES_MAX).collect())
     }
 
-    async fn tally(&self, token: Token, days: Range<Day>, except: SlotSet) -> Result<Vec<u64>> {
-        let groups = self.all(StoreTally { token, days, except }).await?.into_iter();
-        Ok(groups
-            .reduce(|sums, counts| sums.iter().zip(counts).map(|(sum, count)| sum + count).collect())
-            .unwrap_or_default())
+    async fn tallies(&self, tokens: Vec<Token>, days: Range<Day>, except: SlotSet) -> Result<Vec<Vec<u64>>> {
+        let mut groups = self.all(StoreTallies { tokens, days, except }).await?;
+        let mut sums = groups.pop().unwrap_or_default();
+        for counts in groups {
+            sums.truncate(counts.len());
+            sums.iter_mut().flatten().zip(counts.into_iter().flatten()).for_each(|(sum, count)| *sum += count);
+        }
+        Ok(sums)
     }
 
     async fn in_slot(

@@ -66,10 +66,11 @@ pub trait RecordStore: Send + Sync {
     async fn timeline(&self, tokens: &[Token], after: Option<Timed>, limit: usize) -> Result<Vec<Timed>>;
     /// The slots that may have crossings without a tally token.
     async fn untallied(&self) -> Result<SlotSet>;
-    /// The next tally token in use, and one crossing that has it.
-    async fn next_tally(&self, after: Option<Token>) -> Result<Option<(Token, StoredRecord)>>;
-    /// How many crossings have a tally token on each of these days, except in some slots.
-    async fn tally(&self, token: Token, days: Range<Day>, except: SlotSet) -> Result<Vec<u64>>;
+    /// The next tally tokens in use, each with one crossing that has it. Empty at the end.
+    async fn next_tallies(&self, after: Option<Token>) -> Result<Vec<(Token, StoredRecord)>>;
+    /// How many crossings have each token on each of these days, except in some slots. To bound its time, it may count
+    /// only the first tokens, but at least one.
+    async fn tallies(&self, tokens: Vec<Token>, days: Range<Day>, except: SlotSet) -> Result<Vec<Vec<u64>>>;
     /// The next records of a dataset in one slot, by id.
     async fn in_slot(&self, of: (Dataset, SlotId), after: Option<RecordId>, limit: usize)
     -> Result<Page<StoredRecord>>;

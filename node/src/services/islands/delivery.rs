@@ -9,13 +9,14 @@ use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Term
 use model::command::island::delivery::{DeliverRecords, SettleDeliveries};
 use model::command::write_records::WriteRecords;
 use model::command::{Command, Outcome};
+use model::crossing::{Crossing, Way};
 use model::envelope::Caller;
 use model::error::RefusalCode;
 use model::ids::{AgencyId, GroupId, PortId, RecordId, RequestId};
-use model::island::decides_referral;
+use model::island::{LaneDecision, decides_referral};
 use model::known_bugs::{KnownBug, planted};
 use model::limits::PAGE_MAX;
-use model::record::Draft;
+use model::record::{Draft, RecordKind};
 use model::records::case::secondary::LANE;
 use model::records::case::{Case, CaseKey, Details};
 use model::storage::tables::UNDELIVERED;
@@ -24,16 +25,28 @@ use raft::outbox::of_the_cluster;
 
 use super::judge::REVOKED;
 use super::pending::Pending;
-use crate::records::Heading;
+use crate::records::{CROSSINGS, Heading};
 use crate::runtime::error::ApiError;
 use crate::services::Api;
+use crate::services::reach::is_up;
 
 /// Between two passes over the backlog.
 const PAUSE: Duration = Duration::from_millis(500);
+/// After a batch that waits for a group, so that a long backlog does not occupy a core.
+const STALLED_PAUSE: Duration = Duration::from_millis(10);
 /// Decisions that are delivered at a time.
 const BATCH: usize = 32;
 /// Of a call to a group.
 const DEADLINE: Duration = Duration::from_secs(3);
+
+/// The crossings that a decision refers to secondary inspection.
+fn referrals(decision: &LaneDecision) -> Vec<&Crossing> {
+    let referred = decision.cases.iter().filter_map(|(_, case)| match &case.details {
+        Details::Secondary(referral) => Some(&referral.crossing),
+        _ => None,
+    });
+    referred.collect()
+}
 
 impl Api {
     /// Delivers decisions while this node leads an audit group, until it stops.
@@ -64,21 +77,34 @@ impl Api {
         let Some(&last) = batch.last() else { return Ok(None) };
         self.0.groups.get(GroupId::Directory)?.linearize(DEADLINE).await?;
         let created = join_all(batch.iter().map(|leaf| self.create_decided(audit, node, *leaf))).await;
-        let mut leaves = Vec::new();
+        let (is_sharded, mut concluded, mut leaves) = (self.0.groups.layout()?.is_some(), Vec::new(), Vec::new());
         // In order, so that a referral exists before the decision that concludes it.
         for (leaf, created) in batch.into_iter().zip(created) {
             let delivered = match created {
-                Ok((pending, None)) => self.conclude_decided(node, &pending).await.map(|()| None),
-                other => other.map(|(_, refusal)| refusal),
+                Ok(None) => continue,
+                Ok(Some((pending, None))) if self.waits_for_a_group(&pending)? => continue,
+                Ok(Some((pending, None))) => self.conclude_decided(node, &pending).await.map(|()| (pending, None)),
+                Ok(Some(refused)) => Ok(refused),
+                Err(error) => Err(error),
             };
             match delivered {
-                Ok(refusal) => leaves.push((leaf, refusal)),
+                Ok((pending, None)) if is_sharded => concluded.push((leaf, pending)),
+                Ok((_, refusal)) => leaves.push((leaf, refusal)),
                 // It stays in the backlog, and holds up no other.
                 Err(ApiError::Internal(reason)) => tracing::error!(leaf, reason, "an offline decision cannot be read"),
+                Err(error) if is_sharded => tracing::warn!(leaf, %error, "a decision is not delivered yet"),
                 Err(error) => return Err(error),
             }
         }
-        if !leaves.is_empty() {
+        for (leaf, pending) in concluded {
+            match Box::pin(self.conclude_overtaken(node, &pending)).await {
+                Ok(()) => leaves.push((leaf, None)),
+                Err(error) => tracing::warn!(leaf, %error, "a referral is not checked for a final decision yet"),
+            }
+        }
+        if leaves.is_empty() {
+            tokio::time::sleep(STALLED_PAUSE).await;
+        } else {
             let settle = of_the_cluster(Command::SettleDeliveries(SettleDeliveries { leaves }));
             if let Outcome::Refused(refusal) = audit.propose(&settle, DEADLINE).await? {
                 return Err(refusal.into());
@@ -87,14 +113,26 @@ impl Api {
         Ok(Some(last))
     }
 
-    /// Creates a decision's records. Returns an event as well if its request id belongs to another decision.
+    /// Whether a group is down that may hold the other half of a referral and its final decision.
+    fn waits_for_a_group(&self, Pending { decision, .. }: &Pending) -> Result<bool, ApiError> {
+        let is_half = !referrals(decision).is_empty() || decision.crossings.iter().any(|(_, it)| it.lane == LANE);
+        Ok(is_half && self.0.groups.layout()?.is_some() && self.routing()?.shares().any(|it| !is_up(it.group())))
+    }
+
+    /// Creates a decision's records. Returns an event as well if its request id belongs to another decision, and None if
+    /// there is nothing to do until a group returns.
     async fn create_decided(
         &self,
         log: &Group,
         node: &Caller,
         leaf: u64,
-    ) -> Result<(Pending, Option<EventDraft>), ApiError> {
+    ) -> Result<Option<(Pending, Option<EventDraft>)>, ApiError> {
         let pending = self.pending_at(log, leaf)?;
+        let first = RecordId::of_request(RequestId(pending.header.id));
+        let is_down = self.0.groups.layout()?.is_some() && !is_up(self.routing()?.holder(first.slot())?.group());
+        if is_down || (self.waits_for_a_group(&pending)? && self.0.store.get(CROSSINGS, first).await?.is_some()) {
+            return Ok(None);
+        }
         let records = self
             .decision_records(
                 &pending.decision,
@@ -102,7 +140,7 @@ impl Api {
                 DEADLINE,
             )
             .await?;
-        match self.deliver_records(node, &pending, RecordId::of_request(RequestId(pending.header.id)), records).await {
+        match self.deliver_records(node, &pending, first, records).await {
             Err(ApiError::Refused(refusal)) if refusal.code == RefusalCode::RequestIdReused => {
                 tracing::warn!(
                     event = "alarm",
@@ -112,10 +150,40 @@ impl Api {
                 let mut event = self.delivery_event(node, &pending)?;
                 (event.header.verdict, event.header.code) =
                     (Verdict::Refused.number(), Some(refusal.code.code().into()));
-                Ok((pending, Some(event)))
+                Ok(Some((pending, Some(event))))
             }
-            other => other.map(|()| (pending, None)),
+            other => other.map(|()| Some((pending, None))),
         }
+    }
+
+    /// Enters the final decisions that were recorded before this referral. Both deliveries write before they read, so at
+    /// least one sees the other.
+    async fn conclude_overtaken(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
+        let referred = referrals(&pending.decision);
+        let Some(encounter) = referred.first().map(|it| it.encounter) else { return Ok(()) };
+        self.0.store.catch_up(None, DEADLINE).await?;
+        let records = &self.0.records;
+        let of_crossings = records.keys().ring().crossing(&Way::Encounter(encounter));
+        let tokens = [of_crossings, records.case_token(&CaseKey::encounter(encounter))];
+        let rows = self.0.store.timeline(&tokens, None, PAGE_MAX).await?;
+        let wanted = Vec::from_iter(rows.iter().rev().map(|row| (row.dataset, row.id, None)));
+        let (found, mut finals, mut cases) = (self.0.store.get_many(&wanted).await?, Vec::new(), Vec::new());
+        for record in found.into_iter().flatten().filter(|it| it.header.owner.as_str() == pending.header.agency) {
+            if record.header.kind == RecordKind::I94 {
+                cases.push((record.header.id, records.open_as::<Case>(&record)?));
+            } else if record.header.kind == RecordKind::Crossing {
+                let crossing: Crossing = records.open_as(&record)?;
+                if referred.iter().any(|referral| decides_referral(&crossing, referral)) {
+                    finals.push((record.header.created, vec![(record.header.id, crossing)]));
+                }
+            }
+        }
+        for (decided, crossings) in finals {
+            let header = EventHeader { user: decided.by.to_string(), ..pending.header.clone() };
+            let decision = LaneDecision { crossings, cases: cases.clone(), content: pending.decision.content };
+            self.conclude_decided(node, &Pending { header, decided, epoch: None, decision }).await?;
+        }
+        Ok(())
     }
 
     /// Enters each final decision in the inspection that it ends.

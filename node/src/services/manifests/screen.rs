@@ -170,9 +170,13 @@ impl Api {
                 findings.insert(Finding { cause: ground.cause, lookout: ground.record, content });
             }
         }
-        let mut standings = Vec::new();
+        let (mut standings, mut outcome) = (Vec::new(), Ok(()));
         for shown in documents {
-            standings.push((shown.number.clone(), self.document_standing_now((cut, true), shown, at).await?));
+            // A document that cannot be checked must not conceal another that is reported.
+            match self.document_standing_now((cut, true), shown, at).await {
+                Ok(standing) => standings.push((shown.number.clone(), standing)),
+                Err(error) => outcome = Err(error),
+            }
         }
         for (number, standing) in &standings {
             // It is enough that one of the traveller's names is the holder's.
@@ -181,6 +185,6 @@ impl Api {
                 findings.insert(self.document_finding(ground.cause, number));
             }
         }
-        Ok(())
+        outcome
     }
 }

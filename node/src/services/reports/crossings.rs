@@ -23,9 +23,11 @@ impl Run {
         // Read once: a crossing that gets its token meanwhile must still count in only one of the two ways.
         let untallied = self.api.0.store.untallied().await?;
         let mut after = None;
-        while let Some((token, sample)) = self.api.0.store.next_tally(after).await? {
-            self.count_token(token, sample, untallied).await?;
-            after = Some(token);
+        loop {
+            let page = self.api.0.store.next_tallies(after).await?;
+            let Some((last, _)) = page.last() else { break };
+            after = Some(*last);
+            self.count_tokens(page, untallied).await?;
         }
         for slot in untallied.iter() {
             let counted = self.count_slot(slot).await;
@@ -35,15 +37,27 @@ impl Run {
     }
 
     /// All crossings are of level 1 and a token has one owner, so the caller sees all of a token's crossings or none.
-    async fn count_token(&mut self, token: Token, sample: StoredRecord, except: SlotSet) -> Result<(), ApiError> {
+    async fn count_tokens(&mut self, page: Vec<(Token, StoredRecord)>, except: SlotSet) -> Result<(), ApiError> {
         self.in_time()?;
-        let Some((header, crossing)) = self.wanted(sample)? else { return Ok(()) };
+        let (mut tokens, mut samples) = (Vec::new(), Vec::new());
+        for (token, sample) in page {
+            let Some(sample) = self.wanted(sample)? else { continue };
+            tokens.push(token);
+            samples.push(sample);
+        }
         let (mut first, end) = (self.sheet.query.first, self.sheet.query.last.plus(1));
         while first < end {
-            self.in_time()?;
-            let counts = self.api.0.store.tally(token, first..end.min(first.plus(DAYS)), except).await?;
-            for (day, count) in (first.0..).zip(counts).filter(|(_, count)| *count > 0) {
-                self.sheet.add_crossings(&header, &crossing, Day(day), count);
+            let mut done = 0;
+            while done < tokens.len() {
+                self.in_time()?;
+                let days = first..end.min(first.plus(DAYS));
+                for counts in self.api.0.store.tallies(tokens[done..].to_vec(), days, except).await? {
+                    let Some((header, crossing)) = samples.get(done) else { break };
+                    for (day, count) in (first.0..).zip(counts).filter(|(_, count)| *count > 0) {
+                        self.sheet.add_crossings(header, crossing, Day(day), count);
+                    }
+                    done += 1;
+                }
             }
             first = first.plus(DAYS);
         }

@@ -8,6 +8,7 @@ use raft::storage::memory::MemoryEngine;
 
 use super::*;
 use crate::cluster::until;
+use crate::shards::OPERATOR;
 
 fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusResponse) -> bool) {
     cluster.run(1, async |channel| {
@@ -20,12 +21,18 @@ fn status_when(cluster: &Cluster, is_so: impl Fn(&proto::v1::IslandStatusRespons
     });
 }
 
-/// Node 1 alone, with a lookout on Ivo Brandt, and the session of an officer.
-fn island() -> (Cluster, Person) {
+/// Node 1 or a port node without a quorum, with a lookout on Ivo Brandt, and the session of an officer.
+fn island(is_port: bool) -> (Cluster, Person) {
     let officer = [PrimaryQuery, CrossingRecord, SecondaryInspect, QueryHistory, RecordView, RecordList];
     let chief = [IslandAuthorise, ClusterStatus, LookoutCreate, RecordView, CaseApprove, AuditRead];
-    let mut cluster =
-        Cluster::staffed_by(&[("ann", General, &officer, Dataset::ALL), ("chief", Supervisor, &chief, Dataset::ALL)]);
+    let mut cluster = Cluster::staffed_by(&[
+        ("ann", General, &officer, Dataset::ALL),
+        ("chief", Supervisor, &chief, Dataset::ALL),
+        (OPERATOR.0, General, OPERATOR.1, Dataset::ALL),
+    ]);
+    if is_port {
+        cluster = cluster.behind_a_port();
+    }
     cluster.spools = vec![MemoryEngine::default(), MemoryEngine::default()];
     cluster.power_cut();
     cluster.power_on();
@@ -39,6 +46,9 @@ fn island() -> (Cluster, Person) {
     ann.dispose(json!({"traveller": traveller("Early Bird", "E1"), "disposition": "referred"}));
     ann.call("Secondary/Queue", json!({}));
     let ann = ann.1;
+    if is_port {
+        cluster.cut_off(1);
+    }
     cluster.cut_off(2);
     cluster.cut_off(3);
     status_when(&cluster, |it| !it.connected);
@@ -63,7 +73,7 @@ fn party() -> Value {
 
 #[test]
 fn an_island_records_referrals_and_final_decisions_and_delivers_them_once() {
-    let (mut cluster, session) = island();
+    let (mut cluster, session) = island(false);
     let (ann, request) = (User(&cluster, session.clone()), party());
     let mut answer = ann.call("Primary/Dispose", request.clone());
     assert_eq!((&answer["pending"], each(&answer["cases"], "kind")), (&json!(true), json!(["secondary", "i94"])));
@@ -119,7 +129,7 @@ fn an_island_records_referrals_and_final_decisions_and_delivers_them_once() {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_decision_keeps_its_time_and_officer_through_a_power_cut_of_three_days() {
-    let (mut cluster, session) = island();
+    let (mut cluster, session) = island(false);
     let before = cluster.clock(1).now();
     let answer = User(&cluster, session).call("Primary/Dispose", party());
     let decided = before..=cluster.clock(1).now();
@@ -137,4 +147,26 @@ fn a_decision_keeps_its_time_and_officer_through_a_power_cut_of_three_days() {
         assert!(decided.contains(&header.created.at) && header.created.by.as_str() == "ann", "{header:?}");
         assert!(header.updated.at.since(before) > model::limits::REQUEST_ID_MEMORY_MS, "{header:?}");
     }
+}
+
+#[test]
+fn an_island_with_only_mirrors_screens_and_delivers_its_decisions() {
+    let (mut cluster, session) = island(true);
+    assert!(cluster.node(cluster.serving(1)).groups().iter().all(|group| group.is_mirror()));
+    let (ann, request) = (User(&cluster, session.clone()), party());
+    assert_eq!(ann.advice(&json!({"name": "Ivo Brandt"})), "refer");
+    let passed = ann.call("Primary/Inspect", json!({"lane": "1", "travellers": [traveller("Mia Solano", "G7712345")]}));
+    assert!(passed["advice"] == "go" && passed["unchecked"][0] == "traveller 1: issuer record not checked", "{passed}");
+    assert_eq!(ann.call("Primary/Dispose", request.clone())["pending"], true);
+    let listed = ann.call("Primary/Referrals", json!({}));
+    assert_eq!(listed["more"], true, "the stored referral is out of reach");
+    assert_eq!(each(&listed["referrals"], "safety"), json!([["armed-and-dangerous"]]));
+    let referral = &listed["referrals"][0];
+    let decided = json!({"traveller": referral["traveller"], "disposition": "admitted"});
+    ann.call("Primary/Dispose", json!({"encounter": request["encounter"], "lane": "secondary", "travellers": [decided]}));
+
+    reconnect(&mut cluster);
+    let ann = User(&cluster, session);
+    let inspection = || ann.try_call("Cases/Get", json!({"id": referral["id"]})).ok();
+    retention::eventually(|| inspection().filter(|it| it["state"] == "submitted"));
 }

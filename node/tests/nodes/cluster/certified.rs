@@ -64,6 +64,7 @@ pub fn certificate_of(agency: &str, system: &str) -> String {
 impl Cluster {
     /// A channel to a node that connects when it is used, showing a certificate if one is named.
     pub fn channel_with(&self, node: u64, certificate: Option<String>) -> Channel {
+        let node = self.serving(node as usize) as u64;
         let _runtime = self.runtime.enter();
         proto::transport::channel(Arc::new(Certified(certificate)), self.address(node), None, DEADLINE).unwrap()
     }

@@ -198,6 +198,8 @@ pub struct Cluster {
     disks: Vec<Disk>,
     /// The port nodes that joined.
     ports: Vec<NodeId>,
+    /// The node that takes all clients, whichever node they ask for.
+    front: Option<usize>,
     /// The spools of the first port that joined, or else of node 1, from its next start on.
     pub spools: Vec<MemoryEngine>,
     /// The audit archive of all nodes, from their next start on.
@@ -308,6 +310,32 @@ impl Cluster {
     }
 
     fn with(cuts: Cuts, gated: bool) -> Self {
+        if std::env::var_os("PORTCULLIS_TEST_SHARDED").is_none() {
+            return Self::of_three(cuts, gated);
+        }
+        // The gate comes afterwards, so that no test needs an operator among its staff.
+        let mut cluster = Self::of_three(cuts, false).behind_a_port();
+        if gated {
+            cluster.gated = true;
+            cluster.power_cut();
+            cluster.power_on();
+        }
+        cluster
+    }
+
+    /// Adds a port node, which holds only mirrors, and sends all clients there.
+    pub fn behind_a_port(self) -> Self {
+        let mut cluster = self.grown(0, 1);
+        cluster.front = Some(cluster.members.len());
+        cluster
+    }
+
+    /// The node that answers a client who asks for this one.
+    pub fn serving(&self, node: usize) -> usize {
+        self.front.unwrap_or(node)
+    }
+
+    fn of_three(cuts: Cuts, gated: bool) -> Self {
         let members = (1..=NODES).map(|id| (NodeId(id), free_address())).collect();
         let disks = (0..NODES).map(|_| Disk::new()).collect();
         let clocks = (0..NODES).map(|_| Arc::default()).collect();
@@ -315,6 +343,7 @@ impl Cluster {
         let mut cluster = Self {
             disks,
             ports: Vec::new(),
+            front: None,
             spools: Vec::new(),
             archive: None,
             clocks,
@@ -459,7 +488,7 @@ impl Cluster {
 
     /// Runs a client of a node.
     pub fn run<T>(&self, node: usize, work: impl AsyncFnOnce(Channel) -> T) -> T {
-        let address = &self.members[&NodeId(node as u64)];
+        let address = self.address(self.serving(node) as u64);
         self.runtime.block_on(async {
             let channel = Channel::from_shared(format!("http://{address}")).unwrap().connect().await.unwrap();
             work(channel).await

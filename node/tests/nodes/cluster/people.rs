@@ -169,6 +169,9 @@ impl Cluster {
             false
         })
         .await;
+        if let Some(front) = self.front {
+            self.group(front, GroupId::Directory).linearize(super::DEADLINE).await.unwrap();
+        }
         outcome.unwrap()
     }
 

@@ -76,9 +76,9 @@ impl Hub {
         Self { cluster: Cluster::staffed_by(&[&own[..], staff].concat()), sessions: Mutex::default() }
     }
 
-    /// Waits until node 1, whose gate reads its own replica, has every change of the directory.
+    /// Waits until the serving node, whose gate reads its own copy, has every change of the directory.
     fn settle(&self) {
-        let directory = self.cluster.node(1).groups().get(GroupId::Directory).unwrap();
+        let directory = self.cluster.group(self.cluster.serving(1), GroupId::Directory);
         let is_current = async || directory.linearize(Duration::from_secs(5)).await.is_ok();
         self.cluster.run(1, async |_| until("the directory is current", is_current).await);
     }

@@ -101,3 +101,32 @@ fn a_lane_asks_again_if_the_issuer_record_is_required() {
     let answer = call(&cluster, "Primary/Inspect", party("C4477310"));
     assert!(answer["advice"] == "ask-again" && answer["partial"] == false, "{answer}");
 }
+
+#[test]
+fn a_final_decision_is_stored_while_its_referral_waits_and_concludes_it_later() {
+    let mut cluster = Cluster::start().sharded();
+    let (stopped, encounter) = (lose(&mut cluster), new_id().to_string());
+    let decide = |lost: bool, lane: &str, disposition: &str| {
+        let id = std::iter::repeat_with(new_id).find(|id| is_lost(&cluster, RecordId::of_request(*id)) == lost);
+        let decision = json!({ "request_id": id.unwrap().to_string(), "encounter": encounter, "lane": lane,
+            "travellers": [{ "traveller": { "name": "Boris Quist" }, "disposition": disposition }] });
+        call(&cluster, "Primary/Dispose", decision)
+    };
+    let referral = decide(true, "1", "referred");
+    // More than one batch waits for the lost group.
+    for _ in 0..33 {
+        decide(true, "1", "admitted");
+    }
+    let last = decide(false, "secondary", "admitted");
+    let id: RecordId = last["crossings"][0].as_str().unwrap().parse().unwrap();
+    let is_stored = |node| {
+        let read = cluster.group(node, GroupId::Records(0)).read(|state| state.record(model::record::Dataset::Bci, id));
+        matches!(read, Ok(Some(_)))
+    };
+    crate::cases::retention::eventually(|| cluster.running().into_iter().find(|node| is_stored(*node)));
+
+    for node in stopped {
+        cluster.restart(node);
+    }
+    eventually(&cluster, "Cases/Get", json!({ "id": referral["cases"][0]["id"] }), |it| it["state"] == "submitted");
+}

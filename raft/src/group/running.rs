@@ -15,6 +15,7 @@ pub(super) struct Running {
     pub barrier: mpsc::Sender<barrier::Waiting>,
     /// Whether it was stopped on purpose while the node runs.
     pub is_dismissed: AtomicBool,
+    may_stand: AtomicBool,
 }
 
 impl Running {
@@ -23,7 +24,8 @@ impl Running {
         tokio::spawn(barrier::worker(id, raft.clone(), waiting));
         let (proposer, proposals) = mpsc::channel(PROPOSALS_MAX);
         tokio::spawn(proposer::worker(id, raft.clone(), proposals));
-        Arc::new(Self { raft, proposer, barrier, is_dismissed: AtomicBool::new(false) })
+        let may_stand = AtomicBool::new(raft.config().enable_elect);
+        Arc::new(Self { raft, proposer, barrier, is_dismissed: AtomicBool::new(false), may_stand })
     }
 }
 
@@ -34,6 +36,14 @@ impl Group {
 
     pub(crate) fn raft(&self) -> Raft {
         self.running().raft.clone()
+    }
+
+    /// Lets this node stand for election only while it is past its floor. Raft is woken only if that changes.
+    pub(crate) fn gate_elections(&self) {
+        let (running, may_stand) = (self.running(), self.is_past_floor());
+        if running.may_stand.swap(may_stand, Ordering::Relaxed) != may_stand {
+            running.raft.runtime_config().elect(may_stand);
+        }
     }
 
     /// Stops Raft without that counting as a failure.

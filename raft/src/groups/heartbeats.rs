@@ -15,7 +15,7 @@ impl Groups {
             let (next, mut beats) = (self.0.shared.next_beat(period), Vec::new());
             for group in self.iter() {
                 let raft = group.raft();
-                raft.runtime_config().elect(group.is_past_floor());
+                group.gate_elections();
                 if group.leads() {
                     // A group that has stopped reports that itself.
                     beats.push(async move { drop(raft.trigger().heartbeat().await) });

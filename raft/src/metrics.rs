@@ -250,6 +250,9 @@ impl GroupMetrics {
         for role in Role::ALL {
             drop(self.role.remove_label_values(&[group, role.name()]));
         }
+        for copy in ["replica", "mirror"] {
+            drop(self.stored.remove_label_values(&[group, copy]));
+        }
         drop(self.age.remove_label_values(&[group]));
     }
 }

@@ -10,6 +10,7 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::ids::{GroupId, NodeId};
 use openraft::async_runtime::WatchReceiver;
+use sha2::{Digest, Sha256};
 use tonic::Status;
 
 use crate::group::Group;
@@ -32,11 +33,22 @@ pub(crate) struct Past {
     pub is_damaged: bool,
 }
 
+/// Encodes floors, followed by their SHA-256.
+fn write_floors(floors: &BTreeMap<u32, StoredLogId>) -> Option<Vec<u8>> {
+    let bytes = encode(GroupId::Directory, floors).ok()?;
+    Some([&bytes[..], &Sha256::digest(&bytes)[..]].concat())
+}
+
+fn read_floors(file: &[u8]) -> Option<BTreeMap<u32, StoredLogId>> {
+    let (bytes, _) = file.split_last_chunk::<32>().filter(|(bytes, digest)| Sha256::digest(bytes)[..] == digest[..])?;
+    decode(GroupId::Directory, bytes).ok()
+}
+
 impl Past {
     pub fn read(engine: &dyn Engine) -> Result<Self> {
-        let floors = engine.read_file(FLOORS_FILE)?.map(|bytes| decode(GroupId::Directory, &bytes)).transpose();
         let place = format!("{}/{FLOORS_FILE}", engine.place());
-        let floors = floors.map_err(|error| StorageError::Damaged { place, reason: error.to_string() })?;
+        let damaged = StorageError::Damaged { place, reason: "its checksum does not match".into() };
+        let floors = engine.read_file(FLOORS_FILE)?.map(|bytes| read_floors(&bytes).ok_or(damaged)).transpose()?;
         Ok(Self { floors: floors.unwrap_or_default(), is_damaged: engine.read_file(DAMAGED_FILE)?.is_some() })
     }
 
@@ -88,7 +100,7 @@ impl Groups {
             asked.push(group.floor_for(node));
         }
         let floors: Option<BTreeMap<u32, StoredLogId>> = join_all(asked).await.into_iter().collect();
-        encode(GroupId::Directory, &floors?).ok()
+        write_floors(&floors?)
     }
 }
 
@@ -96,6 +108,15 @@ impl Groups {
 mod tests {
     use super::*;
     use crate::types::StoredVote;
+
+    #[test]
+    fn floors_keep_their_format_and_show_damage() {
+        let floors = [(7, StoredLogId { term: 5, node: 2, index: 90 })].into();
+        let mut file = write_floors(&floors).expect("encodes");
+        assert_eq!((&file[..5], read_floors(&file)), (&[1, 7, 5, 2, 90][..], Some(floors)));
+        file[4] ^= 1;
+        assert_eq!(read_floors(&file), None);
+    }
 
     #[test]
     fn leaders_from_before_the_floor_are_refused() {

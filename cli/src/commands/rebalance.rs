@@ -48,8 +48,14 @@ Examples:
 pub(super) async fn run(globals: &Globals, client: &Client, context: Context, args: Args) -> Result<(), CliError> {
     let Args { add, drain, require_issuer_record, documents_at, snapshot_mib, dry_run: plan, wait } = args;
     let documents_at = documents_at.map(|nodes| v1::NodeIds { nodes });
-    let request =
-        v1::RebalanceRequest { add: add.clone(), drain: drain.clone(), require_issuer_record, documents_at, snapshot_mib, plan };
+    let request = v1::RebalanceRequest {
+        add: add.clone(),
+        drain: drain.clone(),
+        require_issuer_record,
+        documents_at,
+        snapshot_mib,
+        plan,
+    };
     let mut placement = Placement::from(client.rebalance(request).await?);
     warnings(&placement, &drain).into_iter().for_each(note);
     if !plan {

@@ -146,8 +146,12 @@ impl Node {
         let records = Records::new(keys.clone());
         let archive = archive.map(|vault| Arc::new(Objects::new(vault, &config.keyring)));
         let replicas = Replicas::default();
-        let host: Arc<dyn Host> =
-            Arc::new(PeerHost { archive: archive.clone(), replicas: replicas.clone(), records: records.clone(), work: env.work });
+        let host: Arc<dyn Host> = Arc::new(PeerHost {
+            archive: archive.clone(),
+            replicas: replicas.clone(),
+            records: records.clone(),
+            work: env.work,
+        });
         groups.serve_peers(&host);
         let (stopping, tasks) = (CancellationToken::new(), TaskTracker::new());
         let (served, keepers) = (CancellationToken::new(), TaskTracker::new());

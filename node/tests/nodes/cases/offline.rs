@@ -163,7 +163,10 @@ fn an_island_with_only_mirrors_screens_and_delivers_its_decisions() {
     assert_eq!(each(&listed["referrals"], "safety"), json!([["armed-and-dangerous"]]));
     let referral = &listed["referrals"][0];
     let decided = json!({"traveller": referral["traveller"], "disposition": "admitted"});
-    ann.call("Primary/Dispose", json!({"encounter": request["encounter"], "lane": "secondary", "travellers": [decided]}));
+    ann.call(
+        "Primary/Dispose",
+        json!({"encounter": request["encounter"], "lane": "secondary", "travellers": [decided]}),
+    );
 
     reconnect(&mut cluster);
     let ann = User(&cluster, session);

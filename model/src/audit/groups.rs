@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 
 use crate::base::codec::Stored;
 use crate::base::ids::{GroupId, NodeId};
-use crate::cluster::layout::Layout;
 
 /// The one that every cluster has.
 pub const FIRST: GroupId = GroupId::Audit(0);
@@ -55,26 +54,6 @@ impl AuditGroups {
         };
         [spread(true), vec![FIRST], spread(false)].concat()
     }
-
-    /// The order under a layout, and how many groups at its head take turns. A node uses all that it holds, except those
-    /// of other regions. A node that holds none picks one by its id, in its region if it can.
-    pub fn preferred_under(&self, layout: &Layout, node: NodeId, region: &str) -> (Vec<GroupId>, usize) {
-        let (mut held, mut near, mut shared, mut far) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
-        for (group, of) in std::iter::once((FIRST, "")).chain(self.regions()) {
-            match of {
-                _ if !of.is_empty() && of != region => far.push(group),
-                _ if layout.holds(node, group) == Some(true) => held.push(group),
-                "" => shared.push(group),
-                _ => near.push(group),
-            }
-        }
-        for groups in [&mut near, &mut shared, &mut far] {
-            let by = node.0.checked_rem(groups.len() as u64).unwrap_or(0);
-            groups.rotate_left(by as usize);
-        }
-        let turns = held.len().max(1);
-        ([held, near, shared, far].concat(), turns)
-    }
 }
 
 /// How a message names the log of an event: the first by nothing, as programs do that know no other.
@@ -109,28 +88,6 @@ mod tests {
             prop_assert!(order.iter().map(distance).is_sorted());
             order.sort();
             prop_assert_eq!(order, groups.all().collect::<Vec<_>>());
-        }
-    }
-
-    #[test]
-    fn under_a_layout_holders_and_ports_use_every_group() {
-        let holders = [(0, [1, 2]), (1, [2, 3]), (2, [1, 3])];
-        let holders = holders.map(|(log, nodes)| (GroupId::Audit(log), nodes.map(NodeId).into()));
-        let layout = Layout { holders: BTreeMap::from(holders), ..Layout::default() };
-        let cases = [
-            (["", ""], 1, [0, 2, 1], 2),
-            (["", ""], 3, [1, 2, 0], 2),
-            (["", ""], 6, [0, 1, 2], 1),
-            (["", ""], 7, [1, 2, 0], 1),
-            (["east", "west"], 3, [2, 0, 1], 1),
-            (["", "west"], 6, [2, 0, 1], 1),
-            (["east", "east"], 9, [0, 2, 1], 1),
-        ];
-        for (regions, node, order, turns) in cases {
-            let expected = (order.map(GroupId::Audit).to_vec(), turns);
-            let added = regions.map(|region| Added { region: region.into(), founders: BTreeMap::new() });
-            let groups = AuditGroups((1..).zip(added).collect());
-            assert_eq!(groups.preferred_under(&layout, NodeId(node), "west"), expected, "{regions:?} {node}");
         }
     }
 

@@ -4,6 +4,7 @@ pub mod batches;
 pub mod changes;
 pub mod deadlines;
 pub mod entries;
+pub(crate) mod lane_queries;
 pub mod near;
 pub mod notices;
 pub mod sharded;

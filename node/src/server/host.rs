@@ -19,7 +19,7 @@ const QUERIES: &[&[Handler]] = &[
     crate::services::audit_reads::QUERIES,
     crate::cluster::scale::MOVE_QUERIES,
     crate::cluster::scale::REMOVAL_QUERIES,
-    crate::services::lane_queries::QUERIES,
+    crate::records::lane_queries::QUERIES,
     crate::backup::shards::QUERIES,
     crate::cluster::retention::destroy::QUERIES,
     crate::cluster::retention::manifests::QUERIES,

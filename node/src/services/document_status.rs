@@ -15,11 +15,11 @@ use raft::error::GroupError;
 
 use super::Api;
 use super::documents::is_reported;
-use super::lane_queries::{ByNumber, PartyRows, documents_in, is_active_document};
 use super::reach::{is_up, out_of_reach};
 use crate::gate::Admitted;
 use crate::gate::cut::Cut;
 use crate::records::DATASET;
+use crate::records::lane_queries::{ByNumber, PartyRows, documents_in, is_active_document};
 use crate::runtime::error::ApiError;
 
 /// A document that a group holds, as much of it as the caller may be told at the lane.

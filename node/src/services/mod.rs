@@ -47,7 +47,6 @@ mod input;
 mod inquiries;
 mod interfaces;
 mod islands;
-pub(crate) mod lane_queries;
 mod life;
 mod links;
 mod loads;

@@ -48,6 +48,7 @@ fn assert_audited(cli: &Cli, kind: &str, text: &str) {
 
 #[test]
 fn a_released_cluster_with_its_own_policies_gets_the_functions_and_datasets_of_level_8() {
+    let _turn = crate::released::take_turn();
     let playground = crate::released::started();
     let cli = &playground.cli();
     let activate = |text: &str| {

@@ -1,7 +1,7 @@
 //! The data directory and the backup that a release wrote still open whole (`formats/README.md`).
 
 use std::process::Command;
-use std::sync::mpsc;
+use std::sync::{Mutex, MutexGuard, PoisonError, mpsc};
 use std::time::Duration;
 
 use portcullis_tests::{Cli, MovedClock, Playground, PlaygroundOptions, wait_for, workspace_root};
@@ -29,6 +29,12 @@ struct Expected {
 struct Read {
     command: Vec<String>,
     answer: Value,
+}
+
+/// The fixture's node has a fixed address, so its tests take turns.
+pub(crate) fn take_turn() -> MutexGuard<'static, ()> {
+    static ADDRESS: Mutex<()> = Mutex::new(());
+    ADDRESS.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 fn unpack() -> (Playground, Expected) {
@@ -83,6 +89,7 @@ fn assert_whole(playground: &Playground, cli: &Cli, expected: &Expected) {
 
 #[test]
 fn the_released_data_directory_and_backup_open_with_every_record_and_audit_event() {
+    let _turn = take_turn();
     let (mut playground, expected) = unpack();
     assert_eq!(expected.kinds.len(), 8, "the release has eight kinds of record");
     for (kind, id) in &expected.kinds {
@@ -113,6 +120,7 @@ pub(crate) fn shard(playground: &Playground, added: std::ops::RangeInclusive<u64
 
 #[test]
 fn the_released_cluster_is_grown_and_sharded_under_queries_and_keeps_every_record() {
+    let _turn = take_turn();
     let (mut playground, expected) = unpack();
     playground.start_again();
     let cli = playground.cli_of(1);

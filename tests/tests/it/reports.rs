@@ -19,6 +19,7 @@ fn total(cli: &Cli, report: &str) -> Value {
 #[test]
 #[ignore = "long: scripts/test --full"]
 fn a_report_counts_the_crossing_that_the_last_release_stored() {
+    let _turn = crate::released::take_turn();
     let playground = crate::released::started();
     let cli = playground.cli();
     for step in [

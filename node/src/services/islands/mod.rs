@@ -27,13 +27,13 @@ use raft::remote::Query;
 use tokio::time::timeout;
 use tonic::{Request, Response, Status};
 
-use super::lane_queries::IslandBacklog;
 use super::reach::{LANE_WAIT, is_up, out_of_reach};
 use super::{Api, Call};
 use crate::audit::Released;
 use crate::audit::island::ALONE;
 use crate::cluster::placement::Survey;
 use crate::gate::{Admitted, Need};
+use crate::records::lane_queries::IslandBacklog;
 use crate::runtime::error::ApiError;
 use late_hits::LATE_HITS;
 pub(super) use pending::PendingKey;

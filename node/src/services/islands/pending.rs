@@ -21,10 +21,10 @@ use tokio::task::coop::consume_budget;
 use super::query_log;
 use crate::audit::island::DECISION_TOKENS;
 use crate::gate::Admitted;
+use crate::records::lane_queries::{PendingDecisions, bytes_max};
 use crate::records::{CROSSINGS, unopened};
 use crate::runtime::error::{ApiError, AuditError};
 use crate::services::Api;
-use crate::services::lane_queries::{PendingDecisions, bytes_max};
 use crate::services::reach::{LANE_WAIT, Reach};
 
 /// An event must fit one upload, and its records one command.

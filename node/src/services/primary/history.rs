@@ -13,10 +13,10 @@ use search::presented::Presented;
 use super::crossings::Seen;
 use super::lane::Party;
 use crate::gate::Admitted;
+use crate::records::lane_queries::PartyRows;
 use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::document_status::IssuerRecords;
-use crate::services::lane_queries::PartyRows;
 use crate::services::reach::Reach;
 
 /// What the groups returned about a party.

@@ -25,17 +25,17 @@ const UNDELIVERED_COUNTED_MAX: usize = 100_000;
 pub(crate) type ByNumber = BTreeMap<Token, Vec<StoredRecord>>;
 
 /// The encrypted bytes after which a list from a group is cut.
-pub(super) fn bytes_max(group: &Group) -> usize {
+pub(crate) fn bytes_max(group: &Group) -> usize {
     if group.is_mirror() { 1 << 20 } else { usize::MAX }
 }
 
-pub(super) fn is_active_document(record: &StoredRecord) -> bool {
+pub(crate) fn is_active_document(record: &StoredRecord) -> bool {
     record.header.state == RecordState::Active
         && matches!(record.header.kind, RecordKind::TravelDocument | RecordKind::EnhancedDocument)
 }
 
 /// The active documents with a number. Lookouts and subject records have the same tokens.
-pub(super) fn documents_in(state: State<'_>, number: Token) -> Result<Vec<StoredRecord>> {
+pub(crate) fn documents_in(state: State<'_>, number: Token) -> Result<Vec<StoredRecord>> {
     let mut found = Vec::new();
     for (_, id) in state.with_token(number, usize::MAX)?.into_iter().filter(|(dataset, _)| *dataset == DATASET) {
         found.extend(state.record(DATASET, id)?.filter(is_active_document));

@@ -160,7 +160,11 @@ impl Follower {
         let has_room = self.pulls.len() as u128 <= overlap.min(OVERLAP_MAX);
         if has_room && (Instant::now() >= self.due || (self.pulls.is_empty() && group.upstream().is_awaited())) {
             let beats = if is_port && group.id().is_records() && group.is_mirror() { PORT_BEATS } else { 1 };
-            self.due = shared.next_beat(shared.heartbeat * beats);
+            let period = shared.heartbeat * beats;
+            // By the wall clock, so that all nodes pull together and a source asks the leader once for them.
+            let past = Duration::from_millis(group.router().clock().now().0 % (period.as_millis() as u64).max(1));
+            let wait = period - past;
+            self.due = Instant::now() + if wait < period / 8 { wait + period } else { wait };
             let pull = self.pull(&target, layout, is_port)?;
             self.pulls.push(pull);
             return Ok(());

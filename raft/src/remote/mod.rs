@@ -7,6 +7,7 @@ mod probe;
 mod shard;
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
@@ -96,6 +97,8 @@ pub(crate) struct Shared {
     pub heartbeat: Duration,
     started: Instant,
     heavy: Semaphore,
+    /// A moving average of the time that light queries take, in microseconds.
+    query_micros: AtomicU64,
     archive: Arc<Semaphore>,
     /// When each peer was last late or unreachable.
     suspects: Mutex<BTreeMap<NodeId, Instant>>,
@@ -103,12 +106,13 @@ pub(crate) struct Shared {
 
 impl Shared {
     pub fn new(heartbeat: Duration) -> Self {
-        let (host, suspects) = Default::default();
+        let (host, suspects, query_micros) = Default::default();
         Self {
             host,
             heartbeat,
             started: Instant::now(),
             heavy: Semaphore::new(HEAVY_MAX),
+            query_micros,
             archive: Semaphore::new(HEAVY_MAX).into(),
             suspects,
         }

@@ -25,6 +25,8 @@ use crate::storage;
 /// When a second replica is asked, and when one is given up.
 const LIGHT: (Duration, Duration) = (Duration::from_millis(25), Duration::from_secs(2));
 const HEAVY: (Duration, Duration) = (Duration::from_millis(500), Duration::from_secs(10));
+/// The most that a query counts for in the average, so that a lane still has time for a second replica.
+const USUAL_MAX: Duration = Duration::from_millis(150);
 /// How long a replica may take to catch up with the node that asks.
 const CATCH_UP: Duration = Duration::from_secs(1);
 
@@ -112,8 +114,15 @@ impl RemoteGroup {
             peers.retain(|(node, _)| *node != group.router().me() && status.voters.contains(node));
             peers.sort_by_cached_key(|peer| (group.distance(peer), group.spread(peer.0)));
             let (hedge_after, deadline) = if is_bulk { HEAVY } else { LIGHT };
-            let call = Call { name, body, is_bulk, hedge_after, deadline };
+            // When every replica is slow, asking a second one would only add load.
+            let (average, begun) = (&group.shared().query_micros, tokio::time::Instant::now());
+            let usual = || Duration::from_micros(average.load(Ordering::Relaxed));
+            let call = Call { name, body, is_bulk, hedge_after: hedge_after + usual() * 2, deadline };
             let mut reply = group.hedged(peers, call, &|reply| Ok(reply.to_vec())).await?;
+            if !is_bulk {
+                let next = (usual() * 15 + begun.elapsed().min(USUAL_MAX)) / 16;
+                average.store(next.as_micros() as u64, Ordering::Relaxed);
+            }
             let index = *reply.last_chunk::<8>().ok_or_else(|| group.unavailable("the answer is too short"))?;
             // The next query may go to another replica, and must not see an older state.
             group.upstream().written.fetch_max(u64::from_be_bytes(index), Ordering::Relaxed);

@@ -104,6 +104,8 @@ impl RocksEngine {
         options.set_block_based_table_factory(&table);
         options.set_write_buffer_manager(&self.buffers);
         options.set_write_buffer_size(write_buffer);
+        // By default a store takes a mebibyte for its first row, and a node has one or two stores per group.
+        options.set_arena_block_size(32 << 10);
         options.set_max_write_buffer_number(3);
         options.set_max_open_files(self.limits.open_files);
         options.set_max_background_jobs(2);

@@ -84,6 +84,10 @@ impl Api {
     }
 
     pub(super) async fn node_shares(&self) -> Result<Released<message::SharesResponse>, ApiError> {
+        if self.is_joining() {
+            let reason = "this node has not joined all groups yet; try another node".into();
+            return Err(raft::error::GroupError::Unavailable { group: GroupId::Directory, reason }.into());
+        }
         let (groups, router) = (&self.0.groups, self.0.groups.router());
         let (members, layout) = (groups.members()?, groups.layout()?);
         let replies = join_all(members.values().map(|address| router.describe(address, PROBE))).await;

@@ -152,7 +152,9 @@ impl Playground {
         };
         command.stdin(Stdio::null()).stdout(log.try_clone().expect("a log")).stderr(log);
         self.child = Some(command.spawn().expect("starts"));
-        wait_for("the playground serves", START_MAX, || {
+        // More than three nodes are also rebalanced.
+        let patience = if self.options.nodes > 3 { START_MAX * 3 } else { START_MAX };
+        wait_for("the playground serves", patience, || {
             let ended = self.child.as_mut().and_then(|child| child.try_wait().expect("a child"));
             assert!(ended.is_none(), "the playground ended: {ended:?}\n{}", self.said());
             self.ready_file().exists().then_some(())

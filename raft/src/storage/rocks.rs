@@ -717,7 +717,7 @@ mod tests {
         let state = home.path().join("groups/directory/state-1");
         fs::write(state.join("CURRENT"), b"MANIFEST-999999\n").expect("writes");
         let error = engine.state(GroupId::Directory).err().expect("refused").to_string();
-        assert!(error.contains("state-1") && error.contains("join it again"), "{error}");
+        assert!(error.contains("state-1") && error.contains("cluster readmit"), "{error}");
         fs::write(home.path().join("groups/directory/CURRENT"), b"nonsense").expect("writes");
         let error = engine.state(GroupId::Directory).err().expect("refused").to_string();
         assert!(error.contains("groups/directory/CURRENT"), "{error}");
@@ -737,7 +737,7 @@ mod tests {
             fs::rename(&path, &away).expect("moves");
             if path != group.join("state-1") {
                 let error = open().expect_err("refused").to_string();
-                assert!(error.contains("CURRENT") && error.contains("join it again"), "{error}");
+                assert!(error.contains("CURRENT") && error.contains("cluster readmit"), "{error}");
                 assert!(open().is_err(), "and again");
             }
             fs::rename(&away, &path).expect("moves");

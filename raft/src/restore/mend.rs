@@ -45,7 +45,7 @@ impl Restoring {
             forgotten.entry(posted.lane).or_default().insert(posted.sequence, posted);
         }
         let mut losses = Losses::default();
-        // Lanes sort by destination, so a slot's lane to the first log is mended before its lanes to the others.
+        // Lanes sort by destination, so a slot's lane to the first log is repaired before its other lanes.
         let mut to_first: BTreeMap<Lane, Mended> = BTreeMap::new();
         for (lane, Known { cursor, posted, waiting }) in self.lanes(&owner)? {
             let mut known = forgotten.remove(&lane).unwrap_or_default();

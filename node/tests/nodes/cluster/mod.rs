@@ -330,7 +330,7 @@ impl Cluster {
         cluster
     }
 
-    /// The node that answers a client who asks for this one.
+    /// The node that clients connect to: `front` if it is set, otherwise `node`.
     pub fn serving(&self, node: usize) -> usize {
         self.front.unwrap_or(node)
     }

@@ -80,6 +80,8 @@ pub async fn if_taken_out(data_dir: &Path, config: &Config, env: &Env) -> Result
             move_aside(data_dir, &aside, &[identity::FILE]).map_err(failed)?;
             new.write(engine)?;
         }
+        // Nothing of a copy is left.
+        engine.mark_original()?;
         move_aside(data_dir, &aside, &[OUTDATED_FILE, DAMAGED_FILE]).map_err(failed)?;
         tracing::warn!(old_data = %aside.display(), "starting empty; `portcullis cluster readmit` adds this node again");
         return Ok(());

@@ -68,7 +68,7 @@ impl Readmission<'_> {
                 Some(said) if !said.is_unconfirmed => break said,
                 // It may yet turn out to be outdated.
                 Some(_) => {
-                    self.waiting_for = format!("node {node} to reach a majority of the directory's voters");
+                    self.waiting_for = format!("the directory's voters to confirm the data directory of node {node}");
                     tokio::time::sleep(LOOK).await;
                     continue;
                 }

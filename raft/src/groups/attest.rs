@@ -18,7 +18,7 @@ use super::witness::{Attestation, Electorate, Testimony};
 use crate::incarnation::{Clearance, Incarnation};
 use crate::network::Router;
 use crate::remote::{decode, encode};
-use crate::storage::Result;
+use crate::storage::{ORIGIN_FILE, Result};
 use crate::types::{Members, Vote};
 
 /// Between two incarnations of a node whose log grows. A copy that misses less than this may go unnoticed.
@@ -53,6 +53,8 @@ struct Attester {
     groups: Groups,
     /// Whether the node started without anything from its cluster.
     is_blank: bool,
+    /// Whether the directory is known to be a copy. Any one witness may be the last who knows that it is outdated.
+    is_copy: bool,
     /// By address.
     witnesses: BTreeMap<String, Witness>,
     agreed: BTreeSet<u64>,
@@ -63,13 +65,19 @@ struct Attester {
 }
 
 impl Groups {
-    pub(super) async fn keep_attesting(self, is_blank: bool) {
+    pub(super) async fn keep_attesting(self, is_blank: bool, is_copy: bool) {
+        if is_copy {
+            tracing::warn!(
+                "the data directory is a copy, so every voter of the directory group must confirm it; \
+                 if one is lost for good and this copy is the newest, delete the file {ORIGIN_FILE} and restart"
+            );
+        }
         if let Ok(directory) = self.get(GroupId::Directory) {
             // Once Raft answers, its metrics show the members in its log. A group that has stopped reports that itself.
             drop(directory.raft().with_raft_state(|_| ()).await);
         }
         let (witnesses, agreed, majority_at, calls, logs) = Default::default();
-        Attester { groups: self, is_blank, witnesses, agreed, majority_at, calls, logs }.run().await;
+        Attester { groups: self, is_blank, is_copy, witnesses, agreed, majority_at, calls, logs }.run().await;
     }
 }
 
@@ -174,12 +182,14 @@ impl Attester {
         }
     }
 
-    /// Whether a majority of the voters has agreed, and the others have had their chance to object.
+    /// Whether a majority of the voters has agreed, and the others have had their chance to object. A copy needs all.
     fn may_confirm(&mut self, electorates: &[Members]) -> bool {
         let me = self.groups.router().me().0;
-        let is_majority = |voters: &BTreeSet<u64>| {
-            voters.iter().filter(|voter| **voter == me || self.agreed.contains(*voter)).count() * 2 > voters.len()
-        };
+        let agrees = |voter: &u64| *voter == me || self.agreed.contains(voter);
+        if self.is_copy && !electorates.iter().flat_map(|it| &it.voters).flatten().all(agrees) {
+            return false;
+        }
+        let is_majority = |voters: &BTreeSet<u64>| voters.iter().filter(|it| agrees(it)).count() * 2 > voters.len();
         let has_majority = match electorates {
             [] => self.witnesses.values().any(|witness| witness.is_older),
             _ => electorates.iter().flat_map(|it| &it.voters).any(is_majority),
@@ -190,6 +200,9 @@ impl Attester {
     }
 
     fn confirm(&self) {
+        if let Err(error) = self.groups.0.engine.mark_original() {
+            tracing::warn!(%error, "the data directory was not marked as the original");
+        }
         self.groups.router().incarnations().clearance.send_if_modified(|clearance| {
             let is_pending = *clearance == Clearance::Pending;
             if is_pending {

@@ -229,7 +229,7 @@ impl Groups {
             groups.run(machine, log).await?;
         }
         groups.iter().for_each(|group| groups.look_after(group));
-        let attesting = groups.clone().keep_attesting(is_blank);
+        let attesting = groups.clone().keep_attesting(is_blank, groups.0.engine.is_copy()?);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(attesting));
         let succession = succession::keep(groups.clone(), timings);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(groups.clone().keep_beating()));

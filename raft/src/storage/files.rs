@@ -156,10 +156,19 @@ pub fn read_whole(path: &Path) -> Result<Option<Vec<u8>>> {
 
 /// Writes a file whole or not at all: temporary file, fsync, rename, fsync of the directory.
 pub fn write_whole(dir: &Path, name: &str, bytes: &[u8]) -> Result<()> {
+    write_whole_with(dir, name, |_| Ok(bytes))
+}
+
+/// The same, with content that depends on the new file.
+pub fn write_whole_with<B: AsRef<[u8]>>(
+    dir: &Path,
+    name: &str,
+    content: impl FnOnce(&File) -> std::io::Result<B>,
+) -> Result<()> {
     let (temporary, target) = (dir.join(format!("{name}.new")), dir.join(name));
     let write = || -> std::io::Result<()> {
         let mut file = File::create(&temporary)?;
-        file.write_all(bytes)?;
+        file.write_all(content(&file)?.as_ref())?;
         file.sync_all()?;
         fs::rename(&temporary, &target)
     };

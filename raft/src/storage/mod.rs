@@ -10,6 +10,8 @@ mod digests;
 mod files;
 pub mod memory;
 #[cfg(feature = "rocksdb")]
+mod origin;
+#[cfg(feature = "rocksdb")]
 pub mod rocks;
 
 use std::sync::Arc;
@@ -18,6 +20,8 @@ use model::ids::GroupId;
 pub use model::storage::{Batch, Before, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix, keys};
 use proto::transport::BoxFuture;
 
+/// The file by which a data directory knows that it is a copy.
+pub(crate) const ORIGIN_FILE: &str = "ORIGIN";
 /// Rows that a [`deletion`] names one by one at most.
 const DELETED_SINGLY_MAX: usize = 4_096;
 
@@ -157,6 +161,14 @@ pub trait Engine: Send + Sync + 'static {
     fn write_file(&self, name: &str, bytes: &[u8]) -> Result<()>;
     /// Whether there are logs or states: what belongs to a node, even where its identity is gone.
     fn has_data(&self) -> Result<bool>;
+    /// Whether the files were copied here since the last [`Self::mark_original`]. False if the engine cannot tell.
+    fn is_copy(&self) -> Result<bool> {
+        Ok(false)
+    }
+    /// Records that these files are the node's current ones.
+    fn mark_original(&self) -> Result<()> {
+        Ok(())
+    }
     /// Where the node's data lies, for messages.
     fn place(&self) -> String;
 }

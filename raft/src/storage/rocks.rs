@@ -25,7 +25,7 @@ use super::files::{
 };
 use super::{
     Batch, CHUNK_BYTES_MAX, Check, Engine, Manifest, Op, Reader, Result, SnapshotFile, StateStore, StorageError, Store,
-    Visit, after_prefix,
+    Visit, after_prefix, origin,
 };
 
 /// Memory that all stores of a node share.
@@ -250,6 +250,14 @@ impl Engine for RocksEngine {
 
     fn has_data(&self) -> Result<bool> {
         Ok(self.root.join("raft-log").exists() || self.root.join("groups").exists())
+    }
+
+    fn is_copy(&self) -> Result<bool> {
+        origin::is_copy(&self.root)
+    }
+
+    fn mark_original(&self) -> Result<()> {
+        origin::mark_original(&self.root)
     }
 
     fn place(&self) -> String {

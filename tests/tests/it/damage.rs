@@ -80,6 +80,8 @@ impl Patient {
         for node in 1..=3 {
             std::fs::remove_dir_all(self.playground.node_dir(node)).unwrap();
             copy_dir(&self.healthy.join(node.to_string()), &self.playground.node_dir(node));
+            // As copies they would wait for node 1.
+            std::fs::remove_file(self.playground.node_dir(node).join("ORIGIN")).unwrap();
         }
     }
 

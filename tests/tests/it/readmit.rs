@@ -98,6 +98,52 @@ fn an_older_copy_and_an_emptied_directory_are_refused_and_readmitted() {
 }
 
 #[test]
+fn a_copy_waits_for_the_only_voter_that_knows_it_to_be_outdated() {
+    let playground = Playground::start();
+    let (dir, copy) = (playground.node_dir(3), playground.path("copy"));
+    [1, 3].into_iter().for_each(|node| playground.kill(node));
+    copy_dir(&dir, &copy);
+    playground.restart(3);
+    playground.wait_ready(3);
+    let id = create(&playground.cli_of(3), NAME, &[]);
+    // The witnesses record an incarnation each second.
+    std::thread::sleep(Duration::from_secs(3));
+    [2, 3].into_iter().for_each(|node| playground.kill(node));
+    std::fs::remove_dir_all(&dir).unwrap();
+    copy_dir(&copy, &dir);
+
+    // These two are a majority, and neither has the lookout.
+    [1, 3].into_iter().for_each(|node| playground.restart(node));
+    wait_for("node 3 waits", SOON, || playground.node_log(3).contains("the data directory is a copy").then_some(()));
+    let screened = playground.cli_of(1).run(&["screen", "--name", NAME, "--freshness", "linearizable"]);
+    assert_ne!(screened.code, Some(0), "{}", screened.stdout);
+
+    playground.restart(2);
+    wait_for("the node marks its data", SOON, || dir.join("OUTDATED").exists().then_some(()));
+    (1..=2).for_each(|node| playground.wait_ready(node));
+    assert_finds(&playground, 1, &id);
+}
+
+#[test]
+fn a_directory_that_was_moved_to_another_disk_votes_again() {
+    let playground = Playground::start();
+    let (dir, old) = (playground.node_dir(3), playground.path("old"));
+    playground.stop_node(3);
+    std::fs::rename(&dir, &old).unwrap();
+    copy_dir(&old, &dir);
+    playground.restart(3);
+    playground.wait_ready(3);
+    let is_marked = || std::fs::read(dir.join("ORIGIN")).unwrap() != std::fs::read(old.join("ORIGIN")).unwrap();
+    wait_for("it is confirmed", SOON, || is_marked().then_some(()));
+    // Once it is confirmed, a majority is enough again.
+    [1, 3].into_iter().for_each(|node| playground.kill(node));
+    playground.restart(3);
+    playground.wait_ready(3);
+    let id = create(&playground.cli_of(3), NAME, &[]);
+    assert_finds(&playground, 2, &id);
+}
+
+#[test]
 #[ignore = "long: scripts/test --full"]
 fn a_port_and_a_holder_return_to_a_sharded_cluster_and_spooled_events_survive() {
     let (playground, port) = with_a_port();

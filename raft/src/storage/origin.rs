@@ -1,0 +1,52 @@
+//! Recognises a data directory that was copied file by file (decision 92).
+//!
+//! One file holds its own inode number and creation time, which no copy keeps. Renaming the directory and attaching its
+//! volume to another machine change neither.
+
+use std::fs::{self, Metadata};
+use std::os::unix::fs::MetadataExt;
+use std::path::Path;
+use std::time::UNIX_EPOCH;
+
+use super::files::{broken, read_whole, write_whole_with};
+use super::{ORIGIN_FILE, Result};
+
+fn identity(file: &Metadata) -> Vec<u8> {
+    // Not every file system keeps creation times.
+    let created = file.created().ok().and_then(|time| time.duration_since(UNIX_EPOCH).ok()).unwrap_or_default();
+    format!("{} {}\n", file.ino(), created.as_nanos()).into_bytes()
+}
+
+pub fn is_copy(root: &Path) -> Result<bool> {
+    let path = root.join(ORIGIN_FILE);
+    let Some(written) = read_whole(&path)? else { return Ok(false) };
+    Ok(written != identity(&fs::metadata(&path).map_err(|error| broken("reading a file", &path, error))?))
+}
+
+/// Makes a new file each time, so that an earlier one that is restored over it does not match.
+pub fn mark_original(root: &Path) -> Result<()> {
+    write_whole_with(root, ORIGIN_FILE, |file| Ok(identity(&file.metadata()?)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_copy_is_recognised_and_a_renamed_directory_is_not() {
+        let dir = tempfile::tempdir().unwrap();
+        let [first, renamed, copy] = ["first", "renamed", "copy"].map(|name| dir.path().join(name));
+        [&first, &copy].into_iter().for_each(|dir| fs::create_dir(dir).unwrap());
+        assert!(!is_copy(&first).unwrap(), "earlier releases wrote no such file");
+        mark_original(&first).unwrap();
+        fs::copy(first.join(ORIGIN_FILE), copy.join(ORIGIN_FILE)).unwrap();
+        fs::rename(&first, &renamed).unwrap();
+        assert_eq!([&renamed, &copy].map(|dir| is_copy(dir).unwrap()), [false, true]);
+
+        mark_original(&renamed).unwrap();
+        fs::copy(copy.join(ORIGIN_FILE), renamed.join(ORIGIN_FILE)).unwrap();
+        assert!(is_copy(&renamed).unwrap(), "restored over the original");
+        mark_original(&renamed).unwrap();
+        assert!(!is_copy(&renamed).unwrap());
+    }
+}

@@ -75,7 +75,8 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     let exported = cli.json(&["audit", "export", "--out", &log]);
     assert!(exported["size"].as_u64() > kept["witnessed"]["size"].as_u64(), "{exported} {kept}");
     let index = (exported["first"].as_u64().unwrap() + PLACE).to_string();
-    cli.json(&["audit", "prove", "--index", &index, "--out", &event]);
+    // The export is an event too, so the proof may be for a larger log.
+    let proven = cli.json(&["audit", "prove", "--index", &index, "--out", &event]);
     let found = cli.json(&["audit", "search", "--kind", "batch-row", "--limit", "20", "--out", &events]);
     let last_year = cli.json(&["audit", "checkpoint", "--year", "2026"])["witnessed"].clone();
     std::fs::write(dir.join("last-year-checkpoint"), last_year["note"].as_str().unwrap()).unwrap();
@@ -113,7 +114,7 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     assert!(held.len() >= BLOCKS_MIN.0 && failed.len() >= BLOCKS_MIN.1, "{} and {}", held.len(), failed.len());
     let holds = |said: &[String], part: &str| said.iter().any(|stdout| stdout.contains(part));
     assert!(holds(&held, &format!("log: {} events with their payloads", exported["size"])), "{held:?}");
-    assert!(holds(&held, &format!("proof: this is event {PLACE} of a log of {} events", exported["size"])), "{held:?}");
+    assert!(holds(&held, &format!("proof: this is event {PLACE} of a log of {} events", proven["size"])), "{held:?}");
     assert!(holds(&held, &format!("events: {} events with their payloads, each proven", found["events"])), "{held:?}");
     let grew = format!("grew: its first {} events are those of the earlier checkpoint", kept["witnessed"]["size"]);
     assert!(holds(&held, &grew), "{held:?}");

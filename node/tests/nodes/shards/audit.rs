@@ -38,6 +38,27 @@ impl Vault for Memory {
     }
 }
 
+/// Takes objects and cannot read them. Two working vaults would both get a segment if the leader changed.
+struct Unreadable(Arc<Memory>);
+
+impl Vault for Unreadable {
+    fn read(&self, _: &str) -> io::Result<Option<Vec<u8>>> {
+        Ok(None)
+    }
+    fn write(&self, name: &str, bytes: &[u8]) -> io::Result<()> {
+        self.0.write(name, bytes)
+    }
+    fn list(&self, prefix: &str) -> io::Result<Vec<String>> {
+        self.0.list(prefix)
+    }
+    fn remove(&self, name: &str) -> io::Result<()> {
+        self.0.remove(name)
+    }
+    fn place(&self) -> String {
+        self.0.place()
+    }
+}
+
 fn call(cluster: &Cluster, (node, user): (usize, &str), method: &str, request: Value) -> Result<Value, String> {
     let (person, channel) = cluster.run(node, async |channel| (Person::of(&channel, user, "CBP"), channel));
     cluster.call_json(channel, &person, method, request)
@@ -169,18 +190,19 @@ fn archived_evidence_keeps_its_key_and_is_unreadable_once_the_key_is_destroyed()
 fn rows_stay_local_until_every_voter_can_read_the_archive() {
     let mut cluster = in_2100();
     inspect(&cluster, USER);
-    let vaults = [Arc::new(Memory::default()), Arc::new(Memory::default())];
-    cluster.archive = Some(vaults[0].clone());
+    let vault = Arc::new(Memory::default());
+    cluster.archive = Some(vault.clone());
     restart(&mut cluster);
-    cluster.archive = Some(vaults[1].clone());
+    cluster.archive = Some(Arc::new(Unreadable(vault.clone())));
     cluster.cut_off(3);
     cluster.restart(3);
     travel_to(&cluster, "2126-06-15");
     inspect(&cluster, "officer");
     let archived = |cluster: &Cluster| cluster.group(1, LOG).read(|state| state.archive()).unwrap().bytes;
-    eventually(|| vaults.iter().any(|vault| !vault.0.lock().unwrap().is_empty()).then_some(()));
+    eventually(|| (!vault.0.lock().unwrap().is_empty()).then_some(()));
     std::thread::sleep(std::time::Duration::from_secs(1));
     assert_eq!(archived(&cluster), 0);
+    cluster.archive = Some(vault);
     restart(&mut cluster);
     eventually(|| (archived(&cluster) > 0).then_some(()));
 }

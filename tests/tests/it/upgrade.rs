@@ -66,7 +66,27 @@ async fn five_nodes_are_upgraded_under_load_without_a_failed_call_and_none_goes_
     assert_eq!(new.json(&["audit", "verify"])["ok"], true);
 }
 
-/// `PORTCULLIS_RELEASED` names a directory with the two programs of the last release.
+fn raise_to_level_6(playground: &Playground) {
+    let cli = playground.cli();
+    assert_eq!(cli.json(&["upgrade", "raise", "5"])["level"], 5);
+
+    // A source from before level 6 is listed, and its next import can be undone.
+    let import = |name| {
+        let list =
+            portcullis_tests::CsvList::default().row("A", name, "1970", "K1000001").write(&playground.path("list.csv"));
+        cli.run(&["import", &list]).ok()
+    };
+    import("Odalys Brightwater");
+    import("Percival Nkemelu").says(&["large change"]);
+    assert_eq!(cli.json(&["source"])["sources"][0]["entries"], 1);
+    cli.run(&["source", "undo", "csv"]).fails(2, &["no import to undo"]);
+    cli.json(&["upgrade", "raise", "6"]);
+    import("Quilla Vasterling");
+    assert_eq!(cli.json(&["source", "undo", "csv"])["reverted"], 1);
+    cli.json(&["audit", "verify"]);
+}
+
+/// `PORTCULLIS_RELEASED` names a directory with the two programs of a release.
 #[tokio::test(flavor = "multi_thread")]
 #[ignore = "long: scripts/test --full"]
 async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_are_found() {
@@ -108,22 +128,9 @@ async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_ar
     for plate in ["TX:ABC1234", "ABC1234"] {
         assert_eq!(cli.json(&["primary", "inspect", "--lane", "1", "--plate", plate])["advice"], "refer");
     }
-    assert_eq!(cli.json(&["upgrade", "raise", "5"])["level"], 5);
-
-    // A source from before level 6 is listed, and its next import can be undone.
-    let import = |name| {
-        let list =
-            portcullis_tests::CsvList::default().row("A", name, "1970", "K1000001").write(&playground.path("list.csv"));
-        cli.run(&["import", &list]).ok()
-    };
-    import("Odalys Brightwater");
-    import("Percival Nkemelu").says(&["large change"]);
-    assert_eq!(cli.json(&["source"])["sources"][0]["entries"], 1);
-    cli.run(&["source", "undo", "csv"]).fails(2, &["no import to undo"]);
-    cli.json(&["upgrade", "raise", "6"]);
-    import("Quilla Vasterling");
-    assert_eq!(cli.json(&["source", "undo", "csv"])["reverted"], 1);
-    cli.json(&["audit", "verify"]);
+    if cli.json(&["upgrade", "status"])["level"] == 4 {
+        raise_to_level_6(&playground);
+    }
 
     let count = |node| {
         let cli = playground.cli_of(node);
@@ -134,6 +141,13 @@ async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_ar
     OVER.store(false, Ordering::Relaxed);
     let load = tokio::spawn(crate::placement::load(playground.client(), &OVER));
     crate::released::shard(&playground, 4..=6);
+    assert_eq!(cli.json(&["upgrade", "raise", "12"])["level"], 12);
+    // From this level a restart needs the directory's voters to confirm the data directory.
+    for node in [2, 5] {
+        playground.stop_node(node);
+        playground.restart(node);
+        playground.wait_ready(node);
+    }
     OVER.store(true, Ordering::Relaxed);
     let (done, failed) = load.await.unwrap();
     assert!(done > 0 && failed.is_empty(), "while sharding, of {done}: {failed:?}");

@@ -87,6 +87,30 @@ fn a_referral_ends_in_a_seizure_and_a_signed_off_admission() {
 }
 
 #[test]
+fn a_party_is_listed_taken_and_signed_off_together() {
+    let desk = Desk::start();
+    desk.json(&format!("lookout create {IVAN} --action armed-and-dangerous --reason Warrant"));
+    desk.playground.indexed();
+    let party = "--lane 4 --name Ivan_Petrov --name Mira_Petrova --dob 1970-01-02 --dob 1975-03-04 --plate TX:ABC1234";
+    let encounter = text(&desk.json(&format!("primary inspect {party}"))["encounter"]);
+    desk.json(&format!("primary dispose {encounter} {party} --disposition referred --referral customs"));
+    desk.prints("secondary parties", &["Ivan Petrov", "Mira Petrova", "ABC1234"]);
+    let parties = desk.json("secondary parties")["parties"].take();
+    assert_eq!(parties.as_array().unwrap().len(), 1, "{parties}");
+    assert!(parties[0]["safety"].to_string().contains("armed-and-dangerous"), "{parties}");
+    let [ivan, mira] = [0, 1].map(|place| text(&parties[0]["members"][place]["number"]));
+
+    desk.run(&format!("secondary take {mira} --party")).ok();
+    desk.run(&format!("secondary escalate {mira} --reason Unsure")).fails(2, &["0 hits"]);
+    assert_eq!(desk.json("secondary escalations")["cases"], json!([]));
+    desk.steps("secondary", &ivan, &["confirm --reason Fingerprints", "conclude --disposition detained"]);
+    desk.steps("secondary", &mira, &["conclude --disposition paroled"]);
+    desk.run(&format!("secondary sign-off {ivan} --party")).ok();
+    assert_eq!(desk.steps("secondary", &mira, &[])["state"], "closed");
+    assert_eq!(desk.json("secondary parties")["parties"], json!([]));
+}
+
+#[test]
 #[ignore = "long: scripts/test --full"]
 fn a_false_match_goes_through_redress_and_then_passes() {
     let desk = Desk::start();

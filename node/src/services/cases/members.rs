@@ -241,7 +241,7 @@ impl Api {
             }
             let header = change.seen.header.clone();
             let (has_new_hit, notes) =
-                self.read_partners_again(admitted, (&mut *roster, is_officer), (header.id, &mut change.file)).await?;
+                self.read_partners_again(admitted, &mut *roster, (header.id, &mut change.file)).await?;
             for text in notes {
                 warnings.push(change.warning(message::Warning { field: "partners".into(), text }));
             }

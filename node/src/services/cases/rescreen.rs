@@ -86,10 +86,10 @@ impl Api {
     pub(super) async fn read_partners_again(
         &self,
         admitted: &Admitted,
-        (roster, may_ask): (&mut Roster, bool),
+        roster: &mut Roster,
         (id, file): (RecordId, &mut CaseFile),
     ) -> Result<(bool, Vec<String>), ApiError> {
-        let ask = may_ask && file.annex.unchecked.as_ref().is_none_or(|gaps| !gaps.is_empty());
+        let ask = file.annex.unchecked.as_ref().is_none_or(|gaps| !gaps.is_empty());
         let has_new_hit = self.rescreen(admitted, (roster, Depth::Partners { ask }), (id, &mut *file)).await?;
         let (unchecked, mut notes) = (unchecked_partners(&file.annex), Vec::new());
         if !unchecked.is_empty() {

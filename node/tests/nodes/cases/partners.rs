@@ -11,7 +11,7 @@ fn hub() -> Hub {
     let hub = Hub::start(&[
         ("ann", General, &[&officer[..], &[NcicQuery]].concat(), Dataset::ALL),
         ("novice", General, &officer, Dataset::ALL),
-        ("chief", Supervisor, &[CaseApprove, RecordView], Dataset::ALL),
+        ("chief", Supervisor, &[CaseApprove, RecordView, NcicQuery], Dataset::ALL),
     ]);
     let system = hub.agree("FBI", "isa", json!({"functions": [InterfaceExchange, NcicQuery]}));
     hub.declare(json!({"name": "ncic", "partner": "FBI", "query": {"service": "ncic", "deadline_ms": 30_000}}));
@@ -117,4 +117,18 @@ fn a_late_hit_stops_the_conclusion_or_the_sign_off_that_finds_it() {
             json!([["armed-and-dangerous"], []])
         );
     }
+}
+
+#[test]
+fn the_sign_off_asks_a_partner_that_nobody_could_ask_before() {
+    let hub = hub();
+    let [novice, chief] = ["novice", "chief"].map(|user| hub.user(user));
+    let id = &refer(&novice, &inspect(&novice))[0];
+    novice.call("Secondary/Change", newest(&novice, id, json!({"steps": [{"take": ""}]})));
+    novice.call("Secondary/Change", newest(&novice, id, conclusion()));
+    let sign_off = newest(&chief, id, json!({"steps": [{"sign_off": ""}]}));
+    std::thread::scope(|scope| {
+        scope.spawn(|| answer(&hub));
+        chief.fails("Cases/Review", sign_off, "a partner has reported a new hit");
+    });
 }

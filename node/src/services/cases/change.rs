@@ -22,6 +22,9 @@ use crate::services::handlers::Reply;
 use crate::services::primary::within;
 use crate::services::reference::Codes;
 
+/// How long an escalation binds its officer. It must end, because nobody in the agency may be able to answer.
+const ESCALATION_MS: u64 = 30 * 60 * 1_000;
+
 /// The caller as someone who takes a step by a function.
 pub(super) fn actor(admitted: &Admitted, seen: &SeenCase, function: Function) -> Actor {
     let stamp = Stamp { by: admitted.caller.user.clone(), at: admitted.at.max(seen.header.updated.at) };
@@ -137,6 +140,13 @@ impl Api {
             && !self.sees_hit(admitted, HitId::Lookout(id)).await?
         {
             let reason = "was escalated, so only someone who can see it changes the verdict".into();
+            return Err(Invalid::new(format!("{name}.lookout"), reason).into());
+        }
+        if let Step::Reject(id, _) = step
+            && file.escalated().any(|it| it.hit == HitId::Lookout(id) && admitted.at.since(it.asked.at) < ESCALATION_MS)
+            && !self.sees_hit(admitted, HitId::Lookout(id)).await?
+        {
+            let reason = "is escalated; you can reject it only if nobody has answered after 30 minutes".into();
             return Err(Invalid::new(format!("{name}.lookout"), reason).into());
         }
         let screens = matches!(step, Step::Take(_) | Step::Correct(..));

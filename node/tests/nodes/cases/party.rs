@@ -117,6 +117,8 @@ fn a_hidden_lookout_is_escalated_to_a_supervisor_who_may_see_it() {
     ann.call("Secondary/Escalate", about("Says that he is a dentist"));
     let conclude = json!([{"conclude": {"disposition": "detained"}}]);
     ann.fails("Secondary/Change", ann.steps(id, conclude.clone()), "escalated");
+    let impatient = json!([{"reject": {"lookout": lookout, "reason": "The queue is long"}}]);
+    ann.fails("Secondary/Change", ann.steps(id, impatient), "after 30 minutes");
     assert_eq!(bob.call("Secondary/Escalations", json!({}))["cases"], json!([]));
     bob.fails("Secondary/DecideHit", verdict("rejected"), "cannot see");
     assert_eq!(each(&chief.call("Cases/Escalations", json!({}))["cases"], "id"), json!([id]));

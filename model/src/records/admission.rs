@@ -52,7 +52,7 @@ pub fn class_of_nationality(nationality: &str) -> Option<&'static str> {
 }
 
 fn is_admitted_citizen(crossing: &Crossing) -> bool {
-    crossing.disposition == ADMITTED && crossing.nationality.as_deref() == Some(UNITED_STATES)
+    is_entry(crossing) && crossing.nationality.as_deref() == Some(UNITED_STATES)
 }
 
 /// What is wrong with the class that an officer gave.
@@ -62,6 +62,8 @@ pub enum ClassFault {
     Missing,
     /// A citizen was given a visitor's class. The crossing now has the citizens' class.
     NotForCitizens,
+    /// A national of another country was given the citizens' class.
+    OnlyForCitizens,
 }
 
 impl ClassFault {
@@ -70,6 +72,9 @@ impl ClassFault {
         let reason = match self {
             Self::Missing => "is missing: choose the class in which this traveller is admitted",
             Self::NotForCitizens => "must be USC for a citizen of the United States",
+            Self::OnlyForCitizens => {
+                "USC is only for citizens of the United States; give a dual citizen the nationality USA"
+            }
         };
         Invalid::new("class_of_admission", reason.into())
     }
@@ -79,6 +84,7 @@ impl ClassFault {
         match self {
             Self::Missing => "no class of admission was given, so no I-94 is issued",
             Self::NotForCitizens => "a citizen of the United States is admitted as USC, without an I-94",
+            Self::OnlyForCitizens => "admitted as USC, without an I-94, although the nationality is not USA",
         }
     }
 }
@@ -95,7 +101,13 @@ pub fn settle_class(crossing: &mut Crossing) -> Option<ClassFault> {
     if crossing.disposition == PAROLED {
         crossing.class_of_admission.get_or_insert_with(|| PAROLEE.into());
     }
-    crossing.class_of_admission.is_none().then_some(ClassFault::Missing)
+    match &crossing.class_of_admission {
+        None => Some(ClassFault::Missing),
+        Some(class) if class.eq_ignore_ascii_case(CITIZEN) && crossing.nationality.is_some() => {
+            Some(ClassFault::OnlyForCitizens)
+        }
+        Some(_) => None,
+    }
 }
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -299,7 +311,9 @@ pub(crate) mod tests {
             ("USA", "admitted", "B2", Some("USC"), Some(ClassFault::NotForCitizens)),
             ("USA", "referred", "", None, None),
             ("FRA", "admitted", "", None, Some(ClassFault::Missing)),
-            ("FRA", "admitted", "USC", Some("USC"), None),
+            ("FRA", "admitted", "USC", Some("USC"), Some(ClassFault::OnlyForCitizens)),
+            ("", "admitted", "USC", Some("USC"), None),
+            ("USA", "paroled", "", Some("USC"), None),
             ("FRA", "paroled", "", Some("PAR"), None),
         ] {
             let mut crossing = Crossing { disposition: disposition.into(), ..admitted(nationality, given) };

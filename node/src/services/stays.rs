@@ -5,7 +5,7 @@ use std::sync::Arc;
 use model::crossing::Crossing;
 use model::error::Invalid;
 use model::ids::{GroupId, RecordId};
-use model::records::admission::{ClassFault, is_entry, settle_class};
+use model::records::admission::{ClassFault, settle_class};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::{Case, Day, Details, Step};
 use model::reference::{PortZones, TableName};
@@ -22,19 +22,22 @@ pub(super) fn warning(field: &str, text: impl Into<String>) -> message::Warning 
     message::Warning { field: field.into(), text: text.into() }
 }
 
-/// The warning for an admission without a class.
-pub(super) fn missing_class(crossing: &Crossing) -> Option<message::Warning> {
-    let is_missing = is_entry(crossing) && crossing.class_of_admission.is_none();
-    is_missing.then(|| warning("class_of_admission", ClassFault::Missing.warning()))
+fn class_fault(crossing: &Crossing) -> Option<ClassFault> {
+    settle_class(&mut crossing.clone())
 }
 
-/// Refuses an inspection that is concluded with an admission without a class.
+/// The warning for an admission whose class is missing or does not fit the nationality.
+pub(super) fn class_warning(crossing: &Crossing) -> Option<message::Warning> {
+    class_fault(crossing).map(|fault| warning("class_of_admission", fault.warning()))
+}
+
+/// Refuses an inspection that is concluded with such an admission.
 pub(super) fn require_class(case: &Case) -> Result<(), ApiError> {
     if let (Details::Secondary(inspection), [person]) = (&case.details, &case.people[..])
         && let Some(outcome) = &inspection.outcome
-        && missing_class(&outcome.crossing(inspection.crossing.clone(), person)).is_some()
+        && let Some(fault) = class_fault(&outcome.crossing(inspection.crossing.clone(), person))
     {
-        return Err(within(ClassFault::Missing.error().into(), "conclude"));
+        return Err(within(fault.error().into(), "conclude"));
     }
     Ok(())
 }

@@ -17,7 +17,7 @@ use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::handlers::Reply;
 use crate::services::reference::Codes;
-use crate::services::stays::missing_class;
+use crate::services::stays::class_warning;
 
 impl Api {
     pub(super) async fn read_inspection(
@@ -58,7 +58,7 @@ impl Api {
             case.log.iter().rfind(|entry| entry.step == StepKind::Conclude).map_or(admitted.at, |it| it.stamp.at);
         let (i94, mut warnings) =
             self.stay_of(&mut Codes::new(self), (crossing_id, &crossing), outcome.admit_until, decided)?;
-        warnings.extend(missing_class(&crossing));
+        warnings.extend(class_warning(&crossing));
         let Some(i94) = i94 else { return Ok((drafts, warnings)) };
         let i94 = Case::new(i94_id, case.port.clone(), case.people.clone(), Details::I94(i94));
         let i94 = Case { encounter: case.encounter, parent: Some(header.id), ..i94 };

@@ -72,9 +72,9 @@ impl Identifying {
     /// Puts what was given in the place of what was there.
     pub fn apply(self, to: Identified<'_>) -> Result<(), Invalid> {
         let Self { name, alias, weak_alias, nationality, document, plate, registration } = self;
-        replace_names(to.names, "weak-alias", weak_alias);
-        replace_names(to.names, "alias", alias);
         replace_names(to.names, "primary", name.into_iter().collect());
+        replace_names(to.names, "alias", alias);
+        replace_names(to.names, "weak-alias", weak_alias);
         if !nationality.is_empty() {
             to.countries.retain(|country| country.role != "nationality");
             for text in nationality {
@@ -92,9 +92,12 @@ fn replace_names(names: &mut Vec<Name>, kind: &str, given: Vec<String>) {
     if given.is_empty() {
         return;
     }
+    // Another name in first place would count as a weakening.
+    let otherwise = if kind == "primary" { 0 } else { names.len() };
+    let at = names.iter().position(|name| name.kind == kind).unwrap_or(otherwise);
     names.retain(|name| name.kind != kind);
     let new = given.into_iter().map(|full| Name { kind: kind.to_string(), full, ..Name::default() });
-    names.splice(0..0, new);
+    names.splice(at..at, new);
 }
 
 /// Puts a text that was given in the place of what was there.

@@ -140,7 +140,7 @@ mod tests {
         let change = Fields { identifying, ..Fields::default() };
         change.apply(&mut lookout).expect("valid");
         let names: Vec<&str> = lookout.names.iter().map(|name| name.full.as_str()).collect();
-        assert_eq!(names, ["D", "A"]);
+        assert_eq!(names, ["A", "D"]);
         assert_eq!(lookout.display_name(), "A");
         assert_eq!((lookout.countries.len(), lookout.countries[0].code.as_str()), (1, "DEU"));
         assert_eq!((lookout.reason.as_str(), lookout.birth_dates.len()), ("r", 1));

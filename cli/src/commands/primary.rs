@@ -88,8 +88,10 @@ const INSPECT_HELP: &str = r#"Examples:
 The first line says what to do:
   REFER                            refer for further inspection; the reason follows
   GO                               no hits, and all checks completed
+  COMPARE                          no hits, but first look at what the reason names; "advice" is go
+  WAIT                             no hits so far, and a partner has yet to answer
   NOT FULLY CHECKED: ASK AGAIN     no hits, but some checks did not complete; this is never clear
-JSON: {"encounter","advice","refer","reason","referral","safety":[],"travellers":[{"who","refer","reason","referral",
+JSON: {"encounter","advice","refer","reason","referral","safety":[],"verdict","travellers":[{"who","refer","reason","referral",
 "hits":[],"possible":[],"document":{"state","id","kind","expires","holder_differs"}|null,"document_checks":[]?,"warnings":[]?,
 "crossings":[]}],"vehicle":[],"vehicle_possible":[],"vehicle_crossings":[],"unchecked":[],"partial","policy_version","as_of","audit"}, with
 hits as in `screen` and crossings as in `crossing list`. "advice" is refer, ask-again or go. Pass the encounter ID

@@ -50,6 +50,9 @@ pub fn submitted(answer: &v1::SubmitManifestResponse) -> String {
         );
     }
     text.extend(answer.warnings.iter().map(|warning| wrapped(0, &format!("warning: {warning}"))));
+    if text.is_empty() && answer.quarantined.is_empty() {
+        text.push_str("Received; nothing to store or answer.\n");
+    }
     text
 }
 

@@ -285,10 +285,22 @@ fn doubt_reads_compare_and_instructions_reach_the_lane() {
         let again = eventually(|| Some(inspect(&ann, &traveller)).filter(|it| it["verdict"]["state"] == "compare"));
         assert_eq!(json!([again["advice"], again["verdict"]["reasons"]]), json!(["go", [reason]]));
         assert_rebuilt(&ann, &again);
+        let second_passport = inspect(&ann, &with(traveller, json!({"document": "X5550003:CHE"})));
+        assert_eq!(second_passport["verdict"]["reasons"], json!([reason]));
+        assert_eq!(each(&second_passport["travellers"][0]["crossings"], "disposition"), json!([disposition]));
+        assert_rebuilt(&ann, &second_passport);
     }
 
     let entry = json!({"id": submit(&analyst, "ZZ7", NAMES[0], "G7654321")["passenger"]});
     let traveller = json!({"name": "Casimir Oddlethorpe", "birth_date": BORN, "document": "G7654321:MEX"});
+    let on_arrival =
+        json!({"lane": "1", "mode": "air", "conveyance": "ZZ8", "travellers": [{"document": "G7654322:MEX"}]});
+    let armed = lookout("Dorothea Plinkhurst", json!({"action": "armed-and-dangerous", "birth_dates": [BORN]}));
+    analyst.call("Lookouts/Create", armed);
+    assert_eq!(submit(&analyst, "ZZ8", NAMES[1], "G7654322")["result"], "do-not-board");
+    let verdict = ann.call("Primary/Inspect", on_arrival)["verdict"].take();
+    assert_eq!(json!([verdict["state"], verdict["safety"]]), json!(["compare", ["armed-and-dangerous"]]), "{verdict}");
+
     for (result, state) in [("board", "go"), ("do-not-board", "refer")] {
         let version = ann.call("Flights/GetPassenger", entry.clone())["passenger"]["version"].take();
         let decision = json!({"expected_version": version, "result": result, "reason": "Question on arrival"});

@@ -106,6 +106,13 @@ impl Vetting {
         self.undecided().next().is_some()
     }
 
+    /// The codes of the safety warnings that no decision to board has dismissed.
+    pub fn safety(&self) -> BTreeSet<&'static str> {
+        let is_denied = self.decision.as_ref().is_some_and(|it| !it.may_board);
+        let denied = self.screening.findings.iter().filter(|_| is_denied);
+        self.undecided().chain(denied).filter_map(|it| it.cause.rule().safety).collect()
+    }
+
     /// The result. Not even an officer turns an incomplete check into board.
     pub fn result(&self) -> Boarding {
         let Screening { problems, is_complete, .. } = &self.screening;

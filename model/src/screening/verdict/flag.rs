@@ -15,6 +15,8 @@ crate::coded! {
         5 "partner-pending" => PartnerPending,
         /// A safety warning on a partner's record that refers nobody.
         6 "partner-safety-warning" => PartnerWarning,
+        /// A safety warning on the traveller's manifest entry, which may have other names and documents.
+        11 "manifest-safety-warning" => ManifestWarning,
         7 "open-inspection" => OpenInspection,
         8 "recent-refusal" => RecentRefusal,
         /// The traveller's manifest entry is not cleared to board.
@@ -40,7 +42,8 @@ impl Flag {
             Self::PartnerArmed | Self::PartnerHit | Self::BoardingDenied => State::Refer,
             Self::PartnerUnchecked => State::AskAgain,
             Self::PartnerPending => State::Wait,
-            Self::PartnerWarning | Self::OpenInspection | Self::RecentRefusal | Self::ManifestAlert => State::Compare,
+            Self::PartnerWarning | Self::ManifestWarning => State::Compare,
+            Self::OpenInspection | Self::RecentRefusal | Self::ManifestAlert => State::Compare,
             Self::PartnerInformation => State::Go,
         }
     }
@@ -54,6 +57,9 @@ impl Flag {
             Self::PartnerUnchecked => "No local reason to refer, but not all partners were checked",
             Self::PartnerPending => "No local reason to refer; partners have not answered yet",
             Self::PartnerWarning => "A partner system has a safety warning: take care, and compare the details",
+            Self::ManifestWarning => {
+                "The traveller's manifest entry has a safety warning: take care, and compare the details"
+            }
             Self::OpenInspection => "An earlier referral to secondary is still open",
             Self::RecentRefusal => "Entry was refused within the last 30 days",
             Self::ManifestAlert => "The traveller's manifest entry was not cleared to board",
@@ -63,7 +69,14 @@ impl Flag {
 
     /// Whether it comes from partners.
     pub fn is_from_partner(self) -> bool {
-        !matches!(self, Self::BoardingDenied | Self::OpenInspection | Self::RecentRefusal | Self::ManifestAlert)
+        !matches!(
+            self,
+            Self::BoardingDenied
+                | Self::OpenInspection
+                | Self::RecentRefusal
+                | Self::ManifestAlert
+                | Self::ManifestWarning
+        )
     }
 
     /// Whether it says that a check is missing.
@@ -72,7 +85,7 @@ impl Flag {
     }
 
     pub(super) fn is_dangerous(self) -> bool {
-        matches!(self, Self::PartnerArmed | Self::PartnerWarning)
+        matches!(self, Self::PartnerArmed | Self::PartnerWarning | Self::ManifestWarning)
     }
 
     pub(super) fn referral(self) -> Option<Referral> {

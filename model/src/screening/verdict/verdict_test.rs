@@ -22,13 +22,14 @@ fn any_findings() -> impl Strategy<Value = Findings> {
 #[test]
 fn each_finding_has_its_state_and_warning() {
     use {Cause as C, Flag as F, State as S};
-    let cases: [(&[Cause], &[Flag], State, bool); 12] = [
+    let cases: [(&[Cause], &[Flag], State, bool); 13] = [
         (&[], &[], S::Go, false),
         (&[C::Possible], &[F::PartnerInformation], S::Go, false),
         (&[C::PossiblyArmed], &[], S::Compare, true),
         (&[], &[F::OpenInspection], S::Compare, false),
         (&[], &[F::RecentRefusal], S::Compare, false),
         (&[], &[F::PartnerWarning], S::Compare, true),
+        (&[], &[F::ManifestAlert, F::ManifestWarning], S::Compare, true),
         (&[C::PossiblyArmed], &[F::PartnerPending], S::Wait, true),
         (&[], &[F::PartnerPending, F::PartnerUnchecked], S::AskAgain, false),
         (&[], &[F::PartnerHit, F::PartnerPending], S::Refer, false),

@@ -99,7 +99,10 @@ impl Api {
         };
         let decision = entry.vetting.decision.as_ref().filter(|_| self.as_lane_officer(admitted).is_some());
         let decided = |may_board| if may_board { Boarding::Board } else { Boarding::DoNotBoard };
+        let sees_results = sees_results(admitted, &header.owner);
+        let safety = entry.vetting.safety().into_iter().filter(|_| sees_results);
         let found = v1::ManifestMatch {
+            safety: safety.map(String::from).collect(),
             decision: decision.map(|it| decided(it.may_board).to_string()).unwrap_or_default(),
             decision_reason: decision.map(|it| it.reason.clone()).unwrap_or_default(),
             state: state.into(),
@@ -107,11 +110,7 @@ impl Api {
             flight: entry.flight.to_string(),
             number: entry.journey.number,
             status: entry.status.to_string(),
-            result: if sees_results(admitted, &header.owner) {
-                entry.vetting.result().to_string()
-            } else {
-                String::new()
-            },
+            result: if sees_results { entry.vetting.result().to_string() } else { String::new() },
         };
         (Some(found), stored)
     }

@@ -7,7 +7,7 @@ use model::screening::verdict::{Flag, history_flags};
 use proto::v1 as message;
 
 use super::answer::LookedUp;
-use super::history::wanted;
+use super::history::{wanted, wanted_as_person};
 use super::lane::Party;
 use crate::gate::Admitted;
 use crate::services::Api;
@@ -19,12 +19,14 @@ use crate::services::verdict::Flags;
 const PENDING_MAX: usize = 256;
 
 /// An entry that was not cleared may rest on a lookout that has since been removed, so only an officer's denial refers.
-pub(super) fn manifest_flag(entry: &message::ManifestMatch) -> Option<Flag> {
-    match Boarding::from_code(&entry.result)? {
-        Boarding::DoNotBoard if entry.state == "listed" && entry.decision == entry.result => Some(Flag::BoardingDenied),
-        Boarding::DoNotBoard | Boarding::Review => Some(Flag::ManifestAlert),
-        Boarding::Unchecked | Boarding::Board => None,
-    }
+pub(super) fn manifest_flags(entry: &message::ManifestMatch) -> Vec<Flag> {
+    let is_denied = entry.state == "listed" && entry.decision == entry.result;
+    let flag = match Boarding::from_code(&entry.result) {
+        Some(Boarding::DoNotBoard) if is_denied => Flag::BoardingDenied,
+        Some(Boarding::DoNotBoard | Boarding::Review) => Flag::ManifestAlert,
+        Some(Boarding::Unchecked | Boarding::Board) | None => return Vec::new(),
+    };
+    [flag].into_iter().chain((!entry.safety.is_empty()).then_some(Flag::ManifestWarning)).collect()
 }
 
 /// The reason of a boarding decision, for the officer who meets the traveller.
@@ -56,12 +58,14 @@ impl Api {
         let mut flags = Flags::default();
         for ((place, asks), found) in (1..).zip(&party.travellers).zip(looked_up) {
             let stored = found.crossings.iter().flatten().map(|seen| (seen.header.created.at, &seen.crossing));
-            let (mut crossings, wanted) = (Vec::from_iter(stored), wanted(&asks.presented));
-            for it in pending.iter().filter(|_| !wanted.ways().is_empty()) {
-                let own = it.decision.crossings.iter().filter(|(_, crossing)| wanted.is(crossing));
+            let mut crossings = Vec::from_iter(stored);
+            let wanted = [wanted(&asks.presented)].into_iter().chain(wanted_as_person(&asks.presented));
+            let wanted = Vec::from_iter(wanted.filter(|it| !it.ways().is_empty()));
+            for it in &pending {
+                let own = it.decision.crossings.iter().filter(|(_, crossing)| wanted.iter().any(|it| it.is(crossing)));
                 crossings.extend(own.map(|(_, crossing)| (it.decided.at, crossing)));
             }
-            let of_manifest = found.manifest.as_ref().and_then(manifest_flag);
+            let of_manifest = found.manifest.iter().flat_map(manifest_flags);
             let raised = history_flags(&crossings, admitted.at).into_iter().chain(of_manifest);
             flags.raised.extend(raised.map(|flag| (place, flag)));
         }

@@ -1,5 +1,6 @@
 //! The earlier crossings and issuer records of a whole party, from one parallel round to the groups.
 
+use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
@@ -7,7 +8,9 @@ use futures_util::future::join_all;
 use model::crossing::Wanted;
 use model::ids::Token;
 use model::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::screening::verdict::history_flags;
 use model::storage::Recent;
+use model::time::UnixMillis;
 use search::presented::Presented;
 
 use super::crossings::Seen;
@@ -49,6 +52,24 @@ pub(super) fn wanted(presented: &Presented) -> Wanted {
     }
 }
 
+/// A traveller with a document is also looked up as a person, or a second passport would hide a referral or refusal.
+pub(super) fn wanted_as_person(presented: &Presented) -> Option<Wanted> {
+    let query = presented.documents.first().map(|_| &presented.main.query)?;
+    Some(Wanted { person: Some(query.name.clone().zip(query.birth_date)?), ..Wanted::default() })
+}
+
+/// Adds the crossings that a traveller made with other documents, if they raise a further flag.
+fn add_if_flagged(found: &mut Vec<Seen>, mut others: Vec<Seen>, now: UnixMillis) {
+    others.retain(|other| found.iter().all(|it| it.header.id != other.header.id));
+    let flags = |others: &[Seen]| {
+        history_flags(&Vec::from_iter(found.iter().chain(others).map(|it| (it.header.created.at, &it.crossing))), now)
+    };
+    if !flags(&others).is_subset(&flags(&[])) {
+        found.append(&mut others);
+        found.sort_by_key(|it| Reverse(it.header.created.at));
+    }
+}
+
 impl Api {
     /// Sends one query to each group in reach.
     pub(super) async fn fetch_round(
@@ -87,17 +108,28 @@ impl Api {
     pub(super) async fn party_history(&self, admitted: &Admitted, reach: Reach, party: &Party) -> (Round, Histories) {
         let ring = self.0.records.keys().ring();
         let all: Vec<Wanted> = party.all().map(|asks| wanted(&asks.presented)).collect();
+        let people = Vec::from_iter(party.all().map(|asks| wanted_as_person(&asks.presented)));
         let tokens: Vec<Vec<Token>> = all
             .iter()
+            .chain(people.iter().flatten())
             .map(|it| BTreeSet::from_iter(it.ways()).iter().map(|way| ring.crossing(way)).collect())
             .collect();
         let mut round = self.fetch_round(reach, party.presented(), tokens).await;
-        let (rows, reach) = (std::mem::take(&mut round.recent), &round.reach);
+        let (mut rows, reach) = (std::mem::take(&mut round.recent), &round.reach);
+        let mut rows_of_people = rows.split_off(all.len().min(rows.len())).into_iter();
         let mut missing = Vec::from_iter(reach.missing.iter().filter(|_| reach.is_sharded()).map(ToString::to_string));
         let (with_enhanced, mut crossings) = (LazyLock::new(|| self.sees_enhanced_documents(admitted)), Vec::new());
-        for (wanted, recent) in all.iter().zip(rows) {
-            let (with_enhanced, mut found) = (!recent.crossings.is_empty() && *with_enhanced, Vec::new());
-            let read = self.visible_history((admitted, with_enhanced), &round, (wanted, recent), &mut found).await;
+        for ((wanted, person), recent) in all.iter().zip(&people).zip(rows) {
+            let (reader, mut found) = ((admitted, !recent.crossings.is_empty() && *with_enhanced), Vec::new());
+            let mut read = self.visible_history(reader, &round, (wanted, recent), &mut found).await;
+            if let Some(person) = person
+                && let Some(recent) = rows_of_people.next()
+                && recent.crossings.iter().any(|row| found.iter().all(|it| it.header.id != row.header.id))
+            {
+                let (reader, mut others) = ((admitted, *with_enhanced), Vec::new());
+                read = read.and(Box::pin(self.visible_history(reader, &round, (person, recent), &mut others)).await);
+                add_if_flagged(&mut found, others, admitted.at);
+            }
             let read = read.inspect_err(|error| tracing::debug!(code = error.code(), "cannot read a crossing history"));
             if read.is_err() && reach.may_defer && missing.is_empty() {
                 missing.push("some crossings".into());

@@ -12,7 +12,7 @@ use model::screen::Hit;
 use proto::v1 as message;
 
 use super::answer::{LookedUp, answer_of};
-use super::flags::manifest_flag;
+use super::flags::manifest_flags;
 use super::lane::Party;
 use crate::gate::cut::Cut;
 use crate::gate::{Admitted, PRIMARY};
@@ -84,7 +84,7 @@ impl Api {
             for mode in [Mode::Air, Mode::Sea, Mode::Land] {
                 let lookup = self.manifest_at_the_lane(&lane, &round.reach, &asks.presented, (mode, conveyance));
                 let Some(entry) = Box::pin(lookup).await.0 else { break };
-                flags.raised.extend(manifest_flag(&entry).map(|flag| (place, flag)));
+                flags.raised.extend(manifest_flags(&entry).into_iter().map(|flag| (place, flag)));
                 if entry.state != "other-journey" {
                     break;
                 }

@@ -18,7 +18,7 @@ use super::witness::{Attestation, Electorate, Testimony};
 use crate::incarnation::{Clearance, Incarnation};
 use crate::network::Router;
 use crate::remote::{decode, encode};
-use crate::storage::{ORIGIN_FILE, Result};
+use crate::storage::{Engine, ORIGIN_FILE, Result};
 use crate::types::{Members, Vote};
 
 /// Between two incarnations of a node whose log grows. A copy that misses less than this may go unnoticed.
@@ -27,6 +27,20 @@ const PERIOD: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(1);
 /// How long the other witnesses may take to object once a majority has agreed.
 const GRACE: Duration = Duration::from_millis(500);
+/// The addresses that the node was last started with, one per line.
+const CONTACTS_FILE: &str = "CONTACTS";
+
+/// Saves the addresses of this start, or returns those of an earlier one if it has none. A node that restarts before the
+/// directory group has reached it knows no other witness.
+pub(super) fn save_contacts(engine: &dyn Engine, given: &BTreeSet<String>) -> Result<BTreeSet<String>> {
+    let saved = engine.read_file(CONTACTS_FILE)?.unwrap_or_default();
+    let saved = BTreeSet::from_iter(String::from_utf8_lossy(&saved).lines().map(str::to_string));
+    if given.is_empty() || *given == saved {
+        return Ok(saved);
+    }
+    engine.write_file(CONTACTS_FILE, Vec::from_iter(given.iter().map(String::as_str)).join("\n").as_bytes())?;
+    Ok(given.clone())
+}
 
 /// A node that is asked.
 #[derive(Default)]
@@ -55,6 +69,8 @@ struct Attester {
     is_blank: bool,
     /// Whether the directory is known to be a copy. Any one witness may be the last who knows that it is outdated.
     is_copy: bool,
+    /// Asked while the node knows no voter.
+    saved_contacts: BTreeSet<String>,
     /// By address.
     witnesses: BTreeMap<String, Witness>,
     agreed: BTreeSet<u64>,
@@ -65,7 +81,7 @@ struct Attester {
 }
 
 impl Groups {
-    pub(super) async fn keep_attesting(self, is_blank: bool, is_copy: bool) {
+    pub(super) async fn keep_attesting(self, is_blank: bool, is_copy: bool, saved_contacts: BTreeSet<String>) {
         if is_copy {
             tracing::warn!(
                 "the data directory is a copy, so every voter of the directory group must confirm it; \
@@ -77,7 +93,8 @@ impl Groups {
             drop(directory.raft().with_raft_state(|_| ()).await);
         }
         let (witnesses, agreed, majority_at, calls, logs) = Default::default();
-        Attester { groups: self, is_blank, is_copy, witnesses, agreed, majority_at, calls, logs }.run().await;
+        let groups = self;
+        Attester { groups, is_blank, is_copy, saved_contacts, witnesses, agreed, majority_at, calls, logs }.run().await;
     }
 }
 
@@ -126,7 +143,8 @@ impl Attester {
     /// Calls the witnesses that are new, and if it is time, those that have not answered or lack the current incarnation.
     fn ask(&mut self, electorates: &[Members], is_due: bool) {
         let (router, is_pending) = (self.groups.router(), self.clearance() == Clearance::Pending);
-        let contacts = self.groups.0.contacts.iter().filter(|_| is_pending).map(|address| (address, None));
+        let contacts = if electorates.is_empty() { &self.saved_contacts } else { &self.groups.0.contacts };
+        let contacts = contacts.iter().filter(|_| is_pending).map(|address| (address, None));
         let voters = electorates.iter().flat_map(|it| &it.addresses).map(|(id, address)| (address, Some(NodeId(*id))));
         let mut peers = BTreeMap::new();
         peers.extend(contacts.chain(voters));

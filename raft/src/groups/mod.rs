@@ -153,6 +153,7 @@ impl Groups {
         (log_metrics, metrics): (LogMetrics, GroupMetrics),
     ) -> Result<Self, StartError> {
         router.remember(Past::read(&*engine)?);
+        let saved_contacts = attest::save_contacts(&*engine, &members)?;
         let config = openraft::Config {
             // `keep_beating` sends the heartbeats, and lets a readmitted node stand once it has caught up.
             enable_heartbeat: false,
@@ -229,7 +230,7 @@ impl Groups {
             groups.run(machine, log).await?;
         }
         groups.iter().for_each(|group| groups.look_after(group));
-        let attesting = groups.clone().keep_attesting(is_blank, groups.0.engine.is_copy()?);
+        let attesting = groups.clone().keep_attesting(is_blank, groups.0.engine.is_copy()?, saved_contacts);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(attesting));
         let succession = succession::keep(groups.clone(), timings);
         groups.0.tasks.spawn(groups.0.stopping.clone().run_until_cancelled_owned(groups.clone().keep_beating()));

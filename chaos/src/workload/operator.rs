@@ -231,7 +231,10 @@ async fn attempt(office: &Office, client: &Client, order: &Order, tried: u64) ->
         }
         Order::Move { to, slots } => {
             let (to, slots) = (GroupId::Records(*to).to_string(), slots.clone());
-            client.move_slots(v1::MoveSlotsRequest { to, slots, ..Default::default() }).await.map(drop)
+            // A move takes at most an eighth of a node's time. Where each step is slow, the small parts of the default rate
+            // would outlast the run.
+            let rate = if office.world.work_ms > 5 { 32_768 } else { 0 };
+            client.move_slots(v1::MoveSlotsRequest { to, slots, rate, ..Default::default() }).await.map(drop)
         }
         Order::StopMove => client.stop_move().await.map(drop),
         Order::RaiseLevel => {

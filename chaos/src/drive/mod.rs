@@ -14,6 +14,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
+use model::ids::GroupId;
 use model::level::Level;
 use raft::storage::memory::MemoryEngine;
 
@@ -230,6 +231,9 @@ struct Driver {
     without_quorum: bool,
     /// When the clients went home.
     closed_ms: Option<u64>,
+    /// Where the audit groups stood when the clients' work was done, and when backups last lacked some of that.
+    to_back_up: Option<BTreeMap<GroupId, u64>>,
+    backups_behind_ms: u64,
 }
 
 type Sim<'a> = turmoil::Sim<'a>;
@@ -276,6 +280,8 @@ impl Driver {
             early_ms: early_ms.unwrap_or(0),
             without_quorum: false,
             closed_ms: None,
+            to_back_up: None,
+            backups_behind_ms: 0,
         }
     }
 

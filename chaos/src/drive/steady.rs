@@ -15,6 +15,8 @@ const WELL_MS: u64 = 4_000;
 const QUIET_MS: u64 = 9_000;
 /// Nodes write by their own timers too. What they wrote just before the end has so long at most to arrive.
 const LANDING_MS: u64 = 1_000;
+/// A node whose groups have just changed copies their states before it backs up their logs again. It has so long for that.
+const BACKUP_MS: u64 = 30_000;
 /// What went wrong must have been over for so long before everything is expected to work.
 pub const STEADY_AFTER_MS: u64 = 8_000;
 
@@ -113,11 +115,30 @@ impl Driver {
         })
     }
 
+    /// In a sharded cluster, whether an audit group has entries from before the first call that no sound backup has.
+    fn are_audit_backups_behind(&mut self) -> bool {
+        if self.world.sharded.is_none() || !self.world.backed_up {
+            return false;
+        }
+        let seen = self.sight.seen();
+        let audit = seen.committed.iter().filter(|(group, _)| matches!(group, GroupId::Audit(_)));
+        let due = self.to_back_up.get_or_insert_with(|| audit.map(|(group, index)| (*group, *index)).collect());
+        let sound = Vec::from_iter(self.nodes.values().filter(|node| !seen.rotted(node.id)));
+        drop(seen);
+        for groups in sound.iter().filter_map(|node| node.slot.inside().groups.clone()) {
+            due.retain(|group, index| !groups.get(*group).is_ok_and(|group| group.backup_end() >= *index));
+        }
+        !due.is_empty()
+    }
+
     /// Whether the run is over: after the last fault all was well for a while, the clients have gone home, and what they left is
     /// done.
     pub(super) fn is_over(&mut self, now: u64) -> bool {
         if let Some(closed) = self.closed_ms {
-            let end = closed + QUIET_MS;
+            if (closed + QUIET_MS / 2..closed + BACKUP_MS).contains(&now) && self.are_audit_backups_behind() {
+                self.backups_behind_ms = now;
+            }
+            let end = (closed + QUIET_MS).max(self.backups_behind_ms + 1);
             return now >= end + LANDING_MS || now >= end && !self.is_something_under_way();
         }
         let pending = !self.faults.is_empty() || !self.heals.is_empty() || self.orders.busy();

@@ -67,7 +67,8 @@ impl Group {
         self.0.backup_end.store(index, Ordering::Relaxed);
     }
 
-    pub(crate) fn backup_end(&self) -> u64 {
+    /// The last entry in this node's backups; 0 if it has none.
+    pub fn backup_end(&self) -> u64 {
         self.0.backup_end.load(Ordering::Relaxed)
     }
 

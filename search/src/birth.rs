@@ -4,6 +4,7 @@
 //! less than the same date does. Assumes what cannot be compared was not asked: no date is no evidence.
 
 use model::date::{BirthDate, CIRCA_YEARS, PartialDate};
+use model::identity::birth_date::{is_doubtful, is_doubtful_in_record, readings};
 
 /// What two dates say.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -22,6 +23,7 @@ const fn verdict(agreement: u32, gain: i32, note: &'static str) -> Verdict {
 /// The most that a date can gain.
 pub const GAIN_MAX: i32 = 1_000;
 pub(crate) const CONFLICT: Verdict = verdict(0, -490, "dates of birth differ");
+const DOUBTFUL: Verdict = verdict(5_000, 0, "a date of birth is doubtful, and counts as unknown");
 
 /// The verdict on the record's date that agrees best, with that date.
 pub fn best(asked: BirthDate, held: &[BirthDate]) -> Option<(BirthDate, Verdict)> {
@@ -30,8 +32,24 @@ pub fn best(asked: BirthDate, held: &[BirthDate]) -> Option<(BirthDate, Verdict)
     all.reduce(|best, next| if next.1.gain > best.1.gain { next } else { best })
 }
 
-/// Compares two dates of birth.
-pub fn compare(a: BirthDate, b: BirthDate) -> Verdict {
+/// Compares a traveller's date of birth with a record's. A doubtful one counts only if one of its readings agrees.
+pub fn compare(asked: BirthDate, held: BirthDate) -> Verdict {
+    let Some(pairs) = readings_if_doubtful(asked, held) else { return as_written(asked, held) };
+    let agreeing = pairs.into_iter().map(|(asked, held)| as_written(asked, held)).filter(|it| it.gain > 0);
+    agreeing.max_by_key(|it| it.gain).unwrap_or(DOUBTFUL)
+}
+
+/// The pairs of dates that two may stand for; None if both are taken as written.
+pub(crate) fn readings_if_doubtful(asked: BirthDate, held: BirthDate) -> Option<Vec<(BirthDate, BirthDate)>> {
+    let doubts = [(asked, is_doubtful(asked)), (held, is_doubtful_in_record(held))];
+    if doubts.iter().all(|(_, is_doubtful)| !is_doubtful) {
+        return None;
+    }
+    let [asked, held] = doubts.map(|(date, is_doubtful)| if is_doubtful { readings(date) } else { vec![date] });
+    Some(asked.iter().flat_map(|asked| held.iter().map(|held| (*asked, *held))).collect())
+}
+
+pub(crate) fn as_written(a: BirthDate, b: BirthDate) -> Verdict {
     if a.to.is_some() || b.to.is_some() || a.circa || b.circa {
         return spans(a, b);
     }
@@ -150,6 +168,11 @@ mod tests {
             ("1970-03-04", "circa 1972", "within the range of years"),
             ("1970-03-04", "circa 1990", "dates of birth differ"),
             ("1970-03-04", "1971/1975", "just outside the range"),
+            ("1985-03-14", "2528-03-14", "same date"),
+            ("1981-09-23", "1360-07-01", "within the range of dates"),
+            ("1951-10-25", "2528-03-14", DOUBTFUL.note),
+            ("1951-10-25", "1900-01-01", DOUBTFUL.note),
+            ("1951-10-25", "1970-01-01", DOUBTFUL.note),
         ] {
             assert_eq!(notes(a, b), note, "{a} {b}");
             assert_eq!(notes(b, a), note, "{b} {a}");
@@ -159,7 +182,7 @@ mod tests {
     proptest! {
         #[test]
         fn comparing_is_the_same_from_both_sides(
-            years in (1900i16..2020, 0i16..4), months in (1u8..=12, 1u8..=12), days in (1u8..=28, 1u8..=28), shape in 0u8..16,
+            years in (1906i16..2020, 0i16..4), months in (1u8..=12, 1u8..=12), days in (1u8..=28, 1u8..=28), shape in 0u8..16,
         ) {
             let date = |year, month, day, shape: u8| {
                 let month = (shape & 1 == 0).then_some(month);

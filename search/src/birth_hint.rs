@@ -1,6 +1,7 @@
 //! A record's birth dates in four bytes, kept in every posting, so that most records are ruled out without being read.
 
 use model::date::BirthDate;
+use model::identity::birth_date::is_doubtful_in_record;
 
 use crate::birth;
 
@@ -31,6 +32,9 @@ impl Hint {
     }
 
     fn of_one(date: BirthDate) -> Self {
+        if is_doubtful_in_record(date) {
+            return Self::ANY;
+        }
         let ((from, ..), (to, ..)) = birth::span(date);
         let (month, day) = birth::day(date.from).filter(|_| date.to.is_none() && !date.circa).unwrap_or((VAGUE, 0));
         match (u8::try_from(from - FIRST_YEAR), u8::try_from(to - FIRST_YEAR)) {

@@ -15,6 +15,7 @@ use model::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
 
 use crate::align::{Met, overlap};
 use crate::birth;
+use crate::kinship::Kinship;
 use crate::normalise::Token;
 use crate::prepared::{PreparedQuery, PreparedRecord, written_words};
 use crate::score::{NameFound, Scored};
@@ -144,8 +145,14 @@ impl Dates {
     }
 
     fn of(asked: BirthDate, held: BirthDate) -> Self {
+        let Some(pairs) = birth::readings_if_doubtful(asked, held) else { return Self::as_written(asked, held) };
+        let agreeing = pairs.into_iter().map(|(asked, held)| Self::as_written(asked, held));
+        agreeing.filter(|dates| *dates <= Self::SameYear).min().unwrap_or(Self::Missing)
+    }
+
+    fn as_written(asked: BirthDate, held: BirthDate) -> Self {
         let full = |date: BirthDate| birth::day(date.from).filter(|_| date.to.is_none() && !date.circa);
-        let (gain, years) = (birth::compare(asked, held).gain, asked.from.year().abs_diff(held.from.year()));
+        let (gain, years) = (birth::as_written(asked, held).gain, asked.from.year().abs_diff(held.from.year()));
         match full(asked).zip(full(held)) {
             Some(_) if asked == held => Self::Same,
             Some(_) if gain > 0 => Self::Mistyped,
@@ -206,8 +213,9 @@ impl Grader<'_> {
             if !agrees(NumberKind::Document) {
                 return Grade::Nothing;
             }
-            let is_asked =
-                |held: &&Document| self.prepared.numbers.iter().any(|it| it.likeness(&held.comparable()).is_some());
+            let is_asked = |held: &&Document| {
+                held.readings().any(|held| self.prepared.numbers.iter().any(|it| it.likeness(&held).is_some()))
+            };
             let doubts: Option<Vec<Doubt>> =
                 lookout.documents.iter().filter(is_asked).map(|held| self.issued.doubt(held)).collect();
             if let Some(doubt) = doubts.iter().flatten().next() {
@@ -253,8 +261,11 @@ impl Grader<'_> {
                 WITHOUT_DATE - SAME_NATIONALITY * i32::from(is_compatriot) + if both_differ { growth } else { 0 }
             }
         };
+        // Only a birth date tells a relative or namesake from the listed person, or else another of the listed names.
+        let may_be_relative =
+            matches!((dates, name.kinship), (Dates::Missing, Some(_)) | (Dates::SameYear, Some(Kinship::Patronymic)));
         match dates {
-            _ if name.bits >= needed => Grade::Hit,
+            _ if (if may_be_relative { name.bits_without_kinship } else { name.bits }) >= needed => Grade::Hit,
             Dates::Mistyped if both_differ => Grade::Nothing,
             Dates::Mistyped => Grade::Possible(Doubt::OtherBirthDate),
             _ if other_family => Grade::Possible(Doubt::OtherFamilyName),

@@ -17,6 +17,7 @@ use crate::copy::Letters;
 use crate::firms;
 use crate::learned::Variant;
 use crate::pair::equal;
+use crate::placeholders;
 use crate::script::{self, Role, Script};
 use crate::sound::Marks;
 use crate::tables::{Class, Tables};
@@ -331,11 +332,11 @@ fn marked(name: &str, tables: &Tables) -> Vec<String> {
     words.map(|word| plain(word).trim().to_string()).filter(|word| tables.may_be_name(word)).collect()
 }
 
-/// The text with case, marks and invisible characters away; breaks are blanks, `.`, `/` and `,` stay for the reader of words.
+/// The text with case, marks, placeholders and invisible characters away; breaks are blanks, `.`, `/` and `,` stay for the reader of words.
 fn plain(name: &str) -> String {
     let name = letters_by_case(name);
     if name.bytes().all(|byte| byte.is_ascii_alphanumeric() || matches!(byte, b' ' | b',')) {
-        return name.to_ascii_lowercase();
+        return placeholders::without(name.to_ascii_lowercase());
     }
     let visible = name.chars().take(NAME_CHARS_MAX).filter(|c| !script::apostrophe(*c));
     let unmarked: String = if name.is_ascii() { visible.collect() } else { unmarked(visible) };
@@ -348,7 +349,7 @@ fn plain(name: &str) -> String {
             Role::Break => text.push(' '),
         }
     }
-    text
+    placeholders::without(text)
 }
 
 /// In NFKC, without the marks that a script can do without.
@@ -532,6 +533,11 @@ mod tests {
             ("Рaul", "paul"),
             ("Sm1th 0mar A320 M16", "smith omar a320 m16"),
             ("a\u{202e}b\u{7}c\td", "abc d"),
+            ("FNU, Deepak", "deepak"),
+            ("Rustam Last Name Unknown", "rustam"),
+            ("No Given Name Sarwendah", "sarwendah"),
+            ("No Tae Woo", "no tae woo"),
+            ("FNU LNU", ""),
             ("Dr. Mr.", "dr mr"),
             ("", ""),
             (" ,.;' ", ""),

@@ -46,18 +46,20 @@ fn held(kind: NumberKind, lookout: &Lookout) -> Vec<Held<'_>> {
         NumberKind::Document => lookout
             .documents
             .iter()
-            .map(|it| Held { text: it.shown(), number: it.comparable(), state: it.state })
+            .flat_map(|it| it.readings().map(|number| Held { text: it.shown(), number, state: it.state }))
             .collect(),
         NumberKind::Plate => lookout
             .plates
             .iter()
             .flat_map(|it| std::iter::once(it.clone()).chain(it.reversed()))
-            .map(|it| Held { number: it.comparable(), text: Cow::Owned(it.number), state: None })
+            .flat_map(|it| {
+                it.readings().map(move |number| Held { number, text: it.number.clone().into(), state: None })
+            })
             .collect(),
         NumberKind::Registration => lookout
             .registrations
             .iter()
-            .map(|it| Held { text: Cow::Borrowed(&it.number), number: it.comparable(), state: None })
+            .flat_map(|it| it.readings().map(|number| Held { text: Cow::Borrowed(&it.number), number, state: None }))
             .collect(),
     }
 }

@@ -14,7 +14,7 @@ use crate::copy::{Letters, Originals, Print, mixed};
 use crate::normalise::{MakeToken, TOKENS_MAX, Token, letters, readings, readings_with};
 use crate::tables::{Class, Tables};
 use crate::words::{Kind, Reading};
-use crate::{numbers, rewrite, score};
+use crate::{numbers, repair, rewrite, score, spellings};
 
 /// A question, ready to be compared with records.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -50,15 +50,19 @@ impl PreparedQuery {
     /// Prepares a question.
     pub fn new(query: &Query, tables: &Tables) -> Self {
         let name = query.name.as_deref().unwrap_or_default();
-        let (mut read, of_person) = (readings(name, tables), rewrite::of_person(name));
+        let (mut read, of_person) = (readings(name, tables), rewrite::of_person(name, tables));
         read.retain(|tokens| !tokens.is_empty());
         add_readings(&mut read, &of_person, Token::new, tables);
+        let meant = spellings::of(name, tables);
+        for tokens in meant.iter().flat_map(|spelling| readings(spelling, tables)) {
+            add_new(&mut read, tokens);
+        }
         let personal = read.len();
         let without_titles = |tokens: &Vec<Token>| -> String {
             tokens.iter().filter(|token| token.class != Class::Title).map(|token| &*token.text).collect()
         };
-        let spellings = query.name.iter().chain(&of_person).map(|name| written_words(name).concat());
-        let written = spellings.chain(read.iter().map(without_titles)).collect();
+        let spelt = query.name.iter().chain(&of_person).chain(&meant).map(|name| written_words(name).concat());
+        let written = spelt.chain(read.iter().map(without_titles)).collect();
         add_readings(&mut read, &rewrite::of_thing(name, tables), Token::new, tables);
         let numbers: Vec<_> = query.numbers().into_iter().map(|(kind, number)| Number::new(kind, number)).collect();
         let number_keys = numbers.iter().flat_map(Number::query_keys).collect();
@@ -69,7 +73,8 @@ impl PreparedQuery {
             .any(|word| word.kind == Kind::Single && word.asked.strange);
         // An airline joins any number of given names, which only the letters can match.
         let is_airline = name.contains('/') && name.split_whitespace().count() <= 2;
-        let spelt = of_person.first().filter(|_| is_airline).or(query.name.as_ref());
+        let repaired = repair::repaired(name);
+        let spelt = of_person.first().filter(|_| is_airline).or(repaired.as_ref()).or(query.name.as_ref());
         let originals = spelt.and_then(|name| letters(name)).map(|letters| Originals::of(letters, is_strange));
         let (enough, country_most) = (score::enough(query.threshold, originals.is_some()), score::country_most(query));
         let (rarity, birth_date) = (readings.first().map_or(0, |reading| rarity(&reading.tokens)), query.birth_date);
@@ -188,13 +193,15 @@ impl PreparedRecord {
             let (tokens, mut family) = full_tokens(name, make, tables);
             let mut read = vec![tokens];
             let others = match lookout.subject {
-                SubjectKind::Person => rewrite::of_person(&name.full),
+                SubjectKind::Person => rewrite::of_person(&name.full, tables),
                 _ => rewrite::of_thing(&name.full, tables),
             };
             add_readings(&mut read, &others, make, tables);
+            add_readings(&mut read, &spellings::of(&name.full, tables), make, tables);
             // The family name is known only in the first reading.
             read.into_iter().for_each(|tokens| add(tokens.into(), std::mem::take(&mut family), false));
-            for original in name.original.iter().flat_map(|original| readings_with(original, make, tables)) {
+            let originals = name.original.iter().flat_map(|it| [vec![it.clone()], spellings::of(it, tables)].concat());
+            for original in originals.flat_map(|original| readings_with(&original, make, tables)) {
                 add(original.into(), 0, true);
             }
         }
@@ -225,10 +232,12 @@ impl PreparedRecord {
 
 /// Adds the spellings that read differently from all before.
 fn add_readings(read: &mut Vec<Vec<Token>>, spellings: &[String], make: MakeToken, tables: &Tables) {
-    for tokens in spellings.iter().map(|name| readings_with(name, make, tables).swap_remove(0)) {
-        if !tokens.is_empty() && !read.contains(&tokens) {
-            read.push(tokens);
-        }
+    spellings.iter().for_each(|name| add_new(read, readings_with(name, make, tables).swap_remove(0)));
+}
+
+fn add_new(read: &mut Vec<Vec<Token>>, tokens: Vec<Token>) {
+    if !tokens.is_empty() && !read.contains(&tokens) {
+        read.push(tokens);
     }
 }
 

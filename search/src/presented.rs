@@ -4,6 +4,7 @@
 
 use model::date::BirthDate;
 use model::error::{Invalid, Warning};
+use model::identity::{birth_date, number_readings, reader};
 use model::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
 use model::lookout::{DocumentKind, SubjectKind, name_letters, number, text};
 use model::mrz::{self, CheckResult, DocumentCheck, Scan};
@@ -15,6 +16,8 @@ use model::travel_document::{ShownDocument, TravelDocumentKind};
 use model::{check_digit, country, written};
 
 use crate::grade::Issued;
+use crate::normalise::piece;
+use crate::repair;
 use crate::tables::Tables;
 use crate::travel_document::fill;
 
@@ -131,7 +134,10 @@ impl Presented {
                 Err(error) => this.leave_out(field, error.reason),
             }
         }
+        this.check_name(tables);
+        this.add_number_readings();
         let scan = this.zone(mrz.trim(), at, tables)?;
+        this.check_birth_date(at);
         this.list_documents(scan, TravelDocumentKind::from_code(document_kind.trim()));
         if this.is_empty() && this.errors.is_empty() || !this.main.is_empty() {
             this.check_breadth();
@@ -155,6 +161,52 @@ impl Presented {
         let digits = name.chars().filter(char::is_ascii_digit).count();
         if digits >= 6 || (digits >= 4 && name.contains([',', ';'])) {
             self.checklist.fail("name", "contains a date or number; give each in its own field");
+        } else if reader::is_frame_word(name) {
+            self.checklist.fail("name", "is the start or end mark of a document reader; send the whole scan as a zone");
+        }
+    }
+
+    /// Notes a name that was repaired, or of which nothing reliable is left.
+    fn check_name(&mut self, tables: &Tables) {
+        let Some(name) = &self.main.query.name else { return };
+        let repaired = repair::repaired(name);
+        if repair::is_garbled(repaired.as_ref().unwrap_or(name)) {
+            self.checklist.fail("name", "has unreadable characters; send it as UTF-8, or type it again");
+        } else if repaired.is_some() {
+            self.warnings
+                .push(Warning::new("name", "has a wrong encoding or escapes; the repaired name was screened too"));
+        } else if piece(name, tables).is_empty() {
+            self.checklist.fail("name", "is only a placeholder");
+        }
+    }
+
+    /// Notes a date that cannot be true. Scoring knows the impossible ones, but not which lie in the future.
+    fn check_birth_date(&mut self, at: UnixMillis) {
+        let Query { name, birth_date: Some(date), nationality, limit, .. } = self.main.query.clone() else { return };
+        let is_future = |date: &BirthDate| at.day().is_some_and(|today| today.is_over(date.from));
+        if !birth_date::is_impossible(date) && !is_future(&date) {
+            return;
+        }
+        self.warnings.push(birth_date::warning("birth_date"));
+        if name.is_some() && !birth_date::is_impossible(date) {
+            let dates = birth_date::readings(date).into_iter().filter(|it| !is_future(it)).map(Some).chain([None]);
+            let query = Query { name, nationality, limit, ..Query::default() };
+            self.others.extend(dates.map(|birth_date| Query { birth_date, ..query.clone() }.into()));
+        }
+    }
+
+    /// Probes each typed number in ASCII digits, and the document without the words around it.
+    fn add_number_readings(&mut self) {
+        let Probe { query, issued, .. } = &self.main;
+        let documents = query.document.iter().flat_map(|text| number_readings::of_document(text));
+        let documents = documents.map(|number| Query { document: Some(number), ..Query::default() });
+        let [plate, registration] =
+            [&query.plate, &query.registration].map(|it| number_readings::of_mark(it.as_ref()?));
+        let marks = Query { plate, registration, ..Query::default() };
+        for query in documents.chain([marks]).filter(|query| !query.numbers().is_empty()) {
+            if self.others.iter().all(|other| other.query != query) {
+                self.others.push(Probe { issued: issued.clone(), ..query.into() });
+            }
         }
     }
 
@@ -179,7 +231,7 @@ impl Presented {
     }
 
     fn birth_date(&mut self, text: &str) -> Result<(), Invalid> {
-        self.main.query.birth_date = Some(text.parse()?);
+        self.main.query.birth_date = Some(number_readings::with_ascii_digits(text).parse()?);
         Ok(())
     }
 
@@ -287,6 +339,8 @@ impl Presented {
         let is_label = |word: &str| DocumentKind::from_code(&word.to_lowercase()).is_some();
         if PLACEHOLDERS.contains(&normalise_number(text).as_str()) || is_label(text) {
             self.checklist.fail(field, "is a word, not a number");
+        } else if field == "document" && ['0', 'X'].iter().any(|it| normalise_number(text).chars().all(|c| c == *it)) {
+            self.checklist.fail(field, "is a placeholder, not a number");
         } else if text.to_uppercase().contains("E+") {
             self.checklist.fail(field, "was rounded by a spreadsheet; format the column as text");
         } else if text.contains(['?', '*', '\u{fffd}']) {
@@ -337,6 +391,10 @@ impl Presented {
         if self.main.query.document == zone.number && self.main.issued.countries.is_empty() {
             self.main.issued = own.issued.clone();
         }
+        let Query { birth_date, nationality, limit, .. } = own.query.clone();
+        let named = Query { birth_date, nationality, limit, ..Query::default() };
+        let further = mrz::further_names(text).into_iter().map(|name| Query { name: Some(name), ..named.clone() });
+        self.others.extend(further.filter(|query| query.validate().is_ok()).map(Probe::from));
         // Typed fields take precedence, but what the zone says is screened too.
         if own != self.main && own.query.validate().is_ok() {
             self.others.push(own);

@@ -154,6 +154,146 @@ proptest! {
     }
 }
 
+/// UTF-8 as it reads in Windows-1252.
+fn misread(text: &str) -> String {
+    encoding_rs::WINDOWS_1252.decode_without_bom_handling(text.as_bytes()).0.into_owned()
+}
+
+proptest! {
+    #[test]
+    fn no_false_clear_with_damaged_text(
+        name in select(&["Jürgen Böß", "Çağrı Öztürk", "Леонид Гаврилюк", "Inés Ibáñez", "Νίκος Παπάς", "陳國華", "علي حسن"][..]),
+        damage in 0..7,
+        born in select(&["1974-03-12", ""][..]),
+    ) {
+        let each = |replace: &dyn Fn(char) -> String| -> String {
+            name.chars().map(|c| if c.is_ascii() { c.to_string() } else { replace(c) }).collect()
+        };
+        let damaged = match damage {
+            0 => misread(name),
+            1 => misread(&misread(name)),
+            2 => misread(name).to_uppercase(),
+            3 => each(&|c| format!("&#{};", u32::from(c))),
+            4 => each(&|c| c.to_string().bytes().map(|byte| format!("%{byte:02X}")).collect()),
+            5 => each(&|c| format!("\\u{:04x}", u32::from(c))),
+            _ => each(&|_| "?".into()),
+        };
+        prop_assert!(!is_cleared(&person(name, "1974-03-12", ""), typed(&damaged, born, "")), "{damaged}");
+        if matches!(damage, 0 | 1 | 3..=5) {
+            prop_assert_eq!(grade(&person(&damaged, "1974-03-12", ""), typed(name, born, "")), Grade::Hit, "{}", damaged);
+        }
+    }
+
+    #[test]
+    fn no_false_clear_with_letters_of_another_script(
+        name in select(&["Сергей Свиридов", "Олексій Вірник", "ВЕРОНИКА СУВОРИНА", "ΝΙΚΟΣ ΠΑΠΑΔΑΚΗΣ", "Peter Hockermann"][..]),
+        swapped in any::<u16>(),
+    ) {
+        let pairs = "СC сc еe рp оo іi ВB ЕE РP ОO НH КK АA ΝN ΙI ΚK ΟO ΑA ΗH PР eе oо cс aа";
+        let swap = |(at, c): (usize, char)| {
+            let pair = pairs.split(' ').find(|pair| pair.starts_with(c)).filter(|_| swapped >> (at % 16) & 1 == 1);
+            pair.and_then(|pair| pair.chars().last()).unwrap_or(c)
+        };
+        let mixed: String = name.chars().enumerate().map(swap).collect();
+        prop_assert!(!is_cleared(&person(name, "", ""), typed(&mixed, "", "")), "{mixed}");
+        prop_assert!(!is_cleared(&person(&mixed, "", ""), typed(name, "", "")), "listed as {mixed}");
+    }
+
+    #[test]
+    fn no_false_clear_with_a_date_that_cannot_be_true(
+        (given, family) in names(),
+        year in 1930..2000,
+        form in select(&[
+            "2517-03-12", "1352-12-21", "1394", "2030-11-28", "0063-03-12", "5734", "1900-01-01", "1899-12-30", "1905-05-27",
+            "1970-01-01", "0001-01-01", "9999-12-31", "2074-03-12", "٢٥١٧-٠٣-١٢",
+        ][..]),
+    ) {
+        let (name, born) = (format!("{given} {family}"), format!("{year}-07-19"));
+        prop_assert_eq!(grade_at(1_000_000, &person(&name, &born, ""), typed(&name, form, "")), Grade::Hit);
+        prop_assert_eq!(grade_at(1_000_000, &person(&name, form, ""), typed(&name, &born, "")), Grade::Hit);
+    }
+
+    #[test]
+    fn no_false_clear_with_words_around_a_number_or_other_digits(
+        number in "[A-Z]{0,2}[1-9][0-9]{7}",
+        form in select(&["#", "PP #", "No. #", "Passport № #", "# (POL)", "POL #", "# valid until 2033", "# issued 03.04.2019"][..]),
+        zero in select(&['0', '٠', '۰', '০', '๐'][..]),
+    ) {
+        let digit = |c: char| c.to_digit(10).and_then(|value| char::from_u32(u32::from(zero) + value)).unwrap_or(c);
+        let written = form.replace('#', &number.chars().map(digit).collect::<String>());
+        for (held, asked) in [(&number, &written), (&written, &number)] {
+            prop_assert_eq!(grade(&person("Somebody Else", "", held), typed("", "", asked)), Grade::Hit, "{}", asked);
+        }
+    }
+
+    #[test]
+    fn no_false_clear_if_fillers_are_read_as_letters(
+        (given, family) in names(),
+        letter in select(&['K', 'C', 'L'][..]),
+        misread in any::<u64>(),
+        layout in 0..3_usize,
+    ) {
+        let name = format!("{family}<<{given}");
+        let zone = &zones("AUT", &name, "A4410273", "740312")[layout];
+        let start = zone.find(&name).expect("the name");
+        let field = start..zone[start..].find('\n').map_or(zone.len(), |end| start + end);
+        let read = |(at, c): (usize, char)| {
+            if c == '<' && field.contains(&at) && misread >> (at % 64) & 1 == 1 { letter } else { c }
+        };
+        let zone: String = zone.chars().enumerate().map(read).collect();
+        prop_assert!(!is_cleared(&person(&format!("{given} {family}"), "1974-03-12", ""), scanned(&zone)), "{zone}");
+    }
+}
+
+#[test]
+fn other_ways_of_writing_a_name_meet_on_both_sides() {
+    for (one, other) in [
+        ("陳國華", "陈国华"),
+        ("歐陽國棟", "欧阳国栋"),
+        ("Deepak", "FNU Deepak"),
+        ("Sunil", "Sunil LNU"),
+        ("LV, Zhenhai", "LYU ZHENHAI"),
+        ("Salah al-Din Abu Rashid", "Salaheddine Abourachid"),
+        ("Nur al-Din Fawzi Abu Shanab", "Noureddine Faouzi Abouchanab"),
+        ("Said Nur", "Ali Omar / Ali Umar / Said Nur"),
+    ] {
+        for (held, asked) in [(one, other), (other, one)] {
+            assert_eq!(grade(&person(held, "", ""), typed(asked, "", "")), Grade::Hit, "{asked}");
+        }
+    }
+}
+
+#[test]
+fn placeholders_and_frames_are_no_names() {
+    let listed = person("No Given Name Sarwendah", "", "");
+    assert_eq!(grade(&listed, typed("No Given Name Kusmiyati", "", "")), Grade::Nothing);
+    for (name, document) in [("FNU LNU", "X1234567"), ("START", ""), ("Ann Lee", "000000000")] {
+        assert_eq!(otherwise(typed(name, "", document)), Advice::AskAgain, "{name}");
+    }
+    let [zone, ..] = zones("SWE", "ERLANDSSON<<NILS", "M37429574", "770715");
+    let framed = format!("START\r\nOCR Line 1: {}\r\nEND", zone.replace('\n', "\r\nOCR Line 2: "));
+    assert_eq!(read(scanned(&framed)).main, read(scanned(&zone)).main);
+}
+
+#[test]
+fn a_relative_or_namesake_is_possible_unless_the_birth_date_or_an_alias_agrees() {
+    for (listed, other) in [
+        ("DROBYSHEV, Stanislav Valeryevich", "Stanislav Valeryevich Kuznetsov"),
+        ("DROBYSHEV, Stanislav Valeryevich", "Кузнецов Станислав Валерьевич"),
+        ("Abu Talha al-Sudani", "Abu Talha Chowdhury"),
+        ("PALOMEQUE ANZALDUA, Rigoberto", "Marisol Palomeque Anzaldua"),
+    ] {
+        let mut lookout = person(listed, "", "");
+        assert_ne!(grade(&lookout, typed(other, "1974-03-12", "")), Grade::Hit, "{other}");
+        assert_eq!(grade(&person(listed, "1974-03-12", ""), typed(other, "1974-03-12", "")), Grade::Hit, "{other}");
+        lookout.names.extend(person(other, "", "").names);
+        assert_eq!(grade(&lookout, typed(other, "", "")), Grade::Hit, "{other}");
+    }
+    let mut married = person("PECHERSKAYA, Lyudmila Konstantinovna", "", "");
+    married.names.extend(person("Lyudmila Orlova", "", "").names);
+    assert_eq!(grade(&married, typed("Lyudmila Konstantinovna Orlova", "", "")), Grade::Hit);
+}
+
 #[test]
 fn a_letter_read_for_a_digit_is_repaired_and_other_errors_ask_again() {
     let [zone, ..] = zones("BWA", "MOLEFE<<TUMO", "BN0481726", "820828");

@@ -63,15 +63,31 @@ const ARABIC: [(&str, char); 42] = [
     ("Z", 'ز'),
 ];
 
-/// Further spellings of a person's name: at most five.
-pub(crate) fn of_person(name: &str) -> Vec<String> {
+/// Further spellings of a person's name: at most six.
+pub(crate) fn of_person(name: &str, tables: &Tables) -> Vec<String> {
     let name = name.trim().chars().take(NAME_CHARS_MAX).collect::<String>().to_uppercase();
     let mut all = airline(&name);
     if name.contains("NXX") || name.contains("UXX") {
         all.push(name.replace("NXX", "N").replace("UXX", "U"));
     }
     all.extend(arabic(&name));
+    if ["LV", "NV", "YU", "AB"].iter().any(|part| name.contains(part)) {
+        let words = name.split_inclusive(|c: char| !c.is_alphabetic()).map(|word| respelt(word, tables));
+        all.extend(Some(words.collect::<String>()).filter(|other| *other != name));
+    }
     all
+}
+
+/// `LV` and `LYU` are Lü, which loses its dots like any ü. `ABOURACHID` is `ABU RACHID`, unless people bear the whole word.
+fn respelt(piece: &str, tables: &Tables) -> String {
+    let (word, sign) = piece.split_at(piece.trim_end_matches(|c: char| !c.is_alphabetic()).len());
+    let kunya = ["ABOU", "ABU"].iter().find_map(|prefix| word.strip_prefix(prefix)).filter(|rest| rest.len() >= 4);
+    match (word, kunya) {
+        ("LV" | "LYU", _) => format!("LU{sign}"),
+        ("NV" | "NYU", _) => format!("NU{sign}"),
+        (_, Some(rest)) if !tables.is_borne(&word.to_lowercase()) => format!("ABU {rest}{sign}"),
+        _ => piece.to_string(),
+    }
 }
 
 fn without<'a>(text: &'a str, suffix: &str) -> Option<&'a str> {

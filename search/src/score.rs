@@ -15,6 +15,7 @@ use crate::birth;
 use crate::copy::Slip;
 use crate::evidence::{Field, Tally, name_note};
 use crate::keys;
+use crate::kinship::{self, Kinship};
 use crate::normalise::Token;
 use crate::numbers;
 use crate::pair::{How, Likeness};
@@ -128,6 +129,9 @@ pub struct NameFound {
     pub(crate) told_as_copy: bool,
     /// Hundredths of a bit that it says.
     pub bits: i32,
+    pub(crate) kinship: Option<Kinship>,
+    /// What the best of the record's names says that has no kinship.
+    pub(crate) bits_without_kinship: i32,
 }
 
 /// How a question is a copy of a name (`copy.rs`).
@@ -350,7 +354,7 @@ impl<'a> Scorer<'a> {
         (is_person, conflict): (bool, bool),
         compare: impl Fn(usize, usize, &T) -> Option<Likeness>,
     ) -> Option<NameFound> {
-        let mut best: Option<NameFound> = None;
+        let (mut best, mut bits_without_kinship) = (None::<NameFound>, NOTHING);
         let counts = |name: &PreparedName<T>| !(self.query.without_weak_aliases && name.kind == NameKind::WeakAlias);
         let in_common =
             |name: &PreparedName<T>| Some(self.prepared.originals.as_ref()?.letters.in_common(name.letters.as_ref()?));
@@ -364,6 +368,12 @@ impl<'a> Scorer<'a> {
                 let as_copy = copy.filter(|_| !conflict).map(|copy| copy.bits(&alignment));
                 let told_as_copy = as_copy > by_words && alignment.whole.is_none();
                 let bits = as_copy.max(by_words).map_or(NOTHING, |bits| if weak { bits + WEAK } else { bits });
+                let kinship = (is_person && copy.is_none())
+                    .then(|| kinship::of(&alignment, &reading.tokens, &name.tokens))
+                    .flatten();
+                if kinship.is_none() {
+                    bits_without_kinship = bits_without_kinship.max(bits);
+                }
                 // The first of equals, in the order of the record.
                 if best.as_ref().is_none_or(|best| bits > best.bits) {
                     let name = name.name.into();
@@ -377,11 +387,13 @@ impl<'a> Scorer<'a> {
                         in_common,
                         told_as_copy,
                         bits,
+                        kinship,
+                        bits_without_kinship,
                     });
                 }
             }
         }
-        best
+        best.map(|best| NameFound { bits_without_kinship, ..best })
     }
 
     /// Adds the name that agrees best.

@@ -89,6 +89,7 @@ fn birth_clause(note: &str) -> String {
         "within the range of dates" | "within the range of years" => "date of birth within the range",
         "within a wide range of years" => "date of birth within a wide range",
         "just outside the range" => "date of birth just outside the range",
+        "a date of birth is doubtful, and counts as unknown" => "date of birth doubtful",
         "dates of birth differ" => "other date of birth",
         other => return format!("date of birth: {other}"),
     };

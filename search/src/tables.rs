@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use hanconv::RawDictionary;
 use rustc_hash::FxHashMap;
 
 use crate::channel::Channel;
@@ -82,13 +83,15 @@ pub struct Tables {
     dropped: BTreeSet<&'static str>,
     abbreviations: FxHashMap<&'static str, &'static str>,
     generic: BTreeSet<&'static str>,
+    /// The simplified form of each traditional Chinese character.
+    simplified: FxHashMap<char, char>,
     pub(crate) schemes: Schemes,
     learned: Learned,
 }
 
 impl Tables {
     /// Raised with every change of the tables or of how names become keys: an index of another version is rebuilt.
-    pub const VERSION: u32 = 13;
+    pub const VERSION: u32 = 14;
 
     /// The tables that the crate carries.
     pub fn standard() -> Self {
@@ -110,6 +113,7 @@ impl Tables {
                 .filter_map(|pair| pair.split_once('='))
                 .collect(),
             generic: rows(GENERIC).flat_map(str::split_whitespace).collect(),
+            simplified: simplified_characters(),
             schemes: Schemes::standard(),
             learned: Learned::default(),
         };
@@ -275,10 +279,29 @@ impl Tables {
         is_listed(text) || ["s", "es"].iter().any(|plural| text.strip_suffix(plural).is_some_and(is_listed))
     }
 
+    /// The simplified form of a Chinese character; any other character as it is.
+    pub(crate) fn simplified(&self, c: char) -> char {
+        self.simplified.get(&c).copied().unwrap_or(c)
+    }
+
     /// Whether a token is a title that is never part of a name.
     pub fn is_dropped(&self, latin: &str) -> bool {
         self.dropped.contains(latin)
     }
+}
+
+/// OpenCC's table, with the variants of Taiwan and Hong Kong.
+fn simplified_characters() -> FxHashMap<char, char> {
+    let chars = |(from, to): (&str, &str)| Some((from.parse::<char>().ok()?, to.parse::<char>().ok()?));
+    let mut table: FxHashMap<char, char> = RawDictionary::TSCharacters.iter().filter_map(chars).collect();
+    let variants = RawDictionary::TWVariants.inv_iter().chain(RawDictionary::HKVariants.inv_iter());
+    for (variant, standard) in variants.filter_map(chars) {
+        let simplified = table.get(&standard).copied().unwrap_or(standard);
+        table.entry(variant).or_insert(simplified);
+    }
+    // A variant may itself be the simplified form of another character.
+    let last = |c: &char| table.get(c).copied().unwrap_or(*c);
+    table.iter().map(|(from, to)| (*from, last(to))).collect()
 }
 
 fn rows(text: &'static str) -> impl Iterator<Item = &'static str> {

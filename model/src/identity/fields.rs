@@ -11,6 +11,7 @@ use crate::base::error::Invalid;
 use crate::base::limits::*;
 use crate::base::text::text;
 use crate::identity::number::{Number, NumberKind, normalise_number};
+use crate::identity::number_readings;
 use crate::identity::ssn::{self, Ssn};
 
 crate::coded! {
@@ -157,6 +158,12 @@ impl Document {
     pub fn comparable(&self) -> Number {
         Number::new(NumberKind::Document, &self.number)
     }
+
+    /// That number, and the others that it may stand for.
+    pub fn readings(&self) -> impl Iterator<Item = Number> + use<> {
+        let others = number_readings::of_document(&self.number).into_iter();
+        std::iter::once(self.comparable()).chain(others.map(|text| Number::new(NumberKind::Document, &text)))
+    }
 }
 
 /// A vehicle's plate.
@@ -172,6 +179,13 @@ impl Plate {
     pub fn comparable(&self) -> Number {
         Number::plate(&self.number, self.jurisdiction.as_deref())
     }
+
+    /// That number, and the others that it may stand for.
+    pub fn readings(&self) -> impl Iterator<Item = Number> + use<> {
+        let other =
+            number_readings::of_mark(&self.number).map(|text| Number::plate(&text, self.jurisdiction.as_deref()));
+        std::iter::once(self.comparable()).chain(other)
+    }
 }
 
 /// A registration of a vehicle, vessel or aircraft.
@@ -185,6 +199,12 @@ impl Registration {
     /// Its number, ready to be compared.
     pub fn comparable(&self) -> Number {
         Number::new(NumberKind::Registration, &self.number)
+    }
+
+    /// That number, and the others that it may stand for.
+    pub fn readings(&self) -> impl Iterator<Item = Number> + use<> {
+        let other = number_readings::of_mark(&self.number).map(|text| Number::new(NumberKind::Registration, &text));
+        std::iter::once(self.comparable()).chain(other)
     }
 }
 

@@ -111,12 +111,12 @@ impl<'a> Identifiers<'a> {
         }
     }
 
-    /// The keys by which the subject is found by a number: sorted, each once, at most `number::KEYS_MAX` a number.
+    /// The keys by which the subject is found by a number: sorted, each once, at most `number::KEYS_MAX` a reading.
     pub fn number_keys(self) -> Vec<NumberKey> {
-        let documents = self.documents.iter().map(Document::comparable);
+        let documents = self.documents.iter().flat_map(Document::readings);
         let reversed = self.plates.iter().filter_map(Plate::reversed).map(|plate| plate.comparable());
-        let plates = self.plates.iter().map(Plate::comparable).chain(reversed);
-        let registrations = self.registrations.iter().map(Registration::comparable);
+        let plates = self.plates.iter().flat_map(Plate::readings).chain(reversed);
+        let registrations = self.registrations.iter().flat_map(Registration::readings);
         let mut keys: Vec<_> = documents.chain(plates).chain(registrations).flat_map(|number| number.keys()).collect();
         keys.sort();
         keys.dedup();

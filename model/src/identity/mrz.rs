@@ -6,8 +6,10 @@
 //! Two-digit years are made whole by the day of the question: a birth is the last such day that is not to come (part 3 says
 //! so of no century; nobody is born later), an expiry the nearest, at most fifty years away.
 
+mod fillers;
 mod french;
 mod numbers;
+mod russian;
 
 use ::mrz::{MrzData, MrzError};
 use unicode_normalization::UnicodeNormalization;
@@ -16,8 +18,8 @@ use crate::base::date::PartialDate;
 use crate::base::error::{Invalid, Warning};
 use crate::base::limits::MRZ_CHARS_MAX;
 use crate::base::time::UnixMillis;
-use crate::identity::country;
 use crate::identity::fields::{DocumentKind, Sex};
+use crate::identity::{country, reader};
 
 crate::coded! {
     /// What came of a field of a zone.
@@ -143,14 +145,7 @@ pub fn scan(text: &str, at: UnixMillis) -> Result<Scan, Invalid> {
     if let Some(card) = french::scan(&lines, today) {
         return Ok(card);
     }
-    let visa = lines[0].starts_with('V');
-    let layout = match (lines.len(), lines[0].chars().count()) {
-        (3, _) => TD1,
-        (_, 44) if visa => MRV_A,
-        (_, 44) => TD3,
-        _ if visa => MRV_B,
-        _ => TD2,
-    };
+    let (layout, scanned) = (layout_of(&lines), lines.clone());
     let mut repaired = repair(&layout, &mut lines);
     let mut data = parse(&layout, &lines).map_err(|error| invalid(reason(&error)))?;
     let number = numbers::verify(&layout, &mut lines, &data);
@@ -159,8 +154,35 @@ pub fn scan(text: &str, at: UnixMillis) -> Result<Scan, Invalid> {
         repaired.push(layout.number);
     }
     let national_numbers = numbers::national(&data);
-    let zone = Reading { layout, lines, data, today, repaired, short }.judge();
+    let mut zone = Reading { layout, lines, data, today, repaired, short }.judge();
+    russian::correct(&mut zone, &scanned);
     Ok(Scan { zone, likely_numbers: number.likely, unlikely_numbers: number.unlikely, national_numbers })
+}
+
+/// The further names that a zone may hold, if its reader took fillers for letters.
+pub fn further_names(text: &str) -> Vec<String> {
+    let Some((mut lines, _)) = lines(text).ok().filter(|_| text.chars().count() <= MRZ_CHARS_MAX) else {
+        return Vec::new();
+    };
+    // These two lay out their names differently.
+    if lines[0].starts_with("PNRUS") || (lines.len() == 2 && lines[0].starts_with("IDFRA")) {
+        return Vec::new();
+    }
+    let layout = layout_of(&lines);
+    repair(&layout, &mut lines);
+    let (line, at) = layout.names;
+    lines[line].get(at..).filter(|field| field.is_ascii()).map(fillers::names).unwrap_or_default()
+}
+
+fn layout_of(lines: &[String]) -> Layout {
+    let visa = lines[0].starts_with('V');
+    match (lines.len(), lines[0].chars().count()) {
+        (3, _) => TD1,
+        (_, 44) if visa => MRV_A,
+        (_, 44) => TD3,
+        _ if visa => MRV_B,
+        _ => TD2,
+    }
 }
 
 fn parse(layout: &Layout, lines: &[String]) -> Result<MrzData, MrzError> {
@@ -184,7 +206,8 @@ fn parse(layout: &Layout, lines: &[String]) -> Result<MrzData, MrzError> {
 /// The lines, each of its full width, and whether the line of names was filled up.
 fn lines(text: &str) -> Result<(Vec<String>, bool), String> {
     let text: String = text.nfkc().collect();
-    let given: Vec<&str> = text.lines().map(str::trim).filter(|line| !line.is_empty()).collect();
+    let unframed = reader::lines(&text);
+    let given: Vec<&str> = unframed.iter().map(String::as_str).collect();
     let plain = |line: &str| line.split_whitespace().map(clean).collect::<String>();
     let mut lines: Vec<String> = match given.as_slice() {
         [only] => {

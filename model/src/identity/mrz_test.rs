@@ -207,3 +207,11 @@ proptest! {
         }
     }
 }
+
+#[test]
+fn a_russian_internal_passport_has_a_cyrillic_name_and_ten_digits() {
+    let text = "PNRUS3A4E3KIN<<7RIQ<8KOVLEVI3<<<<<<<<<<<<<<<\n4512038775RUS7308266M<<<<<<<4140618770045<74";
+    let zone = read(text, UnixMillis(1_795_780_800_000)).expect("a zone");
+    assert_eq!((zone.name.as_deref(), zone.number.as_deref()), (Some("ЮРИЙ ЯКОВЛЕВИЧ ЧАШЕЧКИН"), Some("4514203877")));
+    assert_eq!(zone.unverified().collect::<Vec<_>>(), [""; 0]);
+}

@@ -8,6 +8,7 @@ use crate::base::date::BirthDate;
 use crate::base::error::{Invalid, Warning};
 use crate::base::limits::*;
 pub use crate::base::text::{bounded, text, texts};
+use crate::identity::birth_date;
 pub use crate::identity::fields::{
     Country, CountryRole, Document, DocumentKind, DocumentState, Name, NameKind, Plate, Registration, RegistrationKind,
     Sex, is_initials, name_letters, number,
@@ -164,9 +165,9 @@ impl Lookout {
         Wishes { queries: self.notify_on_query, encounters: self.notify_on_encounter }
     }
 
-    /// What looks wrong in the numbers and is taken all the same.
+    /// What looks wrong in the numbers and dates and is taken all the same.
     pub fn warnings(&self) -> Vec<Warning> {
-        self.identifiers().warnings()
+        self.identifiers().warnings().into_iter().chain(birth_date::warnings(&self.birth_dates)).collect()
     }
 }
 

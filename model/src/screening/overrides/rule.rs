@@ -6,6 +6,7 @@ use crate::base::date::{BirthDate, CIRCA_YEARS, PartialDate};
 use crate::base::error::Invalid;
 use crate::base::ids::{AgencyId, OverrideId, UserId};
 use crate::base::time::UnixMillis;
+use crate::identity::birth_date;
 use crate::identity::number::{Number, NumberKey, NumberKind, normalise_number};
 use crate::records::lookout::Lookout;
 use crate::screening::screen::Query;
@@ -100,6 +101,11 @@ fn whole_day(date: BirthDate) -> Option<PartialDate> {
 /// Whether a day may be what a lookout states of its subject: within what it leaves open, or day and month swapped. 1 January
 /// is taken for the year alone.
 fn may_be(own: BirthDate, day: PartialDate) -> bool {
+    let is_within = |date| is_within(date, day);
+    is_within(own) || (birth_date::is_impossible(own) && birth_date::readings(own).into_iter().any(is_within))
+}
+
+fn is_within(own: BirthDate, day: PartialDate) -> bool {
     let parts = |date: PartialDate| (date.year(), date.month(), date.day());
     let (year, month, of_month) = parts(day);
     if let Some(exact) = whole_day(own)

@@ -120,6 +120,8 @@ impl Pass<'_> {
         }
         let Some((first, ..)) = ready.first() else { return Ok(found) };
         let is_indexed = !views.is_empty();
+        // A record from an earlier release has no tokens for the further readings of its numbers. Only the index knows them.
+        let hints = Vec::from_iter(ready.iter().filter(|_| !is_indexed).map(|(replica, ..)| replica.0.index.views()));
         let sources = ready.iter().map(|(replica, state, queued)| Source {
             judge: &replica.0.judge,
             kept: *state,
@@ -128,12 +130,16 @@ impl Pass<'_> {
         });
         let (sources, mut left_out): (Vec<_>, _) = (sources.collect(), Vec::new());
         for question in self.questions {
-            let mut leads = find_leads(question, &views, self.until).map_err(|error| match error {
-                IndexError::GivenUp => first.0.judge.too_slow(),
-                error => ApiError::Internal(error.to_string()),
-            })?;
+            let find = |views| {
+                find_leads(question, views, self.until).map_err(|error| match error {
+                    IndexError::GivenUp => first.0.judge.too_slow(),
+                    error => ApiError::Internal(error.to_string()),
+                })
+            };
+            let mut leads = find(&views)?;
+            let hinted = find(&hints)?.into_iter().map(|leads| leads.shown.into_iter().map(Into::into).collect());
             let mut selection = Selection::new(question, &sources, self.until);
-            selection.add_stored(&[])?;
+            selection.add_stored(&Vec::from_iter(hinted))?;
             selection.add_leads(&mut leads)?;
             let (hits, effort) = selection.finish()?;
             first.0.metrics.searched(effort);

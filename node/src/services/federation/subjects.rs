@@ -2,6 +2,7 @@
 
 use model::crossing::is_enhanced;
 use model::error::Invalid;
+use model::identity::birth_date::is_impossible;
 use model::limits::TRAVELLERS_MAX;
 use model::lookout::bounded;
 use model::number::normalise_number;
@@ -26,7 +27,11 @@ fn input_of(traveller: &message::Traveller) -> Input<'_> {
 fn subject_of(Probe { query, issued, .. }: &Probe) -> message::PartnerSubject {
     message::PartnerSubject {
         name: query.name.clone().unwrap_or_default(),
-        birth_date: query.birth_date.map(|date| date.to_string()).unwrap_or_default(),
+        birth_date: query
+            .birth_date
+            .filter(|date| !is_impossible(*date))
+            .map(|date| date.to_string())
+            .unwrap_or_default(),
         nationality: query.nationality.clone().unwrap_or_default(),
         document: query.document.clone().unwrap_or_default(),
         document_country: issued.countries.first().cloned().unwrap_or_default(),

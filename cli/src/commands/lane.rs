@@ -67,7 +67,7 @@ pub async fn run(globals: &Globals, Args { lane, direction, mode, strict }: Args
             return Err(too_much(&format!("a party has more than {PARTY_LINES_MAX} lines")));
         }
         if !line.is_empty() {
-            take(&mut stands, &line);
+            model::identity::reader::lines(&line).iter().for_each(|line| take(&mut stands, line));
         } else if stands != nobody {
             match serve(globals, (&asks, &records), std::mem::replace(&mut stands, nobody.clone()), strict).await {
                 Err(CliError::Client(error)) => note(format!("NOT CHECKED: {error}")),

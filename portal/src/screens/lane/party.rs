@@ -1,5 +1,6 @@
 //! Reads the lines of the scan box as travellers and a vehicle.
 
+use model::identity::reader;
 use model::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
 use serde::{Deserialize, Serialize};
 
@@ -70,8 +71,10 @@ impl Party {
             return Err(Error::invalid(FIELD, format!("The input is longer than {CHARS_MAX} characters.")));
         }
         let mut party = Self::default();
-        for (number, line) in (1..).zip(text.lines().map(str::trim)).filter(|(_, line)| !line.is_empty()) {
-            party.add(line).map_err(|reason| Error::invalid(FIELD, format!("Line {number}: {reason}.")))?;
+        for (number, framed) in (1..).zip(text.lines()) {
+            for line in reader::lines(framed) {
+                party.add(&line).map_err(|reason| Error::invalid(FIELD, format!("Line {number}: {reason}.")))?;
+            }
         }
         if party.travellers.iter().any(Traveller::lacks_a_line) {
             return Err(Error::invalid(
@@ -88,6 +91,9 @@ impl Party {
     fn add(&mut self, line: &str) -> Result<(), &'static str> {
         let is_long_code = line.len() >= CARD_WIDTH && line.bytes().all(|it| it.is_ascii_alphanumeric());
         match line.split_once(' ').map(|(word, rest)| (word, rest.trim())) {
+            _ if line.starts_with("ANSI 6") || line == "@" => {
+                return Err("the barcode of a driving licence is not read; type the name, birth date and number");
+            }
             _ if line.contains(';') => self.add_typed(line)?,
             _ if line.contains(['<', '«']) || is_long_code => self.add_scanned(line),
             Some(("redress:", number)) => self.unassigned_redress = Some(number.into()),
@@ -144,6 +150,17 @@ mod tests {
         let party = Party::read(&text).expect("valid");
         assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [CARD, PASSPORT, &joined, ""]);
         assert_eq!((&*party.travellers[3].birth_date, &*party.plate), ("1970", "A1; B2"));
+    }
+
+    #[test]
+    fn the_frame_of_a_reader_is_no_traveller() {
+        let framed = format!(
+            "START\nOCR Line 1: {}\nOCR Line 3:\nEND\n\u{2}{CARD}\u{3}",
+            PASSPORT.replace('\n', "\nOCR Line 2: ")
+        );
+        let party = Party::read(&framed).expect("valid");
+        assert_eq!(party.travellers.iter().map(|it| &it.mrz).collect::<Vec<_>>(), [PASSPORT, CARD]);
+        assert!(Party::read("START").is_err() && Party::read("@\nANSI 636000").is_err());
     }
 
     #[test]

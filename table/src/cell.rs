@@ -11,9 +11,14 @@ pub(crate) fn trim(text: &str) -> &str {
     text.trim_matches(|c: char| c.is_whitespace() || matches!(c, '\0' | '\u{200b}' | '\u{feff}'))
 }
 
-/// The ASCII form of a full-width character.
+/// The ASCII form of a full-width character, or of a digit of another script.
 pub(crate) fn narrow(c: char) -> char {
     match c {
+        // These scripts have their digits in order, from a code that ends in 0 or 6.
+        '٠'..='٩' | '۰'..='۹' | '๐'..='๙' | '໐'..='໙' | '၀'..='၉' | '០'..='៩' => {
+            char::from(b'0' + c as u8 % 16)
+        }
+        '\u{966}'..='\u{d6f}' if (0x66..=0x6f).contains(&(c as u8 & 0x7f)) => char::from(b'0' + c as u8 % 16 - 6),
         '\u{ff01}'..='\u{ff5e}' => char::from_u32(c as u32 - 0xfee0).unwrap_or(c),
         _ => c,
     }
@@ -58,6 +63,9 @@ pub(crate) fn lost(text: &str, kind: Kind) -> Option<&'static str> {
     match text {
         _ if matches!(kind, Kind::Line | Kind::Text) => None,
         UNCALCULATED => Some("is a formula without a result; open the workbook in a spreadsheet and save it"),
+        "0" if matches!(kind, Kind::Name | Kind::GivenName | Kind::FamilyName) => {
+            Some("is 0, as left by a formula without a result; enter the name")
+        }
         _ if text.starts_with('#') && is_error() => Some("holds a spreadsheet error; correct the cell"),
         "\"" | "''" | "”" | "“" | "〃" | "-\"-" | "ditto" | "same as above" => {
             Some("is a ditto mark; write the value out")

@@ -1,13 +1,29 @@
 //! Decides which field each column holds.
 
+use std::borrow::Cow;
+
 use crate::error::{listed, shown};
 use crate::grid::Grid;
 use crate::header::{self, Certainty, Vocabulary, among, filled, selects};
-use crate::{Error, Field, Kind, Options, Record, Schema, cell, date, number, unused};
+use crate::{Error, Field, Kind, Options, Purpose, Record, Schema, birth, cell, date, number, unused};
 
 /// Values of a column that says which kind of document the next column numbers.
 const DOCUMENT_KINDS: &str = "passport|p|pp|visa|v|id|i|id-card|identity-card|national-id|residence-permit|other|\
-                              driver-licence|driving-licence|enhanced-licence|tribal-card|trusted-traveller|seafarer-id";
+                              driver-licence|driving-licence|enhanced-licence|tribal-card|trusted-traveller|seafarer-id|\
+                              passport-number|seaman's-book|seamans-book";
+
+/// Where the text of a column's value is.
+#[derive(Default, Clone, Copy)]
+pub(crate) enum Source {
+    #[default]
+    Cell,
+    /// In its cell, beside the place of birth.
+    BesidePlace,
+    /// In the cells of day, month and year.
+    Parts([usize; 3]),
+    /// Another column reads the cell.
+    Elsewhere,
+}
 
 /// A column of the file, with what the first pass learns about it.
 #[derive(Default)]
@@ -17,6 +33,7 @@ pub(crate) struct Column {
     /// The position of its field in the schema.
     pub(crate) field: Option<usize>,
     pub(crate) ignored: bool,
+    pub(crate) source: Source,
     /// Rows in which it holds something.
     pub(crate) filled: u64,
     pub(crate) dates: date::Evidence,
@@ -24,10 +41,22 @@ pub(crate) struct Column {
 }
 
 impl Column {
-    pub(crate) fn new(at: usize, header: &str, options: &Options) -> Self {
+    pub(crate) fn new(at: usize, header: &str, options: &Options, epoch: date::Epoch) -> Self {
         let label = if cell::trim(header).is_empty() { format!("#{}", at + 1) } else { shown(header) };
         let ignored = options.ignored.iter().any(|selector| selects(selector, at, header));
-        Self { label, ignored, looks: unused::Looks::new(header), ..Self::default() }
+        Self { label, ignored, looks: unused::Looks::new(header), dates: date::Evidence::new(epoch), ..Self::default() }
+    }
+
+    /// The text of the value, given the column's own cell and the whole row.
+    pub(crate) fn text<'a>(&self, own: &'a str, cells: &[String]) -> Cow<'a, str> {
+        match self.source {
+            Source::BesidePlace if cell::lost(cell::trim(own), Kind::BirthDate).is_none() => {
+                birth::without_place(own).into()
+            }
+            Source::Cell | Source::BesidePlace => own.into(),
+            Source::Parts(parts) => birth::join(parts.map(|at| cells.get(at).map_or("", String::as_str))).into(),
+            Source::Elsewhere => "".into(),
+        }
     }
 
     pub(crate) fn field(&self, schema: &Schema) -> Option<&'static Field> {
@@ -35,22 +64,33 @@ impl Column {
     }
 }
 
-/// The columns of a header.
-pub(crate) fn map(grid: &Grid, vocabulary: &Vocabulary, options: &Options) -> Result<Vec<Column>, Error> {
+/// The columns of a header. The first table of a file must have every column that the options name.
+pub(crate) fn map(
+    grid: &Grid,
+    vocabulary: &Vocabulary,
+    options: &Options,
+    is_first: bool,
+) -> Result<Vec<Column>, Error> {
     let (schema, mut headers) = (&vocabulary.schema, grid.header.cells.clone());
     if grid.sheet.is_some() {
         headers.resize(grid.sample.iter().map(|row| row.cells.len()).fold(headers.len(), usize::max), String::new());
     }
-    let mut columns: Vec<Column> = headers.iter().enumerate().map(|(at, it)| Column::new(at, it, options)).collect();
+    let column = |(at, header): (usize, &String)| Column::new(at, header, options, grid.epoch);
+    let mut columns: Vec<Column> = headers.iter().enumerate().map(column).collect();
     let ignored = options.ignored.iter().filter(|selector| !selector.starts_with('#'));
-    for selector in vocabulary.mapped.iter().map(|(selector, _)| selector).chain(ignored) {
+    for selector in vocabulary.mapped.iter().map(|(selector, _)| selector).chain(ignored).filter(|_| is_first) {
         if !headers.iter().enumerate().any(|(at, header)| selects(selector, at, header)) {
             let headers = listed(columns.iter().map(|column| &column.label));
             return Err(Error::NoSuchColumn { asked: shown(selector), headers });
         }
     }
     let claim = |at: usize| claim(grid, vocabulary, at, &headers[at]).map(|(certainty, field)| (certainty, at, field));
-    let mut claims: Vec<_> = (0..headers.len()).filter(|at| !columns[*at].ignored).filter_map(claim).collect();
+    let parts =
+        birth::columns(&headers).filter(|parts| parts.iter().all(|at| !vocabulary.is_mapped(*at, &headers[*at])));
+    let parts = parts.zip(schema.position(Kind::BirthDate));
+    let is_free = |at: &usize| !columns[*at].ignored && parts.is_none_or(|(parts, _)| !parts.contains(at));
+    let mut claims: Vec<_> = (0..headers.len()).filter(is_free).filter_map(claim).collect();
+    claims.extend(parts.map(|([day, ..], field)| (Certainty::Synonym, day, field)));
     claims.sort_unstable();
     let mut taken: Vec<Option<(Certainty, usize)>> = vec![None; schema.fields.len()];
     for (certainty, at, field) in claims {
@@ -66,6 +106,17 @@ pub(crate) fn map(grid: &Grid, vocabulary: &Vocabulary, options: &Options) -> Re
             Some((_, first)) => return Err(Error::Twice { field: name, first: first + 1, second: at + 1 }),
         }
         columns[at].field = Some(field);
+        if kind == Kind::BirthDate && birth::has_place(&headers[at]) {
+            columns[at].source = Source::BesidePlace;
+        }
+    }
+    if let Some((parts, field)) = parts.filter(|([day, ..], _)| columns[*day].field.is_some()) {
+        // The first column, since a row of a sheet ends at its last value.
+        for at in parts {
+            let is_first = parts.iter().all(|other| at <= *other);
+            columns[at].source = if is_first { Source::Parts(parts) } else { Source::Elsewhere };
+            columns[at].field = Some(field);
+        }
     }
     check_above(grid, &columns, schema)?;
     Ok(columns)
@@ -89,8 +140,18 @@ fn claim(grid: &Grid, vocabulary: &Vocabulary, at: usize, header: &str) -> Optio
         None if at > 0 && is_bare_number(header) && holds_kinds(at - 1) => {
             Some((Certainty::Synonym, schema.position(Kind::Document)?))
         }
+        // An ID number may be the file's own key. Screening it as a document hides nobody.
+        None if schema.purpose == Purpose::Screening && is_id_number(header) => {
+            let mut values = grid.sample.iter().filter_map(|row| row.cells.get(at));
+            let field = schema.position(Kind::Document).filter(|_| values.any(|value| number::is_identifier(value)));
+            field.map(|field| (if schema.fields[field].many { Certainty::Synonym } else { Certainty::Vague }, field))
+        }
         found => found,
     }
+}
+
+fn is_id_number(header: &str) -> bool {
+    among("idno|identityno|identificationno", &header::key(crate::phrase::unnumbered(header)))
 }
 
 fn is_bare_number(header: &str) -> bool {

@@ -1,6 +1,7 @@
 //! Dates as people write them, rewritten as `YYYY-MM-DD`. The order of day and month is never guessed.
 
 use std::fmt;
+use std::ops::Range;
 use std::str::FromStr;
 
 use serde::Serialize;
@@ -57,6 +58,23 @@ const FILLERS: &str = "st|nd|rd|th|er|of|de|年|月|日|mon|tue|wed|thu|fri|sat|
                        saturday|sunday";
 /// A year of two digits that is not a birth year lies at most this far ahead.
 const YEARS_AHEAD_MAX: i16 = 20;
+const YEARS: Range<i16> = 1850..2200;
+
+/// The day from which a workbook counts.
+#[derive(Clone, Copy)]
+pub(crate) struct Epoch(jiff::civil::Date);
+
+impl Epoch {
+    pub(crate) const fn of(is_1904: bool) -> Self {
+        Self(if is_1904 { jiff::civil::date(1904, 1, 1) } else { jiff::civil::date(1899, 12, 30) })
+    }
+}
+
+impl Default for Epoch {
+    fn default() -> Self {
+        Self::of(false)
+    }
+}
 
 /// Month and day are 0 where unknown.
 #[derive(Clone, Copy, PartialEq)]
@@ -100,15 +118,22 @@ fn tokens(text: &str) -> Vec<String> {
     runs.map(|run| if among("xx|dd|mm", run) { "00" } else { run }.to_string()).collect()
 }
 
+/// Parses a value of a field. A birth date keeps the year of another calendar, which is for the caller to convert.
+fn parse_as(text: &str, kind: Kind, options: &Options, epoch: Epoch) -> Option<Parsed> {
+    let latest = options.this_year.map(|year| if kind == Kind::Date { year + YEARS_AHEAD_MAX } else { year });
+    let other_calendar = || parse(text, latest, epoch, 1300..2700).filter(|_| kind == Kind::BirthDate);
+    parse(text, latest, epoch, YEARS).or_else(other_calendar)
+}
+
 /// Parses a date. A year of two digits is the last such year up to `latest`.
-fn parse(text: &str, latest: Option<i16>) -> Option<Parsed> {
+fn parse(text: &str, latest: Option<i16>, epoch: Epoch, years: Range<i16>) -> Option<Parsed> {
     if text.len() > 64 || text.contains(['<', '>', '~']) {
         return None;
     }
     let text = without_decimals(text).filter(|digits| digits.len() >= 4).unwrap_or(split_time(text).0);
     let date = |year: &str, month: &str, day: &str| {
         let year = match (year.len(), year.parse::<i16>().ok()?) {
-            (4, year @ 1850..2200) => year,
+            (4, year) if years.contains(&year) => year,
             (2, short) => latest? - (latest? - short).rem_euclid(100),
             _ => return None,
         };
@@ -135,7 +160,7 @@ fn parse(text: &str, latest: Option<i16>) -> Option<Parsed> {
         [year] if year.len() == 4 => date(year, "0", "0").map(Parsed::Certain),
         [days] if days.len() == 5 => {
             let elapsed = jiff::SignedDuration::from_hours(24 * days.parse::<i64>().ok()?);
-            let day = jiff::civil::date(1899, 12, 30).checked_add(elapsed).ok().filter(|_| !days.starts_with('0'))?;
+            let day = epoch.0.checked_add(elapsed).ok().filter(|_| !days.starts_with('0'))?;
             (day.year() <= latest?)
                 .then(|| Parsed::Serial(Date { year: day.year(), month: day.month(), day: day.day() }))
         }
@@ -157,7 +182,7 @@ fn parse(text: &str, latest: Option<i16>) -> Option<Parsed> {
 /// A reading of a text that is plainly a date, not a number that could be one.
 fn plain(text: &str) -> Option<Date> {
     let is_candidate = !is_digits(text) && text.contains(|c: char| c.is_ascii_digit());
-    match is_candidate.then(|| parse(text, Some(2050)))?? {
+    match is_candidate.then(|| parse(text, Some(2050), Epoch::default(), YEARS))?? {
         Parsed::Certain(date) => Some(date),
         Parsed::ByOrder(readings) => readings.into_iter().flatten().next(),
         Parsed::Serial(_) => None,
@@ -168,17 +193,19 @@ pub(crate) fn is_date(text: &str) -> bool {
     plain(text).is_some()
 }
 
-pub(crate) fn is_last_century(text: &str) -> bool {
-    plain(text).is_some_and(|date| date.year < 2000 && date.day > 0)
+pub(crate) fn is_before(text: &str, year: i16) -> bool {
+    plain(text).is_some_and(|date| date.year < year && date.day > 0)
 }
 
-fn latest(kind: Kind, options: &Options) -> Option<i16> {
-    options.this_year.map(|year| if kind == Kind::Date { year + YEARS_AHEAD_MAX } else { year })
+/// The name of a month that is written in digits.
+pub(crate) fn month_name(digits: &str) -> Option<&'static str> {
+    MONTHS.get(words(digits).concat().parse::<usize>().ok()?.checked_sub(1)?)?.split('|').next()
 }
 
 /// What the values of a column show about how it writes dates.
 #[derive(Default)]
 pub(crate) struct Evidence {
+    epoch: Epoch,
     /// For each order, whether some value is impossible in it.
     excluded: [bool; 3],
     /// For each pair of orders, the first row that reads differently in them.
@@ -190,9 +217,13 @@ pub(crate) struct Evidence {
 }
 
 impl Evidence {
+    pub(crate) fn new(epoch: Epoch) -> Self {
+        Self { epoch, ..Self::default() }
+    }
+
     /// Takes a value of the column.
     pub(crate) fn add(&mut self, row: u64, text: &str, kind: Kind, options: &Options) {
-        match parse(text, latest(kind, options)) {
+        match parse_as(text, kind, options, self.epoch) {
             Some(Parsed::ByOrder(readings)) => {
                 for (one, reading) in readings.iter().enumerate() {
                     self.excluded[one] |= reading.is_none();
@@ -236,7 +267,7 @@ impl Evidence {
     /// The readings of a value; none if it contradicts the order that the user gave. A text that is not understood stays
     /// as it is, for the caller to parse or reject.
     pub(crate) fn read(&self, text: &str, kind: Kind, options: &Options, with_swapped: bool) -> Option<Vec<String>> {
-        let mut dates = match parse(text, latest(kind, options)) {
+        let mut dates = match parse_as(text, kind, options, self.epoch) {
             None => return Some(vec![approximate(text).unwrap_or_else(|| text.to_string())]),
             Some(Parsed::Certain(date)) if with_swapped && self.looks_swapped() && date.day > 0 => {
                 vec![date, Date { month: date.day, day: date.month, ..date }]

@@ -23,6 +23,11 @@ pub enum Error {
     #[error("has a table on each of the sheets {0}; choose one with --sheet")]
     SeveralSheets(String),
     #[error(
+        "sheet `{sheet}`, row {row} seems to hold a person, but the sheet has no header that is recognised; add a header, \
+         delete the sheet, or read one sheet at a time with --sheet"
+    )]
+    UnreadSheet { sheet: String, row: u64 },
+    #[error(
         "the header names none of {0}, or is not in the first {HEADER_ROWS_MAX} rows; map the columns with \
          --column 'HEADER=FIELD', or by position with --column '#1=FIELD' and --header-row ROW (--header-row 0 if there \
          is no header)"

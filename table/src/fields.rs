@@ -15,7 +15,8 @@ pub const NAME: Field = Field::new(
     Kind::Name,
     "names|full name|full names|whole name|complete name|primary name|legal name|name in full|name and surname|\
      surname and name|name surname|surname name|first and last name|surname first name|last name first name|\
-     surname given names|family name given names|name on passport|name as in passport|nom|nom complet|nom et prenom|\
+     surname given names|surname and given names|family name and given names|family name given name|\
+     given names family name|given names and surname|surname forenames|family name given names|name on passport|name as in passport|nom|nom complet|nom et prenom|\
      nombre|nombre completo|nombre y apellidos|nome|nome completo|naam|namn|navn|vollstandiger name|фио|姓名|الاسم",
 )
 .or_else("passenger|traveller|traveler|person|holder|guest|entity name");

@@ -1,14 +1,17 @@
-//! Locates the table in a file: its sheet or delimiter, and its header row.
+//! Locates the table in a text or a sheet: its delimiter and its header.
 
 use std::io::{self, Read};
 
+use crate::date::Epoch;
 use crate::error::{listed, shown};
 use crate::header::{Vocabulary, filled};
 use crate::limits::{HEADER_ROWS_MAX, ROW_BYTES_MAX};
-use crate::workbook::Workbook;
-use crate::{Encoding, Error, Flaw, Input, Options, Record, Records};
+use crate::workbook::Sheet;
+use crate::{Encoding, Error, Flaw, Input, Options, Record, Records, layout};
 
 const DELIMITERS: [(u8, &str); 4] = [(b',', "comma"), (b';', "semicolon"), (b'\t', "tab"), (b'|', "pipe")];
+/// Rows that show what the columns of a later table hold.
+const SAMPLE_ROWS: usize = 8;
 
 /// A table whose header has been found. A sheet has been converted to delimited text.
 pub(crate) struct Grid {
@@ -16,20 +19,20 @@ pub(crate) struct Grid {
     delimiter: u8,
     encoding: Option<Encoding>,
     pub(crate) sheet: Option<String>,
-    /// Sheets that hold something and are not read.
-    pub(crate) other_sheets: Vec<String>,
+    pub(crate) epoch: Epoch,
     pub(crate) above: Vec<Record>,
+    /// It has the number of its last row.
     pub(crate) header: Record,
+    /// The rows of the header as they are in the file.
+    written: Vec<Record>,
     /// The first rows below the header.
     pub(crate) sample: Vec<Record>,
-    score: usize,
+    /// The number of fields that the header names.
+    pub(crate) score: usize,
 }
 
 impl Grid {
     pub(crate) fn locate(input: &Input, vocabulary: &Vocabulary, options: &Options) -> Result<Self, Error> {
-        if input.is_zip()? {
-            return Self::in_workbook(Workbook::open(input)?, vocabulary, options);
-        }
         let attempt = |delimiter| Self::in_text(input, delimiter, options.encoding, vocabulary, options.header_row);
         let rank = |grid: &Result<Self, Error>| grid.as_ref().ok().map(|grid| (grid.score, grid.header.cells.len()));
         let mut best = attempt(DELIMITERS[0].0);
@@ -45,35 +48,38 @@ impl Grid {
         }
     }
 
-    fn in_workbook(mut workbook: Workbook, vocabulary: &Vocabulary, options: &Options) -> Result<Self, Error> {
-        let mut names = workbook.sheets();
-        if let Some(asked) = &options.sheet {
-            let named = names.iter().find(|name| name.trim().to_lowercase() == asked.trim().to_lowercase());
-            let chosen = named.or_else(|| names.get(asked.parse::<usize>().ok()?.checked_sub(1)?));
-            let missing = || Error::NoSuchSheet { asked: shown(asked), sheets: listed(&names) };
-            names = vec![chosen.ok_or_else(missing)?.clone()];
+    pub(crate) fn in_sheet(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Result<Self, Error> {
+        let grid = Self::in_text(&sheet.csv, b',', Some(Encoding::UTF_8), vocabulary, options.header_row)?;
+        Ok(Self { sheet: Some(shown(&sheet.name)), epoch: sheet.epoch, ..grid })
+    }
+
+    /// The table that begins with a later header in the same sheet or text.
+    pub(crate) fn below(&self, header: Record, vocabulary: &Vocabulary) -> io::Result<Self> {
+        let (input, sheet) = (self.input.rewound(), self.sheet.clone());
+        let mut grid =
+            Self { input, sheet, above: Vec::new(), header, written: Vec::new(), sample: Vec::new(), ..*self };
+        let rows = grid.body()?.filter(|row| row.as_ref().map_or(true, |row| !is_blank(row)));
+        grid.sample = rows.take(SAMPLE_ROWS).collect::<io::Result<_>>()?;
+        Ok(grid.with_whole_header(vocabulary))
+    }
+
+    /// Joins a header of two rows, and splits one that stands over two columns.
+    fn with_whole_header(mut self, vocabulary: &Vocabulary) -> Self {
+        self.written = vec![self.header.clone()];
+        if self.header.number == 0 {
+            return self;
         }
-        let (mut best, mut tables, mut other_sheets) = (Err(Error::Empty), Vec::new(), Vec::new());
-        for name in names {
-            match Self::in_text(&workbook.as_csv(&name)?, b',', Some(Encoding::UTF_8), vocabulary, options.header_row) {
-                Ok(grid) if grid.sample.is_empty() && best.is_ok() => other_sheets.push(name),
-                Ok(grid) => {
-                    tables.extend((!grid.sample.is_empty()).then(|| name.clone()));
-                    let replaced = std::mem::replace(&mut best, Ok(Self { sheet: Some(shown(&name)), ..grid }));
-                    other_sheets.extend(replaced.ok().and_then(|grid| grid.sheet));
-                }
-                Err(Error::Empty) => {}
-                Err(error @ Error::NoHeader(_)) => {
-                    other_sheets.push(name);
-                    best = best.or(Err(error));
-                }
-                Err(error) => return Err(error),
+        if self.sample.first().is_some_and(|row| layout::is_lower_row(&self.header, row, vocabulary)) {
+            self.written.push(self.sample.remove(0));
+            self.header = layout::join(&self.written[0], &self.written[1], true, vocabulary);
+        } else if let Some(upper) = self.above.last().filter(|row| layout::is_upper_row(row, &self.header)) {
+            self.header = layout::join(upper, &self.header, false, vocabulary);
+            if self.header != self.written[0] {
+                self.written.extend(self.above.pop());
             }
         }
-        if tables.len() > 1 {
-            return Err(Error::SeveralSheets(listed(tables)));
-        }
-        Ok(Self { other_sheets, ..best? })
+        layout::spread(&mut self.header, &self.sample, vocabulary);
+        self
     }
 
     fn in_text(
@@ -103,17 +109,9 @@ impl Grid {
             });
         };
         let (sample, header, input) = (rows.split_off(at + 1), rows.remove(at), input.rewound());
-        Ok(Self {
-            input,
-            delimiter,
-            encoding,
-            sheet: None,
-            other_sheets: Vec::new(),
-            above: rows,
-            header,
-            sample,
-            score,
-        })
+        let (sheet, epoch, written) = (None, Epoch::default(), Vec::new());
+        let grid = Self { input, delimiter, encoding, sheet, epoch, above: rows, header, written, sample, score };
+        Ok(grid.with_whole_header(vocabulary))
     }
 
     /// A reader positioned below the header.
@@ -126,9 +124,8 @@ impl Grid {
     /// Whether a row below the header holds no data: it is empty, or repeats the header as in files that were joined.
     pub(crate) fn skips(&self, row: &Record) -> bool {
         let same = |(a, b): (&String, &String)| crate::cell::trim(a).eq_ignore_ascii_case(crate::cell::trim(b));
-        let header = &self.header.cells;
-        is_blank(row)
-            || (row.flaw.is_none() && row.cells.len() == header.len() && row.cells.iter().zip(header).all(same))
+        let repeats = |it: &Record| row.cells.len() == it.cells.len() && row.cells.iter().zip(&it.cells).all(same);
+        is_blank(row) || (row.flaw.is_none() && self.written.iter().any(repeats))
     }
 
     /// Whether a cell looks like rows between two stray quotes: it spans lines and has the delimiters of a whole row.

@@ -3,7 +3,7 @@
 use std::collections::{BTreeSet, HashMap};
 
 use crate::error::shown;
-use crate::{Error, Options, Record, Schema, cell, date, number};
+use crate::{Error, Kind, Options, Record, Schema, cell, date, number, phrase, unused};
 
 /// A longer cell is not compared with headers.
 const HEADER_CHARS_MAX: usize = 200;
@@ -66,6 +66,7 @@ pub(crate) struct Vocabulary {
     known: HashMap<String, (Certainty, usize)>,
     /// Selectors of columns, and their fields.
     pub(crate) mapped: Vec<(String, usize)>,
+    ignored: Vec<String>,
     /// Whether the user gave the row of the header.
     is_placed: bool,
 }
@@ -86,7 +87,7 @@ impl Vocabulary {
             let unknown = || Error::NoSuchField { asked: shown(field), fields: schema.names() };
             mapped.push((column.clone(), known.get(&key(field)).ok_or_else(unknown)?.1));
         }
-        Ok(Self { schema, known, mapped, is_placed: options.header_row.is_some() })
+        Ok(Self { schema, known, mapped, ignored: options.ignored.clone(), is_placed: options.header_row.is_some() })
     }
 
     /// The field of the column at a position.
@@ -95,22 +96,65 @@ impl Vocabulary {
         mapped.map(|(_, field)| (Certainty::Mapped, *field)).or_else(|| self.recognise(header))
     }
 
+    /// Whether the user has said what a column holds.
+    pub(crate) fn is_mapped(&self, at: usize, header: &str) -> bool {
+        self.mapped.iter().map(|(selector, _)| selector).chain(&self.ignored).any(|it| selects(it, at, header))
+    }
+
     /// The field that a header names by itself.
     pub(crate) fn recognise(&self, header: &str) -> Option<(Certainty, usize)> {
         if let Some(found) = self.known.get(&key(header)) {
             return Some(*found);
         }
+        let header = phrase::unnumbered(header);
+        self.in_one_language(header).or_else(|| self.in_two_languages(header))
+    }
+
+    /// `Surname / Nom`. A half that is not understood makes the header vague, unless it speaks of something else.
+    fn in_two_languages(&self, header: &str) -> Option<(Certainty, usize)> {
+        if !header.contains(['/', '\n', '|', '(']) || header.len() > 2 * HEADER_CHARS_MAX {
+            return None;
+        }
+        let halves = header.split(['/', '\n', '|', '(', ')']).filter(|half| half.contains(char::is_alphanumeric));
+        let (mut certainty, mut fields) = (Certainty::Synonym, BTreeSet::new());
+        for half in halves {
+            match self.in_one_language(half) {
+                Some((_, field)) => drop(fields.insert(field)),
+                None if is_plain_remark(half) => {}
+                None if unused::is_about_more(half) || half.contains(char::is_numeric) => return None,
+                None if half.is_ascii() && header.contains('(') => return None,
+                None => certainty = Certainty::Vague,
+            }
+        }
+        // `Nom` and `Nombre` mean the whole name only when they stand alone.
+        let kind = |field: &usize| self.schema.fields[*field].kind;
+        match fields.iter().filter(|field| kind(field).is_name_part()).count() {
+            0 => {}
+            1 => fields.retain(|field| kind(field) != Kind::Name),
+            _ if fields.iter().all(|field| kind(field).is_name()) => {
+                fields = [self.schema.position(Kind::Name)?].into()
+            }
+            _ => return None,
+        }
+        fields.pop_first().filter(|_| fields.is_empty()).map(|field| (certainty, field))
+    }
+
+    fn in_one_language(&self, header: &str) -> Option<(Certainty, usize)> {
+        if let Some((certainty, field)) = self.known.get(&key(header)) {
+            return Some((Certainty::Synonym.max(*certainty), *field));
+        }
         // `Passenger DOB (dd/mm/yyyy)` and `Alias 2`, but not `Passport (expiry)`.
         let (main, remark) = header.split_once(['(', '[']).unwrap_or((header, ""));
-        let plain = "s|es|dd|mm|mmm|yy|yyyy|yyyymmdd|ddmmyyyy|iso|2|3|code|as|in|on|per|passport|optional|required|if|\
-                     any|known|m|f|x|last|first|full|latin|utc";
-        if !words(remark).iter().all(|word| among(plain, word)) {
-            return None;
+        let is_about_codes = |field: usize| self.schema.fields[field].kind == Kind::Country;
+        if !is_plain_remark(remark) {
+            let found = self.in_one_language(main).filter(|(_, field)| is_about_codes(*field));
+            return found.filter(|_| words(remark).iter().any(|word| among("iso|code", word)));
         }
         let mut words = words(main);
         words.retain(|word| !among(OWNERS, word));
         let numbered = words.pop_if(|word| word.len() <= 2 && word.parse::<u8>().is_ok()).is_some();
-        let (certainty, field) = *self.known.get(&words.concat())?;
+        let usual = || Some((Certainty::Synonym, self.known.get(&key(phrase::usual(main)?))?.1));
+        let (certainty, field) = self.known.get(&words.concat()).copied().or_else(usual)?;
         // `Surname 1` and `Surname 2` may be two people, whose names must not be joined.
         let is_second_person = numbered && self.schema.fields[field].kind.is_name_part();
         (!numbered || self.schema.fields[field].many && !is_second_person)
@@ -143,6 +187,14 @@ impl Vocabulary {
             if better > score && (later == at + 1 || is_detail) { (later, better) } else { (at, score) }
         })
     }
+}
+
+/// Whether a remark in a header says only how to write the value.
+fn is_plain_remark(remark: &str) -> bool {
+    let plain = "s|es|dd|mm|mmm|yy|yyyy|yyyymmdd|ddmmyyyy|iso|2|3|code|as|in|on|per|passport|optional|required|if|any|\
+                 known|m|f|x|last|first|full|latin|utc|mandatory|or|other|male|female|block|capital|capitals|letters|\
+                 shown|written|the|format|seaman|seamans|book|english";
+    words(remark).iter().all(|word| among(plain, word))
 }
 
 /// The number of cells that hold something.

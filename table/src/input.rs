@@ -15,6 +15,8 @@ use crate::{Encoding, Error};
 /// A larger copy moves from memory to a temporary file that has no name.
 const MEMORY_BYTES_MAX: usize = 4 << 20;
 const ZIP: &[u8] = b"PK\x03\x04";
+/// The container of xls and of password-protected workbooks.
+const COMPOUND_FILE: &[u8] = b"\xd0\xcf\x11\xe0";
 
 /// The content of a table. A clone shares the bytes and has its own position.
 #[derive(Clone)]
@@ -60,7 +62,7 @@ impl Input {
         if reader.by_ref().take(ROW_BYTES_MAX as u64).read_to_end(&mut head)? < ROW_BYTES_MAX {
             return Ok(head.into());
         }
-        if !head.starts_with(ZIP) {
+        if !head.starts_with(ZIP) && !head.starts_with(COMPOUND_FILE) {
             if !head.contains(&b'\n') && !head.contains(&b'\r') {
                 return Err(Error::HeaderTooLong { row: 1 });
             }
@@ -102,11 +104,18 @@ impl Input {
         Ok(self.head()?.starts_with(ZIP))
     }
 
+    pub(crate) fn is_compound_file(&self) -> io::Result<bool> {
+        Ok(self.head()?.starts_with(COMPOUND_FILE))
+    }
+
+    pub(crate) fn length(&self) -> u64 {
+        self.length
+    }
+
     /// What the content is, if its first bytes show that it is not a table.
     pub(crate) fn other_format(&self) -> io::Result<Option<&'static str>> {
         let head = self.head()?;
         Ok(match head.strip_prefix(b"\xef\xbb\xbf").unwrap_or(&head).trim_ascii_start() {
-            [0xd0, 0xcf, 0x11, 0xe0, ..] => Some("an old (xls) or password-protected workbook"),
             [0x1f, 0x8b, ..] => Some("compressed with gzip"),
             [b'%', b'P', b'D', b'F', ..] => Some("a PDF document"),
             [b'<', ..] => Some("XML or HTML"),

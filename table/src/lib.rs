@@ -1,26 +1,31 @@
-//! Reads and writes tables: delimited text and xlsx.
+//! Reads and writes tables: delimited text and workbooks.
 //!
 //! [`Table`] reads a file as people save it and yields the values of a [`Schema`]'s fields. It reads its [`Input`] twice:
 //! once to settle what depends on a whole column, and once for the rows. [`Records`] is the layer below, for files with a
 //! fixed layout. [`Writer`] writes tables in which text stays text.
 
+mod birth;
 mod cell;
 mod columns;
 mod date;
 mod encoding;
 mod error;
 pub mod fields;
+mod form;
 mod grid;
 mod header;
 mod input;
+mod layout;
 pub mod limits;
 mod name;
 mod number;
+mod phrase;
 mod quotes;
 mod records;
 mod report;
 mod row;
 mod schema;
+mod sheets;
 mod survey;
 mod table;
 mod unused;

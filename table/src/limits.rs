@@ -16,6 +16,11 @@ pub const WORKBOOK_BYTES_MAX: u64 = 1 << 30;
 pub const WORKBOOK_HELD_BYTES_MAX: u64 = 128 << 20;
 /// Files inside a workbook.
 pub const WORKBOOK_PARTS_MAX: usize = 4_096;
+/// Sheets of a workbook, and tables of a file.
+pub const TABLES_MAX: usize = 256;
+/// Bytes and cells of an xls workbook, which is held in memory. Empty cells between others count.
+pub const XLS_BYTES_MAX: u64 = 32 << 20;
+pub const XLS_CELLS_MAX: usize = 2_000_000;
 /// Rows of a sheet, with its header.
 pub const SHEET_ROWS_MAX: u64 = 1_048_576;
 /// Bytes of a pipe, which is copied so that it can be read twice.

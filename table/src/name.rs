@@ -1,4 +1,4 @@
-//! Joins a name that is split over columns.
+//! Joins a name that is split over columns, and splits a cell that names several people.
 
 /// The names of a row, given name first.
 ///
@@ -20,6 +20,25 @@ pub(crate) fn join(mut whole: Vec<String>, [given, middle, family]: [String; 3])
         Some(_) => whole.push(parts),
     }
     whole
+}
+
+/// The people in `Ann Lee & Bo Roe` or `Ann and Bo Lee`; none if the text is one name, perhaps in two scripts.
+pub(crate) fn people(text: &str) -> Vec<String> {
+    if !text.contains(['&', '+', '/']) && !text.contains(" and ") && !text.contains(" AND ") {
+        return Vec::new();
+    }
+    let words: Vec<&str> = text.split_whitespace().take(64).collect();
+    let parts: Vec<&[&str]> = words.split(|word| ["&", "+", "/", "and", "AND"].contains(word)).collect();
+    let Some((last, others)) = parts.split_last().filter(|(last, others)| last.len() > 1 && !others.is_empty()) else {
+        return Vec::new();
+    };
+    let is_latin = |part: &[&str]| part.iter().flat_map(|word| word.chars()).any(|c| c.is_ascii_alphabetic());
+    let is_one_name = words.contains(&"/") && others.iter().any(|it| it.len() < 2 || is_latin(it) != is_latin(last));
+    let whole = |part: &&[&str]| match part {
+        [given] => format!("{given} {}", last[last.len() - 1]),
+        words => words.join(" "),
+    };
+    parts.iter().filter(|part| !is_one_name && !part.is_empty()).map(whole).collect()
 }
 
 /// Whether a name has every word of another.

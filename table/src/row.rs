@@ -19,6 +19,8 @@ const HOLDS_ROWS: &str = "the cell holds what looks like a row, probably after a
 pub struct Row {
     /// The row as a spreadsheet numbers it.
     pub number: u64,
+    /// Present if several sheets are read.
+    pub sheet: Option<String>,
     /// Every cell as written.
     pub cells: Vec<String>,
     /// False for a last row without a line end.
@@ -87,7 +89,8 @@ impl Row {
         };
         let (Record { number, cells, ended, flaw }, fields) = (record, survey.schema.fields);
         let values = vec![Vec::new(); fields.len()];
-        let mut row = Self { number, cells: Vec::new(), ended, fault, problems: Vec::new(), fields, values };
+        let problems = Vec::new();
+        let mut row = Self { number, sheet: None, cells: Vec::new(), ended, fault, problems, fields, values };
         for (at, (column, text)) in survey.columns.iter().zip(&cells).enumerate() {
             if survey.grid.holds_rows(text) {
                 let label = column.field(&survey.schema).map_or(column.label.as_str(), |field| field.name);
@@ -98,7 +101,7 @@ impl Row {
                     row.report(ProblemKind::Unreadable, fields[field].name, UNDECODABLE);
                     row.values[field].extend((!fields[field].kind.identifies()).then(|| text.clone()));
                 }
-                Some(field) => row.read_cell(text, field, column, survey),
+                Some(field) => row.read_cell(&column.text(text, &cells), field, column, survey),
                 None => {
                     if let Some(found) = column.looks.suspicion().filter(|it| column.looks.fits(*it, cell::trim(text)))
                     {
@@ -173,11 +176,26 @@ impl Row {
         std::iter::once(value).chain(parts).collect()
     }
 
+    /// Adds each name in a cell such as `Ann Lee & Bo Roe`. A birth date would clear the one to whom it does not belong.
+    fn split_people(&mut self, whole: usize) {
+        let people: Vec<String> = self.values[whole].iter().flat_map(|name| name::people(name)).collect();
+        let has_date =
+            self.fields.iter().zip(&self.values).any(|(it, by)| it.kind == Kind::BirthDate && !by.is_empty());
+        if !people.is_empty() && has_date {
+            let reason = "seems to name several people; give each a row";
+            self.report(ProblemKind::Doubtful, self.fields[whole].name, reason);
+        }
+        self.values[whole].extend(people);
+    }
+
     fn join_name(&mut self, survey: &Survey) {
         let Some(whole) = survey.schema.position(Kind::Name) else { return };
         let part = |kind| survey.schema.position(kind).map(|at| self.values[at].join(" ")).unwrap_or_default();
         let parts = [Kind::GivenName, Kind::MiddleName, Kind::FamilyName].map(part);
         self.values[whole] = name::join(std::mem::take(&mut self.values[whole]), parts);
+        if survey.schema.purpose == Purpose::Screening {
+            self.split_people(whole);
+        }
         if !self.values[whole].is_empty() && survey.has_half_names() {
             self.report(ProblemKind::Doubtful, self.fields[whole].name, &Error::HalfNames.to_string());
         }

@@ -14,43 +14,63 @@ pub(crate) struct Survey {
     pub(crate) columns: Vec<Column>,
     pub(crate) rows: u64,
     encoding: Encoding,
-    /// The last row, if it has no line end.
-    unended: Option<u64>,
+    /// The row at which the next table begins.
+    pub(crate) end: Option<u64>,
+    /// How many rows belong to the form itself, and the first of them.
+    form_rows: (u64, u64),
 }
 
 impl Survey {
-    pub(crate) fn take(grid: Grid, vocabulary: &Vocabulary, options: &Options) -> Result<Self, Error> {
-        let (columns, mut records) = (crate::columns::map(&grid, vocabulary, options)?, grid.body()?);
-        let (schema, options) = (vocabulary.schema, options.clone());
-        let mut survey = Self { schema, options, grid, columns, rows: 0, encoding: Encoding::UTF_8, unended: None };
+    /// Surveys a table, and finds the one that follows it in the same sheet or text.
+    pub(crate) fn take(
+        grid: Grid,
+        vocabulary: &Vocabulary,
+        options: &Options,
+        is_first: bool,
+    ) -> Result<(Self, Option<Grid>), Error> {
+        let (columns, mut records) = (crate::columns::map(&grid, vocabulary, options, is_first)?, grid.body()?);
+        let (schema, options, encoding) = (vocabulary.schema, options.clone(), Encoding::UTF_8);
+        let mut survey = Self { schema, options, grid, columns, rows: 0, encoding, end: None, form_rows: (0, 0) };
+        let mut next = None;
         while let Some(record) = records.read()? {
-            if !survey.grid.skips(&record) {
-                if is_header(&record, vocabulary) {
+            if survey.grid.skips(&record) {
+                continue;
+            }
+            if is_header(&record, vocabulary) {
+                if schema.purpose == Purpose::Storing {
                     return Err(Error::SecondHeader { row: record.number });
                 }
-                survey.add(&record);
-                survey.hidden_rows(&record).iter().for_each(|hidden| survey.add(hidden));
+                survey.end = Some(record.number);
+                next = Some(survey.grid.below(record, vocabulary)?);
+                break;
             }
+            if survey.is_form_row(&record) {
+                let (count, first) = survey.form_rows;
+                survey.form_rows = (count + 1, if count == 0 { record.number } else { first });
+                continue;
+            }
+            survey.add(&record);
+            survey.hidden_rows(&record).iter().for_each(|hidden| survey.add(hidden));
         }
         survey.encoding = records.encoding();
         if schema.purpose == Purpose::Storing {
             survey.refuse_doubt()?;
         }
-        Ok(survey)
+        Ok((survey, next))
     }
 
     fn add(&mut self, record: &Record) {
         self.rows += 1;
-        self.unended = (!record.ended).then_some(record.number);
         if !self.has_right_width(record) {
             return;
         }
-        self.columns.extend((self.columns.len()..record.cells.len()).map(|at| Column::new(at, "", &self.options)));
+        let further = self.columns.len()..record.cells.len();
+        self.columns.extend(further.map(|at| Column::new(at, "", &self.options, self.grid.epoch)));
         for (column, text) in self.columns.iter_mut().zip(&record.cells) {
             column.filled += u64::from(!cell::trim(text).is_empty());
             match column.field(&self.schema) {
                 Some(field) if field.kind.is_date() => {
-                    for value in cell::values(text, field) {
+                    for value in cell::values(&column.text(text, &record.cells), field) {
                         column.dates.add(record.number, &value, field.kind, &self.options);
                     }
                 }
@@ -126,12 +146,8 @@ impl Survey {
 
     pub(crate) fn warnings(&self) -> Vec<String> {
         let mut warnings = Vec::new();
-        if !self.grid.other_sheets.is_empty() {
-            let sheets = listed(&self.grid.other_sheets);
-            warnings.push(format!("sheets not read, since no table was recognised on them: {sheets}; see --sheet"));
-        }
-        if let Some(row) = self.unended {
-            warnings.push(format!("row {row}: the last row has no line end, so the file may be cut short"));
+        if let (count @ 1.., first) = self.form_rows {
+            warnings.push(format!("rows skipped as headings or unused lines of a form: {count}, from row {first}"));
         }
         for column in &self.columns {
             let mut warn = |text: &str| warnings.push(format!("column `{}`: {text}", column.label));
@@ -142,7 +158,7 @@ impl Survey {
                 warn("the order of day and month is ambiguous, so each reading is screened; see --date-order");
             }
             if column.dates.has_serials {
-                warn("numbers of five digits are read as spreadsheet dates (25570 is 1970-01-02)");
+                warn("numbers of five digits are read as spreadsheet dates");
             }
             if column.dates.looks_swapped() {
                 warn("a spreadsheet converted only some dates and may have swapped their day and month; check them");
@@ -154,11 +170,13 @@ impl Survey {
 
 /// Whether a row below the header consists mostly of headers, one of them for a name.
 fn is_header(record: &Record, vocabulary: &Vocabulary) -> bool {
-    if record.cells.len() < 2 || record.cells.iter().any(|cell| cell.bytes().any(|byte| byte.is_ascii_digit())) {
+    let has_digits = |cell: &String| crate::phrase::unnumbered(cell).bytes().any(|byte| byte.is_ascii_digit());
+    let is_value = |cell: &String| !cell.is_empty() && !cell.contains(char::is_alphabetic) && cell != "#";
+    if record.cells.len() < 2 || record.cells.iter().any(|cell| is_value(cell) || has_digits(cell)) {
         return false;
     }
     let found = record.cells.iter().filter_map(|cell| vocabulary.recognise(cell));
     let kinds: Vec<Kind> =
         found.filter(|it| it.0 < Certainty::Vague).map(|it| vocabulary.schema.fields[it.1].kind).collect();
-    kinds.len() > 1 && 2 * kinds.len() > filled(record) && kinds.iter().any(|kind| kind.is_name())
+    kinds.len() > 1 && (kinds.len() > 3 || 2 * kinds.len() > filled(record)) && kinds.iter().any(|kind| kind.is_name())
 }

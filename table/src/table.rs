@@ -1,66 +1,137 @@
 //! A table that is being read, row by row.
 
+use crate::error::listed;
 use crate::grid::Grid;
-use crate::header::Vocabulary;
+use crate::header::{Vocabulary, key};
+use crate::limits::TABLES_MAX;
 use crate::survey::Survey;
-use crate::{ColumnReport, Error, Input, Kind, Options, ProblemKind, Record, Records, Row, Schema};
+use crate::{ColumnReport, Error, Input, Kind, Options, ProblemKind, Record, Records, Row, Schema, sheets, workbook};
 
 /// Yields every row that holds something, whether or not it can be used.
+///
+/// For screening, a file may hold several tables, on sheets of their own or one below the other. They are read as one.
 pub struct Table {
-    survey: Survey,
+    /// At least one.
+    parts: Vec<Part>,
+    /// The columns of all parts.
+    headers: Vec<String>,
+    /// Sheets that hold something and are not read.
+    other_sheets: Vec<String>,
+    has_several_sheets: bool,
+    /// The part that `records` reads.
+    current: usize,
     records: Records<Input>,
     /// Rows that a cell of the last row swallowed.
     hidden: std::vec::IntoIter<Record>,
 }
 
+struct Part {
+    survey: Survey,
+    /// For each of its columns, the position among the columns of all parts.
+    places: Vec<usize>,
+}
+
 impl Table {
-    /// Finds the table in the input and reads it once, so that a refusal comes before the first row.
+    /// Finds the tables in the input and reads them once, so that a refusal comes before the first row.
     pub fn open(input: &Input, schema: Schema, options: &Options) -> Result<Self, Error> {
         let vocabulary = Vocabulary::new(schema, options)?;
-        let survey = Survey::take(Grid::locate(input, &vocabulary, options)?, &vocabulary, options)?;
-        Ok(Self { records: survey.grid.body()?, survey, hidden: Vec::new().into_iter() })
+        let (grids, other_sheets) = match workbook::sheets(input, options.sheet.as_deref())? {
+            Some(sheets) => sheets::tables(sheets, &vocabulary, options)?,
+            None => (vec![Grid::locate(input, &vocabulary, options)?], Vec::new()),
+        };
+        let (has_several_sheets, mut parts, mut headers) = (grids.len() > 1, Vec::new(), Vec::new());
+        for grid in grids {
+            let mut next = Some(grid);
+            while let Some(grid) = next {
+                if parts.len() == TABLES_MAX {
+                    return Err(Error::TooLarge { what: "the file", limit: format!("{TABLES_MAX} tables") });
+                }
+                let survey;
+                (survey, next) = Survey::take(grid, &vocabulary, options, parts.is_empty())?;
+                parts.push(Part { places: places(&survey, &mut headers), survey });
+            }
+        }
+        // A position would mean another column in another table.
+        let mut selectors = options.columns.iter().map(|(selector, _)| selector).chain(&options.ignored);
+        let is_unlike_first = |part: &&Part| part.places.iter().enumerate().any(|(at, place)| at != *place);
+        if let Some(part) = parts.iter().find(is_unlike_first).filter(|_| selectors.any(|it| it.starts_with('#'))) {
+            let sheets = listed(parts.iter().filter_map(|part| part.survey.grid.sheet.as_ref()));
+            let row = part.survey.grid.header.number;
+            return Err(if has_several_sheets { Error::SeveralSheets(sheets) } else { Error::SecondHeader { row } });
+        }
+        let records = parts.first().ok_or(Error::Empty)?.survey.grid.body()?;
+        Ok(Self { parts, headers, other_sheets, has_several_sheets, current: 0, records, hidden: Default::default() })
     }
 
-    /// How the columns were understood.
+    fn surveys(&self) -> impl Iterator<Item = &Survey> {
+        self.parts.iter().map(|part| &part.survey)
+    }
+
+    /// How the columns were understood. The sheet and the header row are those of the first table.
     pub fn columns(&self) -> ColumnReport {
-        self.survey.report()
+        let joined = self.surveys().map(Survey::report).reduce(|mut all, mut more| {
+            more.used.retain(|column| !all.used.contains(column));
+            more.unused.retain(|column| !all.unused.contains(column));
+            all.used.extend(more.used);
+            all.unused.extend(more.unused);
+            all
+        });
+        joined.unwrap_or_default()
     }
 
     /// Warnings about the file and its columns. Those about a row come with the row.
     pub fn warnings(&self) -> Vec<String> {
-        self.survey.warnings()
+        let mut warnings = Vec::new();
+        if self.has_several_sheets {
+            let mut sheets = Vec::from_iter(self.surveys().filter_map(|survey| survey.grid.sheet.as_ref()));
+            sheets.dedup();
+            warnings.push(format!("several sheets are read: {}", listed(sheets)));
+        }
+        if !self.other_sheets.is_empty() {
+            let sheets = listed(&self.other_sheets);
+            warnings.push(format!("sheets not read, since no table was recognised on them: {sheets}; see --sheet"));
+        }
+        for survey in self.surveys() {
+            let sheet = self.sheet_of(survey).map(|sheet| format!("sheet `{sheet}`: ")).unwrap_or_default();
+            warnings.extend(survey.warnings().into_iter().map(|warning| format!("{sheet}{warning}")));
+        }
+        warnings
+    }
+
+    fn sheet_of(&self, survey: &Survey) -> Option<String> {
+        survey.grid.sheet.clone().filter(|_| self.has_several_sheets)
     }
 
     /// The header of each column as written; empty where it has none.
     pub fn headers(&self) -> Vec<String> {
-        let mut headers = self.survey.grid.header.cells.clone();
-        headers.resize(self.survey.columns.len(), String::new());
-        headers
+        self.headers.clone()
     }
 
     /// Whether a column holds a field. The parts of a name count as the name.
     pub fn has(&self, name: &str) -> bool {
-        let Survey { schema, columns, .. } = &self.survey;
-        let is_name = schema.position(Kind::Name).is_some_and(|at| schema.fields[at].name == name);
-        let mut fields = columns.iter().filter_map(|column| column.field(schema));
-        fields.any(|field| field.name == name || (is_name && field.kind.is_name_part()))
+        self.surveys().any(|Survey { schema, columns, .. }| {
+            let is_name = schema.position(Kind::Name).is_some_and(|at| schema.fields[at].name == name);
+            let mut fields = columns.iter().filter_map(|column| column.field(schema));
+            fields.any(|field| field.name == name || (is_name && field.kind.is_name_part()))
+        })
     }
 
     /// The number of rows that will be yielded in all.
     pub fn row_count(&self) -> u64 {
-        self.survey.rows
+        self.surveys().map(|survey| survey.rows).sum()
     }
 
     /// The field of the last column, and the number of rows in which that column is empty.
     pub fn last_column(&self) -> Option<(&'static str, u64)> {
-        let column = self.survey.columns.last()?;
-        Some((column.field(&self.survey.schema)?.name, self.survey.rows - column.filled))
+        let survey = self.surveys().last()?;
+        let column = survey.columns.last()?;
+        Some((column.field(&survey.schema)?.name, survey.rows - column.filled))
     }
 
     /// The next row; none at the end.
     pub fn read(&mut self) -> Result<Option<Row>, Error> {
         if let Some(record) = self.hidden.next() {
-            let mut row = Row::read(record, &self.survey);
+            let mut row = self.row(record);
             row.report(
                 ProblemKind::Doubtful,
                 "row",
@@ -68,14 +139,47 @@ impl Table {
             );
             return Ok(Some(row));
         }
-        while let Some(record) = self.records.read()? {
-            if !self.survey.grid.skips(&record) {
-                self.hidden = self.survey.hidden_rows(&record).into_iter();
-                return Ok(Some(Row::read(record, &self.survey)));
+        loop {
+            let survey = &self.parts[self.current].survey;
+            match self.records.read()?.filter(|record| survey.end.is_none_or(|end| record.number < end)) {
+                Some(record) if survey.grid.skips(&record) || survey.is_form_row(&record) => {}
+                Some(record) => {
+                    self.hidden = survey.hidden_rows(&record).into_iter();
+                    return Ok(Some(self.row(record)));
+                }
+                None => {
+                    let Some(next) = self.parts.get(self.current + 1) else { return Ok(None) };
+                    (self.current, self.records) = (self.current + 1, next.survey.grid.body()?);
+                }
             }
         }
-        Ok(None)
     }
+
+    fn row(&self, record: Record) -> Row {
+        let Part { survey, places } = &self.parts[self.current];
+        let mut row = Row::read(record, survey);
+        row.sheet = self.sheet_of(survey);
+        if self.parts.len() > 1 {
+            let mut written = std::mem::replace(&mut row.cells, vec![String::new(); self.headers.len()]).into_iter();
+            places.iter().zip(written.by_ref()).for_each(|(place, cell)| row.cells[*place] = cell);
+            row.cells.extend(written);
+        }
+        row
+    }
+}
+
+/// Places the columns of a table among those of earlier ones, and adds the headers that are new.
+fn places(survey: &Survey, headers: &mut Vec<String>) -> Vec<usize> {
+    let mut free: std::collections::HashMap<String, Vec<usize>> = Default::default();
+    headers.iter().enumerate().rev().for_each(|(at, header)| free.entry(key(header)).or_default().push(at));
+    let place = |at: usize| {
+        let header = survey.grid.header.cells.get(at).cloned().unwrap_or_default();
+        free.get_mut(&key(&header)).and_then(Vec::pop).unwrap_or_else(|| {
+            headers.push(header);
+            headers.len() - 1
+        })
+    };
+    (0..survey.columns.len()).map(place).collect()
 }
 
 impl Iterator for Table {

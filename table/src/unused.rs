@@ -11,8 +11,11 @@ const OTHER_THINGS: &str = "flight|airline|carrier|airport|port|hotel|city|town|
 /// These say the same unless the header also speaks of a name or document: `Ticket no`, but `Name on ticket`.
 const BOOKKEEPING: &str = "ticket|booking|reservation|pnr|locator|order|invoice|ref|reference|row|line|seq|sequence|\
     case|record|remark|remarks|note|notes|comment|comments|bemerkung|reason|purpose|status|type|kind|category|title|\
-    salutation|rank|role|position|occupation|group|from|to|by|arrival|departure|date|time|age|state|region|residence|\
+    salutation|rank|rating|function|duty|transit|embarkation|disembarkation|role|position|occupation|group|from|to|by|arrival|departure|date|time|age|state|region|residence|\
     language|nationality|outcome|score|action|explanation|receipt|list|source|checked";
+/// A column with one of these words may name a second traveller.
+const COMPANIONS: &str = "accompanied|accompanying|companion|companions|escort|escorted|spouse|partner|guardian|parent|\
+    children|infant|infants|dependant|dependants|dependent|dependents|driver|with";
 const NAMES: [&str; 7] = ["name", "alias", "nombre", "apellido", "naam", "namn", "navn"];
 const DOCUMENTS: &str = "passport|document|doc|visa|permit|licence|license|plate|registration|mrz|ssn|identity|card";
 /// Whole values that are not names.
@@ -59,7 +62,7 @@ impl Looks {
             }
             Some(Suspicion::BirthDate) => false,
             Some(Suspicion::Name) => has(OTHER_THINGS) && !has("and|passenger|traveller|traveler|guest|surname"),
-            None if has("and") || (has("id") && has("state|residence|country")) => false,
+            None if has("and") || has(COMPANIONS) || (has("id") && has("state|residence|country")) => false,
             None => has(OTHER_THINGS) || has(BOOKKEEPING),
         };
         let may_count = words.last().is_some_and(|word| among("id|key|index", word));
@@ -75,7 +78,7 @@ impl Looks {
         self.values += 1;
         self.names += u64::from(is_name(text));
         self.numbers += u64::from(self.fits(Suspicion::Number, text));
-        self.old_dates += u64::from(date::is_last_century(text));
+        self.old_dates += u64::from(date::is_before(text, 2000));
         self.successors += u64::from(digits(text).zip(digits(&self.previous)).is_some_and(|(a, b)| a.abs_diff(b) == 1));
         self.repeats += u64::from(text == self.previous);
         self.previous = text.chars().take(64).collect();
@@ -107,9 +110,15 @@ impl Looks {
     }
 }
 
+/// Whether a part of a header speaks of something besides a traveller's name, birth date or number.
+pub(crate) fn is_about_more(text: &str) -> bool {
+    let lists = [OTHER_THINGS, BOOKKEEPING, COMPANIONS, "ship|vessel|company|kin|father|mother|maiden|contact"];
+    words(text).iter().any(|word| lists.iter().any(|list| among(list, word)))
+}
+
 /// Whether the text could be a name, in any case or script. Codes such as `LHR` and evident remarks are not names.
 /// Doubtful text counts as a name, because a missed name could let its row be reported clear.
-fn is_name(text: &str) -> bool {
+pub(crate) fn is_name(text: &str) -> bool {
     let is_letter = |c: char| c.is_alphabetic() || c == char::REPLACEMENT_CHARACTER;
     let words: Vec<&str> = text
         .split(|c: char| c.is_whitespace() || ",/;".contains(c))

@@ -83,6 +83,7 @@ impl Travellers {
         self.number += 1;
         self.ends_in_quotes |= row.fault == Some(RowFault::OpenQuote);
         let mut traveller = Traveller { number: self.number, file_row: row.number, ..Traveller::default() };
+        traveller.notes.extend(row.sheet.iter().map(|sheet| format!("on sheet `{sheet}`")));
         let holds_rows = row.problems.iter().find(|problem| matches!(problem.kind, ProblemKind::HoldsRows { .. }));
         traveller.warning = holds_rows.map(|problem| format!("row {} of the file: {problem}", row.number));
         match row.fault {

@@ -33,7 +33,7 @@ const STREAMS_MAX: usize = model::limits::USER_STREAMS_MAX / 2;
 #[derive(Debug, clap::Args)]
 #[command(after_help = HELP)]
 pub struct Args {
-    /// The travellers: xlsx or CSV with a header. Up to 16 GiB; 1 GiB for a pipe or an unpacked workbook.
+    /// The travellers: a workbook or CSV with a header. Up to 16 GiB; 1 GiB for a pipe or an unpacked workbook.
     #[arg(long = "in", value_name = "FILE")]
     pub input: PathBuf,
     /// Write the answers as one JSON object per line; an interrupted run resumes from this file.

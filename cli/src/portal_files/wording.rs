@@ -39,6 +39,7 @@ pub fn refusal(error: Error) -> FileError {
         Error::UnknownColumns { headers, .. } => format!("choose a field for each of these columns, or ignore it: {headers}"),
         Error::NoSuchColumn { asked, .. } => format!("the header has no column {asked}; check the header row"),
         Error::NoSuchField { asked, .. } => format!("`{asked}` is not a field of this kind of file; choose another"),
+        Error::UnreadSheet { sheet, row } => format!("sheet `{sheet}`, row {row} seems to hold a person, but the sheet has no header that is recognised; add a header, delete the sheet, or choose one sheet"),
         Error::HalfNames => "the file has only given names or only family names; choose the other column, or read this one as the full name".into(),
         Error::Empty | Error::NotATable(_) | Error::HeaderTooLong { .. } | Error::Workbook(_) | Error::NoSuchSheet { .. } | Error::SeveralSheets(_) => format!("the file {error}"),
         error => error.to_string(),

@@ -3,7 +3,8 @@
 use super::workbooks::{pack, sample, unpack};
 use super::*;
 
-const TEXTS: [&str; 3] = [
+const TEXTS: [&str; 4] = [
+    "CREW\n6. No,7. Name / Nom,Date of birth,,,Date and place of birth\n,,Day,Month,Year,\n1,Al & Bo Lee,2,1,1970,2 Jan 70 Oslo\n2,,,,,\nName,Passport\nCy,X1\n",
     "name,dob,document,remarks\r\n\"Lee, Ann\",1970-01-02,X1234567;5.3E+11,\"a\n\"\"b\"\"\"\r\nBo,2 Jan 70,N/A,\r\n",
     "Export\n\nSurname;First Name;Born;Document;Number;x\nMüller;Zoë;23.11.1985;Passport;0088;\"\n王;伟;31374;ID;1.0;\"\n",
     "name\tat\tstatus\tAlias 1\nAl\t1/31/2024 8:14 PM\tLost.\tA|B\n\t\t\t\n",
@@ -20,7 +21,7 @@ const PIECES: [&str; 16] =
     ["\"", ",", ";", "\n", "\r", "\t", " ", "0", "9", "99999999999", "-", ":", "é", "王", "\u{feff}", "\0"];
 
 /// Applies up to eight edits, each described by four bytes.
-fn mutated(valid: &[u8], script: &[u8]) -> Vec<u8> {
+pub fn mutated(valid: &[u8], script: &[u8]) -> Vec<u8> {
     let mut bytes = valid.to_vec();
     for edit in script.chunks_exact(4).take(1 + script.last().map_or(0, |last| usize::from(last % 8))) {
         let (at, argument) =
@@ -39,7 +40,7 @@ fn mutated(valid: &[u8], script: &[u8]) -> Vec<u8> {
 }
 
 /// A refusal, or exactly the announced rows in order; no message can steer a terminal.
-fn check(bytes: &[u8], choice: u8) {
+pub fn check(bytes: &[u8], choice: u8) {
     let purpose = if choice < 64 { Purpose::Storing } else { Purpose::Screening };
     let said = match open(bytes, purpose, &options()) {
         Err(error) => error.to_string(),
@@ -47,7 +48,7 @@ fn check(bytes: &[u8], choice: u8) {
             let (count, said) = (table.row_count(), table.columns().to_string() + &table.warnings().concat());
             let rows: Vec<Row> = table.map(Result::unwrap).collect();
             assert_eq!(rows.len() as u64, count);
-            assert!(rows.is_sorted_by_key(|row| row.number));
+            assert!(rows.chunk_by(|a, b| a.sheet == b.sheet).all(|rows| rows.is_sorted_by_key(|row| row.number)));
             said
         }
     };

@@ -38,10 +38,11 @@ fn an_unused_column_that_may_identify_somebody_is_a_problem_of_its_rows() {
         ("Name on ticket", ["Al Roe", "", ""], Some(Suspicion::Name)),
         ("Soyadı", ["Yılmaz", "Kaya", ""], Some(Suspicion::Name)),
         ("", ["王伟", "李娜", ""], Some(Suspicion::Name)),
+        ("Accompanied by", ["Al Roe", "", ""], Some(Suspicion::Name)),
         ("Paszport", ["XDA554433", "N7700011", ""], Some(Suspicion::Number)),
         ("Passport and country", ["XDA554433 Spain", "", ""], Some(Suspicion::Number)),
         ("Doğum", ["02.01.1970", "", ""], Some(Suspicion::BirthDate)),
-        ("ID no", ["T000101", "T000102", ""], Some(Suspicion::Number)),
+        ("Badge no", ["T000101", "T000102", ""], Some(Suspicion::Number)),
         ("State ID", ["D4410982", "", ""], Some(Suspicion::Number)),
         ("id", ["T000101", "T000102", "T000103"], None),
         ("Flight number", ["LH1234", "BA9876", ""], None),
@@ -84,7 +85,7 @@ fn a_refusal_names_the_cause_and_no_value() {
         (b"name,Name\n", "twice"),
         (b"name,dob,\"x\nSecret,1970,\"\n", "stray quote"),
         (b"name,dob\nSecret,02/01/1970\n", "--date-order"),
-        (b"\xd0\xcf\x11\xe0", "password-protected"),
+        (b"\xd0\xcf\x11\xe0", "damaged workbook"),
         (b"PK\x03\x04", "damaged workbook"),
     ] {
         let refusal = refusal(text);

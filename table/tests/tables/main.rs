@@ -3,8 +3,10 @@
 #![allow(clippy::unwrap_used, reason = "a test that cannot go on panics")]
 
 mod dialects;
+mod forms;
 mod fuzz;
 mod layout;
+mod old_workbooks;
 mod records;
 mod values;
 mod workbooks;

@@ -64,7 +64,39 @@ fn a_formula_without_a_result_is_not_an_empty_cell() {
 }
 
 #[test]
-fn of_two_tables_one_must_be_chosen() {
+fn a_formula_whose_result_is_zero_has_none() {
+    for formula in ["<f>A1</f><v>0</v>", "<f>A1</f><v>0.0</v>"] {
+        let row = screening(edited("<v>533401372991</v>", formula)).read().unwrap().unwrap();
+        assert!(row.problems[0].reason.contains("formula without a result"));
+    }
+    assert_eq!(screening("name,dob\n0,1970\n").read().unwrap().unwrap().problems[0].kind, ProblemKind::Unreadable);
+}
+
+#[test]
+fn numbers_are_read_as_their_format_shows_them() {
+    let mut workbook = Workbook::new();
+    let sheet = workbook.add_worksheet().write(0, 0, "Passport").unwrap();
+    for (row, code) in (1..).zip(["000000000", "000000000", "\"P\"00\\-0000", "#,##0.00", "General", "000"]) {
+        sheet.write_with_format(row, 0, 1_234_567, &Format::new().set_num_format(code)).unwrap();
+    }
+    let numbers = column(screening(workbook.save_to_buffer().unwrap()), "document");
+    assert_eq!(numbers, ["001234567", "001234567", "P123-4567", "1234567", "1234567", "1234567"]);
+}
+
+#[test]
+fn a_day_count_follows_the_system_of_its_workbook() {
+    let mut workbook = Workbook::new();
+    workbook.add_worksheet().write_row(0, 0, ["Name", "DOB"]).unwrap().write_row(1, 0, ["Al", "24108"]).unwrap();
+    let mut parts = unpack(&workbook.save_to_buffer().unwrap());
+    assert_eq!(column(screening(pack(&parts)), "dob"), ["1966-01-01"]);
+    for (_, bytes) in &mut parts {
+        *bytes = String::from_utf8_lossy(bytes).replace("<workbookPr", "<workbookPr date1904=\"1\"").into_bytes();
+    }
+    assert_eq!(column(screening(pack(&parts)), "dob"), ["1970-01-02"]);
+}
+
+#[test]
+fn of_two_tables_one_must_be_chosen_for_storing() {
     let mut workbook = sample();
     workbook.add_worksheet().set_name("Crew").unwrap().write_column(0, 0, ["Name", "Cy Roe"]).unwrap();
     let bytes = workbook.save_to_buffer().unwrap();

@@ -85,8 +85,9 @@ pub fn read(bytes: &[u8], options: &TableOptions) -> Result<List, ListError> {
             warnings.push("passenger_ref: an earlier row has the same one, so it is left out".into());
             traveller.reference.clear();
         }
+        let sheet = row.sheet.as_ref().map(|sheet| format!("sheet `{sheet}`, ")).unwrap_or_default();
         for text in warnings.iter_mut().chain(&mut traveller.problems) {
-            text.insert_str(0, &format!("row {}: ", row.number));
+            text.insert_str(0, &format!("{sheet}row {}: ", row.number));
         }
         list.warnings.extend(warnings);
         list.travellers.push((row.number, traveller));
@@ -157,6 +158,7 @@ fn birth_date(row: &Row, problems: &mut Vec<String>) -> String {
 fn role(row: &Row, warnings: &mut Vec<String>) -> String {
     let role = first(row, "role");
     match role.as_str() {
+        "" if row.sheet.as_ref().is_some_and(|sheet| table::keyword(sheet).starts_with("crew")) => "crew".into(),
         "" | "passenger" | "crew" | "transit-passenger" | "transit-crew" => role,
         "p" | "pax" | "guest" => "passenger".into(),
         "c" | "driver" | "master" | "captain" => "crew".into(),
@@ -180,7 +182,7 @@ fn documents(row: &Row, problems: &mut Vec<String>, warnings: &mut Vec<String>) 
         }
         let kind = first(row, "document_kind");
         let kind = match kind.as_str() {
-            "p" => "passport",
+            "p" | "pp" | "passport-number" => "passport",
             "v" => "visa",
             "edl" | "enhanced-license" | "enhanced-drivers-license" => "enhanced-licence",
             known @ ("" | "passport" | "visa" | "residence-permit" | "enhanced-licence" | "tribal-card"

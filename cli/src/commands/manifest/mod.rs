@@ -2,7 +2,7 @@
 
 mod check;
 mod flights;
-mod list;
+pub(crate) mod list;
 #[cfg(test)]
 mod manifest_test;
 mod quarantine;

@@ -11,7 +11,7 @@ pub enum Format {
     OfacSdn,
     /// The consolidated list of the United Nations Security Council, XML.
     UnXml,
-    /// Your own table: delimited text or xlsx.
+    /// Your own table: delimited text, xlsx, xls or ods.
     Csv,
     /// One JSON object a line with the same fields.
     Ndjson,
@@ -83,7 +83,9 @@ impl Format {
     }
 }
 
-/// Recognises the format of a file or directory from its content. Never returns [`Format::Auto`].
+/// Recognises the format of a file or directory from its content, also inside a gzip or zip file.
+///
+/// Returns [`Format::Auto`] for the lists that have no code: Australia's, Canada's, Switzerland's and OpenSanctions' simple CSV.
 pub fn detect(path: &Path) -> Result<Format, ImportError> {
     published::recognise(path)
 }

@@ -4,7 +4,7 @@
 //! A bad row never stops the rest. What makes the rest doubtful (a file that is cut short, changes while it is read or
 //! names no entry, XML that does not close, entity declarations) is an `ImportError` and ends the stream: whoever imports
 //! must then remove nothing, since entries that were not read are not entries that are gone.
-//! Memory is bounded by `limits::IMPORT_ENTRY_BYTES_MAX` for an entry, and by a few bytes an entry for its reference.
+//! An entry is bounded by `limits::IMPORT_ENTRY_BYTES_MAX`. References and related entities move to temporary files.
 
 pub mod batches;
 pub mod csv;
@@ -21,12 +21,14 @@ mod ofac_numbers;
 mod ofac_remarks;
 mod ofac_terms;
 mod options;
+mod packed;
 mod prose;
 mod published;
 mod reader;
 mod references;
 pub(crate) mod schemas;
 mod source;
+mod spill;
 pub mod un;
 mod un_document;
 mod un_entry;
@@ -56,6 +58,7 @@ pub use findings::Findings;
 pub use format::{Format, detect};
 pub(crate) use options::mapping;
 pub use options::{ReadOptions, TableOptions};
+pub(crate) use packed::lower_temporary_bytes_max;
 pub use reader::{
     Reader, open, open_crossings, open_crossings_with, open_documents, open_documents_with, open_subjects,
     open_subjects_with, open_with,

@@ -19,7 +19,7 @@ pub struct TableOptions {
     /// How to read dates such as 02/01/1970: dmy, mdy or ymd [default: as the whole column shows]
     #[arg(long, value_name = "ORDER", help_heading = HEADING)]
     pub date_order: Option<table::DateOrder>,
-    /// The sheet of a workbook, by name or position [default: the only one with a table]
+    /// The sheet of a workbook, by name or position [default: all when screening, else the only one with a table]
     #[arg(long, value_name = "SHEET", help_heading = HEADING)]
     pub sheet: Option<String>,
     /// The encoding of a text file, such as windows-1251 [default: UTF-8, UTF-16 or Windows-1252, by content]

@@ -1,11 +1,9 @@
 //! One reader over all formats: opens, yields items, refuses a reference that comes twice, tells how far it is.
 
-use std::collections::HashSet;
 use std::io::BufRead;
 use std::path::Path;
 
 use client::v1;
-use model::ids::RecordId;
 use model::lookout::Lookout;
 use model::travel_document::TravelDocument;
 
@@ -13,6 +11,7 @@ use super::csv::Csv;
 use super::fields::Listed;
 use super::ndjson::Ndjson;
 use super::source::Opening;
+use super::spill::Spill;
 use super::{Fault, Findings, Format, ImportError, Item, ReadOptions, TableOptions, detect, published};
 
 /// A list of one format, item by item.
@@ -40,8 +39,8 @@ pub struct Reader<C = Lookout> {
     opening: Opening,
     read: u64,
     done: bool,
-    /// Hashes of the references so far; only asked whether they hold one, so their order does not matter.
-    seen: HashSet<RecordId>,
+    /// The references so far.
+    seen: Spill<()>,
     findings: Findings,
 }
 
@@ -113,7 +112,7 @@ impl<C> Reader<C> {
         if format != Format::Csv && options.table != TableOptions::default() {
             findings.warn(vec![format!("{}: the flags for tables do not apply to this format", entries.place().0)]);
         }
-        Self { format, entries, opening, read: 0, done: false, seen: HashSet::new(), findings }
+        Self { format, entries, opening, read: 0, done: false, seen: Spill::default(), findings }
     }
 
     /// What was noticed besides the entries; final once the iterator has ended.
@@ -163,15 +162,16 @@ impl<C> Reader<C> {
         self.opening.total
     }
 
-    fn once(&mut self, item: Item<C>) -> Item<C> {
-        let Item::Entry(entry) = &item else { return item };
-        if self.seen.insert(RecordId::of_source("", &entry.reference)) {
-            return item;
+    fn once(&mut self, item: Item<C>) -> std::io::Result<Item<C>> {
+        let Item::Entry(entry) = &item else { return Ok(item) };
+        let reference = super::spill::Key::from(entry.reference.as_str());
+        if !self.seen.contains(reference)? {
+            return self.seen.add(reference, &()).map(|()| item);
         }
         let column = self.format.reference_column();
         let fault = Fault::new(column, "is a duplicate within the list").of(&entry.reference);
         let (file, row) = self.place();
-        fault.at(&file, row)
+        Ok(fault.at(&file, row))
     }
 }
 
@@ -182,14 +182,17 @@ impl<C> Iterator for Reader<C> {
         if self.done {
             return None;
         }
-        let next = self.entries.next_item();
+        let next = self.entries.next_item().and_then(|item| {
+            let item = item.map(|item| self.once(item)).transpose();
+            item.map_err(|source| ImportError::Io { file: self.place().0, source })
+        });
         self.findings.warn(self.entries.take_warnings());
         match next {
             Ok(Some(item)) => {
                 // A rejected row of alt.csv or add.csv is no entry.
                 let (main, _) = self.place();
                 self.read += u64::from(!matches!(&item, Item::Rejected(rejected) if rejected.file != main));
-                Some(Ok(self.once(item)))
+                Some(Ok(item))
             }
             Ok(None) => {
                 self.done = true;

@@ -5,6 +5,7 @@
 
 use std::fs::File;
 use std::io::{self, BufReader, Read, Seek, SeekFrom};
+use std::os::unix::fs::FileExt;
 use std::path::Path;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -12,7 +13,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use sha2::{Digest, Sha256};
 use table::limits::FILE_BYTES_MAX;
 
-use super::ImportError;
+use super::{ImportError, packed};
 
 /// Bytes read so far, shared between a reader and whoever shows progress.
 #[derive(Debug, Clone, Default)]
@@ -32,8 +33,11 @@ impl Progress {
 #[derive(Debug)]
 pub(super) struct Counted {
     file: File,
-    /// Bytes before the end mark that are still to be read.
+    /// Bytes before the end mark, and those of them that are still to be read.
+    length: u64,
     left: u64,
+    /// How often the file is read.
+    passes: u64,
     size: u64,
     progress: Progress,
 }
@@ -48,9 +52,9 @@ impl Counted {
 impl Read for Counted {
     fn read(&mut self, buf: &mut [u8]) -> io::Result<usize> {
         let most = buf.len().min(usize::try_from(self.left).unwrap_or(usize::MAX));
-        let n = self.file.read(&mut buf[..most])?;
+        let n = self.file.read_at(&mut buf[..most], self.length - self.left)?;
         self.left -= n as u64;
-        self.progress.0.fetch_add(n as u64, Ordering::Relaxed);
+        self.progress.0.fetch_add(n as u64 / self.passes, Ordering::Relaxed);
         if n == 0 && !buf.is_empty() && (self.left > 0 || self.file.metadata()?.len() != self.size) {
             return Err(io::Error::other("changed while it was read; import it again when it is complete"));
         }
@@ -67,6 +71,17 @@ pub(super) struct Source {
     pub(super) length: u64,
     /// Whether it ends with the mark.
     pub(super) marked: bool,
+}
+
+impl Source {
+    /// The same file for a second pass.
+    pub(super) fn again(&mut self) -> Result<Self, ImportError> {
+        let (name, first) = (self.name.clone(), self.input.get_mut());
+        first.passes = 2;
+        let file = first.file.try_clone().map_err(|source| ImportError::Io { file: name.clone(), source })?;
+        let counted = Counted { file, left: first.length, progress: first.progress.clone(), ..*first };
+        Ok(Self { name, input: BufReader::with_capacity(64 * 1024, counted), ..*self })
+    }
 }
 
 /// The files of a list that were opened.
@@ -91,20 +106,18 @@ impl Opening {
             let reason = "is a pipe or a device, expected a file; write the list to a file and import that";
             return Err(fail(io::Error::new(io::ErrorKind::InvalidInput, reason)));
         }
-        let mut file = File::open(path).map_err(fail)?;
+        let mut file = File::open(path).and_then(|file| packed::unpacked(file, u64::MAX)).map_err(fail)?;
         let size = file.metadata().map_err(fail)?.len();
         if size > FILE_BYTES_MAX {
             let reason = format!("is larger than {} GiB; split it into several sources", FILE_BYTES_MAX >> 30);
             return Err(fail(io::Error::new(io::ErrorKind::FileTooLarge, reason)));
         }
         let length = unmarked(&mut file, size).map_err(fail)?;
-        let mut counted = Counted { file, left: length, size, progress: Progress::default() };
+        let mut counted = Counted { file, length, left: length, passes: 1, size, progress: Progress::default() };
         self.hash.update(length.to_be_bytes());
         self.hash.update(digest(&mut counted).map_err(fail)?);
-        let mut file = counted.file;
-        file.seek(SeekFrom::Start(0)).map_err(fail)?;
         self.total += length;
-        let counted = Counted { file, left: length, size, progress: self.progress.clone() };
+        let counted = Counted { left: length, progress: self.progress.clone(), ..counted };
         let name = path.file_name().unwrap_or(path.as_os_str()).to_string_lossy().into_owned();
         Ok(Source { name, input: BufReader::with_capacity(64 * 1024, counted), length, marked: length < size })
     }
@@ -135,6 +148,12 @@ fn digest(input: &mut Counted) -> io::Result<[u8; 32]> {
 
 /// The length of a file without its end mark; leaves the file at its start.
 fn unmarked(file: &mut File, size: u64) -> io::Result<u64> {
+    // In a workbook the byte is data.
+    let mut magic = [0; 4];
+    file.read_at(&mut magic, 0)?;
+    if [b"PK\x03\x04", b"\xd0\xcf\x11\xe0"].contains(&&magic) {
+        return Ok(size);
+    }
     // Old systems fill a block with marks; none has a larger one.
     const BLOCK: u64 = 256;
     let from = size.saturating_sub(BLOCK);

@@ -14,9 +14,12 @@ use super::{internal, unusable};
 const SHARED_MEMORY: &str = "/dev/shm";
 const NAME_BYTES_MAX: usize = 255;
 const UNPACKED_BYTES_MAX: u64 = 64 << 20;
+/// Of an unpacked list. OFAC's advanced XML has over 100 MB.
+const LIST_BYTES_MAX: u64 = 256 << 20;
 
-fn redirect_temporary_files() -> Result<(), FileError> {
+pub fn redirect_temporary_files() -> Result<(), FileError> {
     table::limits::lower_workbook_bytes_max(UNPACKED_BYTES_MAX);
+    crate::import::lower_temporary_bytes_max(LIST_BYTES_MAX);
     match tempfile::env::override_temp_dir(Path::new(SHARED_MEMORY)) {
         Err(other) if other != Path::new(SHARED_MEMORY) => Err(internal("temporary files cannot be kept in memory")),
         _ => Ok(()),

@@ -17,6 +17,26 @@ pub fn month_first(text: &str) -> Option<BirthDate> {
     read(text, true)
 }
 
+/// Rewrites `Approximately 1988`, `Between 1958 and 1963` and `July 5, 1960` as the other lists write them.
+pub fn plain(text: &str) -> String {
+    let lower = text.to_lowercase().replace(',', " ");
+    let mut words: Vec<&str> = lower.split_whitespace().filter(|word| !matches!(*word, "between" | "from")).collect();
+    let is_range = lower.contains("between");
+    for word in &mut words {
+        match *word {
+            "approximately" | "approx." | "approx" | "around" | "about" | "c." => *word = "circa",
+            "and" if is_range => *word = "to",
+            _ => {}
+        }
+    }
+    if let [month, day, _] = &mut words[..]
+        && prose::month(month).is_some()
+    {
+        std::mem::swap(month, day);
+    }
+    words.join(" ")
+}
+
 fn read(text: &str, month_first: bool) -> Option<BirthDate> {
     let bare = text.strip_prefix("circa ").unwrap_or(text);
     let circa = bare != text;

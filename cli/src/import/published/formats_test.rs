@@ -45,9 +45,11 @@ fn a_file_cut_short_is_an_error() {
         for at in
             (1..text.len() - 1).step_by(13).filter(|at| name.ends_with("xml") || !text[at - 1..=*at].contains(&b'\n'))
         {
-            let outcome =
-                with_file(&text[..at], |path| crate::import::open(*format, path)?.collect::<Result<Vec<_>, _>>());
-            assert!(outcome.is_err(), "{name} cut at {at}");
+            let is_noticed = with_file(&text[..at], |path| {
+                let Ok(mut list) = crate::import::open(*format, path) else { return true };
+                list.by_ref().any(|item| item.is_err()) || list.findings().incomplete.is_some()
+            });
+            assert!(is_noticed, "{name} cut at {at}");
         }
     }
     for (format, text, cause) in [

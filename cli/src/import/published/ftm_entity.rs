@@ -21,7 +21,7 @@ pub fn subject(schema: &str) -> Option<SubjectKind> {
 }
 
 /// Adds the party's own entity, or a document, sanction or address of the party.
-pub fn read(party: &mut Party, entity: &Value, address_country: &dyn Fn(&str) -> Option<String>) {
+pub fn read(party: &mut Party, entity: &Value) {
     let properties = &entity["properties"];
     match text(&entity["schema"]).as_str() {
         "Passport" => document(party, DocumentKind::Passport, properties),
@@ -44,10 +44,7 @@ pub fn read(party: &mut Party, entity: &Value, address_country: &dyn Fn(&str) ->
                 texts(values).for_each(|value| property(party, name, &value));
                 // Nested exports embed related entities. An embedded party is somebody else.
                 let embedded = |value: &&Value| value.is_object() && subject(&text(&value["schema"])).is_none();
-                elements(values).iter().filter(embedded).for_each(|entity| read(party, entity, address_country));
-            }
-            for country in texts(&properties["addressEntity"]).filter_map(|id| address_country(&id)) {
-                party.country(CountryRole::Address, &country);
+                elements(values).iter().filter(embedded).for_each(|entity| read(party, entity));
             }
         }
         _ => {}

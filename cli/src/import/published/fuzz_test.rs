@@ -12,8 +12,8 @@ const TOKENS: &str = "(~)~;~,~\"~\n~ ~/~-~:~<a>~<a/>~&#1;~\\u0000~[~{~null~é~İ
     ~ passport no.~SSN ~123-45-6789~IMO ~circa ~-0- ~\u{1a}";
 
 /// Applies up to eight edits of four bytes each: an operation, a position and an argument.
-fn mutated(seed: &str, script: &[u8]) -> Vec<u8> {
-    let mut bytes = seed.as_bytes().to_vec();
+fn mutated(seed: impl AsRef<[u8]>, script: &[u8]) -> Vec<u8> {
+    let mut bytes = seed.as_ref().to_vec();
     for edit in script.chunks_exact(4).take(1 + script.len() % 8) {
         let at = usize::from(u16::from_le_bytes([edit[1], edit[2]])) % (bytes.len() + 1);
         let argument = usize::from(edit[3]);
@@ -37,7 +37,7 @@ fn check(format: Format, path: &Path) {
     let Ok(list) = read(format, path) else { return };
     list.entries.iter().for_each(|entry| entry.content.validate().expect("a valid lookout"));
     for rejection in &list.rejections {
-        let essential = [format.reference_column(), "type", "schema", "FIRST_NAME"];
+        let essential = [format.reference_column(), "Reference", "type", "schema", "FIRST_NAME"];
         let justified = rejection.column.as_deref().is_none_or(|column| essential.contains(&column))
             || ["needs a name", "is not UTF-8"].iter().any(|reason| rejection.reason.contains(reason));
         assert!(justified, "{rejection:?}");
@@ -69,6 +69,23 @@ targets! {
     us_csl_csv: UsCslCsv, "us-csl.csv";
     ftm_jsonl: FtmJsonl, "ftm.jsonl";
     senzing_jsonl: SenzingJsonl, "senzing.jsonl";
+}
+
+/// The lists that are recognised by content, plain or packed, with the edits before or after packing.
+#[test]
+fn further_and_packed() {
+    let seeds = ["australia.csv", "canada.xml", "switzerland.xml", "simple.csv"].map(fixture);
+    bolero::check!().for_each(|script: &[u8]| {
+        let [seed, packing, script @ ..] = script else { return };
+        let seed = &seeds[usize::from(*seed) % seeds.len()];
+        let bytes = match packing % 8 {
+            0 => mutated(gzip(seed.as_bytes()), script),
+            1 => mutated(zip(&[("list", seed.as_bytes())]), script),
+            2 => gzip(&mutated(seed, script)),
+            _ => mutated(seed, script),
+        };
+        with_file(bytes, |path| check(Format::Auto, path));
+    });
 }
 
 #[test]

@@ -6,7 +6,7 @@ use super::party::Party;
 use crate::import::reader::Entries;
 use crate::import::source::Source;
 use crate::import::xml::{Node, Trees};
-use crate::import::{Fault, Format, ImportError, Item};
+use crate::import::{Fault, Findings, Format, ImportError, Item};
 
 /// A row number and what the row holds. In XML the row is the number of the entry.
 pub type Parsed = (u64, Result<Party, Fault>);
@@ -32,6 +32,8 @@ pub struct List {
     pub parties: Parties,
     pub row: u64,
     pub warnings: Vec<String>,
+    /// Why the file may be cut short.
+    pub incomplete: Option<String>,
 }
 
 impl Entries<Lookout> for List {
@@ -48,5 +50,9 @@ impl Entries<Lookout> for List {
 
     fn take_warnings(&mut self) -> Vec<String> {
         std::mem::take(&mut self.warnings)
+    }
+
+    fn describe(&self, findings: &mut Findings) {
+        findings.incomplete = findings.incomplete.take().or_else(|| self.incomplete.clone());
     }
 }

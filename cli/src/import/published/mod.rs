@@ -1,9 +1,12 @@
 //! Readers of published sanctions lists. Each fills a `Party`, which turns what a lookout cannot hold into warnings.
 
+mod australia;
+mod canada;
 mod dates;
 mod eu;
 mod ftm;
 mod ftm_entity;
+mod further;
 mod joined;
 mod json_lines;
 mod limits;
@@ -17,14 +20,18 @@ pub(super) mod party;
 mod recognise;
 mod record;
 mod senzing;
+mod simple_csv;
 mod source_name;
 pub(super) mod spellings;
+mod switzerland;
 pub(super) mod tabular;
 mod uk;
 mod us_csl;
 
 #[cfg(test)]
 mod formats_test;
+#[cfg(test)]
+mod further_test;
 #[cfg(test)]
 mod fuzz_test;
 #[cfg(test)]
@@ -45,7 +52,7 @@ pub(super) use list::{Parties, from_xml};
 pub(super) use recognise::recognise;
 pub(super) use source_name::source_name;
 
-/// Opens a list in any format but `Auto`, `Csv` and `Ndjson`.
+/// Opens a list in any format but `Csv` and `Ndjson`. `Auto` stands for the lists that have no code.
 pub(super) fn open(
     format: Format,
     path: &Path,
@@ -56,22 +63,30 @@ pub(super) fn open(
     }
     let source = opening.open(path)?;
     let file = source.name.clone();
-    let mut warnings = Vec::new();
+    let (mut warnings, mut incomplete) = (Vec::new(), None);
+    if format == Format::UkOfsiCsv {
+        warnings
+            .push(format!("{file}: OFSI closed this list on 28 January 2026; import the UK Sanctions List instead"));
+    }
+    let mut joined = |source, layout| tabular::open(source, layout, &mut warnings, &mut incomplete);
     let parties = match format {
         Format::UnXml => un::open(source),
         Format::OfacXml => ofac_classic::open(source, ofac_classic::is_non_sdn(path)),
         Format::OfacAdvancedXml => ofac_advanced::open(source)?,
         Format::EuXml => eu::open_xml(source),
-        Format::EuCsv => tabular::open(source, &eu::LAYOUT, &mut warnings)?,
+        Format::EuCsv => joined(source, &eu::LAYOUT)?,
         Format::UkSanctionsListXml => uk::open_xml(source),
-        Format::UkSanctionsListCsv => tabular::open(source, &uk::SANCTIONS_LIST, &mut warnings)?,
-        Format::UkOfsiCsv => tabular::open(source, &uk::OFSI, &mut warnings)?,
-        Format::UsCslCsv => tabular::open(source, &us_csl::LAYOUT, &mut warnings)?,
-        Format::FtmJsonl => ftm::open(source, opening.open(path)?, &mut warnings)?,
+        Format::UkSanctionsListCsv => joined(source, &uk::SANCTIONS_LIST)?,
+        Format::UkOfsiCsv => joined(source, &uk::OFSI)?,
+        Format::UsCslCsv => joined(source, &us_csl::LAYOUT)?,
+        Format::FtmJsonl => ftm::open(source, &mut warnings)?,
         Format::SenzingJsonl => senzing::open(source),
         Format::OfacSdn | Format::Auto | Format::Csv | Format::Ndjson => {
-            return Err(ImportError::NotThisFormat { file, reason: "is not a published list; set --format".into() });
+            let reason = "is not a published list; set --format".into();
+            let further =
+                further::Further::of(path).ok_or(ImportError::NotThisFormat { file: file.clone(), reason })?;
+            further.open(source, &mut warnings)?
         }
     };
-    Ok(Box::new(list::List { format, file, parties, row: 0, warnings }))
+    Ok(Box::new(list::List { format, file, parties, row: 0, warnings, incomplete }))
 }

@@ -1,17 +1,20 @@
 //! OFAC's advanced XML. Code tables, locations and documents come before the parties, and programmes after them.
 
 use std::collections::{HashMap, HashSet};
+use std::io;
 use std::path::Path;
 
 use model::date::BirthDate;
 use model::lookout::{CountryRole, DocumentState, NameKind};
+use serde::{Deserialize, Serialize};
 
-use super::joined::Joined;
+use super::joined::too_large;
 use super::list::Parties;
 use super::party::Party;
 use super::recognise::peek;
 use super::{dates, ofac_details};
 use crate::import::source::Source;
+use crate::import::spill::Spill;
 use crate::import::xml::{Node, Trees};
 use crate::import::{ImportError, ofac};
 
@@ -19,6 +22,9 @@ pub const ROOT: &str = "Sanctions";
 
 /// The `ListID` of the SDN list.
 const SDN_LIST: &str = "1550";
+
+/// Entries of the code tables, which are held in memory. The published file has about a thousand.
+const CODES_MAX: usize = 50_000;
 
 const ELEMENTS: [&str; 14] = [
     "AliasType",
@@ -39,7 +45,7 @@ const ELEMENTS: [&str; 14] = [
 
 /// Whether most parties of a file are not on the SDN list.
 pub fn is_non_sdn(path: &Path) -> bool {
-    let Ok(input) = peek(path) else { return false };
+    let Ok(input) = peek(path, u64::MAX) else { return false };
     let (mut all, mut sdn) = (HashSet::new(), 0);
     for entry in Trees::new(String::new(), input, ROOT, &["SanctionsEntry"]).map_while(Result::ok).take(100_000) {
         all.insert(entry.attribute("ProfileID").parse::<u64>().ok());
@@ -48,46 +54,43 @@ pub fn is_non_sdn(path: &Path) -> bool {
     sdn * 2 < all.len()
 }
 
-pub fn open(source: Source) -> Result<Parties, ImportError> {
-    let mut joined = Joined::new(&source)?;
+/// Reads the file twice: for what parties refer to, and for the parties.
+pub fn open(mut first: Source) -> Result<Parties, ImportError> {
+    let (second, file) = (first.again()?, first.name);
+    let failed = move |source| ImportError::Io { file: second.name.clone(), source };
     let mut tables = Tables::default();
-    let mut row = 0;
-    let missing = |element: &str| {
-        let reason = format!("a party is missing, or is out of order with its {element}");
-        ImportError::CutShort { file: source.name.clone(), reason }
-    };
-    for node in Trees::new(source.name.clone(), source.input, ROOT, &ELEMENTS) {
-        let node = node?;
-        match node.name.as_str() {
-            "DistinctParty" => {
-                row += 1;
-                let profile = node.all("Profile").next().map_or("", |profile| profile.attribute("ID"));
-                joined.insert(profile, row, tables.party(&node))?;
-            }
-            "SanctionsEntry" => {
-                let party = joined.get(node.attribute("ProfileID")).ok_or_else(|| missing("SanctionsEntry"))?;
-                tables.programs(party, &node);
-            }
-            _ => tables.add(&node),
+    for node in Trees::new(file.clone(), first.input, ROOT, &ELEMENTS) {
+        tables.add(&node?).map_err(&failed)?;
+        if tables.codes.values().map(HashMap::len).sum::<usize>() > CODES_MAX {
+            return Err(too_large(&file, &format!("{CODES_MAX} reference values")));
         }
     }
-    if !tables.documents.is_empty() {
-        return Err(missing("IDRegDocument"));
+    if let Some(element) = tables.without_party().map_err(&failed)? {
+        return Err(ImportError::CutShort { file, reason: format!("a party is missing for its {element}") });
     }
-    Ok(joined.parties())
+    let parties = Trees::new(file, second.input, ROOT, &["DistinctParty"]).zip(1..);
+    Ok(Box::new(parties.map(move |(node, row)| Ok((row, Ok(tables.party(&node?).map_err(&failed)?))))))
 }
 
+#[derive(Serialize, Deserialize)]
 struct Location {
     country: String,
     /// The parts, joined. A nationality is a location whose only part names a country.
     text: String,
 }
 
+#[derive(Serialize, Deserialize)]
 struct IdDocument {
     label: String,
     number: String,
     issuer: String,
     fraudulent: bool,
+}
+
+#[derive(Serialize, Deserialize)]
+struct Listing {
+    is_sdn: bool,
+    programs: Vec<String>,
 }
 
 /// What parties refer to by id.
@@ -97,9 +100,13 @@ struct Tables {
     codes: HashMap<String, HashMap<String, String>>,
     /// The party type of each subtype.
     supertypes: HashMap<String, String>,
-    locations: HashMap<String, Location>,
-    /// By identity, until a party takes them.
-    documents: HashMap<String, Vec<IdDocument>>,
+    locations: Spill<Location>,
+    /// By identity.
+    documents: Spill<IdDocument>,
+    identities: Spill<()>,
+    /// By profile.
+    listings: Spill<Listing>,
+    profiles: Spill<()>,
 }
 
 impl Tables {
@@ -112,14 +119,15 @@ impl Tables {
         self.code(table, node.attribute(&format!("{table}ID")))
     }
 
-    fn add(&mut self, node: &Node) {
+    fn add(&mut self, node: &Node) -> io::Result<()> {
         let id = node.attribute("ID").to_string();
         match node.name.as_str() {
             "Location" => {
                 let country = node.all("LocationCountry").next().map_or("", |node| self.code_of("Country", node));
                 let values = node.all("LocationPart").filter_map(|part| part.all("LocationPartValue").next());
                 let parts: Vec<String> = values.filter_map(|value| value.value("Value")).collect();
-                self.locations.insert(id, Location { country: country.into(), text: short(&parts.join(", ")) });
+                let location = Location { country: country.into(), text: short(&parts.join(", ")) };
+                self.locations.add(id.as_str(), &location)
             }
             "IDRegDocument" => {
                 let document = IdDocument {
@@ -128,18 +136,29 @@ impl Tables {
                     issuer: self.code("Country", node.attribute("IssuedBy-CountryID")).into(),
                     fraudulent: self.code_of("Validity", node) == "Fraudulent",
                 };
-                self.documents.entry(node.attribute("IdentityID").into()).or_default().push(document);
+                self.documents.add(node.attribute("IdentityID"), &document)
+            }
+            "DistinctParty" => {
+                self.profiles.add(profile_id(node), &())?;
+                node.at(&["Profile", "Identity"]).iter().try_for_each(|it| self.identities.add(it.attribute("ID"), &()))
+            }
+            "SanctionsEntry" => {
+                let measures = node.all("SanctionsMeasure").filter(|it| self.code_of("SanctionsType", it) == "Program");
+                let programs = measures.filter_map(|measure| measure.value("Comment")).collect();
+                let listing = Listing { is_sdn: node.attribute("ListID") == SDN_LIST, programs };
+                self.listings.add(node.attribute("ProfileID"), &listing)
             }
             table => {
                 if table == "PartySubType" {
                     self.supertypes.insert(id.clone(), node.attribute("PartyTypeID").into());
                 }
                 self.codes.entry(table.into()).or_default().insert(id, short(&node.line().unwrap_or_default()));
+                Ok(())
             }
         }
     }
 
-    fn party(&mut self, node: &Node) -> Party {
+    fn party(&self, node: &Node) -> io::Result<Party> {
         let subtype = node.all("Profile").next().map_or("", |profile| profile.attribute("PartySubTypeID"));
         let kind = match self.code("PartySubType", subtype) {
             craft @ ("Vessel" | "Aircraft") => craft,
@@ -149,7 +168,8 @@ impl Tables {
         party.prose(&node.value("Comment").unwrap_or_default());
         for identity in node.at(&["Profile", "Identity"]) {
             self.names(&mut party, identity);
-            for document in self.documents.remove(identity.attribute("ID")).unwrap_or_default() {
+            for document in self.documents.all(identity.attribute("ID"))? {
+                let document = document?;
                 let state = document.fraudulent.then_some(DocumentState::Invalid);
                 ofac_details::document(&mut party, &document.label, &document.number, &document.issuer, state);
             }
@@ -159,9 +179,16 @@ impl Tables {
             if label.is_empty() {
                 party.warn("FeatureTypeID: not defined in the file, so the value is not matched; see the remarks");
             }
-            feature.all("FeatureVersion").for_each(|version| self.feature(&mut party, label, version));
+            feature.all("FeatureVersion").try_for_each(|version| self.feature(&mut party, label, version))?;
         }
-        party
+        for listing in self.listings.all(profile_id(node))? {
+            let listing = listing?;
+            if listing.is_sdn {
+                party.lookout.reason = ofac::title(false).into();
+            }
+            listing.programs.iter().for_each(|program| party.program(program));
+        }
+        Ok(party)
     }
 
     fn names(&self, party: &mut Party, identity: &Node) {
@@ -192,7 +219,7 @@ impl Tables {
         }
     }
 
-    fn feature(&self, party: &mut Party, label: &str, version: &Node) {
+    fn feature(&self, party: &mut Party, label: &str, version: &Node) -> io::Result<()> {
         for node in version.all("DatePeriod") {
             match (label, period(node)) {
                 ("Birthdate", (written, date)) => party.birth_date(&written, date),
@@ -204,7 +231,7 @@ impl Tables {
             ofac_details::detail(party, label, &value, "");
         }
         for node in version.all("VersionLocation") {
-            match self.locations.get(node.attribute("LocationID")) {
+            match &self.locations.last(node.attribute("LocationID"))? {
                 Some(location) if label == "Location" => party.country(CountryRole::Address, &location.country),
                 Some(Location { country, text }) => {
                     ofac_details::detail(party, label, if text.is_empty() { country } else { text }, "");
@@ -212,16 +239,18 @@ impl Tables {
                 None => party.warn("LocationID: not defined in the file, so a country may be missing"),
             }
         }
+        Ok(())
     }
 
-    fn programs(&self, party: &mut Party, entry: &Node) {
-        if entry.attribute("ListID") == SDN_LIST {
-            party.lookout.reason = ofac::title(false).into();
-        }
-        for measure in entry.all("SanctionsMeasure").filter(|node| self.code_of("SanctionsType", node) == "Program") {
-            party.program(&measure.value("Comment").unwrap_or_default());
-        }
+    /// The kind of element that belongs to a party which the file lacks.
+    fn without_party(&self) -> io::Result<Option<&'static str>> {
+        let listing = self.listings.missing_in(&self.profiles)?.map(|_| "SanctionsEntry");
+        Ok(listing.or(self.documents.missing_in(&self.identities)?.map(|_| "IDRegDocument")))
     }
+}
+
+fn profile_id(party: &Node) -> &str {
+    party.all("Profile").next().map_or("", |profile| profile.attribute("ID"))
 }
 
 /// Bounds a value that is copied for every reference to it.

@@ -20,7 +20,7 @@ const NON_SDN_PROGRAMS: [&str; 7] = ["NS-", "CMIC", "FSE-", "561", "CAPTA", "UKR
 
 /// The file does not say which list it is, and some parties are on both, so most of its first entries decide.
 pub fn is_non_sdn(path: &Path) -> bool {
-    let Ok(input) = peek(path) else { return false };
+    let Ok(input) = peek(path, u64::MAX) else { return false };
     let non_sdn = |program: &Node| NON_SDN_PROGRAMS.iter().any(|prefix| program.text.trim().starts_with(prefix));
     let lists = Trees::new(String::new(), input, ROOT, &["programList"]).map_while(Result::ok).take(200);
     lists.map(|list| if list.children.iter().any(non_sdn) { 1 } else { -1 }).sum::<i32>() > 0

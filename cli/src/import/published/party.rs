@@ -150,6 +150,31 @@ impl Party {
         }
     }
 
+    /// Adds the dates in `a) Approximately 1988 b) 4 May 1982` or `1972-08-26 or 1974`. Of a date that cannot be read the year
+    /// is kept, or the other dates would rule out the person who has it.
+    pub fn born_in_prose(&mut self, text: &str) {
+        for item in prose::items(text).iter().flat_map(|item| item.split(" or ")) {
+            let plain = dates::plain(item);
+            if dates::day_first(&plain).or_else(|| dates::month_first(&plain)).is_some() {
+                self.born(&plain);
+                continue;
+            }
+            let pieces: Vec<String> = item.split(", ").map(dates::plain).collect();
+            if pieces.iter().all(|piece| dates::day_first(piece).is_some()) {
+                pieces.iter().for_each(|piece| self.born(piece));
+                continue;
+            }
+            let years = item.split(|c: char| !c.is_ascii_digit()).filter(|digits| digits.len() == 4);
+            let years: Vec<BirthDate> = years.filter_map(dates::day_first).collect();
+            if years.is_empty() {
+                self.birth_date(item, None);
+            } else {
+                self.note("Date of birth", item);
+            }
+            years.into_iter().for_each(|year| self.birth_date(item, Some(BirthDate { circa: true, ..year })));
+        }
+    }
+
     /// Adds a date of birth, or reports that it could not be read.
     pub fn birth_date(&mut self, written: &str, date: Option<BirthDate>) {
         match date {

@@ -8,33 +8,36 @@ use model::limits::IMPORT_ENTRY_BYTES_MAX;
 use serde_json::Value;
 use table::Records;
 
+use super::further::Further;
 use super::json_lines::JsonLines;
 use super::ofac_files::Files;
 use super::{eu, ofac_advanced, ofac_classic, uk, us_csl};
-use crate::import::{Format, ImportError, shown, un, xml};
+use crate::import::{Format, ImportError, packed, shown, un, xml};
 
 /// A table's header must be within this many bytes.
-const HEADER_BYTES_MAX: usize = 64 * 1024;
+pub const HEADER_BYTES_MAX: usize = 64 * 1024;
 
-/// Opens a regular file. Opening a pipe would wait for its writer.
-pub fn peek(path: &Path) -> io::Result<BufReader<File>> {
+/// Opens a regular file, and unpacks up to so many bytes of it. Opening a pipe would wait for its writer.
+pub fn peek(path: &Path, wanted: u64) -> io::Result<BufReader<File>> {
     if !std::fs::metadata(path)?.is_file() {
         let reason = "is a pipe or a device, expected a file; write the list to a file and import that";
         return Err(io::Error::new(io::ErrorKind::InvalidInput, reason));
     }
-    File::open(path).map(BufReader::new)
+    packed::unpacked(File::open(path)?, wanted).map(BufReader::new)
 }
 
 /// The start of a file, long enough for one entry.
 pub fn head(path: &Path) -> io::Result<Vec<u8>> {
-    let mut head = Vec::new();
-    peek(path)?.take(2 * IMPORT_ENTRY_BYTES_MAX as u64).read_to_end(&mut head)?;
+    let (mut head, wanted) = (Vec::new(), 2 * IMPORT_ENTRY_BYTES_MAX as u64);
+    peek(path, wanted)?.take(wanted).read_to_end(&mut head)?;
     Ok(head)
 }
 
 pub fn recognise(path: &Path) -> Result<Format, ImportError> {
     let file = path.display().to_string();
-    let format = if !path.is_dir() {
+    let format = if Further::of(path).is_some() {
+        Ok(Format::Auto)
+    } else if !path.is_dir() {
         of_content(&head(path).map_err(|source| ImportError::Io { file: file.clone(), source })?)
     } else if Files::find(path)?.main.exists() {
         Ok(Format::OfacSdn)
@@ -55,7 +58,7 @@ fn of_content(head: &[u8]) -> Result<Format, String> {
         [0xff, 0xfe, b'<' | b'{', 0, ..] | [0xfe, 0xff, 0, b'<' | b'{', ..] => {
             Err("is XML or JSON in UTF-16; save it as UTF-8".into())
         }
-        [0x1f, 0x8b, ..] => Err("is compressed with gzip; unpack it first".into()),
+        [0x1f, 0x8b, ..] => Err("is compressed twice; unpack it first".into()),
         _ => Ok(of_table(&head[..head.len().min(HEADER_BYTES_MAX)])),
     }
 }

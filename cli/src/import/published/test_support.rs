@@ -1,5 +1,6 @@
 //! Fixtures and helpers for the tests of published lists.
 
+use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use model::lookout::Lookout;
@@ -50,6 +51,7 @@ pub fn read(format: Format, path: &Path) -> Result<Outcome, ImportError> {
         }
     }
     outcome.warnings = list.take_warnings();
+    outcome.warnings.retain(|warning| !warning.contains("OFSI closed this list"));
     Ok(outcome)
 }
 
@@ -59,6 +61,20 @@ pub fn with_file<T>(content: impl AsRef<[u8]>, call: impl FnOnce(&Path) -> T) ->
     let path = dir.path().join("list");
     std::fs::write(&path, content).expect("writes");
     call(&path)
+}
+
+pub fn gzip(content: &[u8]) -> Vec<u8> {
+    let mut packer = flate2::write::GzEncoder::new(Vec::new(), flate2::Compression::default());
+    packer.write_all(content).and_then(|()| packer.finish()).expect("packs")
+}
+
+pub fn zip(files: &[(&str, &[u8])]) -> Vec<u8> {
+    let mut archive = zip::ZipWriter::new(std::io::Cursor::new(Vec::new()));
+    for (name, content) in files {
+        archive.start_file(*name, zip::write::SimpleFileOptions::default()).expect("starts");
+        archive.write_all(content).expect("packs");
+    }
+    archive.finish().expect("packs").into_inner()
 }
 
 pub fn read_text(format: Format, text: &str) -> Outcome {

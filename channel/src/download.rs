@@ -10,8 +10,8 @@ use std::time::Duration;
 use model::source::{TEXT_BYTES_MAX, Validator};
 use rustls::pki_types::CertificateDer;
 use ureq::Agent;
-use ureq::http::header::{ETAG, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, RETRY_AFTER};
-use ureq::http::{StatusCode, Uri};
+use ureq::http::header::{AUTHORIZATION, ETAG, IF_MODIFIED_SINCE, IF_NONE_MATCH, LAST_MODIFIED, RETRY_AFTER};
+use ureq::http::{HeaderValue, StatusCode, Uri};
 use ureq::tls::{Certificate, RootCerts, TlsConfig};
 
 use crate::files::{FileError, pem, read};
@@ -58,9 +58,38 @@ pub fn download(
     authorities: &Path,
     to: &Path,
 ) -> Result<Option<Validator>, DownloadError> {
-    let agent = agent(url, authorities)?;
+    download_with(url, known, authorities, to, &[])
+}
+
+/// A secret for one server.
+pub struct Token {
+    host: String,
+    header: HeaderValue,
+}
+
+impl Token {
+    /// `secret` is a token, or a scheme and a token such as `Bearer abc`. None if it cannot be sent in a header.
+    pub fn new(host: &str, secret: &str) -> Option<Self> {
+        let secret = Some(secret.trim()).filter(|secret| !secret.is_empty())?;
+        let scheme = if secret.contains(' ') { "" } else { "Token " };
+        let mut header = HeaderValue::from_str(&format!("{scheme}{secret}")).ok()?;
+        header.set_sensitive(true);
+        Some(Self { host: host.to_string(), header })
+    }
+}
+
+/// As [`download`], with the token of the URL's host. It is not sent on after a redirect.
+pub fn download_with(
+    url: &str,
+    known: &Validator,
+    authorities: &Path,
+    to: &Path,
+    tokens: &[Token],
+) -> Result<Option<Validator>, DownloadError> {
+    let (agent, uri) = (agent(url, authorities)?, url.parse::<Uri>().map_err(|_| DownloadError::Url)?);
+    let token = tokens.iter().find(|token| uri.host().is_some_and(|host| host.eq_ignore_ascii_case(&token.host)));
     for failures in 0..ATTEMPTS - 1 {
-        let asked = match attempt(&agent, url, known, to) {
+        let asked = match attempt(&agent, url, token, known, to) {
             Err(DownloadError::Transfer(_)) => None,
             Err(DownloadError::Status { status, retry_after }) if matches!(status.as_u16(), 408 | 429 | 500..) => {
                 retry_after
@@ -69,7 +98,7 @@ pub fn download(
         };
         std::thread::sleep(asked.unwrap_or(FIRST_PAUSE * 4_u32.pow(failures)).min(PAUSE_MAX));
     }
-    attempt(&agent, url, known, to)
+    attempt(&agent, url, token, known, to)
 }
 
 pub(crate) fn agent(url: &str, authorities: &Path) -> Result<Agent, DownloadError> {
@@ -91,10 +120,17 @@ pub(crate) fn agent(url: &str, authorities: &Path) -> Result<Agent, DownloadErro
     Ok(config.https_only(true).tls_config(tls.build()).build().into())
 }
 
-fn attempt(agent: &Agent, url: &str, known: &Validator, to: &Path) -> Result<Option<Validator>, DownloadError> {
+fn attempt(
+    agent: &Agent,
+    url: &str,
+    token: Option<&Token>,
+    known: &Validator,
+    to: &Path,
+) -> Result<Option<Validator>, DownloadError> {
     let conditions = [(IF_NONE_MATCH, &known.etag), (IF_MODIFIED_SINCE, &known.last_modified)];
     let conditions = conditions.into_iter().filter(|(_, value)| !value.is_empty());
-    let request = conditions.fold(agent.get(url), |request, (name, value)| request.header(name, value));
+    let request = token.iter().fold(agent.get(url), |request, token| request.header(AUTHORIZATION, &token.header));
+    let request = conditions.fold(request, |request, (name, value)| request.header(name, value));
     let (head, body) = request.call().map_err(ureq::Error::into_io)?.into_parts();
     let header = |name| {
         let value = head.headers.get(name).and_then(|value| value.to_str().ok());
@@ -173,12 +209,16 @@ mod tests {
             }
             Ok::<_, Error>(requests)
         });
-        let validator = download(&url, &Validator::default(), &ca, &file)?.ok_or("not modified")?;
+        let tokens =
+            Vec::from_iter([("other", "wrong"), ("127.0.0.1", "right\n")].iter().flat_map(|it| Token::new(it.0, it.1)));
+        let validator = download_with(&url, &Validator::default(), &ca, &file, &tokens)?.ok_or("not modified")?;
         assert_eq!(std::fs::read_to_string(&file)?, "whole");
         assert_eq!(download(&url, &validator, &ca, &file)?, None);
         assert!(matches!(download(&url, &validator, &ca, &file), Err(DownloadError::TooLarge)));
         let requests = server.join().expect("the server ends")?;
         assert!(requests[3].starts_with("GET /moved") && requests[4].contains("if-none-match: \"1\""), "{requests:?}");
+        let has_token = Vec::from_iter(requests[2..5].iter().map(|it| it.contains("authorization: Token right")));
+        assert_eq!(has_token, [true, false, false], "{requests:?}");
         Ok(())
     }
 }

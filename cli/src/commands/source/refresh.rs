@@ -1,9 +1,10 @@
 //! `source refresh`: downloads each source that has a URL, imports it if it changed, and records the result.
 
 use std::collections::BTreeSet;
+use std::io::Read;
 use std::path::{Path, PathBuf};
 
-use channel::download::{DownloadError, download, uses_tls};
+use channel::download::{DownloadError, Token, download_with, uses_tls};
 use client::v1;
 use model::access::function::Function;
 use model::ids::SourceList;
@@ -16,6 +17,8 @@ use crate::commands::import::{self, Guards, Summary};
 use crate::context::Globals;
 use crate::error::CliError;
 use crate::import::{Format, ReadOptions};
+
+const TOKEN_BYTES_MAX: u64 = 16 << 10;
 
 /// Flags of `source refresh`.
 #[derive(Debug, clap::Args)]
@@ -32,6 +35,9 @@ pub struct Args {
     /// Trusted CA certificates, in PEM.
     #[arg(long, value_name = "FILE", default_value = "/etc/ssl/certs/ca-certificates.crt")]
     pub authorities: PathBuf,
+    /// Send the token in a file to this host only, as `Authorization: Token ...`. Repeatable.
+    #[arg(long = "token", value_name = "HOST=FILE")]
+    pub tokens: Vec<String>,
     #[command(flatten)]
     pub guards: Guards,
     #[command(flatten)]
@@ -79,6 +85,7 @@ impl Failure {
 
 /// Refreshes all named sources, and then fails if one did.
 pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    let tokens: Vec<Token> = args.tokens.iter().map(|flag| token(flag)).collect::<Result<_, _>>()?;
     let all = globals.client_for(Function::ListImport)?.sources().await?;
     let sources: Vec<v1::SourceInfo> = match args.sources.is_empty() {
         true => all.into_iter().filter(|source| !source.urls.is_empty()).collect(),
@@ -91,7 +98,7 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     for info in sources {
         let mut line = Refreshed { source: info.source.clone(), result: "not-modified", error: None, import: None };
         let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
-        match refresh(globals, &args, &info, &mut line).await {
+        match refresh(globals, (&args, &tokens), &info, &mut line).await {
             Ok(validators) => record.validators = validators,
             Err(failure) => (record.error, line.error) = (failure.for_the_cluster(), Some(failure.to_string())),
         }
@@ -109,16 +116,23 @@ pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
     if failed.is_empty() { Ok(()) } else { Err(CliError::Failed(format!("not refreshed: {}", failed.join(", ")))) }
 }
 
+fn token(flag: &str) -> Result<Token, CliError> {
+    let (host, file) = flag.split_once('=').ok_or_else(|| CliError::flag("--token", "expected HOST=FILE"))?;
+    let secret = std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(TOKEN_BYTES_MAX)));
+    let secret = secret.map_err(|error| CliError::flag("--token", format!("{file}: {error}")))?;
+    Token::new(host, &secret).ok_or_else(|| CliError::flag("--token", format!("{file}: expected a token on one line")))
+}
+
 /// Returns the validators of what the source holds now.
 async fn refresh(
     globals: &Globals,
-    args: &Args,
+    (args, tokens): (&Args, &[Token]),
     info: &v1::SourceInfo,
     line: &mut Refreshed,
 ) -> Result<Vec<v1::SourceValidator>, Failure> {
     check_urls(&info.urls)?;
     let dir = tempfile::tempdir().map_err(|error| CliError::io("temporary folder", error))?;
-    let Some(validators) = tokio::task::block_in_place(|| download_all(args, info, dir.path()))? else {
+    let Some(validators) = tokio::task::block_in_place(|| download_all(args, tokens, info, dir.path()))? else {
         return Ok(info.validators.clone());
     };
     let path = match &info.urls[..] {
@@ -162,12 +176,19 @@ async fn refresh(
 /// None if no file changed. If one did, all are needed.
 fn download_all(
     args: &Args,
+    tokens: &[Token],
     info: &v1::SourceInfo,
     dir: &Path,
 ) -> Result<Option<Vec<v1::SourceValidator>>, DownloadError> {
     let get = |url: &str, known: Option<&v1::SourceValidator>| {
         let v1::SourceValidator { etag, last_modified } = known.filter(|_| !args.force).cloned().unwrap_or_default();
-        let got = download(url, &Validator { etag, last_modified }, &args.authorities, &dir.join(file_name(url)))?;
+        let got = download_with(
+            url,
+            &Validator { etag, last_modified },
+            &args.authorities,
+            &dir.join(file_name(url)),
+            tokens,
+        )?;
         Ok::<_, DownloadError>(got.map(|Validator { etag, last_modified }| v1::SourceValidator { etag, last_modified }))
     };
     let changed: Vec<_> =

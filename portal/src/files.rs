@@ -33,6 +33,10 @@ pub trait Files: Send + Sync {
         rows: Vec<ReportRow>,
         format: OutputFormat,
     ) -> Result<Vec<u8>, FileError>;
+    /// The travellers of a crew or passenger list.
+    fn read_manifest(&self, _file: Vec<u8>, _layout: &Layout) -> Result<ManifestList, FileError> {
+        Err(FileError::Unusable("this portal reads manifests only in EDIFACT".into()))
+    }
     /// How a list or feed would be read.
     fn describe_list(&self, list: &List) -> Result<ListDescription, FileError>;
     /// Previews or imports a list or feed. `progress` receives percentages.
@@ -90,6 +94,13 @@ pub struct Column {
     pub samples: Vec<String>,
     pub used: Option<table::UsedColumn>,
     pub looks_like: Option<table::Suspicion>,
+}
+
+/// A crew or passenger list.
+pub struct ManifestList {
+    /// Each a `ManifestTraveller` of the API.
+    pub travellers: Vec<Value>,
+    pub warnings: Vec<String>,
 }
 
 /// A whole table of travellers.

@@ -98,3 +98,20 @@ test("a flight is vetted, a hit is decided, and the lane knows who was announced
     expect((await cluster.cli("crossing", "get", crossings[0])).carrier_data.journey.number).toBe("QZ481");
   });
 });
+
+test("an IMO crew list is submitted as a manifest @full", async ({ page, cluster, signIn, check }) => {
+  await lookout(cluster, { name: "Halvard Tjernstrom", dob: "1966-09-21" });
+  await signIn("supervisor");
+  await page.goto("/flights/submit");
+  const rows = [
+    "6. No.;7. Family name;8. Given names;10. Nationality;11. Date and place of birth;15. Number of identity document",
+    "1;Tjernstrom;Halvard;NOR;21.09.1966 Bergen;HV5510001", "2;Okkenhaug;Ragnfrid;NOR;30.01.1990 Molde;HV5510002", "3;;;;;",
+  ];
+  await page.getByLabel("Crew or passenger list").setInputFiles({ name: "crew.csv", mimeType: "text/csv", buffer: Buffer.from(rows.join("\n")) });
+  await page.getByLabel("Vessel name or service number").fill("HAVORN");
+  await page.getByLabel("Departure").fill(`${new Date(Date.now() + 86_400_000).toISOString().slice(0, 10)}T09:00`);
+  await page.getByRole("button", { name: "Submit the list" }).click();
+  await expect(page.locator("main tbody .tag")).toHaveText([/^(?!Board)/, "Board"]);
+  await expect(page.locator("main")).toContainText("unused lines of a form: 1");
+  await check("flights-table");
+});

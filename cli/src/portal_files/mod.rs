@@ -2,6 +2,7 @@
 
 mod columns;
 mod lists;
+mod manifests;
 mod memory;
 mod travellers;
 mod wording;
@@ -9,8 +10,8 @@ mod wording;
 use client::Client;
 use futures_util::future::BoxFuture;
 use portal::files::{
-    Description, FileError, Files, ImportMode, Imported, Layout, List, ListDescription, ReportRow, Screened, Traveller,
-    Travellers,
+    Description, FileError, Files, ImportMode, Imported, Layout, List, ListDescription, ManifestList, ReportRow,
+    Screened, Traveller, Travellers,
 };
 use table::OutputFormat;
 
@@ -40,6 +41,10 @@ impl Files for CliFiles {
         format: OutputFormat,
     ) -> Result<Vec<u8>, FileError> {
         travellers::report(&memory::input(file)?, layout, rows, format)
+    }
+
+    fn read_manifest(&self, file: Vec<u8>, layout: &Layout) -> Result<ManifestList, FileError> {
+        manifests::read(&file, layout)
     }
 
     fn describe_list(&self, list: &List) -> Result<ListDescription, FileError> {

@@ -1,9 +1,10 @@
-//! EDIFACT messages: submitting one, and correcting or dismissing one in the quarantine.
+//! Submitting a manifest, and correcting or dismissing an EDIFACT message in the quarantine.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
 use client::rpc::{flights, manifests};
 use serde_json::{Value, json};
 
+use crate::screens::batch::reading::{self, with_files};
 use crate::web::{Cx, Error, Reply};
 
 const SUBMIT: &str = "flights/submit.html";
@@ -15,14 +16,28 @@ pub async fn form(cx: Cx) -> Reply {
 }
 
 pub async fn submit(cx: Cx) -> Reply {
+    let is_table = cx.form().get("step") == "table";
     let answer = match cx.form().files.first().filter(|file| !file.content.is_empty()) {
+        Some(file) if is_table => submit_table(&cx, file.content.to_vec()).await,
         Some(file) => cx.call(manifests::SUBMIT, json!({ "edifact": BASE64_STANDARD.encode(&file.content) })).await,
-        None => Err(Error::invalid("edifact", "choose a file that is not empty")),
+        None => Err(Error::invalid(if is_table { "table" } else { "edifact" }, "choose a file that is not empty")),
     };
     match answer {
         Ok(answer) => cx.page(SUBMIT, json!({ "answer": answer })),
         Err(error) => cx.page_with_error(SUBMIT, json!({}), error),
     }
+}
+
+async fn submit_table(cx: &Cx, file: Vec<u8>) -> Result<Value, Error> {
+    let (form, layout) = (cx.form(), reading::layout(cx.form()));
+    let list = with_files(cx, move |files| files.read_manifest(file, &layout)).await?;
+    let fields = ["mode", "number", "origin", "destination", "departure"];
+    let journey = Value::from_iter(fields.map(|name| (name, form.get(name))));
+    let manifest = json!({ "journey": journey, "travellers": list.travellers });
+    let mut answer = cx.call(manifests::SUBMIT, json!({ "manifest": manifest })).await?;
+    let warnings = answer["warnings"].as_array().into_iter().flatten().cloned();
+    answer["warnings"] = warnings.chain(list.warnings.into_iter().map(Value::from)).collect();
+    Ok(answer)
 }
 
 async fn load(cx: &Cx) -> Result<Value, Error> {

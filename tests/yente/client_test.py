@@ -68,6 +68,11 @@ class YenteClient(unittest.TestCase):
         self.assertTrue(self.client.match(namesake, threshold=0.2).top.match)
         self.assertFalse(self.client.match(LISTED, threshold=1, cutoff=0.5).top.match)
 
+    def test_matches_beyond_the_page_are_counted(self) -> None:
+        answer = self.client.match(entities.LegalEntity(name=[NAME, "Zelvarik Maritime Holdings Ltd"]), limit=1)
+        self.assertEqual(len(answer.results), 1)
+        self.assertGreaterEqual(answer.total.value, 2)
+
     def test_filters_are_applied_or_refused(self) -> None:
         match = self.client.match
         self.assertTrue(match(LISTED, datasets=["lookouts", "yente-test"], changed_since="2020-01-01T10:00").matches)

@@ -165,11 +165,13 @@ impl Example {
             return Err(Problem::invalid("has no name or number that can be screened"));
         }
         let dates = properties.take(&["birthDate"])?;
-        let countries: Result<_, _> =
-            properties.take(&COUNTRIES)?.iter().map(|it| country_code(it).map(String::from)).collect();
+        // FollowTheMoney has codes for former states and unions, such as `suhh`. A country left out rules nobody out.
+        let countries = properties.take(&COUNTRIES)?;
+        let unknown = countries.iter().filter(|it| country_code(it).is_err()).map(|it| format!("country {it}"));
+        let known = countries.iter().filter_map(|it| country_code(it).ok().map(String::from)).collect();
         let identities = combine(vec![ScreenRequest::default()], &names, |it, name| it.name = name.into())?;
         let identities = combine(identities, &dates, |it, date| it.birth_date = without_time(date).into())?;
-        let identities = combine(identities, &countries?, |it, code| it.nationality = code.into())?;
+        let identities = combine(identities, &known, |it, code| it.nationality = code.into())?;
         // An exact number matches under any name, so each needs to be sent only once.
         numbers.resize_with(numbers.len().max(1), ScreenRequest::default);
         let count = identities.len().max(numbers.len());
@@ -180,7 +182,13 @@ impl Example {
             registration,
             ..identity.clone()
         });
-        let ignored: Vec<_> = properties.unread.iter().filter(|(_, it)| !is_blank(it)).map(|(name, _)| name).collect();
+        let ignored: Vec<_> = properties
+            .unread
+            .iter()
+            .filter(|(_, it)| !is_blank(it))
+            .map(|(name, _)| name.clone())
+            .chain(unknown)
+            .collect();
         let echo = json!({ "id": self.id, "schema": self.schema, "properties": properties.read, "ignored": ignored });
         Ok(Query { subjects, requests: requests.collect(), echo })
     }

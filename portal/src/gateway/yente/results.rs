@@ -89,9 +89,10 @@ impl<'a> Finder<'a> {
         ranked.retain(|candidate| self.filter.admits_hit(&candidate.hit));
         for candidate in ranked {
             if page.results.len() >= limit {
-                page.more_matches |= candidate.is_match;
+                // Counted without its record, so a filter on the record may make the total too high, never too low.
+                page.matches += usize::from(candidate.is_match);
                 page.more_weak = true;
-                break;
+                continue;
             }
             let record = self.read(&candidate.hit.id).await?;
             let lookout = entity::content(&record)?;

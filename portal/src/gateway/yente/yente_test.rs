@@ -65,6 +65,14 @@ fn every_name_is_screened_with_every_date_and_no_number_is_lost() {
 }
 
 #[test]
+fn a_former_state_is_left_out_and_named() {
+    let body = json!({ "queries": { "q": { "schema": "Person", "properties": { "name": "Ann Lee", "country": ["suhh", "ru"] } } } });
+    let query = read_queries(body.to_string().as_bytes()).expect("valid").remove(0).1;
+    assert_eq!(Vec::from_iter(query.requests.iter().map(|it| it.nationality.as_str())), ["RUS"]);
+    assert_eq!(query.echo["ignored"], json!(["country suhh"]));
+}
+
+#[test]
 fn a_query_that_cannot_be_screened_in_full_is_refused() {
     let many: Vec<_> = (1960..1971).collect();
     for properties in

@@ -102,6 +102,8 @@ pub struct Run {
     pub vaults: BTreeMap<u64, Vault>,
     /// Whether all came right in time, so that the clients went home.
     pub closed: bool,
+    /// When some node last knew of a split that was not over.
+    pub splitting_ms: u64,
     pub subjects: Arc<Vec<generator::Subject>>,
     pub travellers: Arc<Vec<generator::Traveller>>,
 }
@@ -174,7 +176,7 @@ pub fn run(world: World, trace: Trace) -> Run {
     let queues = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().queues.clone())).collect();
     let indexes = driver.nodes.iter().map(|(id, node)| (*id, node.slot.inside().indexes.clone())).collect();
     let stood = driver.nodes.iter().map(|(id, node)| (*id, node.stood.clone())).collect();
-    let closed = driver.closed_ms.is_some();
+    let (closed, splitting_ms) = (driver.closed_ms.is_some(), driver.splitting_ms);
     driver.end();
     let Driver { trace, history, sight, steady, bridged, watch, office, vaults, .. } = driver;
     drop(sim);
@@ -194,6 +196,7 @@ pub fn run(world: World, trace: Trace) -> Run {
         stood,
         vaults,
         closed,
+        splitting_ms,
         subjects,
         travellers,
     }
@@ -234,6 +237,7 @@ struct Driver {
     /// Where the audit groups stood when the clients' work was done, and when backups last lacked some of that.
     to_back_up: Option<BTreeMap<GroupId, u64>>,
     backups_behind_ms: u64,
+    splitting_ms: u64,
 }
 
 type Sim<'a> = turmoil::Sim<'a>;
@@ -282,6 +286,7 @@ impl Driver {
             closed_ms: None,
             to_back_up: None,
             backups_behind_ms: 0,
+            splitting_ms: 0,
         }
     }
 

@@ -103,6 +103,13 @@ impl Driver {
         })
     }
 
+    fn is_splitting(&self) -> bool {
+        self.nodes.values().filter_map(|node| node.slot.inside().groups.clone()).any(|groups| {
+            let split = groups.get(GroupId::Directory).and_then(|directory| directory.read(|state| state.open_split()));
+            split.is_ok_and(|split| split.is_some())
+        })
+    }
+
     /// Whether a replica lacks an entry that another has applied, or has a message in its outbox.
     fn is_something_under_way(&self) -> bool {
         let committed = self.sight.seen().committed.clone();
@@ -140,6 +147,9 @@ impl Driver {
             }
             let end = (closed + QUIET_MS).max(self.backups_behind_ms + 1);
             return now >= end + LANDING_MS || now >= end && !self.is_something_under_way();
+        }
+        if now.is_multiple_of(100) && self.is_splitting() {
+            self.splitting_ms = now;
         }
         let pending = !self.faults.is_empty() || !self.heals.is_empty() || self.orders.busy();
         let steady = self.steady.last().filter(|span| span.to_ms + 40 >= now);

@@ -51,7 +51,9 @@ pub(super) fn judge(case: &Case<'_>, holds: &[Hold<'_>]) -> Findings {
 /// The last steady span follows all faults by several seconds.
 fn is_overdue(case: &Case<'_>, order: &Operation, listing: &Operation) -> bool {
     let healthy = case.run.steady.last().filter(|_| case.run.closed);
-    healthy.is_some_and(|span| listing.begun_ms > (span.from_ms + 2_000).max(order.begun_ms + FINISHED_WITHIN_MS))
+    // A purge waits for the end of a split, since either half may have an old copy of a purged record.
+    let due = |from_ms: u64| (from_ms.max(case.run.splitting_ms) + 2_000).max(order.begun_ms + FINISHED_WITHIN_MS);
+    healthy.is_some_and(|span| listing.begun_ms > due(span.from_ms))
 }
 
 /// The due records that existed before a purge and survived it, although nobody had asked for a hold.

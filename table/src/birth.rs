@@ -64,9 +64,10 @@ pub(crate) fn without_place(text: &str) -> &str {
     let Some(first) = text.find(char::is_numeric) else { return "" };
     let end = text.trim_end_matches(|c: char| !c.is_numeric()).len();
     let with_month = text[..first].trim_end().trim_end_matches('.').trim_end_matches(char::is_alphabetic).len();
-    // The place may have a postal code.
+    // The place may have a postal code, so a year counts only if it stands alone.
     let word = text[first..].find([' ', ',', '\n']).map_or(end, |length| first + length);
     let mut spans = [with_month..end, first..end, first..word].into_iter().map(|span| &text[span]);
-    let is_year = |span: &str| span.len() == 4 && span.len() == end - first;
-    spans.find(|span| date::is_date(span) || is_year(span)).unwrap_or(text)
+    let may_be_postal_code =
+        text[first..end].chars().all(char::is_numeric) && end - first <= 6 && end - first < text.trim().len();
+    spans.find(|span| date::is_date(span)).unwrap_or(if may_be_postal_code { "" } else { text })
 }

@@ -9,6 +9,11 @@ fn has(text: &str, characters: usize, digits: usize) -> bool {
         && text.chars().filter(|c| c.is_numeric()).count() >= digits
 }
 
+/// Whether a text has more digits than the code of a document's kind.
+pub(crate) fn has_many_digits(text: &str) -> bool {
+    has(text, 5, 5)
+}
+
 /// Whether a value has the shape of a document number or plate.
 pub(crate) fn is_identifier(text: &str) -> bool {
     let is_plain = |c: char| c.is_alphanumeric() || " -/;,<".contains(c);
@@ -26,8 +31,16 @@ pub(crate) fn split(text: &str) -> Vec<&str> {
     if pieces.iter().all(|piece| has(piece, 5, 1)) && !is_scientific(text) { pieces } else { vec![text] }
 }
 
-/// The halves of `C01X00T47/C01X00T48`, which may be one number or two.
+/// The halves of `C01X00T47/C01X00T48`, which may be one number or two, and `P-K1002003` without its prefix.
 pub(crate) fn possible_parts(text: &str) -> Vec<String> {
+    let is_prefix = |prefix: &str| prefix.len() <= 3 && prefix.bytes().all(|byte| byte.is_ascii_alphabetic());
+    if let Some((_, rest)) = text.split_once('-').filter(|(prefix, rest)| is_prefix(prefix) && has(rest, 7, 5)) {
+        return std::iter::once(rest.to_string()).chain(halves(rest)).collect();
+    }
+    halves(text)
+}
+
+fn halves(text: &str) -> Vec<String> {
     let parts: Vec<&str> = text.split(['/', ' ']).filter(|part| !part.is_empty()).collect();
     let are_whole = parts.len() > 1 && !text.contains(':') && parts.iter().all(|part| has(part, 8, 1));
     parts.into_iter().filter(|_| are_whole).map(str::to_string).collect()

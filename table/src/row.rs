@@ -130,6 +130,12 @@ impl Row {
             let values = match field.kind {
                 Kind::BirthDate | Kind::Date | Kind::Moment => self.dates(&value, field, column, survey),
                 Kind::Document | Kind::Number | Kind::Code | Kind::Reference => self.numbers(value, field),
+                Kind::DocumentKind
+                    if number::has_many_digits(&value) && survey.schema.purpose == Purpose::Screening =>
+                {
+                    self.report(ProblemKind::Doubtful, field.name, "holds a number; move it to the column for numbers");
+                    Vec::new()
+                }
                 kind => {
                     if kind.is_name() && (value.contains("??") || value.contains("\u{fffd}\u{fffd}")) {
                         let reason = "has lost letters when the file was saved; export it again as UTF-8 or xlsx";

@@ -2,14 +2,16 @@
 
 use crate::error::{listed, shown};
 use crate::grid::Grid;
-use crate::header::{Vocabulary, among, filled, words};
+use crate::header::{Vocabulary, among, words};
 use crate::workbook::Sheet;
-use crate::{Encoding, Error, Options, Purpose, Record, Records, cell, date, number, unused};
+use crate::{Encoding, Error, Kind, Options, Purpose, Records, cell, date, number, unused};
 
-/// Words in the name of a sheet that explains a form, describes the voyage or feeds a drop-down list.
-const ASIDES: &str = "instructions|instruction|guidance|guide|help|notes|readme|read|info|information|about|cover|\
-    summary|code|codes|lookup|lookups|lists|dropdown|dropdowns|validation|reference|countries|nationalities|ports|\
-    airports|ranks|ship|vessel|voyage|aircraft|flight|version|changelog|legend|settings";
+/// The name of a sheet that explains a form or feeds a drop-down list has only such words.
+const GUIDANCE: &str = "instructions|instruction|guidance|guide|help|notes|readme|read|me|about|code|codes|lookup|lookups|\
+    lists|dropdown|dropdowns|drop|down|data|validation|countries|country|nationalities|ports|port|airports|ranks|version|\
+    changelog|legend|settings|user|and|how|to|use";
+/// The name of a sheet that describes the voyage has one of these.
+const VOYAGE: &str = "ship|vessel|voyage|aircraft|flight|cover|summary|general";
 /// Words of headings and labels. No name has one.
 const LABELS: &str = "name|names|no|date|code|codes|country|countries|port|ports|airport|description|type|sign|flag|\
     state|imo|mmsi|ship|vessel|voyage|aircraft|flight|registration|form|list|version|total|sheet|column|field|value|\
@@ -37,8 +39,8 @@ pub(crate) fn tables(
             Err(error) => return Err(error),
         }
     }
-    if found.iter().any(|(sheet, grid)| !is_aside(sheet, grid, vocabulary)) {
-        others.extend(found.extract_if(.., |(sheet, grid)| is_aside(sheet, grid, vocabulary)).map(|(sheet, _)| sheet));
+    if found.iter().any(|(_, grid)| !is_aside(grid, vocabulary)) {
+        others.extend(found.extract_if(.., |(_, grid)| is_aside(grid, vocabulary)).map(|(sheet, _)| sheet));
     }
     if found.len() > 1 && vocabulary.schema.purpose == Purpose::Storing {
         return Err(Error::SeveralSheets(listed(found.iter().map(|(sheet, _)| &sheet.name))));
@@ -61,43 +63,50 @@ fn has_word(text: &str, list: &str) -> bool {
     words(text).iter().any(|word| among(list, word))
 }
 
-/// Whether what was taken for a table is about the voyage, or lists the fields of the form one below the other.
-fn is_aside(sheet: &Sheet, grid: &Grid, vocabulary: &Vocabulary) -> bool {
-    let is_label = |cell: &String| vocabulary.recognise(cell).is_some() || cell.trim_end().ends_with(':');
-    let at = grid.header.cells.iter().position(is_label).unwrap_or(0);
-    let labels = grid.sample.iter().filter(|row| row.cells.get(at).is_some_and(is_label)).count();
-    let fields = grid.header.cells.iter().filter_map(|cell| vocabulary.recognise(cell));
-    let has_names = fields.into_iter().any(|(_, field)| vocabulary.schema.fields[field].kind.is_name());
-    (grid.score == 1 && 2 * labels >= grid.sample.len())
-        || (has_word(&sheet.name, ASIDES) && (grid.score == 1 || !has_names))
+/// Whether what was taken for a table is a column of labels: the fields of the form, or the details of the voyage.
+fn is_aside(grid: &Grid, vocabulary: &Vocabulary) -> bool {
+    let at = grid.header.cells.iter().position(|cell| vocabulary.recognise(cell).is_some()).unwrap_or(0);
+    let labels = grid.sample.iter().filter(|row| row.cells.get(at).is_some_and(|cell| is_label(cell, vocabulary)));
+    grid.score == 1 && 2 * labels.count() > grid.sample.len()
 }
 
-/// The first row with a name beside an old date or a document number. Names alone count too, unless the sheet's name or
-/// first row shows what it is for.
+fn is_label(text: &str, vocabulary: &Vocabulary) -> bool {
+    has_word(text, LABELS) || vocabulary.recognise(text).is_some() || text.trim_end().ends_with(':')
+}
+
+/// The first row with a name beside an old date or a document number. Unless the sheet is guidance or a list of codes, a name
+/// alone counts too, and so does a person's detail beside its label.
 fn first_person(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Result<Option<u64>, Error> {
-    let is_name = |text: &str| unused::is_name(text) && !has_word(text, LABELS) && vocabulary.recognise(text).is_none();
     let is_detail = |text: &str| {
         let is_document = number::is_identifier(text) && text.chars().filter(|c| c.is_numeric()).count() > 4;
         is_document || text.contains("<<") || date::is_before(text, options.this_year.unwrap_or(2020) - 2)
     };
-    let is_code_list = |row: &Record| row.cells.iter().any(|cell| has_word(cell, "code|codes|country|countries|port"));
-    let mut is_explained = has_word(&sheet.name, ASIDES).then_some(true);
+    // A title is a sentence, while a name has capitals throughout or none.
+    let name_words = |text: &str| {
+        let is_sentence = text.starts_with(char::is_uppercase)
+            && text.rsplit(' ').next().is_some_and(|last| last.starts_with(char::is_lowercase));
+        let is_name = !is_sentence && unused::is_name(text) && !is_label(text, vocabulary);
+        if is_name { text.split([' ', '/']).count() + usize::from(!text.is_ascii()) } else { 0 }
+    };
+    let (title, is_voyage) = (words(&sheet.name), has_word(&sheet.name, VOYAGE));
+    let mut is_explained = (!title.is_empty() && title.iter().all(|word| among(GUIDANCE, word))).then_some(true);
     for row in Records::with_encoding(sheet.csv.rewound(), b',', Some(Encoding::UTF_8))? {
         let row = row?;
-        if filled(&row) == 0 {
-            continue;
-        }
-        let is_explained = *is_explained.get_or_insert_with(|| is_code_list(&row));
-        let cells = || row.cells.iter().map(|text| cell::trim(text));
-        // A title is a sentence, while a name has capitals throughout or none.
-        let name_words = |text: &str| {
-            let is_sentence = text.starts_with(char::is_uppercase)
-                && text.rsplit(' ').next().is_some_and(|last| last.starts_with(char::is_lowercase));
-            if is_sentence { 0 } else { text.split([' ', '/']).count() + usize::from(!text.is_ascii()) }
+        let cells = Vec::from_iter(row.cells.iter().map(|text| cell::trim(text)).filter(|text| !text.is_empty()));
+        let Some(first) = cells.first() else { continue };
+        let is_code_list =
+            || cells.iter().any(|cell| has_word(cell, "code|codes")) && cells.iter().all(|cell| has_word(cell, LABELS));
+        let is_explained = *is_explained.get_or_insert_with(is_code_list);
+        let (named, has_detail) =
+            (cells.iter().map(|it| name_words(it)).sum::<usize>(), cells.iter().any(|it| is_detail(it)));
+        let is_person = match vocabulary.recognise(first).map(|(_, field)| vocabulary.schema.fields[field].kind) {
+            _ if named > 0 && has_detail => true,
+            _ if is_explained => false,
+            Some(Kind::BirthDate | Kind::Document) => has_detail,
+            Some(kind) if kind.is_name() => named > 1 && !is_voyage,
+            _ => named > 1 && !is_label(first, vocabulary),
         };
-        let named: usize = cells().filter(|text| is_name(text)).map(name_words).sum();
-        let is_labelled = filled(&row) == 2 && cells().any(|text| has_word(text, LABELS));
-        if (named > 0 && cells().any(is_detail)) || (named > 1 && !is_explained && !is_labelled) {
+        if is_person {
             return Ok(Some(row.number));
         }
     }

@@ -3,8 +3,10 @@
 use crate::columns::Column;
 use crate::error::listed;
 use crate::grid::Grid;
-use crate::header::{Certainty, Vocabulary, filled};
-use crate::{ColumnReport, Encoding, Error, Kind, Options, Purpose, Record, Schema, UnusedColumn, UsedColumn, cell};
+use crate::header::{Certainty, Vocabulary, among, filled, key};
+use crate::{
+    ColumnReport, Encoding, Error, Kind, Options, Purpose, Record, Schema, UnusedColumn, UsedColumn, cell, unused,
+};
 
 /// What is known about a table before its first row is yielded.
 pub(crate) struct Survey {
@@ -36,7 +38,7 @@ impl Survey {
             if survey.grid.skips(&record) {
                 continue;
             }
-            if is_header(&record, vocabulary) {
+            if is_header(&record, vocabulary) || survey.moves_the_names(&record, vocabulary) {
                 if schema.purpose == Purpose::Storing {
                     return Err(Error::SecondHeader { row: record.number });
                 }
@@ -57,6 +59,18 @@ impl Survey {
             survey.refuse_doubt()?;
         }
         Ok((survey, next))
+    }
+
+    /// Whether a row is a header such as `Cabin,Name`, with one known field in another column than before.
+    fn moves_the_names(&self, record: &Record, vocabulary: &Vocabulary) -> bool {
+        let cells = || record.cells.iter().enumerate().filter(|(_, text)| !cell::trim(text).is_empty());
+        let is_name_header = |text: &str| among("name|names|full name|surname", &cell::trim(text).to_lowercase());
+        let is_heading = |text: &str| is_name_header(text) || unused::is_about_more(text) || key(text) == "no";
+        let has_names =
+            |at: usize| self.columns.get(at).and_then(|it| it.field(&self.schema)).is_some_and(|it| it.kind.is_name());
+        cells().any(|(at, text)| text.len() < 12 && !has_names(at) && is_name_header(text))
+            && cells()
+                .all(|(_, text)| is_heading(text) && !text.trim().contains(' ') || vocabulary.recognise(text).is_some())
     }
 
     fn add(&mut self, record: &Record) {

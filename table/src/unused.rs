@@ -34,6 +34,8 @@ pub(crate) struct Looks {
     /// Whether the header suits a running number. The passports of a family can be consecutive too.
     may_count: bool,
     by_header: Option<Suspicion>,
+    /// Whether it is for the kind of a document, where people write the number too.
+    is_for_kinds: bool,
     values: u64,
     names: u64,
     numbers: u64,
@@ -66,7 +68,8 @@ impl Looks {
             None => has(OTHER_THINGS) || has(BOOKKEEPING),
         };
         let may_count = words.last().is_some_and(|word| among("id|key|index", word));
-        Self { harmless, may_count, by_header, ..Self::default() }
+        let is_for_kinds = by_header == Some(Suspicion::Number) && has("type|kind|nature") && !has("no|and");
+        Self { harmless: harmless && !is_for_kinds, is_for_kinds, may_count, by_header, ..Self::default() }
     }
 
     /// Takes the next cell of the column.
@@ -104,6 +107,7 @@ impl Looks {
         match suspicion {
             Suspicion::Name => !cell::is_placeholder(text, Kind::Name),
             Suspicion::BirthDate => text.contains(char::is_numeric),
+            Suspicion::Number if self.is_for_kinds => number::has_many_digits(text),
             Suspicion::Number if self.by_header.is_none() => number::is_identifier(text),
             Suspicion::Number => text.contains("<<") || text.contains(char::is_numeric) && !date::is_date(text),
         }

@@ -86,7 +86,12 @@ fn only_evidence_of_missing_rows_makes_a_file_incomplete() {
     ] {
         let (items, findings) = list(text);
         let count = items.iter().filter(|item| matches!(item, Item::Entry(_))).count();
-        assert_eq!((count, findings.incomplete.is_some(), findings.warning_count), (entries, incomplete, 1), "{text}");
+        assert_eq!((count, findings.incomplete.is_some()), (entries, incomplete), "{text}");
+        assert_eq!(
+            findings.warning_count,
+            u64::from(text.contains('"')),
+            "a missing line end alone is ordinary: {text}"
+        );
     }
 }
 

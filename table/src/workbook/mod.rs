@@ -1,6 +1,7 @@
 //! Reads xlsx, xls and ods within limits. A sheet is converted cell by cell to CSV, so that one reader serves all tables.
 
 mod archive;
+mod biff;
 mod ods;
 mod rows;
 mod value;

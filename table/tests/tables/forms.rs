@@ -56,9 +56,10 @@ fn the_headers_of_forms_are_understood() {
 fn a_birth_date_keeps_what_is_known_of_it() {
     let table = screening("Name,DOB day,DOB month,DOB year\nA,,3,1970\nB,4,,1970\nC,,,\nD,3,20,1970\n");
     assert_eq!(column(table, "dob"), ["1970-03", "1970", "", "1970-03-20"]);
-    let table =
-        screening("Name,Date and place of birth\nA,Split\nB,1970 Split\nC,17/3/2516\nD,22.01.1970 21000 Split\n");
-    assert_eq!(column(table, "dob"), ["", "1970", "2516-03-17", "1970-01-22"]);
+    let table = screening(
+        "Name,Date and place of birth\nA,Split\nB,1970\nE,2000 Antwerpen\nC,17/3/2516\nD,22.01.1970 21000 Split\n",
+    );
+    assert_eq!(column(table, "dob"), ["", "1970", "", "2516-03-17", "1970-01-22"]);
 }
 
 #[test]
@@ -92,6 +93,24 @@ fn every_table_of_a_file_is_screened() {
 }
 
 #[test]
+fn a_table_is_read_whatever_its_sheet_is_called_and_wherever_its_names_are() {
+    let sheets = [("Crew", "Name\nAl Lee"), ("Information", "Name;Cabin\nBo Roe;12"), ("Flight", "Passport\nK1002003")];
+    assert_eq!(people(screening(workbook(&sheets))), ["Al Lee||", "Bo Roe||", "||K1002003"]);
+    assert!(refusal(workbook(&sheets[..2])).contains("choose one with --sheet"));
+    let stacked = "Name,Rank\nAl Lee,Cook\nDeepak,Name\n\nCabin,Name\nAft,Bo Roe\n";
+    assert_eq!(column(screening(stacked), "name"), ["Al Lee", "Deepak", "Bo Roe"]);
+}
+
+#[test]
+fn a_number_is_found_behind_a_prefix_and_noticed_among_the_kinds() {
+    assert_eq!(column(screening("Passport\nP-K1002003\n"), "document"), ["P-K1002003+K1002003"]);
+    let table = screening(
+        "Name,Nature and number of identity document,\nA,Passport,X7712345\nB,Passport,X7712346\nC,Passport K1002003,\n",
+    );
+    assert_eq!(Vec::from_iter(table.map(|row| row.unwrap().problems.len())), [0, 0, 1]);
+}
+
+#[test]
 fn a_sheet_is_left_out_only_if_it_holds_no_people() {
     let with = |sheet| workbook(&[("Crew", "Name;DOB;Passport\nAnn Lee;1970-01-22;X1234567"), sheet]);
     for sheet in [
@@ -106,6 +125,10 @@ fn a_sheet_is_left_out_only_if_it_holds_no_people() {
         ("Late", "Joining at Tallinn\nBo Roe;1968-04-27"),
         ("Notes", "Roe;Bo;M74182992"),
         ("Page 2", "Roe;Bo"),
+        ("Flight 2", "Bo Roe"),
+        ("Passengers", "Yolcu;Country\nBo Roe;Kenya"),
+        ("Passengers", "Surname;Roe\nGiven names;Bo\nDate of birth;23.04.1970"),
+        ("Passengers", "Name:;Bo Roe\nCabin:;12"),
         ("Yolcular", "王伟"),
     ] {
         for purpose in [Purpose::Screening, Purpose::Storing] {

@@ -6,7 +6,7 @@ use super::fuzz::{check, mutated};
 use super::workbooks::pack;
 use super::*;
 
-/// Written by xlwt: a merged surname, a date, a number, and a formula without a result.
+/// Written by xlwt: a merged surname, a date, a padded number, and a formula without a result.
 const XLS: &[u8] = include_bytes!("people.xls");
 
 const ODS: &str = r#"<o:document-content><o:body><o:spreadsheet><t:table t:name="A &amp; B">
@@ -33,11 +33,11 @@ fn compound_file(stream: &str, content: &[u8]) -> Vec<u8> {
 
 #[test]
 fn both_formats_give_typed_and_merged_cells() {
-    for (file, number) in [(XLS.to_vec(), "1234567"), (ods(ODS), "001234567")] {
+    for file in [XLS.to_vec(), ods(ODS)] {
         let rows: Vec<Row> = screening(file).map(Result::unwrap).collect();
         assert_eq!(
             ["name", "dob", "document"].map(|field| rows[0].values(field).concat()),
-            ["Ann Lee", "1970-01-02", number]
+            ["Ann Lee", "1970-01-02", "001234567"]
         );
         assert_eq!((rows.len(), rows[1].number, rows[1].values("name")[0].as_str()), (2, 5, "Bo Lee"));
         assert!(rows[1].problems[0].reason.contains("formula without a result"));

@@ -20,7 +20,7 @@ const SCHEMA: Schema = Schema {
         BIRTH_DATE,
         SEX,
         NATIONALITY,
-        DOCUMENT,
+        DOCUMENT.many(),
         DOCUMENT_KIND,
         DOCUMENT_COUNTRY,
         NATIONAL_ID,
@@ -205,7 +205,8 @@ fn documents(row: &Row, problems: &mut Vec<String>, warnings: &mut Vec<String>) 
             ..document(kind, number)
         });
     }
-    documents.extend(row.values("national_id").iter().map(|number| document("other", number)));
+    let further = row.values("document").iter().skip(1).chain(row.values("national_id"));
+    documents.extend(further.map(|number| document("other", number)));
     documents.extend(row.values("visa_number").iter().map(|number| document("visa", number)));
     documents
 }

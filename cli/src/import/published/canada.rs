@@ -31,6 +31,12 @@ const KNOWN: [&str; 14] = [
     "item",
 ];
 
+/// Whether the start of a file with this root has the list's elements. Spreadsheets export any table under the same root.
+pub fn is_list(head: &[u8]) -> bool {
+    let text = String::from_utf8_lossy(head);
+    text.contains("<Country") && (text.contains("<Item") || text.contains("<Schedule"))
+}
+
 pub fn open(source: Source) -> Result<Parties, ImportError> {
     let mut joined = Joined::new(&source)?;
     for (node, row) in Trees::new(source.name, source.input, ROOT, &["record"]).zip(1..) {
@@ -58,19 +64,32 @@ fn english(text: &str) -> &str {
     text.split('|').next().and_then(|text| text.split(" / ").next()).unwrap_or("").trim()
 }
 
+/// A comma may separate names, or a family name from a given name, so both readings are kept.
+fn aliases(party: &mut Party, text: &str) {
+    // A language may introduce a spelling: `Russian: Name`, or `Name (Russian: Name)`.
+    let mut pieces = text.split(':').peekable();
+    while let Some(piece) = pieces.next() {
+        let piece = match pieces.peek() {
+            None => piece,
+            Some(_) => piece.trim_end().rsplit_once([' ', '(', ',']).map_or("", |(before, _language)| before),
+        };
+        let piece = if text.contains(':') { piece.trim_matches([' ', '(', ')', ',']) } else { piece };
+        let parts = Vec::from_iter(piece.split(',').map(str::trim).filter(|_| party.is_person()));
+        if parts.len() <= 2 {
+            party.name(NameKind::Alias, piece);
+        }
+        if parts.len() > 2 || parts.iter().all(|part| part.contains(' ')) {
+            for part in parts {
+                party.name(if part.contains(' ') { NameKind::Alias } else { NameKind::WeakAlias }, part);
+            }
+        }
+    }
+}
+
 fn read(party: &mut Party, record: &Record) {
     party.name_parts(NameKind::Primary, record.get("givenname"), record.get("lastname"));
     party.name(NameKind::Primary, record.any(&["entity", "entityorship"]));
-    for alias in record.get("aliases").split(';') {
-        // A comma may separate names, or a family name from a given name, so both readings are kept.
-        let parts = Vec::from_iter(alias.split(',').map(str::trim).filter(|part| part.contains(' ')));
-        let is_list = party.is_person() && parts.len() > 1;
-        let whole = (!is_list || alias.matches(',').count() == 1).then_some(alias);
-        for name in whole.into_iter().chain(parts.into_iter().filter(|_| is_list)) {
-            // `Belarusian: Name`
-            party.name(NameKind::Alias, name.rsplit_once(':').map_or(name, |(_, name)| name).trim());
-        }
-    }
+    record.get("aliases").split(';').for_each(|alias| aliases(party, alias));
     match record.any(&["dateofbirth", "dateofbirthorshipbuilddate"]) {
         date if party.is_person() => party.born_in_prose(date),
         date => party.note("Built", date),

@@ -24,7 +24,7 @@ impl Further {
         let start = &head[..head.len().min(HEADER_BYTES_MAX)];
         if text.starts_with(b"<") {
             match xml::root(text)?.as_str() {
-                canada::ROOT => Some(Self::Canada),
+                canada::ROOT if canada::is_list(start) => Some(Self::Canada),
                 switzerland::ROOT => Some(Self::Switzerland),
                 _ => None,
             }

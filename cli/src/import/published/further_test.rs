@@ -11,7 +11,11 @@ const FURTHER: [(&str, &str, &str); 4] = [
         "au-dfat",
         "passport K1002003|citizenship KEN|weak-alias Heron|born circa 1971|born 1959|born 1960/1962",
     ),
-    ("canada.xml", "ca-sema", "alias Odo Brask|alias Teo Marn|born 1971-07-05"),
+    (
+        "canada.xml",
+        "ca-sema",
+        "alias Odo Brask|alias Teo Marn|weak-alias Heron|alias Ren Olvik|alias Рен Ольвик|born 1971-07-05",
+    ),
     (
         "switzerland.xml",
         "ch-seco",
@@ -51,6 +55,7 @@ fn canada_keeps_its_references_when_items_are_renumbered() {
     let text = fixture("canada.xml");
     assert_eq!(references(&text), references(&text.replace(">1<", ">2<").replace("-NomDeFamille", "")));
     assert!(read_text(Format::Auto, &text.replace("Aliases-Alias", "OtherNames")).warnings[0].contains("new element"));
+    assert!(with_file("<data-set><record><LastName>Lee</LastName></record></data-set>", detect).is_err());
 }
 
 #[test]

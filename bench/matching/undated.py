@@ -33,7 +33,10 @@ def main() -> None:
     arguments = parser.parse_args()
     (arguments.out / "lists").mkdir(parents=True, exist_ok=True)
     everybody = people(arguments.ofac / "sdn.csv")
-    with (arguments.out / "lists" / "undated.jsonl").open("w") as listed, (arguments.out / "queries.jsonl").open("w") as out:
+    with (
+        (arguments.out / "lists" / "undated.jsonl").open("w") as listed,
+        (arguments.out / "queries.jsonl").open("w") as out,
+    ):
         for number, (name, kind) in enumerate(everybody.items()):
             share = zlib.crc32(name.encode()) % 8
             family, _, given = name.partition(", ")

@@ -27,13 +27,18 @@ impl Survey {
             let is_counter = (number::is_digits(digits) && digits.len() <= DIGITS_MAX) || text == cell::UNCALCULATED;
             match field.map(|field| field.kind) {
                 _ if text.is_empty() => true,
-                None if is_counter => at <= first,
+                None if is_counter => at <= first && !self.columns.get(at).is_some_and(|it| is_key(&it.label)),
                 Some(Kind::DocumentKind) => !text.contains(char::is_numeric) && !text.contains(' '),
                 _ => is_heading(text),
             }
         };
         row.cells.iter().enumerate().all(is_printed)
     }
+}
+
+/// A row with nothing but its key stands for somebody whose details were lost.
+fn is_key(header: &str) -> bool {
+    words(header).iter().any(|word| among("id|ref|reference|key|booking|ticket", word))
 }
 
 fn is_heading(text: &str) -> bool {

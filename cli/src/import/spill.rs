@@ -143,16 +143,17 @@ mod tests {
     use super::*;
 
     #[test]
-    fn values_keep_their_order_across_the_file_and_the_tail() {
+    fn values_keep_their_order_across_the_file_and_the_tail() -> io::Result<()> {
         let (mut spill, mut other) = (Spill::<(u32, String)>::default(), Spill::default());
         for number in 0..90 {
-            spill.add(["a", "b", "c"][number as usize % 3], &(number, "x".repeat(100_000))).unwrap();
+            spill.add(["a", "b", "c"][number as usize % 3], &(number, "x".repeat(100_000)))?;
         }
         assert!(spill.written > 0 && !spill.tail.is_empty());
-        let numbers = spill.all("b").unwrap().map(|value| value.unwrap().0);
+        let numbers = spill.all("b")?.map(|value| value.expect("a value").0);
         assert!(numbers.eq((1..90).step_by(3)));
-        assert_eq!((spill.last("c").unwrap().unwrap().0, spill.last("d").unwrap()), (89, None));
-        other.add("a", &()).unwrap();
-        assert_eq!(spill.missing_in(&other).unwrap().map(|((first, _), count)| (first, count)), Some((1, 60)));
+        assert_eq!((spill.last("c")?.map(|it| it.0), spill.last("d")?), (Some(89), None));
+        other.add("a", &())?;
+        assert_eq!(spill.missing_in(&other)?.map(|((first, _), count)| (first, count)), Some((1, 60)));
+        Ok(())
     }
 }

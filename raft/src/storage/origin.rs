@@ -34,19 +34,19 @@ mod tests {
 
     #[test]
     fn a_copy_is_recognised_and_a_renamed_directory_is_not() {
-        let dir = tempfile::tempdir().unwrap();
+        let dir = tempfile::tempdir().expect("works");
         let [first, renamed, copy] = ["first", "renamed", "copy"].map(|name| dir.path().join(name));
-        [&first, &copy].into_iter().for_each(|dir| fs::create_dir(dir).unwrap());
-        assert!(!is_copy(&first).unwrap(), "earlier releases wrote no such file");
-        mark_original(&first).unwrap();
-        fs::copy(first.join(ORIGIN_FILE), copy.join(ORIGIN_FILE)).unwrap();
-        fs::rename(&first, &renamed).unwrap();
-        assert_eq!([&renamed, &copy].map(|dir| is_copy(dir).unwrap()), [false, true]);
+        [&first, &copy].into_iter().for_each(|dir| fs::create_dir(dir).expect("works"));
+        assert!(!is_copy(&first).expect("works"), "earlier releases wrote no such file");
+        mark_original(&first).expect("works");
+        fs::copy(first.join(ORIGIN_FILE), copy.join(ORIGIN_FILE)).expect("works");
+        fs::rename(&first, &renamed).expect("works");
+        assert_eq!([&renamed, &copy].map(|dir| is_copy(dir).expect("works")), [false, true]);
 
-        mark_original(&renamed).unwrap();
-        fs::copy(copy.join(ORIGIN_FILE), renamed.join(ORIGIN_FILE)).unwrap();
-        assert!(is_copy(&renamed).unwrap(), "restored over the original");
-        mark_original(&renamed).unwrap();
-        assert!(!is_copy(&renamed).unwrap());
+        mark_original(&renamed).expect("works");
+        fs::copy(copy.join(ORIGIN_FILE), renamed.join(ORIGIN_FILE)).expect("works");
+        assert!(is_copy(&renamed).expect("works"), "restored over the original");
+        mark_original(&renamed).expect("works");
+        assert!(!is_copy(&renamed).expect("works"));
     }
 }

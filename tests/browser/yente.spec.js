@@ -73,10 +73,12 @@ test("an incomplete check fails the whole request", async ({ cluster }) => {
   const good = query({ registrationNumber: "YQZ7741", color: "red" }, "Vehicle");
   expect((await call("/match/default?fuzzy=true", good)).json.responses.q)
     .toMatchObject({ results: [{ schema: "Vehicle", match: true }], query: { ignored: ["color"] } });
-  for (const bad of [{ birthDate: "1971-13" }, { passportNumber: "12??567" }, { nationality: "Atlantis" }]) {
+  for (const bad of [{ birthDate: "1971-13" }, { passportNumber: "12??567" }]) {
     const queries = { good: good.queries.q, ...query({ name: NAME, ...bad }).queries };
     expect((await call("/match/default", { queries })).status).toBe(400);
   }
+  const former = (await call("/match/default", query({ name: NAME, citizenship: "suhh" }))).json;
+  expect(former.responses.q.query.ignored).toEqual(["country suhh"]);
   expect((await call("/match/default", good, { "portcullis-purpose": "primary" })).status).toBe(400);
   expect((await call("/match/default?threshold=NaN", good)).status).toBe(400);
   expect((await call("/match/default", " ".repeat(500_001))).status).toBe(413);

@@ -88,7 +88,7 @@ test("an incomplete check fails the whole request", async ({ cluster }) => {
   writeFileSync(file, `ref,name,action\n${crowd}mild,Umberline Tarrasque,information-only\n`);
   await load(cluster, "yente-crowd", file);
   await expect.poll(() => call("/match/yente-test", query({ name }))).toMatchObject({ status: 422 });
-  expect((await call("/match/default?cutoff=0.5", query({ name }))).json.responses.q.total).toEqual({ value: 5, relation: "gte" });
+  expect((await call("/match/default?cutoff=0.5", query({ name }))).json.responses.q.total).toEqual({ value: 100, relation: "gte" });
   // Nodes keep the most severe lookouts, which here are the least similar.
   const { results, total } = (await call("/search/default?q=Umberline+Tarrasque")).json;
   expect([results[0].caption, total.relation]).toEqual(["Umberline Tarrasque", "gte"]);

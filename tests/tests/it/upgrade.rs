@@ -152,5 +152,6 @@ async fn a_released_cluster_is_upgraded_node_by_node_and_its_backwards_plates_ar
     let (done, failed) = load.await.unwrap();
     assert!(done > 0 && failed.is_empty(), "while sharding, of {done}: {failed:?}");
     assert_eq!([1, 6].map(count), [before + done; 2], "no record is lost");
-    assert_eq!(cli.json(&["audit", "verify"])["ok"], true);
+    let logs = cli.run(&["audit", "verify"]).ok().lines();
+    assert!(!logs.is_empty() && logs.iter().all(|log| log["ok"] == true), "{logs:?}");
 }

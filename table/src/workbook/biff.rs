@@ -115,7 +115,7 @@ impl<'a, I: Iterator<Item = &'a [u8]>> Strings<'a, I> {
         let runs = if flags & 8 == 0 { 0 } else { self.number(2)? };
         let phonetics = if flags & 4 == 0 { 0 } else { self.number(4)? };
         for _ in 0..length {
-            // Each record states anew whether characters have one byte or two.
+            // Each continuation record says whether characters have one byte or two.
             if self.bytes.is_empty() {
                 flags = self.byte()?;
             }

@@ -42,7 +42,7 @@ const LOOK: Duration = Duration::from_secs(60);
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
 /// How long the making of a key may take in the background.
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Attempts at one key: each that fails found one that was made meanwhile.
+/// Attempts at one key during which no other key is made.
 const ATTEMPTS: usize = 8;
 
 /// What is counted of keys.
@@ -224,11 +224,15 @@ impl Keys {
         let Some(directory) = &self.0.directory else { return Ok(()) };
         let until = Instant::now() + within;
         let left = || until.saturating_duration_since(Instant::now());
-        for _ in 0..ATTEMPTS {
+        let (mut attempts, mut tried) = (0, None);
+        loop {
             self.take_over()?;
             let ring = self.ring();
             if ring.newest(bucket) != replaces {
                 return Ok(());
+            }
+            if attempts >= ATTEMPTS || (tried.is_some() && left().is_zero()) {
+                break;
             }
             // By what is stored: a key that does not open here has an id all the same.
             let (stored, retired) = directory.read(|state| Ok((state.data_keys()?, state.retired_keys()?)))?;
@@ -238,6 +242,8 @@ impl Keys {
                 let reason = format!("cannot create another data encryption key: there are already {}", stored.len());
                 return Err(GroupError::Unavailable { group: directory.id(), reason }.into());
             }
+            // Another key took the id. A new cluster makes many in a row, so only the deadline limits those races.
+            attempts = if tried.replace(id) == Some(id) { attempts + 1 } else { 0 };
             let mut key = Zeroizing::new([0; 32]);
             self.0.entropy.fill(&mut *key);
             let wrapped = ring.wrap(id, bucket, self.nonce(), &key);

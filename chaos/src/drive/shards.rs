@@ -69,19 +69,26 @@ impl Driver {
         self.groups_of(node).is_some_and(|groups| groups.get(group).is_ok_and(|group| group.is_mirror()))
     }
 
-    /// Whether these nodes must answer lanes although a records group is down: one of them has reached its watch mark.
-    pub(super) fn must_bridge_a_shard(&self, well: &BTreeSet<u64>) -> bool {
+    /// Those of these nodes that must answer lanes although a records group is down. One of them has reached its watch mark,
+    /// and the others can pull from it. A mirror with all documents can pull only from a copy that has them too.
+    pub(super) fn bridging_a_shard(&self, well: &BTreeSet<u64>) -> Option<BTreeSet<u64>> {
         let copies = Vec::from_iter(well.iter().filter_map(|node| self.groups_of(*node)));
-        let directory = copies.first().and_then(|groups| groups.get(GroupId::Directory).ok());
-        let marks = directory.and_then(|it| it.read(|state| WATCH_MARKS.get(state.0, &())).ok().flatten());
-        let Some(marks) = marks else { return false };
+        let directory = copies.first()?.get(GroupId::Directory).ok()?;
+        let marks = directory.read(|state| WATCH_MARKS.get(state.0, &())).ok()??;
         let (voters, is_well) = (self.voters(), |node: u64| well.contains(&node));
         let lost =
             Vec::from_iter(voters.iter().filter(|(id, voters)| id.is_records() && !has_quorum(voters, &is_well)));
-        let is_copied = |id: GroupId| {
-            let applied = copies.iter().filter_map(|groups| groups.get(id).ok()).map(|it| it.status().applied).max();
-            marks.0.get(&id).is_some_and(|mark| applied >= Some(*mark))
+        let has_source = |id: GroupId, needs_documents: bool| {
+            let sources = copies.iter().filter_map(|groups| groups.get(id).ok());
+            let sources = sources.filter(|it| !needs_documents || it.has_all_documents());
+            marks.0.get(&id).is_some_and(|mark| sources.map(|it| it.status().applied).max() >= Some(*mark))
         };
-        can_answer(&voters, &is_well) && !lost.is_empty() && lost.iter().all(|(id, _)| is_copied(**id))
+        let can_catch_up = |node: &u64| {
+            let has_documents =
+                |id: GroupId| self.groups_of(*node).is_some_and(|it| it.get(id).is_ok_and(|it| it.has_all_documents()));
+            lost.iter().all(|(id, _)| has_source(**id, has_documents(**id)))
+        };
+        let bridging = BTreeSet::from_iter(well.iter().copied().filter(can_catch_up));
+        (can_answer(&voters, &is_well) && !lost.is_empty() && !bridging.is_empty()).then_some(bridging)
     }
 }

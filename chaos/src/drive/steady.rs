@@ -81,8 +81,10 @@ impl Driver {
         // Another stands in for an audit group that was added.
         match groups.iter().find(is_lost) {
             Some(lost) if lost.id() <= FIRST => {
-                if self.world.sharded.is_some() && self.must_bridge_a_shard(&well) {
-                    extend(&mut self.bridged, well, now);
+                if self.world.sharded.is_some()
+                    && let Some(bridging) = self.bridging_a_shard(&well)
+                {
+                    extend(&mut self.bridged, bridging, now);
                 }
                 return;
             }

@@ -12,15 +12,19 @@ const PATRONYMIC_ENDINGS: [&str; 20] = [
 ];
 /// `Abu Talha` is one name.
 const KUNYA: [&str; 6] = ["abu", "abou", "abo", "ابو", "ابي", "абу"];
+/// The particles of Spanish and Portuguese names.
+const IBERIAN: [&str; 10] = ["de", "del", "la", "las", "los", "y", "da", "do", "das", "dos"];
 /// More words in common are rarely chance.
 const SHARED_MAX: u32 = 2;
+/// The edits between two spellings of a word, as a share of its letters.
+const SPELLING_EDITS_PERCENT: usize = 43;
 
 /// Why two names that share words may be those of two people.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Kinship {
     /// Each has a given or family name that the other lacks.
     OtherName,
-    /// The same, and what they share is a patronymic or kunya; or their patronymics differ.
+    /// The same, and what they share is a patronymic or kunya.
     Patronymic,
 }
 
@@ -38,6 +42,18 @@ fn left<'a, T: Borrow<Token>>(
     tokens.iter().map(T::borrow).enumerate().filter(move |(at, it)| it.carries && is_left(*at)).map(|(_, it)| it)
 }
 
+/// Whether two words that did not meet may still be spellings of one: `Golani` and `Jawlani`.
+fn may_be_one(one: &Token, other: &Token) -> bool {
+    let letters = one.text.chars().count().max(other.text.chars().count());
+    strsim::osa_distance(&one.text, &other.text) * 100 <= letters * SPELLING_EDITS_PERCENT
+}
+
+/// Whether a name reads as two given names and two surnames. An Arabic chain of names has other particles.
+fn has_two_surnames<T: Borrow<Token>>(tokens: &[T], words: u32) -> bool {
+    let fits = |token: &Token| token.script == Script::Latin && (token.carries || IBERIAN.contains(&&*token.text));
+    words >= 4 && tokens.iter().map(T::borrow).all(fits)
+}
+
 /// None if nothing speaks for two people. Both are names of persons.
 pub(crate) fn of<T: Borrow<Token>>(laid: &Alignment, asked: &[Token], held: &[T]) -> Option<Kinship> {
     if laid.asked_left == 0 || laid.held_left == 0 {
@@ -45,16 +61,20 @@ pub(crate) fn of<T: Borrow<Token>>(laid: &Alignment, asked: &[Token], held: &[T]
     }
     let shared = || laid.met.iter().flat_map(|met| [&asked[met.asked.0], held[met.held.0].borrow()]);
     let has_kunya = shared().any(|token| KUNYA.contains(&&*token.text));
-    if laid.words > SHARED_MAX + u32::from(has_kunya) {
+    // Brothers share both surnames, and often one of two given names.
+    let are_double =
+        has_two_surnames(asked, laid.words + laid.asked_left) && has_two_surnames(held, laid.words + laid.held_left);
+    if laid.words > SHARED_MAX + u32::from(has_kunya || are_double) {
         return None;
     }
     let (asked_left, held_left) = (left(asked, laid, |met| met.asked), left(held, laid, |met| met.held));
-    if asked_left.clone().any(is_patronymic) && held_left.clone().any(is_patronymic) {
-        return Some(Kinship::Patronymic);
+    if asked_left.clone().any(|one| held_left.clone().any(|other| may_be_one(one, other))) {
+        return None;
     }
     // Middle names come and go. Lists and forms differ in which end has the family name.
-    let ends_differ = (laid.asked_first_left || laid.asked_last_left)
-        && (laid.held_first_left || laid.held_last_left || laid.family_left);
+    let ends_differ = are_double
+        || (laid.asked_first_left || laid.asked_last_left)
+            && (laid.held_first_left || laid.held_last_left || laid.family_left);
     // Between these scripts and others a word may miss its own transliteration.
     let is_loose = |token: &Token| !matches!(token.script, Script::Latin | Script::Cyrillic | Script::Greek);
     let are_comparable = asked_left.clone().any(is_loose) == held_left.clone().any(is_loose);

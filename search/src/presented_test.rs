@@ -282,12 +282,20 @@ fn a_relative_or_namesake_is_possible_unless_the_birth_date_or_an_alias_agrees()
         ("DROBYSHEV, Stanislav Valeryevich", "Кузнецов Станислав Валерьевич"),
         ("Abu Talha al-Sudani", "Abu Talha Chowdhury"),
         ("PALOMEQUE ANZALDUA, Rigoberto", "Marisol Palomeque Anzaldua"),
+        ("Luis Rigoberto Palomeque Anzaldua", "Luis Evaristo Palomeque Anzaldua"),
+        ("Luis Rigoberto Palomeque Anzaldua", "Luis Rigoberto Palomeque Quintanilla"),
     ] {
         let mut lookout = person(listed, "", "");
         assert_ne!(grade(&lookout, typed(other, "1974-03-12", "")), Grade::Hit, "{other}");
         assert_eq!(grade(&person(listed, "1974-03-12", ""), typed(other, "1974-03-12", "")), Grade::Hit, "{other}");
         lookout.names.extend(person(other, "", "").names);
         assert_eq!(grade(&lookout, typed(other, "", "")), Grade::Hit, "{other}");
+    }
+    for (listed, alias) in [
+        ("DROBYSHEV, Stanislav Valeryevich", "Stanislav Ignatovich Drobyshev"),
+        ("Abu Talha al-Jawhari", "Abu Talha al-Gohari"),
+    ] {
+        assert_eq!(grade(&person(listed, "", ""), typed(alias, "", "")), Grade::Hit, "{alias}");
     }
     let mut married = person("PECHERSKAYA, Lyudmila Konstantinovna", "", "");
     married.names.extend(person("Lyudmila Orlova", "", "").names);

@@ -46,6 +46,7 @@ mod screening;
 mod session;
 mod session_file;
 mod signing;
+pub mod source_ids;
 mod sources;
 mod stream;
 mod subjects;

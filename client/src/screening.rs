@@ -1,5 +1,6 @@
 //! The question at primary.
 
+use proto::entities::SHORT_ENTITY_NAMES;
 use proto::{rpc, v1};
 
 use crate::call::Worth;
@@ -13,6 +14,20 @@ impl Client {
             Worth::of(answer.partial, &answer.as_of)
         })
         .await
+    }
+
+    /// Screens a whole entity, with all its names, dates, nationalities and numbers, in one audited query.
+    pub async fn screen_entity(&self, message: v1::ScreenEntityRequest) -> Result<v1::ScreenResponse, ClientError> {
+        let mut plan = self.question();
+        if message.names.len() > SHORT_ENTITY_NAMES {
+            plan.attempt = plan.deadline;
+        }
+        self.unary_whole(plan, message, rpc::entities::SCREEN, |answer| Worth::of(answer.partial, &answer.as_of)).await
+    }
+
+    /// Reads a lookout by its own id or by that of its source list.
+    pub async fn get_entity(&self, message: v1::GetEntityRequest) -> Result<v1::LookoutRecord, ClientError> {
+        self.unary(self.read(), message, rpc::entities::GET).await
     }
 
     /// Asks why a record comes up for a question, or does not.

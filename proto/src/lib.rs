@@ -2,6 +2,7 @@
 //! conversions; no rules.
 
 pub mod convert;
+pub mod entities;
 pub mod federation;
 pub mod rpc;
 mod secret;

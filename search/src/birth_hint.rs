@@ -97,12 +97,13 @@ mod tests {
             texts in proptest::collection::vec(prop_oneof![DATE, "19(01|10|11)-(01|02|10|11|12)(-[012][012])?"], 60),
         ) {
             let dates: Vec<BirthDate> = texts.iter().filter_map(|text| text.parse().ok()).collect();
-            for (asked, held) in dates.iter().flat_map(|asked| (1..4).flat_map(|n| dates.windows(n)).map(|held| (*asked, held))) {
-                let (one, other) = (Hint::of([asked].into_iter()), Hint::of(held.iter().copied()));
-                let gain = birth::best(asked, held).expect("a date").1.gain;
-                prop_assert!(gain <= 0 || one.may_gain(other), "{} {:?}", asked, held);
-                let differ = gain == birth::CONFLICT.gain && Dates::best(Some(asked), held.iter().copied()) == Dates::Different;
-                prop_assert!(differ || !one.conflicts(other), "{} {:?}", asked, held);
+            let queries = dates.windows(1).chain(dates.chunks(2));
+            for (asked, held) in queries.flat_map(|asked| (1..4).flat_map(|n| dates.windows(n)).map(move |held| (asked, held))) {
+                let (one, other) = (Hint::of(asked.iter().copied()), Hint::of(held.iter().copied()));
+                let gain = asked.iter().filter_map(|asked| birth::best(*asked, held)).map(|it| it.1.gain).max().expect("a date");
+                prop_assert!(gain <= 0 || one.may_gain(other), "{:?} {:?}", asked, held);
+                let differ = gain == birth::CONFLICT.gain && Dates::best(asked, held.iter().copied()) == Dates::Different;
+                prop_assert!(differ || !one.conflicts(other), "{:?} {:?}", asked, held);
             }
         }
     }

@@ -172,7 +172,7 @@ impl PreparedQuery {
         mut prints: impl Iterator<Item = Print>,
     ) -> bool {
         self.is_graded
-            && Dates::best(self.birth_date, born) == Dates::Different
+            && Dates::best(&self.birth_dates, born) == Dates::Different
             && prints.all(|print| self.may_copy(print).is_none())
     }
 
@@ -188,8 +188,7 @@ impl PreparedQuery {
 
     /// What dates of birth add to a name or take from it, before it is seen how much the name bears.
     pub(crate) fn date_gain(&self, held: impl Iterator<Item = model::date::BirthDate>) -> Option<i32> {
-        let asked = self.birth_date?;
-        held.map(|held| birth::compare(asked, held).gain).max()
+        held.flat_map(|held| self.birth_dates.iter().map(move |asked| birth::compare(*asked, held).gain)).max()
     }
 }
 

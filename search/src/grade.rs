@@ -139,9 +139,9 @@ pub(crate) enum Dates {
 }
 
 impl Dates {
-    /// By the record's date that agrees best.
-    pub fn best(asked: Option<BirthDate>, held: impl Iterator<Item = BirthDate>) -> Self {
-        asked.and_then(|asked| held.map(|held| Self::of(asked, held)).min()).unwrap_or(Self::Missing)
+    /// By the pair of dates that agrees best.
+    pub fn best(asked: &[BirthDate], held: impl Iterator<Item = BirthDate>) -> Self {
+        held.flat_map(|held| asked.iter().map(move |asked| Self::of(*asked, held))).min().unwrap_or(Self::Missing)
     }
 
     fn of(asked: BirthDate, held: BirthDate) -> Self {
@@ -190,7 +190,7 @@ impl Grader<'_> {
     pub fn grade(&self, lookout: &Lookout, record: &PreparedRecord, scored: &Scored) -> Grade {
         let facts = NameFacts {
             score: scored.score,
-            dates: Dates::best(self.prepared.birth_date, lookout.birth_dates.iter().copied()),
+            dates: Dates::best(&self.prepared.birth_dates, lookout.birth_dates.iter().copied()),
             is_person: lookout.subject == SubjectKind::Person,
             is_compatriot: scored
                 .evidence

@@ -110,7 +110,7 @@ impl<'a> Leads<'a> {
             let mut add = |at: usize, Admitted { record, most, by_number }, is_shown| {
                 let segment = &segments[at].segment;
                 let (id, body) = (segment.id(record), segment.body(record));
-                let may_hit = !query.is_graded || Dates::best(query.birth_date, body.born()) != Dates::Different;
+                let may_hit = !query.is_graded || Dates::best(&query.birth_dates, body.born()) != Dates::Different;
                 let (group, segment, may_hit) = (groups[at], at as u32, may_hit || by_number);
                 let lead = Lead { id, group, action: body.action, most, may_hit, by_number, source, segment, record };
                 if is_shown { self.shown.push(lead) } else { self.hidden.push(lead) }
@@ -147,7 +147,7 @@ impl<'a> Leads<'a> {
         };
         let (score, name, is_compatriot) = scorer.score_row(&body, &names, compare)?;
         let grade = list_size.map_or(Grade::Nothing, |list_size| {
-            let dates = Dates::best(query.birth_date, body.born());
+            let dates = Dates::best(&query.birth_dates, body.born());
             let is_anagram = || query.written.iter().any(|asked| body.has_spelling(letter_sum(asked.chars())));
             let is_within = &|edits| edits > 0 || is_anagram();
             let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };

@@ -21,6 +21,7 @@ mod compounds;
 mod copy;
 mod dictionary;
 mod distance;
+pub mod entity;
 mod evidence;
 mod explain;
 mod files;

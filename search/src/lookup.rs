@@ -57,7 +57,7 @@ impl Lookup<'_> {
         let meets = meets.ok_or(IndexError::GivenUp)?;
         let readings = query.readings.iter().zip(&meets);
         let mut plans: Vec<_> = readings.map(|(reading, meets)| Plan::new(&near, reading, meets)).collect();
-        let best_date = query.birth_date.map(|_| birth::GAIN_MAX);
+        let best_date = query.birth_dates.first().map(|_| birth::GAIN_MAX);
         // Any copy can exempt a record from `needs_namesake`.
         let is_wanted = |slip| query.is_graded && best_date.is_some() || query.admits_copy(slip, best_date).is_some();
         let sums = query.originals.as_ref().map(|originals| originals.sums(is_wanted)).unwrap_or_default();

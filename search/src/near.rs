@@ -131,7 +131,7 @@ impl Near<'_> {
 
     /// Keeps the words that are among others, and those of a record with one of the others or a date that may speak for it.
     fn keep_accompanied(&self, words: &mut Vec<WordId>, others: &Marks) {
-        let born = Hint::of(self.query.birth_date.into_iter());
+        let born = Hint::of(self.query.birth_dates.iter().copied());
         let more =
             |posting: &Posting| posting.company.iter().any(|mark| others.has(*mark)) || born.may_gain(posting.born);
         let mut kept: Vec<bool> = words.iter().map(|word| others.has(mark(*word))).collect();

@@ -149,8 +149,8 @@ impl<'a> Plan<'a> {
             }
         }
         let by_words = to_read(reading, &words, query.need(None));
-        let by_date = query.birth_date.map(|_| to_read(reading, &words, query.need(Some(birth::GAIN_MAX))));
-        let (born, by_date) = (Hint::of(query.birth_date.into_iter()), by_date.unwrap_or_default());
+        let by_date = query.birth_dates.first().map(|_| to_read(reading, &words, query.need(Some(birth::GAIN_MAX))));
+        let (born, by_date) = (Hint::of(query.birth_dates.iter().copied()), by_date.unwrap_or_default());
         let (known, known_lone) = Default::default();
         Self {
             query,

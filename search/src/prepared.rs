@@ -29,8 +29,8 @@ pub struct PreparedQuery {
     pub(crate) namesakes: bool,
     /// Whether the default policy grades every record.
     pub(crate) is_graded: bool,
-    /// See [`score::country_key`].
-    pub(crate) country: Option<u32>,
+    /// The nationalities, each with its [`score::country_key`]. The one that agrees best counts.
+    pub(crate) countries: Vec<(String, u32)>,
     /// See [`numbers::asked_kinds`].
     pub(crate) number_kinds: u8,
     /// Of a name in Latin letters.
@@ -40,7 +40,8 @@ pub struct PreparedQuery {
     /// Hundredths of a bit that a hit needs at least, and what the nationality may add to them.
     pub(crate) enough: i32,
     pub(crate) country_most: i32,
-    pub(crate) birth_date: Option<BirthDate>,
+    /// The one that agrees best counts.
+    pub(crate) birth_dates: Vec<BirthDate>,
     /// The numbers asked for.
     pub(crate) numbers: Vec<Number>,
     number_keys: Vec<NumberKey>,
@@ -77,16 +78,16 @@ impl PreparedQuery {
         let spelt = of_person.first().filter(|_| is_airline).or(repaired.as_ref()).or(query.name.as_ref());
         let originals = spelt.and_then(|name| letters(name)).map(|letters| Originals::of(letters, is_strange));
         let (enough, country_most) = (score::enough(query.threshold, originals.is_some()), score::country_most(query));
-        let (rarity, birth_date) = (readings.first().map_or(0, |reading| rarity(&reading.tokens)), query.birth_date);
+        let rarity = readings.first().map_or(0, |reading| rarity(&reading.tokens));
         Self {
             enough,
             country_most,
-            birth_date,
+            birth_dates: Vec::from_iter(query.birth_date),
             readings,
             personal,
             namesakes: false,
             is_graded: false,
-            country: query.nationality.as_deref().map(score::country_key),
+            countries: query.nationality.iter().map(keyed_country).collect(),
             number_kinds: numbers::asked_kinds(query, &numbers),
             written,
             originals,
@@ -106,10 +107,25 @@ impl PreparedQuery {
         Self { is_graded: true, ..self }
     }
 
+    /// The same query with further birth dates and nationalities. A field that it does not weigh stays out.
+    pub fn with_alternatives(mut self, birth_dates: &[BirthDate], nationalities: &[String]) -> Self {
+        if let Some(&own) = self.birth_dates.first() {
+            self.birth_dates.extend(birth_dates.iter().filter(|date| **date != own));
+        }
+        if let Some((own, _)) = self.countries.first().cloned() {
+            self.countries.extend(nationalities.iter().filter(|code| **code != own).map(keyed_country));
+        }
+        self
+    }
+
     /// The keys of the numbers asked for: whoever has one of them is scored. At most `number::KEYS_MAX` a number.
     pub fn number_keys(&self) -> &[NumberKey] {
         &self.number_keys
     }
+}
+
+fn keyed_country(code: impl AsRef<str>) -> (String, u32) {
+    (code.as_ref().to_string(), score::country_key(code.as_ref()))
 }
 
 /// The words of a name in lower case, otherwise as written.

@@ -26,7 +26,10 @@ pub const UNREADABLE_ZONE: &str = "the machine readable zone could not be read";
 /// What people write where they have no number.
 const PLACEHOLDERS: [&str; 8] = ["NA", "NONE", "NULL", "NIL", "UNK", "UNKNOWN", "TBA", "TBD"];
 /// A piece of a field with so many characters may be a number of its own.
-const NUMBER_CHARS_MIN: usize = 7;
+pub(crate) const NUMBER_CHARS_MIN: usize = 7;
+/// Reasons for a value that was damaged on its way.
+pub(crate) const UNREADABLE: &str = "has unreadable characters";
+pub(crate) const ROUNDED: &str = "was rounded by a spreadsheet; format the column as text";
 
 /// The fields of a request, as written. A blank one was not presented.
 #[derive(Debug, Clone, Copy, Default)]
@@ -171,7 +174,7 @@ impl Presented {
         let Some(name) = &self.main.query.name else { return };
         let repaired = repair::repaired(name);
         if repair::is_garbled(repaired.as_ref().unwrap_or(name)) {
-            self.checklist.fail("name", "has unreadable characters; send it as UTF-8, or type it again");
+            self.checklist.fail("name", format!("{UNREADABLE}; send it as UTF-8, or type it again"));
         } else if repaired.is_some() {
             self.warnings
                 .push(Warning::new("name", "has a wrong encoding or escapes; the repaired name was screened too"));
@@ -342,9 +345,9 @@ impl Presented {
         } else if field == "document" && ['0', 'X'].iter().any(|it| normalise_number(text).chars().all(|c| c == *it)) {
             self.checklist.fail(field, "is a placeholder, not a number");
         } else if text.to_uppercase().contains("E+") {
-            self.checklist.fail(field, "was rounded by a spreadsheet; format the column as text");
+            self.checklist.fail(field, ROUNDED);
         } else if text.contains(['?', '*', '\u{fffd}']) {
-            self.checklist.fail(field, "has unreadable characters");
+            self.checklist.fail(field, UNREADABLE);
         }
         let is_number =
             |piece: &&str| normalise_number(piece).len() >= NUMBER_CHARS_MIN && piece.contains(char::is_numeric);

@@ -5,6 +5,7 @@
 //! Pure and in whole numbers. Assumes that `prepared` and `record` were made from `query` and `lookout` with these tables.
 
 use std::borrow::Borrow;
+use std::cmp::Reverse;
 
 use model::date::BirthDate;
 use model::lookout::{CountryRole, DocumentState, Lookout, NameKind, SubjectKind};
@@ -294,7 +295,10 @@ impl<'a> Scorer<'a> {
         let (query, mut tally) = (self.query, Tally::default());
         let document_state = numbers::add(query, self.prepared, lookout, &mut tally);
         let by_number = tally.bits() > 0;
-        let born = query.birth_date.and_then(|asked| Some((asked, birth::best(asked, &lookout.birth_dates)?)));
+        let born = self.prepared.birth_dates.iter();
+        let born = born.filter_map(|asked| Some((*asked, birth::best(*asked, &lookout.birth_dates)?)));
+        // The first of equals.
+        let born = born.min_by_key(|(_, (_, verdict))| Reverse(verdict.gain));
         let conflict = born.is_some_and(|(_, (_, verdict))| verdict.gain < 0);
         let name = self.name(lookout, record, conflict, &mut tally);
         let bits = name.as_ref().map_or(0, |name| name.bits);
@@ -309,7 +313,7 @@ impl<'a> Scorer<'a> {
                     &mut tally,
                 );
             }
-            nationality(query, lookout, &mut tally);
+            nationality(&self.prepared.countries, lookout, &mut tally);
             if let Some(in_common) = name.as_ref().and_then(|name| name.in_common).filter(|_| !by_number) {
                 let why = format_args!("{in_common} % of the letters in common");
                 tally.amend("name", ranked(tally.bits(), in_common), why);
@@ -332,10 +336,11 @@ impl<'a> Scorer<'a> {
         if name.alignment.words == 0 && !name.told_as_copy {
             return Some((scaled(name.bits), name, false));
         }
-        let of_country = |(is_own, held): (bool, u32)| match (is_own, held == self.prepared.country?) {
+        let asked = &self.prepared.countries;
+        let of_country = |(is_own, held): (bool, u32)| match (is_own, asked.iter().any(|(_, key)| *key == held)) {
             (true, true) => Some(COUNTRY_SAME),
             (false, true) => Some(COUNTRY_LIVED),
-            (true, false) => Some(COUNTRY_OTHER),
+            (true, false) => (!asked.is_empty()).then_some(COUNTRY_OTHER),
             (false, false) => None,
         };
         let country = body.countries().filter_map(of_country).max().unwrap_or(0);
@@ -510,21 +515,24 @@ fn birth_date(asked: BirthDate, found: BirthDate, verdict: birth::Verdict, most:
     tally.add(verdict.gain.min(most), Field { name: "birth_date", asked: &asked, found: &found, agreement, note });
 }
 
-fn nationality(query: &Query, lookout: &Lookout, tally: &mut Tally) {
-    let Some(asked) = &query.nationality else { return };
-    let code = country(asked);
+/// Adds the nationality that agrees best.
+fn nationality(asked: &[(String, u32)], lookout: &Lookout, tally: &mut Tally) {
+    let Some((first, _)) = asked.first() else { return };
     let (owned, other): (Vec<_>, Vec<_>) = lookout.countries.iter().partition(|country| is_nationality(country.role));
-    let same = |countries: &[&model::lookout::Country]| countries.iter().any(|held| country(&held.code) == code);
-    let (bits, agreement, found, note) = if same(&owned) {
-        (COUNTRY_SAME, 1_000_000, code.as_str(), "same nationality")
-    } else if same(&other) {
-        (COUNTRY_LIVED, 600_000, code.as_str(), "lived or was born there")
-    } else if let Some(first) = owned.first() {
-        (COUNTRY_OTHER, 0, first.code.as_str(), "another nationality")
+    let shared = |countries: &[&model::lookout::Country]| {
+        let mut codes = asked.iter().map(|(text, _)| (text, country(text)));
+        codes.find(|(_, code)| countries.iter().any(|held| country(&held.code) == *code))
+    };
+    let (bits, agreement, (asked, found), note) = if let Some(same) = shared(&owned) {
+        (COUNTRY_SAME, 1_000_000, same, "same nationality")
+    } else if let Some(same) = shared(&other) {
+        (COUNTRY_LIVED, 600_000, same, "lived or was born there")
+    } else if let Some(held) = owned.first() {
+        (COUNTRY_OTHER, 0, (first, held.code.clone()), "another nationality")
     } else {
         return;
     };
-    tally.add(bits, Field { name: "nationality", asked, found, agreement, note: note.into() });
+    tally.add(bits, Field { name: "nationality", asked, found: &found, agreement, note: note.into() });
 }
 
 pub(crate) fn is_nationality(role: CountryRole) -> bool {

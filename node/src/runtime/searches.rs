@@ -21,6 +21,8 @@ pub struct Searches {
     places: Arc<Semaphore>,
     /// Held by the one search of low priority that may queue for a place.
     turnstile: Arc<Mutex<()>>,
+    /// Long searches get at most half of the places, because a lane cannot overtake one that runs.
+    long: Arc<Semaphore>,
     waiting: IntGauge,
 }
 
@@ -29,7 +31,14 @@ impl Searches {
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
         let waiting = IntGauge::new("portcullis_searches_waiting", "Group searches waiting for a CPU.")?;
         registry.register(Box::new(waiting.clone()))?;
-        Ok(Self { places: Arc::new(Semaphore::new(places.max(1))), turnstile: Arc::default(), waiting })
+        let [places, long] = [places, places / 2].map(|count| Arc::new(Semaphore::new(count.max(1))));
+        Ok(Self { places, turnstile: Arc::default(), long, waiting })
+    }
+
+    /// A permit for a long search, to take before its place.
+    pub(crate) async fn enter_long(&self, within: Duration) -> Result<OwnedSemaphorePermit, ApiError> {
+        let permit = timeout(within, self.long.clone().acquire_owned()).await;
+        permit.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })
     }
 
     /// A place at low priority, held until it is dropped.

@@ -6,6 +6,7 @@ use model::lookout::Lookout;
 use model::policy::{Pass, Policies, Weighing};
 use model::screen::{Outcome, Query, Score};
 use model::time::UnixMillis;
+use search::entity::Alternatives;
 use search::grade::{Grade, Grader};
 use search::presented::Probe;
 use search::{Explained, PreparedQuery, PreparedRecord, Scored, Tables};
@@ -48,6 +49,8 @@ pub struct Question {
     rules: Rules,
     /// The threshold that the question names itself.
     asked: Option<Score>,
+    /// Empty unless it is about an entity.
+    alternatives: Alternatives,
 }
 
 /// One search of it.
@@ -95,7 +98,31 @@ impl Question {
             with_possible: false,
             rules,
             asked,
+            alternatives: Default::default(),
         }
+    }
+
+    /// The same query for an entity: each record is scored with the date and the nationality that agree best.
+    pub(crate) fn with_alternatives(self, alternatives: &Alternatives) -> Self {
+        let Alternatives { birth_dates, nationalities, .. } = alternatives;
+        let wider = |search: Search| Search {
+            prepared: search.prepared.with_alternatives(birth_dates, nationalities),
+            ..search
+        };
+        Self { searches: self.searches.into_iter().map(wider).collect(), alternatives: alternatives.clone(), ..self }
+    }
+
+    /// 0 unless it is about an entity.
+    pub(crate) fn names_of_entity(&self) -> usize {
+        self.alternatives.names.len()
+    }
+
+    /// A reading of this query, then the same with each other date and each other nationality.
+    pub(crate) fn variants(&self, query: &Query) -> impl Iterator<Item = Query> {
+        let Alternatives { birth_dates: dates, nationalities: countries, .. } = &self.alternatives;
+        let dated = dates.iter().map(|date| Query { birth_date: Some(*date), ..query.clone() });
+        let of_country = countries.iter().map(|code| Query { nationality: Some(code.clone()), ..query.clone() });
+        [query.clone()].into_iter().chain(dated).chain(of_country)
     }
 
     /// The same query, which also returns possible matches.

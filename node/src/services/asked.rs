@@ -9,6 +9,7 @@ use prost::Message;
 use proto::v1;
 use sha2::{Digest, Sha256};
 
+pub(super) use self::entities::entity_of;
 use super::imports::{Brings, Step};
 use super::input::redress_number;
 
@@ -67,16 +68,22 @@ fn path(factors: &Option<v1::Factors>) -> String {
     if factors.is_some() { LogOnPath::Password.to_string() } else { LogOnPath::Certificate.to_string() }
 }
 
+/// Fails for a term that was cut or masked.
+fn check_whole(Term { field, value }: &Term) -> Result<(), String> {
+    if value.chars().count() > TERM_CHARS_MAX {
+        return Err(format!("its event holds the beginning of `{field}` alone"));
+    }
+    if field == "document" && ssn::is_masked(value) {
+        return Err("its event holds the last four digits of a number of social security alone".into());
+    }
+    Ok(())
+}
+
 /// The question whose terms an event holds; why not, where it does not hold all of it.
 pub(super) fn question_of(terms: &[Term]) -> Result<v1::ScreenRequest, String> {
     let mut question = v1::ScreenRequest::default();
-    for Term { field, value } in terms {
-        if value.chars().count() > TERM_CHARS_MAX {
-            return Err(format!("its event holds the beginning of `{field}` alone"));
-        }
-        if field == "document" && ssn::is_masked(value) {
-            return Err("its event holds the last four digits of a number of social security alone".into());
-        }
+    for term @ Term { field, value } in terms {
+        check_whole(term)?;
         let unread = || format!("`{field}` of its event does not read");
         match field.as_str() {
             "name" => question.name = value.clone(),
@@ -115,6 +122,7 @@ macro_rules! asked {
 mod cases;
 mod disclosure;
 mod documents;
+mod entities;
 mod federation;
 mod feeds;
 mod governance;

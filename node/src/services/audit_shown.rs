@@ -22,7 +22,6 @@ use proto::v1 as message;
 use search::sentence;
 use tokio::time::Instant;
 
-use super::asked::question_of;
 use super::audit_cut::Sights;
 use super::bands::more;
 use super::input::Asks;
@@ -174,11 +173,7 @@ impl Api {
     async fn screen_again(&self, admitted: &Admitted, given: &Given<'_>) -> Result<Built, ApiError> {
         let Given { header, payload } = given;
         let at = UnixMillis(header.at_ms);
-        let asked = question_of(&payload.terms).and_then(|question| {
-            Asks::read(&question, at, &self.0.tables)
-                .map_err(|error| format!("this program refuses the question: {error}"))
-        });
-        let asks = match asked {
+        let asks = match Asks::from_terms(&payload.terms, at, &self.0.tables) {
             Ok(asked) => asked,
             Err(reason) => return Ok(Built::nothing(reason)),
         };

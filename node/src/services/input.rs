@@ -1,13 +1,16 @@
 //! Reads the query of a request.
 
+use model::audit::event::Term;
 use model::error::Invalid;
 use model::limits::{HITS_MAX, NUMBER_CHARS_MAX};
 use model::screen::Score;
 use model::time::UnixMillis;
 use proto::v1 as message;
 use search::Tables;
+use search::entity::{Alternatives, Entity, Values};
 use search::presented::{Input, Presented};
 
+use super::asked::{entity_of, question_of};
 use crate::gate::cut::Cut;
 use crate::screening::question::{Question, Rules};
 
@@ -30,11 +33,16 @@ pub(super) struct Asks {
     pub presented: Presented,
     pub threshold: Option<Score>,
     pub freshness: Freshness,
+    /// Empty unless it is about an entity.
+    pub alternatives: Alternatives,
+    /// Of an entity: each of its documents.
+    documents: Vec<Presented>,
 }
 
 impl From<Presented> for Asks {
     fn from(presented: Presented) -> Self {
-        Self { presented, threshold: None, freshness: Freshness::Local }
+        let (alternatives, documents) = Default::default();
+        Self { presented, threshold: None, freshness: Freshness::Local, alternatives, documents }
     }
 }
 
@@ -55,7 +63,45 @@ impl Asks {
             threshold,
             redress_number: _,
         } = request;
-        let freshness = match freshness.as_str() {
+        let input = Input { name, birth_date, nationality, document, plate, registration, mrz, ..Input::default() };
+        let asks = Self::from(Presented::read(input, at, tables)?).with_options(freshness, *limit, *threshold)?;
+        if asks.presented.is_empty() { asks.strict() } else { Ok(asks) }
+    }
+
+    /// The same for a whole entity.
+    pub fn read_entity(
+        request: &message::ScreenEntityRequest,
+        at: UnixMillis,
+        tables: &Tables,
+    ) -> Result<Self, Invalid> {
+        // Without `..`, so that a new field cannot go unscreened.
+        let message::ScreenEntityRequest {
+            names,
+            birth_dates,
+            nationalities,
+            documents,
+            plates,
+            registrations,
+            freshness,
+            limit,
+            threshold,
+        } = request;
+        let values = Values { names, birth_dates, nationalities, documents, plates, registrations };
+        let Entity { presented, alternatives, documents, .. } = Entity::read(values, at, tables)?;
+        Self { alternatives, documents, ..presented.into() }.with_options(freshness, *limit, *threshold)
+    }
+
+    /// The query that an audit event holds, or why it cannot be rebuilt.
+    pub fn from_terms(terms: &[Term], at: UnixMillis, tables: &Tables) -> Result<Self, String> {
+        let read = match entity_of(terms)? {
+            Some(entity) => Self::read_entity(&entity, at, tables),
+            None => Self::read(&question_of(terms)?, at, tables),
+        };
+        read.map_err(|error| format!("this program refuses the question: {error}"))
+    }
+
+    fn with_options(mut self, freshness: &str, limit: u32, threshold: Option<f64>) -> Result<Self, Invalid> {
+        self.freshness = match freshness {
             "" | "local" => Freshness::Local,
             "linearizable" => Freshness::Linearizable,
             _ => return Err(Invalid::new("freshness", "must be local or linearizable".into())),
@@ -63,15 +109,18 @@ impl Asks {
         if threshold.is_some_and(|threshold| !(0.0..=1.0).contains(&threshold)) {
             return Err(Invalid::new("threshold", "must be between 0 and 1".into()));
         }
-        let input = Input { name, birth_date, nationality, document, plate, registration, mrz, ..Input::default() };
-        let mut presented = Presented::read(input, at, tables)?;
-        match *limit as usize {
+        self.threshold = threshold.map(Score::from_fraction);
+        match limit as usize {
             0 => {}
-            limit @ ..=HITS_MAX => presented.main.query.limit = limit,
+            limit @ ..=HITS_MAX => self.presented.main.query.limit = limit,
             limit => return Err(Invalid::new("limit", format!("is {limit}, must be 1 to {HITS_MAX}"))),
         }
-        let asks = Self { presented, threshold: threshold.map(Score::from_fraction), freshness };
-        if asks.presented.is_empty() { asks.strict() } else { Ok(asks) }
+        Ok(self)
+    }
+
+    /// What was presented, once for each document that is checked against its issuer's record.
+    pub fn by_document(&self) -> Vec<&Presented> {
+        if self.documents.is_empty() { vec![&self.presented] } else { self.documents.iter().collect() }
     }
 
     /// Rejects a query with a bad field, for calls that cannot report one beside their answer.
@@ -81,13 +130,29 @@ impl Asks {
 
     /// If the caller gave a threshold, the same searches by the matching policy, which the verdict follows.
     pub fn by_policy(&self, at: UnixMillis, rules: &Rules, cut: &Cut, tables: &Tables) -> Option<Question> {
-        let probes = (&self.presented.main, self.presented.others.as_slice());
-        self.threshold.map(|_| Question::new(probes, at, None, rules.clone(), cut.clone(), tables).with_possible())
+        self.threshold.map(|_| self.question_from(None, at, rules, cut, tables).with_possible())
+    }
+
+    /// The searches of a `screen`, followed by those of [`Self::by_policy`].
+    pub fn for_screen(&self, at: UnixMillis, rules: &Rules, cut: &Cut, tables: &Tables) -> Vec<Question> {
+        let by_policy = self.by_policy(at, rules, cut, tables);
+        [self.question(at, rules, cut, tables).with_possible().telling_denied()].into_iter().chain(by_policy).collect()
     }
 
     /// Prepares the searches for all its readings.
     pub fn question(&self, at: UnixMillis, rules: &Rules, cut: &Cut, tables: &Tables) -> Question {
+        self.question_from(self.threshold, at, rules, cut, tables)
+    }
+
+    fn question_from(
+        &self,
+        threshold: Option<Score>,
+        at: UnixMillis,
+        rules: &Rules,
+        cut: &Cut,
+        tables: &Tables,
+    ) -> Question {
         let probes = (&self.presented.main, self.presented.others.as_slice());
-        Question::new(probes, at, self.threshold, rules.clone(), cut.clone(), tables)
+        Question::new(probes, at, threshold, rules.clone(), cut.clone(), tables).with_alternatives(&self.alternatives)
     }
 }

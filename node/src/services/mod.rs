@@ -33,6 +33,7 @@ mod cluster;
 mod disclosed;
 mod document_status;
 mod documents;
+mod entities;
 mod entries;
 mod explain;
 mod federation;

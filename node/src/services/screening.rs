@@ -14,6 +14,7 @@ use model::overrides::{Mark, MarkTold};
 use model::primary::{of_document, of_hits, shorten_both};
 use model::screen::{Evidence, Hit, Score, WordMet};
 use prost::Message;
+use proto::entities::SHORT_ENTITY_NAMES;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::Group;
@@ -33,13 +34,13 @@ use crate::audit::{Released, Unreleased};
 use crate::gate::{Admitted, Need};
 use crate::records::notices;
 use crate::runtime::error::ApiError;
-use crate::screening::question::Question;
+use crate::screening::question::{Question, Rules};
 use crate::screening::replica::{GroupHits, Replica, ask_together};
 
 /// A replica that has heard nothing of its group for longer gives no local answer: it may have been removed. An island
 /// has its own limit.
 pub const LOCAL_AGE_MAX: Duration = Duration::from_secs(5);
-/// A local answer waits no longer for a group: the officer reads that it is not whole.
+/// A local answer waits no longer for a group: the officer reads that it is not whole. An entity with many names gets more.
 const LOCAL_ANSWER_MAX: Duration = Duration::from_secs(2);
 
 const SCREEN: Call = Call { name: "screen", kind: EventKind::Query, need: Need::Question };
@@ -70,11 +71,21 @@ impl Api {
     ) -> Result<Released<message::ScreenResponse>, ApiError> {
         let asks = Asks::read(&request, admitted.at, &self.0.tables)?;
         let rules = self.rules(admitted.caller.purpose.clone())?;
-        let question = asks.question(admitted.at, &rules, &admitted.cut, &self.0.tables).with_possible();
-        let policy_version = question.policy_version();
-        let by_policy = asks.by_policy(admitted.at, &rules, &admitted.cut, &self.0.tables);
-        let questions = Arc::new([question.telling_denied()].into_iter().chain(by_policy).collect());
+        let questions = Arc::new(asks.for_screen(admitted.at, &rules, &admitted.cut, &self.0.tables));
         let answered = self.ask(admitted, &questions, asks.freshness).await?;
+        self.answer_screen((kind, admitted), (&asks, &rules), answered, Some(for_partners(request))).await
+    }
+
+    /// Adds documents and partners to what the groups found, audits the answer and releases it. Without a request for
+    /// partners, they count as unchecked.
+    pub(super) async fn answer_screen(
+        &self,
+        (kind, admitted): (EventKind, &Admitted),
+        (asks, rules): (&Asks, &Rules),
+        answered: Answered,
+        for_partners: Option<message::AskPartnersRequest>,
+    ) -> Result<Released<message::ScreenResponse>, ApiError> {
+        let policy_version = rules.policies.version;
         let mut as_of = self.as_of(admitted, &answered.positions, answered.age);
         let Answered { mut hits, shortened, more_possible, positions, partial, denied, .. } = answered;
         let reported = match self.first_reported(admitted, &asks.presented.documents) {
@@ -103,22 +114,25 @@ impl Api {
         let wished = notices::wished(admitted, &hits, at_the_lane);
         let (mut standing, mut fetched, mut is_standing_unknown) = (reported, Fetched::new(), false);
         if standing.is_none() && !asks.presented.documents.is_empty() {
-            (standing, fetched) = Box::pin(self.standing_for_query(admitted, &asks.presented)).await?;
+            (standing, fetched) = Box::pin(self.standing_for_query(admitted, asks)).await?;
             is_standing_unknown = standing.is_none();
             standing.take_if(|it| of_document(1, &it.state, it.holder_differs).is_empty());
         }
-        let for_partners = for_partners(request);
+        let flags = match &for_partners {
+            Some(request) => Box::pin(self.partner_flags(admitted, request, kind)).await,
+            None => self.partners_not_asked(admitted),
+        };
         let screened = Screened {
             presented: &asks.presented,
             by_policy,
             standing,
             is_standing_unknown,
-            flags: Box::pin(self.partner_flags(admitted, &for_partners, kind)).await,
+            flags,
             instructions: self.instructions(hits.iter().filter(|_| at_the_lane)),
             partial: partial && !planted(KnownBug::PartialLooksWhole),
             policy_version: if planted(KnownBug::PolicyVersionMissing) { 0 } else { policy_version },
         };
-        if kind == SCREEN.kind && as_of.partners.is_some() {
+        if let Some(for_partners) = for_partners.filter(|_| kind == SCREEN.kind && as_of.partners.is_some()) {
             let local = PartyFindings { party: screened.findings(&hits), travellers: Vec::new() };
             self.offer_follow(admitted, &mut as_of, for_partners, (&local, &screened.flags));
         }
@@ -158,7 +172,9 @@ impl Api {
     ) -> Result<Answered, ApiError> {
         // What is left over is for the event of the answer, which a slow group must not cost.
         let left = admitted.left()?;
-        let time = if freshness == Freshness::Local { (left / 2).min(LOCAL_ANSWER_MAX) } else { left * 3 / 4 };
+        let names = asked.iter().map(Question::names_of_entity).max().unwrap_or_default();
+        let longest = LOCAL_ANSWER_MAX * names.div_ceil(SHORT_ENTITY_NAMES).max(1) as u32;
+        let time = if freshness == Freshness::Local { (left / 2).min(longest) } else { left * 3 / 4 };
         let until = Instant::now() + time;
         let (routing, answers) = loop {
             let routing = match freshness {

@@ -5,7 +5,6 @@ use model::known_bugs::{KnownBug, planted};
 use model::lookout::Lookout;
 use model::overrides::{Mark, MarkTold, Override, OverrideHeader, StoredOverride, may_be_told_apart};
 use model::screen::{Hit, Query};
-use model::time::UnixMillis;
 use raft::storage;
 use tokio::time::Instant;
 
@@ -45,7 +44,7 @@ impl Judge {
                 Seen::Nothing => continue,
             };
             let told = !hit.minimal;
-            match marked.and_then(|opened| self.mark_of(&opened.lookout, there, (query, at), told)) {
+            match marked.and_then(|opened| self.mark_of(&opened.lookout, there, (question, query), told)) {
                 Ok(mark) => hit.overridden = mark,
                 Err(error) => return Ok(Err(error)),
             }
@@ -53,17 +52,18 @@ impl Judge {
         Ok(Ok(()))
     }
 
-    /// The first of a lookout's overrides that applies.
+    /// The first of a lookout's overrides that applies, whichever of an entity's dates and nationalities is true.
     fn mark_of(
         &self,
         lookout: &Lookout,
         there: Vec<StoredOverride>,
-        (query, at): (&Query, UnixMillis),
+        (question, query): (&Question, &Query),
         told: bool,
     ) -> Result<Option<Mark>, ApiError> {
         for stored in there {
             let content = self.records.open_override(&stored)?;
-            if content.applies(lookout, query, at) || planted(KnownBug::OverrideOfAnybody) {
+            let applies = question.variants(query).all(|query| content.applies(lookout, &query, question.at));
+            if applies || planted(KnownBug::OverrideOfAnybody) {
                 let OverrideHeader { id, recorded, agency, .. } = stored.header;
                 let Override { reason, expires, .. } = content;
                 let told = told.then_some(MarkTold { reason, recorded_by: recorded.by, agency });

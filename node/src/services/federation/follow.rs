@@ -26,6 +26,7 @@ use crate::services::verdict::{Flags, PartyFindings};
 
 /// The gap in every verdict for a system, once there are partners.
 pub(in crate::services) const NOT_FOR_SYSTEMS: &str = "partners: only a certified user can ask them";
+const NOT_FOR_ENTITIES: &str = "partners: are not asked about a whole entity; screen each identity";
 /// Tells a ticket from other tokens under the same key.
 const TICKET: &str = "partner ticket 1";
 /// Of a call's time, at least this is kept for its audit event.
@@ -53,6 +54,16 @@ pub(in crate::services) fn concerns_partners(request: &message::AskPartnersReque
 }
 
 impl Api {
+    /// The partners' part of the verdict on a whole entity, which they are not asked about.
+    pub(in crate::services) fn partners_not_asked(&self, admitted: &Admitted) -> Flags {
+        let mut flags = Flags::default();
+        if !self.partner_names().is_empty() {
+            let gap = if is_system(admitted) { NOT_FOR_SYSTEMS } else { NOT_FOR_ENTITIES };
+            flags.add_gap(Flag::PartnerUnchecked, gap.into());
+        }
+        flags
+    }
+
     /// The partners' part of a verdict. It never fails: a partner that cannot be asked is a gap.
     pub(in crate::services) async fn partner_flags(
         &self,

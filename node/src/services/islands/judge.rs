@@ -33,7 +33,6 @@ use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
 use crate::screening::replica::Lasted;
 use crate::services::Api;
-use crate::services::asked::question_of;
 use crate::services::audit_reads::LogPage;
 use crate::services::audit_shown::Given;
 use crate::services::input::Asks;
@@ -181,10 +180,7 @@ impl Api {
         let at = UnixMillis(header.at_ms);
         let asked = match header.kind() {
             Some(EventKind::Inspect) => self.asked_at_the_lane(given),
-            _ => question_of(&payload.terms)
-                .ok()
-                .and_then(|it| Asks::read(&it, at, &self.0.tables).ok())
-                .map(|it| vec![it]),
+            _ => Asks::from_terms(&payload.terms, at, &self.0.tables).ok().map(|it| vec![it]),
         };
         let version = payload.policies.unwrap_or_default();
         let policies = self.0.groups.get(GroupId::Directory)?.read(|state| state.policies_of(version))?;

@@ -8,11 +8,14 @@ use futures_util::future::{join_all, join3};
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload, Term};
+use model::date::BirthDate;
 use model::ids::Purpose;
 use model::island::DEFERRED;
 use model::primary::of_document;
 use model::screen::Hit;
+use model::travel_document::ShownDocument;
 use proto::v1 as message;
+use search::entity::Alternatives;
 use search::presented::Presented;
 
 use super::answer::{Answer, ISSUER_CHECK, ISSUER_UNCHECKED, LookedUp, MISSING, WITH_ENHANCED, answer_of};
@@ -24,7 +27,7 @@ use crate::records::notices;
 use crate::runtime::error::ApiError;
 use crate::services::bands::only_possible;
 use crate::services::documents::is_reported;
-use crate::services::input::Freshness;
+use crate::services::input::{Asks, Freshness};
 use crate::services::reach::LANE_WAIT;
 use crate::services::screening::{Answered, results};
 use crate::services::shown::Fetched;
@@ -135,17 +138,44 @@ impl Api {
     }
 
     /// How the document of one query stands, as a lane would be told, and its records. None as for a lane,
-    /// and also if the issuer's record is out of reach, because only a lane checks that later.
+    /// and also if the issuer's record is out of reach, because only a lane checks that later. Of several, the worst counts.
     pub(in crate::services) async fn standing_for_query(
         &self,
         admitted: &Admitted,
-        presented: &Presented,
+        asks: &Asks,
     ) -> Result<(Option<message::DocumentStanding>, Fetched), ApiError> {
-        let round = self.fetch_round(self.reach(admitted, LANE_WAIT)?, vec![presented], Vec::new()).await;
-        let mut standing = self.standing_at_the_lane(admitted, &round, presented).ok().flatten();
-        standing.take_if(|it| it.state == ISSUER_UNCHECKED);
+        let round = self.fetch_round(self.reach(admitted, LANE_WAIT)?, asks.by_document(), Vec::new()).await;
+        let each = asks.by_document().into_iter().map(|presented| {
+            let standing = self.standing_at_the_lane(admitted, &round, presented).ok().flatten();
+            let mut standing = standing.filter(|it| it.state != ISSUER_UNCHECKED)?;
+            if standing.holder_differs && !is_reported(&standing) {
+                standing.holder_differs = !self.may_hold(admitted, &round, presented, &asks.alternatives);
+            }
+            Some(standing)
+        });
+        let mildness = |standing: &Option<message::DocumentStanding>| match standing {
+            Some(it) if !of_document(1, &it.state, it.holder_differs).is_empty() => 0,
+            None => 1,
+            Some(_) => 2,
+        };
+        let standing = each.min_by_key(mildness).flatten();
         let records = round.documents.into_values().flat_map(|(_, documents)| documents.into_values().flatten());
         Ok((standing, records.map(|record| (record.header.id, Some(record))).collect()))
+    }
+
+    /// Whether one of an entity's names and one of its dates fit the holder of a document. False for any other query.
+    fn may_hold(&self, admitted: &Admitted, round: &Round, presented: &Presented, entity: &Alternatives) -> bool {
+        let Some(shown) = presented.documents.first() else { return false };
+        let Ok(known) = self.known_documents(&shown.number, Some(admitted), &round.documents) else { return false };
+        let fits = |holder: Option<&String>, birth_date| {
+            let shown = ShownDocument { holder: holder.cloned(), birth_date, ..shown.clone() };
+            self.standing_for(admitted, &shown, &known).is_ok_and(|standing| !standing.holder_differs)
+        };
+        let Alternatives { names, birth_dates, .. } = entity;
+        let exact = |date: &BirthDate| (!date.circa && date.to.is_none()).then_some(date.from);
+        (names.len() > 1 || birth_dates.len() > 1)
+            && (names.is_empty() || names.iter().any(|name| fits(Some(name), None)))
+            && (birth_dates.is_empty() || birth_dates.iter().any(|date| fits(None, exact(date))))
     }
 
     /// None if no document was presented, or if a reader error may conceal one that is reported.

@@ -1,0 +1,8 @@
+//! The ids that publishers give the entries of their lists, as importers store them and the portal shows them.
+
+pub use proto::entities::reference_of;
+
+/// Labels the id in a lookout's remarks, if its reference is only the id's digest.
+pub const NOTE: &str = "Source ID";
+/// Ends an API key whose results have their source's id as `id`. The key's digest covers it, so it cannot be changed.
+pub const KEY_SUFFIX: &str = "_src";

@@ -1,0 +1,117 @@
+//! What the audit log keeps of the requests of `entities.proto`.
+
+use model::audit::event::{TRAVELLER, Term};
+use model::ssn;
+use proto::v1;
+use search::entity::{BYTES_MAX, VALUES_MAX};
+
+use super::{Asked, check_whole, number, question_of, stated};
+
+/// The first term of an entity. Its value is the number of values that were sent.
+const ENTITY: &str = "entity";
+
+asked! {
+    GetEntityRequest(it) => ["id" = it.id.clone()],
+}
+
+/// Blank values are kept, so that the others keep their numbers.
+impl Asked for v1::ScreenEntityRequest {
+    fn terms(&self) -> Vec<Term> {
+        let fields = [
+            ("birth_date", &self.birth_dates),
+            ("nationality", &self.nationalities),
+            ("document", &self.documents),
+            ("plate", &self.plates),
+            ("registration", &self.registrations),
+            ("name", &self.names),
+        ];
+        let mut terms = stated([
+            (ENTITY, fields.iter().map(|(_, values)| values.len()).sum::<usize>().to_string()),
+            ("freshness", self.freshness.clone()),
+            ("threshold", self.threshold.map(|threshold| threshold.to_string()).unwrap_or_default()),
+            ("limit", number(self.limit)),
+        ]);
+        let values = fields.into_iter().flat_map(|(field, values)| (1..).zip(values).map(move |it| (field, it)));
+        let mut bytes = 0;
+        // A larger request is refused, and its event keeps the beginning.
+        for (field, (place, value)) in values.take(VALUES_MAX) {
+            if bytes > BYTES_MAX {
+                break;
+            }
+            bytes += value.len();
+            let value = if field == "document" { ssn::guarded(value.trim()) } else { value.trim().to_string() };
+            // The rules of misuse look at one name for each traveller.
+            terms.extend(stated([(TRAVELLER, number(if field == "name" { place } else { 0_u32 }))]));
+            terms.push(Term { field: field.into(), value: super::cut(&value) });
+        }
+        terms
+    }
+}
+
+/// The entity whose terms an event holds. None if the event is of another query.
+pub(in crate::services) fn entity_of(terms: &[Term]) -> Result<Option<v1::ScreenEntityRequest>, String> {
+    let Some((_, terms)) = terms.split_first().filter(|(first, _)| first.field == ENTITY) else { return Ok(None) };
+    let (mut entity, mut others) = (v1::ScreenEntityRequest::default(), Vec::new());
+    for term in terms {
+        check_whole(term)?;
+        let values = match term.field.as_str() {
+            "name" => &mut entity.names,
+            "birth_date" => &mut entity.birth_dates,
+            "nationality" => &mut entity.nationalities,
+            "document" => &mut entity.documents,
+            "plate" => &mut entity.plates,
+            "registration" => &mut entity.registrations,
+            TRAVELLER => continue,
+            _ => {
+                others.push(term.clone());
+                continue;
+            }
+        };
+        values.push(term.value.clone());
+    }
+    let v1::ScreenRequest { freshness, limit, threshold, .. } = question_of(&others)?;
+    Ok(Some(v1::ScreenEntityRequest { freshness, limit, threshold, ..entity }))
+}
+
+#[cfg(test)]
+mod tests {
+    use model::audit::event::EventPayload;
+    use model::audit::misuse;
+    use model::limits::COMMAND_BYTES_MAX;
+    use model::time::UnixMillis;
+
+    use super::*;
+
+    fn texts(values: &[&str]) -> Vec<String> {
+        values.iter().map(|value| value.to_string()).collect()
+    }
+
+    #[test]
+    fn an_entity_is_rebuilt_from_its_terms_and_each_name_is_checked_for_misuse() {
+        let entity = v1::ScreenEntityRequest {
+            names: texts(&["Ilse Marquardt", "", "Ilse Brandt"]),
+            birth_dates: texts(&["1971", "1972-03-04"]),
+            nationalities: texts(&["DEU"]),
+            documents: texts(&["P4471902"]),
+            plates: texts(&["AB 12"]),
+            registrations: texts(&["N123"]),
+            freshness: "linearizable".into(),
+            limit: 7,
+            threshold: Some(0.5),
+        };
+        let terms = entity.terms();
+        assert_eq!(entity_of(&terms), Ok(Some(entity)));
+        assert!(question_of(&terms).is_err());
+        let each = misuse::Asked::each(&EventPayload { terms, ..EventPayload::default() }, UnixMillis(0));
+        assert_eq!(Vec::from_iter(each.into_iter().filter_map(|it| it.name)), ["Ilse Marquardt", "", "Ilse Brandt"]);
+        assert_eq!(entity_of(&v1::ScreenRequest { name: "Ilse".into(), ..Default::default() }.terms()), Ok(None));
+    }
+
+    #[test]
+    fn the_terms_of_any_entity_fit_an_event() {
+        for name in ["ж".repeat(500), "a".into()] {
+            let terms = v1::ScreenEntityRequest { names: vec![name; 50_000], ..Default::default() }.terms();
+            assert!(EventPayload { terms, ..EventPayload::default() }.to_cbor().len() < COMMAND_BYTES_MAX / 4);
+        }
+    }
+}

@@ -34,10 +34,12 @@ test("yente-client works, and is audited as its system", async ({ cluster }) => 
   const hidden = await cluster.cli("lookout", "create", "--name", HIDDEN_NAME, "--level", 3, "--action", "refer", "--reason", "test");
   await cluster.cli("document", "add", "--number", STOLEN_NUMBER, "--country", "DEU", "--status", "stolen");
   const { url, api_key } = cluster.ready.yente;
-  const env = { ...process.env, PORTAL_URL: url, PORTAL_KEY: api_key, HIDDEN_ID: hidden.id, HIDDEN_NAME, STOLEN_NUMBER };
+  const { user, agency } = (await caller({ url, api_key })("/v1/sessions/who-am-i", {})).json;
+  const PORTAL_SOURCE_KEY = (await cluster.cli("api-key", "issue", agency, user, "--source-ids")).api_key;
+  await cluster.cli("import", "--source", "yente-ftm", fixture("entities.ftm.json"));
+  const env = { ...process.env, PORTAL_URL: url, PORTAL_KEY: api_key, PORTAL_SOURCE_KEY, HIDDEN_ID: hidden.id, HIDDEN_NAME, STOLEN_NUMBER };
   await run(process.env.PORTCULLIS_PYTHON ?? "python3", [fixture("client_test.py")], { env });
 
-  const { user, agency } = (await caller({ url, api_key })("/v1/sessions/who-am-i", {})).json;
   const events = [await cluster.cli("audit", "search", "--kind", "query", "--name", "Isolde Quarrenby")].flat();
   expect(events).toContainEqual(expect.objectContaining({ user, agency, purpose: "vetting" }));
 });
@@ -81,7 +83,7 @@ test("an incomplete check fails the whole request", async ({ cluster }) => {
   expect(former.responses.q.query.ignored).toEqual(["country suhh"]);
   expect((await call("/match/default", good, { "portcullis-purpose": "primary" })).status).toBe(400);
   expect((await call("/match/default?threshold=NaN", good)).status).toBe(400);
-  expect((await call("/match/default", " ".repeat(500_001))).status).toBe(413);
+  expect((await call("/match/default", " ".repeat(4_000_001))).status).toBe(413);
 
   const [file, name] = [join(cluster.dir, "crowd.csv"), "Umberline Voskuijlen"];
   const crowd = Array.from({ length: 101 }, (_, row) => `${row},${name},refer\n`).join("");

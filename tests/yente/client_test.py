@@ -1,4 +1,4 @@
-"""Calls a portal with yente-client. tests/browser/yente.spec.js imports list.csv and then runs this."""
+"""Calls a portal with yente-client. tests/browser/yente.spec.js imports the lists beside it and then runs this."""
 
 import os
 import unittest
@@ -81,8 +81,37 @@ class YenteClient(unittest.TestCase):
         self.assertFalse(match(LISTED, exclude_schemata=["Person"]).results)
         self.assertFalse(match(LISTED, changed_since="2999-01-01").results)
         self.assertRaises(exceptions.NotFoundError, match, LISTED, datasets=["misspelt"])
-        self.assertRaises(exceptions.BadRequestError, match, LISTED, topics=["sanction"])
+        self.assertTrue(match(LISTED, topics=["sanction"]).matches, "its topics are unknown")
         self.assertRaises(exceptions.BadRequestError, match, LISTED, weights={"name": 1})
+
+    def test_a_whole_entity_is_screened(self) -> None:
+        aliases = [f"Brisa Qua{one}{two}" for one in "abcdefghijklmnopqrst" for two in ["ke", "lo", "mu"]]
+        whole = entities.Person(
+            name=aliases[:30],
+            alias=[*aliases[30:], "Unknown", NAME],
+            birthDate=["1950", "1971-03-09", "1988-01-02"],
+            citizenship=["suhh", "ru", "gb"],
+            idNumber=["45 07; series IV", "****1902"],
+        )
+        self.assertEqual([it.caption for it in self.client.match(whole).matches], [NAME])
+
+    def test_topics_and_ids_of_the_source(self) -> None:
+        query = entities.Person(name=["Casimira Oldenbarnevelt"])
+        by_source = self.connect(os.environ["PORTAL_SOURCE_KEY"])
+        self.assertEqual(self.client.match(query, limit=1).total.value, 2)
+        for topic, start in [("role.pep", "NK-yente7"), ("crime", "test-registry-")]:
+            answer = self.client.match(query, topics=[topic], limit=1)
+            ((found,), total) = answer.matches, answer.total.value
+            (source_id,) = found.referents
+            self.assertEqual((source_id[: len(start)], total), (start, 1))
+            self.assertIn(topic, found.properties["topics"])
+            self.assertEqual(self.client.fetch(source_id).id, found.id)
+            self.assertEqual(by_source.fetch(found.id).id, source_id)
+            self.assertEqual(by_source.match(query, topics=[topic]).top.id, source_id)
+            self.assertEqual(by_source.match(query, topics=[topic], exclude_entities=[source_id]).results, [])
+        numbered = by_source.match(LISTED).top
+        self.assertEqual((numbered.id, by_source.fetch(numbered.id).caption), ("yente-test:1", NAME))
+        self.assertEqual(by_source.match(LISTED, exclude_entities=[numbered.id]).results, [])
 
     def test_search(self) -> None:
         search = self.client.search

@@ -1,5 +1,6 @@
 //! `api-key`: keys with which partner systems call a portal.
 
+use client::source_ids::KEY_SUFFIX;
 use client::{Client, convert, v1};
 use model::access::api_key::{digest_of, generate};
 use model::access::function::Function;
@@ -39,6 +40,9 @@ pub enum Command {
         /// YYYY-MM-DD or a time, within two years [default: in one year].
         #[arg(long, value_name = "T")]
         expires: Option<String>,
+        /// Make the yente-compatible API give each result the ID of its source list as `id`.
+        #[arg(long)]
+        source_ids: bool,
     },
     /// Revoke a key immediately.
     Revoke {
@@ -84,8 +88,9 @@ pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
     let client = globals.client_for(Function::AgreementApprove)?;
     let request_id = client.new_request_id().to_string();
     match command {
-        Command::Issue { agency, system, purpose, expires } => {
-            let api_key = generate(&SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?);
+        Command::Issue { agency, system, purpose, expires, source_ids } => {
+            let mut api_key = generate(&SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?);
+            api_key.extend(source_ids.then_some(KEY_SUFFIX));
             let sha256 = to_hex(&digest_of(&api_key));
             let expires = expires.unwrap_or_else(|| SystemClock.now().years_later(1).rfc3339_seconds());
             let request =

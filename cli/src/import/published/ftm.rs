@@ -3,6 +3,7 @@
 
 use std::io;
 
+use client::source_ids::reference_of;
 use model::lookout::CountryRole;
 use serde_json::{Value, json};
 
@@ -10,7 +11,7 @@ use super::ftm_entity::{self, subject};
 use super::joined::too_large;
 use super::json_lines::{JsonLines, text, texts};
 use super::list::Parties;
-use super::party::{Party, code_for};
+use super::party::Party;
 use crate::import::packed::temporary_bytes_max;
 use crate::import::source::Source;
 use crate::import::spill::Spill;
@@ -100,13 +101,13 @@ impl Index {
             && schema.bytes().all(|byte| byte.is_ascii_alphabetic());
         if !well_formed {
             let fault = Fault::new("schema", "must name a FollowTheMoney schema, such as Person");
-            return Ok(Some(Err(fault.of(&code_for(&id)))));
+            return Ok(Some(Err(fault.of(&reference_of(&id)))));
         }
         let Some(subject) = subject(&schema) else { return Ok(None) };
         if self.parties.last(&id)? != Some(row) && !id.is_empty() {
             return Ok(None);
         }
-        let mut party = Party::new(&code_for(&id), subject, "FollowTheMoney");
+        let mut party = Party::with_id(&id, subject, "FollowTheMoney");
         let mut read = |entity: &Value| -> io::Result<()> {
             ftm_entity::read(&mut party, entity);
             for address in texts(&entity["properties"]["addressEntity"]) {

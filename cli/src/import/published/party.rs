@@ -4,9 +4,9 @@
 
 use std::collections::BTreeSet;
 
+use client::source_ids;
 use model::country::code_of;
 use model::date::BirthDate;
-use model::ids::check_code;
 use model::limits::{NAME_CHARS_MAX, NUMBER_CHARS_MAX, REMARKS_CHARS_MAX};
 use model::lookout::*;
 use sha2::{Digest, Sha256};
@@ -33,6 +33,15 @@ impl Party {
     pub fn new(reference: &str, subject: SubjectKind, list: &str) -> Self {
         let lookout = Lookout::new(subject, Action::Refer, list);
         Self { reference: reference.into(), lookout, notes: Vec::new(), note_chars: 0, warnings: BTreeSet::new() }
+    }
+
+    /// A party with an id that may not fit a reference. The remarks then keep it.
+    pub fn with_id(id: &str, subject: SubjectKind, list: &str) -> Self {
+        let mut party = Self::new(&source_ids::reference_of(id), subject, list);
+        if party.reference != id {
+            party.note(source_ids::NOTE, id);
+        }
+        party
     }
 
     /// A party whose type is given in the list's own word.
@@ -292,11 +301,6 @@ impl Party {
         warnings.extend(self.warnings.iter().map(|text| format!("{file}: row {row} ({}): {text}", entry.reference)));
         Ok(entry)
     }
-}
-
-/// An identifier as a code: itself, or its digest if it is too long or has other characters.
-pub fn code_for(id: &str) -> String {
-    if id.is_empty() || check_code("id", id).is_ok() { id.to_string() } else { digest(id) }
 }
 
 /// 32 hexadecimal digits that stand for a text.

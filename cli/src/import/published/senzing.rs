@@ -3,12 +3,13 @@
 
 use std::collections::BTreeMap;
 
+use client::source_ids::reference_of;
 use model::lookout::*;
 use serde_json::Value;
 
 use super::json_lines::{JsonLines, elements, texts};
 use super::list::Parties;
-use super::party::{Party, code_for, digest};
+use super::party::{Party, digest};
 use super::record::Record;
 use crate::import::prose;
 use crate::import::source::Source;
@@ -53,7 +54,7 @@ fn party(record: &Value) -> Party {
     let reference = first("DATA_SOURCE").map_or_else(|| id.clone(), |source| format!("{source}:{id}"));
     let organisation = first("NAME_ORG").is_some() && first("NAME_FULL").or(first("NAME_LAST")).is_none();
     let kind = first("RECORD_TYPE").unwrap_or(if organisation { "organization" } else { "person" });
-    let mut party = Party::of_type(&code_for(&reference), kind, "Senzing");
+    let mut party = Party::of_type(&reference_of(&reference), kind, "Senzing");
     party.program(first("DATA_SOURCE").unwrap_or(""));
     for (label, feature) in &features {
         read(&mut party, label, feature);

@@ -4,7 +4,7 @@ use model::lookout::{CountryRole, DocumentKind, NameKind, RegistrationKind, Subj
 use table::Records;
 
 use super::ftm_entity::subject;
-use super::party::{Party, code_for};
+use super::party::Party;
 use super::record::Record;
 use super::tabular::Layout;
 use crate::import::Format;
@@ -21,7 +21,7 @@ pub const LAYOUT: Layout = Layout {
 fn start(row: &Record) -> Party {
     // Wallets and securities are listed too. They have a name, and must not be taken for travellers.
     let kind = subject(row.get("schema")).unwrap_or(SubjectKind::Business);
-    Party::new(&code_for(row.get("id")), kind, "OpenSanctions")
+    Party::with_id(row.get("id"), kind, "OpenSanctions")
 }
 
 /// The values of a cell, which is itself a row of CSV.

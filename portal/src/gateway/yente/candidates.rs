@@ -4,8 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use axum::http::StatusCode;
 use client::Client;
-use client::convert::verdict::combined;
-use client::v1::{Hit, ScreenRequest, ScreenResponse, Verdict};
+use client::v1::{Hit, ScreenEntityRequest, ScreenResponse, Verdict};
 use model::limits::HITS_MAX;
 
 use crate::gateway::problem::Problem;
@@ -32,30 +31,28 @@ pub struct Candidates {
     pub document_states: BTreeSet<String>,
     pub more_matches: bool,
     pub more_weak: bool,
-    /// The nodes' verdict on all requests together, whatever the filters.
+    /// The node's verdict on the last request, whatever the filters.
     pub verdict: Option<Verdict>,
 }
 
 impl Candidates {
     pub async fn screen(
         client: &Client,
-        requests: Vec<ScreenRequest>,
+        requests: Vec<ScreenEntityRequest>,
         scores: Option<Scores>,
     ) -> Result<Self, Problem> {
         let (mut all, threshold, cutoff) = (Self::default(), scores.map(|it| it.threshold), scores.map(|it| it.cutoff));
-        let mut verdicts = Vec::new();
         for request in &requests {
-            let from = |threshold| ScreenRequest { threshold, limit: HITS_MAX as u32, ..request.clone() };
-            let mut answer = client.screen(from(cutoff)).await?;
+            let from = |threshold| ScreenEntityRequest { threshold, limit: HITS_MAX as u32, ..request.clone() };
+            let mut answer = client.screen_entity(from(cutoff)).await?;
             // Nodes keep the most severe hits, so weak ones may have displaced a match.
             if answer.more_hits && cutoff < threshold {
                 all.add(ScreenResponse { more_hits: false, more_possible: true, ..answer }, threshold)?;
-                answer = client.screen(from(threshold)).await?;
+                answer = client.screen_entity(from(threshold)).await?;
             }
-            verdicts.push(answer.verdict.take());
+            all.verdict = answer.verdict.take();
             all.add(answer, threshold)?;
         }
-        all.verdict = combined(requests.iter().zip(verdicts.iter().map(Option::as_ref)), &[]);
         Ok(all)
     }
 
@@ -64,9 +61,7 @@ impl Candidates {
             let detail = "not fully checked: some records were unavailable; try again";
             return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, "partial", detail));
         }
-        if !answer.unchecked.is_empty() {
-            return Err(Problem::invalid(format!("not fully checked: {}", answer.unchecked.join("; "))));
-        }
+        // The node refuses an entity that it cannot screen. Odd values among good ones are in its verdict.
         self.more_matches |= answer.more_hits;
         self.more_weak |= answer.more_possible;
         self.document_states.extend(Some(answer.document_state).filter(|state| !state.is_empty()));

@@ -5,13 +5,14 @@ use std::sync::LazyLock;
 
 use axum::extract::Path;
 use axum::http::StatusCode;
-use client::v1::{GetLookoutRequest, Lookout, LookoutRecord, Name};
+use client::Client;
+use client::v1::{GetEntityRequest, Lookout, LookoutRecord, Name};
 use model::country;
-use model::ids::RecordId;
 use model::lookout::DocumentState;
 use serde_json::{Value, json};
 
 use super::catalog::{DEFAULT, dataset_of};
+use super::source;
 use super::system::System;
 use crate::gateway::problem::{Answer, Problem, json};
 
@@ -27,14 +28,18 @@ pub async fn serve(system: System, Path(id): Path<String>) -> Answer {
     if let Some(state) = id.strip_prefix(REPORTED).and_then(DocumentState::from_code) {
         return Ok(json(&reported_document(state.code())));
     }
-    let missing =
-        || Problem::new(StatusCode::NOT_FOUND, "no-record-available", "there is no such entity that you may see");
-    id.parse::<RecordId>().map_err(|_| missing())?;
-    match system.client.get_lookout(GetLookoutRequest { id, version: 0 }).await.map_err(Problem::from) {
-        Ok(record) if record.state != "removed" => Ok(json(&of(&record, content(&record)?))),
-        Err(problem) if problem.status != StatusCode::NOT_FOUND => Err(problem),
-        _ => Err(missing()),
+    match by_any_id(&system.client, &id).await {
+        Ok(record) => Ok(json(&of(&record, content(&record)?, system.wants_source_ids))),
+        Err(problem) if problem.status == StatusCode::NOT_FOUND => {
+            Err(Problem::new(StatusCode::NOT_FOUND, "no-record-available", "there is no such entity that you may see"))
+        }
+        Err(problem) => Err(problem),
     }
+}
+
+/// The lookout with an id of ours or of its source.
+pub async fn by_any_id(client: &Client, id: &str) -> Result<LookoutRecord, Problem> {
+    Ok(client.get_entity(GetEntityRequest { id: id.into() }).await?)
 }
 
 pub fn content(record: &LookoutRecord) -> Result<&Lookout, Problem> {
@@ -61,12 +66,13 @@ pub fn schema_of(lookout: &Lookout) -> &'static str {
     }
 }
 
-pub fn of(record: &LookoutRecord, lookout: &Lookout) -> Value {
+pub fn of(record: &LookoutRecord, lookout: &Lookout, with_source_id: bool) -> Value {
     let mut properties = Properties { schema: schema_of(lookout), values: BTreeMap::new() };
     properties.add("notes", &format!("Action: {}", lookout.action));
     properties.add("notes", &lookout.remarks);
     properties.add("summary", &lookout.reason);
     lookout.programs.iter().for_each(|program| properties.add("program", program));
+    source::topics(record, lookout).into_iter().for_each(|topic| properties.add("topics", topic));
     lookout.names.iter().for_each(|name| properties.name(name));
     properties.details(lookout);
     properties.numbers(lookout);
@@ -75,12 +81,16 @@ pub fn of(record: &LookoutRecord, lookout: &Lookout) -> Value {
     let caption = captions.iter().find_map(|name| values.get(name)?.first()).map_or(schema, String::as_str);
     // yente writes UTC to the second, without a zone.
     let [created, updated] = [&record.created_at, &record.updated_at].map(|at| at.get(.."YYYY-MM-DDThh:mm:ss".len()));
+    let (id, referents) = match source::unique_id(record, lookout).filter(|_| with_source_id) {
+        Some(id) => (id, Vec::from_iter(source::id(record, lookout).into_iter().chain([record.id.as_str()]))),
+        None => (record.id.clone(), Vec::from_iter(source::id(record, lookout))),
+    };
     json!({
-        "id": record.id, "caption": caption, "schema": schema, "properties": values,
-        "datasets": [dataset_of(&record.source)], "referents": [], "target": true,
+        "id": id, "caption": caption, "schema": schema, "properties": values,
+        "datasets": [dataset_of(&record.source)], "referents": referents, "target": true,
         "first_seen": created, "last_seen": updated, "last_change": updated,
         "portcullis": {
-            "action": lookout.action, "source_ref": record.source_ref, "version": record.version, "owner": record.owner,
+            "id": record.id, "action": lookout.action, "source_ref": record.source_ref, "version": record.version, "owner": record.owner,
             "level": record.level, "stage": record.life.as_ref().map_or("approved", |life| &life.stage),
         },
     })

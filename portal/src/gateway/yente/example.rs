@@ -1,8 +1,8 @@
-//! Turns a FollowTheMoney entity into screening requests, each of which has one name, date, country and number.
+//! Turns a FollowTheMoney entity into a screening request.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use client::v1::ScreenRequest;
+use client::v1::ScreenEntityRequest;
 use model::country;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -10,8 +10,8 @@ use serde_json::{Value, json};
 use super::filter::{Subjects, subjects_of};
 use crate::gateway::problem::Problem;
 
-/// Screening requests for one query.
-const REQUESTS_MAX: usize = 100;
+/// Names that are put together from their parts.
+const JOINED_MAX: usize = 1_000;
 const NAMES: [&str; 4] = ["name", "alias", "previousName", "pastNames"];
 const NAME_PARTS: [&str; 6] = ["firstName", "secondName", "middleName", "fatherName", "motherName", "lastName"];
 const COUNTRIES: [&str; 6] = ["nationality", "citizenship", "country", "mainCountry", "jurisdiction", "flag"];
@@ -44,7 +44,7 @@ pub struct Example {
 
 pub struct Query {
     pub subjects: Subjects,
-    pub requests: Vec<ScreenRequest>,
+    pub request: ScreenEntityRequest,
     /// The entity as it was understood, and the names of the properties that are not compared.
     pub echo: Value,
 }
@@ -65,28 +65,18 @@ pub fn country_code(text: &str) -> Result<&'static str, Problem> {
         .ok_or_else(|| Problem::invalid(format!("`{text}` is not a known country")))
 }
 
-fn check_count(count: usize) -> Result<(), Problem> {
-    if count <= REQUESTS_MAX {
-        return Ok(());
-    }
-    Err(Problem::invalid(format!(
-        "has over {REQUESTS_MAX} numbers or combinations of name, date and country; split it"
-    )))
-}
-
 struct Properties {
     unread: BTreeMap<String, Value>,
     read: BTreeMap<&'static str, Vec<String>>,
 }
 
 impl Properties {
-    /// The distinct values of some properties.
-    fn take(&mut self, names: &[&'static str]) -> Result<BTreeSet<String>, Problem> {
-        let mut all = BTreeSet::new();
+    /// The distinct values of some properties, in the order in which they were sent.
+    fn take(&mut self, names: &[&'static str]) -> Result<Vec<String>, Problem> {
+        let (mut all, mut seen) = (Vec::new(), BTreeSet::new());
         for name in names {
             let given = self.unread.remove(*name).unwrap_or_default();
             let values = given.as_array().map_or(std::slice::from_ref(&given), Vec::as_slice);
-            check_count(values.len())?;
             for value in values.iter().filter(|value| !value.is_null()) {
                 let text = match value {
                     Value::String(text) => text.trim().to_owned(),
@@ -94,9 +84,8 @@ impl Properties {
                     _ => return Err(Problem::invalid(format!("{name}: expected a list of strings"))),
                 };
                 if !text.is_empty() {
-                    model::lookout::text(name, &text, model::limits::NAME_CHARS_MAX, true)?;
                     self.read.entry(name).or_default().push(text.clone());
-                    all.insert(text);
+                    all.extend(seen.insert(text.clone()).then_some(text));
                 }
             }
         }
@@ -104,49 +93,43 @@ impl Properties {
     }
 
     /// As in yente, the parts of a name count only where there is no whole name.
-    fn names(&mut self) -> Result<BTreeSet<String>, Problem> {
-        let mut names = self.take(&NAMES)?;
-        if !self.read.contains_key("name") {
-            let mut joined = vec![String::new()];
-            for part in NAME_PARTS {
-                joined = combine(joined, &self.take(&[part])?, |name, word| name.extend([" ", word]))?;
+    fn names(&mut self) -> Result<Vec<String>, Problem> {
+        let whole = self.take(&NAMES)?;
+        if self.read.contains_key("name") {
+            return Ok(whole);
+        }
+        let mut joined = vec![String::new()];
+        for part in NAME_PARTS {
+            let words = self.take(&[part])?;
+            words.iter().try_for_each(|word| model::lookout::text(part, word, model::limits::NAME_CHARS_MAX, true))?;
+            if joined.len() * words.len() > JOINED_MAX {
+                return Err(Problem::invalid(format!(
+                    "the parts of its name make over {JOINED_MAX} names; send `name`"
+                )));
             }
-            names.extend(joined.iter().map(|name| name.trim().to_owned()).filter(|name| !name.is_empty()));
+            if !words.is_empty() {
+                joined =
+                    joined.iter().flat_map(|name| words.iter().map(move |word| format!("{name} {word}"))).collect();
+            }
         }
-        Ok(names)
+        let joined = joined.iter().map(|name| name.trim().to_owned()).filter(|name| !name.is_empty());
+        Ok(joined.chain(whole).collect())
     }
 
-    fn numbers(&mut self, subjects: Subjects) -> Result<Vec<ScreenRequest>, Problem> {
-        let blank = ScreenRequest::default;
-        let mut numbers = Vec::new();
-        numbers.extend(self.take(&DOCUMENTS)?.into_iter().map(|document| ScreenRequest { document, ..blank() }));
-        numbers.extend(
-            self.take(&REGISTRATIONS)?.into_iter().map(|registration| ScreenRequest { registration, ..blank() }),
-        );
-        for number in self.take(&["registrationNumber"])? {
-            let of = |kinds: Subjects| match kinds.iter().any(|kind| subjects.contains(kind)) {
-                true => number.clone(),
-                false => String::new(),
-            };
-            let (document, registration) = (of(&["person", "business"]), of(&["vehicle", "vessel", "aircraft"]));
-            numbers.push(ScreenRequest { document, registration, plate: of(&["vehicle"]), ..blank() });
-        }
-        check_count(numbers.len())?;
-        Ok(numbers)
+    /// A request for the numbers. What a `registrationNumber` is depends on the schema.
+    fn numbers(&mut self, subjects: Subjects) -> Result<ScreenEntityRequest, Problem> {
+        let registered = self.take(&["registrationNumber"])?;
+        let of = |kinds: Subjects| match kinds.iter().any(|kind| subjects.contains(kind)) {
+            true => registered.clone(),
+            false => Vec::new(),
+        };
+        Ok(ScreenEntityRequest {
+            documents: [self.take(&DOCUMENTS)?, of(&["person", "business"])].concat(),
+            registrations: [self.take(&REGISTRATIONS)?, of(&["vehicle", "vessel", "aircraft"])].concat(),
+            plates: of(&["vehicle"]),
+            ..Default::default()
+        })
     }
-}
-
-/// Every item with every value; the items as they are if there are no values.
-fn combine<T: Clone>(items: Vec<T>, values: &BTreeSet<String>, set: fn(&mut T, &str)) -> Result<Vec<T>, Problem> {
-    check_count(items.len() * values.len())?;
-    let mut combined = Vec::new();
-    for value in values {
-        for mut item in items.iter().cloned() {
-            set(&mut item, value);
-            combined.push(item);
-        }
-    }
-    Ok(if values.is_empty() { items } else { combined })
 }
 
 fn without_time(date: &str) -> &str {
@@ -160,28 +143,15 @@ impl Example {
         }
         let subjects = subjects_of(&self.schema)?;
         let mut properties = Properties { unread: self.properties, read: BTreeMap::new() };
-        let (names, mut numbers) = (properties.names()?, properties.numbers(subjects)?);
-        if names.is_empty() && numbers.is_empty() {
+        let mut request = ScreenEntityRequest { names: properties.names()?, ..properties.numbers(subjects)? };
+        if request == ScreenEntityRequest::default() {
             return Err(Problem::invalid("has no name or number that can be screened"));
         }
-        let dates = properties.take(&["birthDate"])?;
+        request.birth_dates = properties.take(&["birthDate"])?.iter().map(|date| without_time(date).into()).collect();
         // FollowTheMoney has codes for former states and unions, such as `suhh`. A country left out rules nobody out.
         let countries = properties.take(&COUNTRIES)?;
         let unknown = countries.iter().filter(|it| country_code(it).is_err()).map(|it| format!("country {it}"));
-        let known = countries.iter().filter_map(|it| country_code(it).ok().map(String::from)).collect();
-        let identities = combine(vec![ScreenRequest::default()], &names, |it, name| it.name = name.into())?;
-        let identities = combine(identities, &dates, |it, date| it.birth_date = without_time(date).into())?;
-        let identities = combine(identities, &known, |it, code| it.nationality = code.into())?;
-        // An exact number matches under any name, so each needs to be sent only once.
-        numbers.resize_with(numbers.len().max(1), ScreenRequest::default);
-        let count = identities.len().max(numbers.len());
-        let pairs = identities.iter().cycle().zip(numbers.iter().cycle().cloned()).take(count);
-        let requests = pairs.map(|(identity, ScreenRequest { document, plate, registration, .. })| ScreenRequest {
-            document,
-            plate,
-            registration,
-            ..identity.clone()
-        });
+        request.nationalities = countries.iter().filter_map(|it| country_code(it).ok().map(String::from)).collect();
         let ignored: Vec<_> = properties
             .unread
             .iter()
@@ -190,6 +160,6 @@ impl Example {
             .chain(unknown)
             .collect();
         let echo = json!({ "id": self.id, "schema": self.schema, "properties": properties.read, "ignored": ignored });
-        Ok(Query { subjects, requests: requests.collect(), echo })
+        Ok(Query { subjects, request, echo })
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use axum::http::StatusCode;
+use client::source_ids::reference_of;
 use client::v1::{CatalogRequest, Hit, Lookout, LookoutRecord};
 use model::time::UnixMillis;
 
@@ -10,11 +11,12 @@ use super::catalog::{self, DEFAULT, dataset_of};
 use super::entity::schema_of;
 use super::example::country_code;
 use super::parameters::Parameters;
+use super::source;
 use super::system::System;
 use crate::gateway::problem::Problem;
 
 /// Lookouts have nothing that these could be applied to.
-const UNSUPPORTED: [&str; 3] = ["topics", "filter", "target"];
+const UNSUPPORTED: [&str; 2] = ["filter", "target"];
 
 /// Kinds of lookout subjects.
 pub type Subjects = &'static [&'static str];
@@ -47,6 +49,8 @@ pub struct Filter<'a> {
     excluded_datasets: BTreeSet<&'a str>,
     excluded_schemas: BTreeSet<&'a str>,
     excluded_ids: BTreeSet<&'a str>,
+    excluded_references: BTreeSet<String>,
+    topics: BTreeSet<&'a str>,
     countries: Vec<&'static str>,
     changed_since: Option<String>,
 }
@@ -80,7 +84,7 @@ impl<'a> Filter<'a> {
             return Err(Problem::invalid("exclude_dataset: leaves nothing to search"));
         }
         let is_and = parameters.one("filter_op")?.is_some_and(|it| it.eq_ignore_ascii_case("and"));
-        if is_and && ["countries", "datasets"].iter().any(|name| parameters.all(name).len() > 1) {
+        if is_and && ["countries", "datasets", "topics"].iter().any(|name| parameters.all(name).len() > 1) {
             return Err(Problem::unsupported("filter_op=AND with several values"));
         }
         let time = |text: &str| UnixMillis::read("changed_since", text);
@@ -90,6 +94,8 @@ impl<'a> Filter<'a> {
             excluded_datasets,
             excluded_schemas: parameters.all("exclude_schema"),
             excluded_ids: parameters.all("exclude_entity_ids"),
+            excluded_references: parameters.all("exclude_entity_ids").into_iter().map(reference_of).collect(),
+            topics: parameters.all("topics"),
             countries: parameters.all("countries").into_iter().map(country_code).collect::<Result<_, _>>()?,
             changed_since: since.transpose()?.map(|at| at.rfc3339_seconds().trim_end_matches('Z').to_owned()),
         })
@@ -101,10 +107,25 @@ impl<'a> Filter<'a> {
         (self.datasets.is_empty() || self.datasets.contains(dataset))
             && !self.excluded_datasets.contains(dataset)
             && !self.excluded_ids.contains(hit.id.as_str())
+            && !self.excluded_ids.contains(format!("{}:{}", hit.source, hit.source_ref).as_str())
+    }
+
+    /// Whether the caller excludes the source's id of a hit. Another list may use the same id.
+    pub fn excludes_reference(&self, hit: &Hit) -> bool {
+        self.excluded_references.contains(&hit.source_ref)
+    }
+
+    /// Whether [`Self::admits_record`] can reject anything.
+    pub fn needs_records(&self) -> bool {
+        !(self.excluded_schemas.is_empty() && self.topics.is_empty() && self.countries.is_empty())
+            || self.changed_since.is_some()
     }
 
     pub fn admits_record(&self, record: &LookoutRecord, lookout: &Lookout) -> bool {
+        let topics = source::topics(record, lookout);
         !self.excluded_schemas.contains(schema_of(lookout))
+            // Unknown topics rule nobody out.
+            && (self.topics.is_empty() || topics.is_empty() || topics.iter().any(|it| self.topics.contains(it)))
             && self.changed_since.as_ref().is_none_or(|since| record.updated_at >= *since)
             && (self.countries.is_empty()
                 || lookout.countries.iter().any(|it| self.countries.contains(&it.code.as_str())))

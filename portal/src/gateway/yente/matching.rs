@@ -19,10 +19,8 @@ use super::results::{Finder, in_time};
 use super::system::System;
 use crate::gateway::problem::{Answer, Problem, json};
 
-const BODY_BYTES_MAX: usize = 500_000;
+const BODY_BYTES_MAX: usize = 4_000_000;
 const QUERIES_MAX: usize = 100;
-/// Screening requests of all queries together.
-const REQUESTS_MAX: usize = 1_000;
 const CONCURRENT_QUERIES: usize = 4;
 /// yente's defaults.
 const LIMIT: usize = 5;
@@ -71,18 +69,11 @@ pub fn read_queries(body: &[u8]) -> Result<Vec<(String, Query)>, Problem> {
     if !(1..=QUERIES_MAX).contains(&queries.len()) {
         return Err(Problem::invalid(format!("queries: expected 1 to {QUERIES_MAX}")));
     }
-    let (mut read, mut requests) = (Vec::new(), 0);
-    for (key, example) in queries {
-        let query = example.into_query().map_err(|problem| problem.in_query(&key))?;
-        requests += query.requests.len();
-        if requests > REQUESTS_MAX {
-            return Err(Problem::invalid(format!(
-                "queries: have over {REQUESTS_MAX} combinations of values; send fewer"
-            )));
-        }
-        read.push((key, query));
-    }
-    Ok(read)
+    let read = |(key, example): (String, Example)| match example.into_query() {
+        Ok(query) => Ok((key, query)),
+        Err(problem) => Err(problem.in_query(&key)),
+    };
+    queries.into_iter().map(read).collect()
 }
 
 /// None if the matching policy decides.
@@ -102,14 +93,14 @@ async fn answer(system: &System, dataset: &str, body: Body) -> Answer {
         Problem::new(StatusCode::PAYLOAD_TOO_LARGE, "invalid", detail)
     })?;
     let (queries, scores, limit) = (read_queries(&body)?, scores(&system.parameters)?, system.parameters.limit(LIMIT)?);
-    let finder = Finder::new(&system.client, Filter::checked(system, dataset).await?, scores, limit);
+    let finder = Finder::new(system, Filter::checked(system, dataset).await?, scores, limit);
     let pending: Vec<_> = queries.into_iter().map(|(key, query)| respond(&finder, key, query)).collect();
     let responses: Map<_, _> = stream::iter(pending).buffer_unordered(CONCURRENT_QUERIES).try_collect().await?;
     Ok(json(&Value::from_iter([("responses", Value::from(responses)), ("limit", limit.into())])))
 }
 
 async fn respond(finder: &Finder<'_>, key: String, query: Query) -> Result<(String, Value), Problem> {
-    let page = finder.find(query.requests, query.subjects).await.map_err(|problem| problem.in_query(&key))?;
+    let page = finder.find(vec![query.request], query.subjects).await.map_err(|problem| problem.in_query(&key))?;
     let (total, results, verdict) = (page.total_matches(), page.results, page.verdict);
     Ok((key, json!({ "status": 200, "query": query.echo, "total": total, "results": results, "verdict": verdict })))
 }

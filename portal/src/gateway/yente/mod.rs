@@ -1,5 +1,5 @@
-//! The API of OpenSanctions' yente. Its clients take any successful answer as complete, so whatever was not fully checked
-//! fails the whole request.
+//! The API of OpenSanctions' yente. Its clients take any successful answer as complete, so records that could not be searched
+//! fail the whole request.
 
 mod candidates;
 mod catalog;
@@ -10,6 +10,7 @@ mod matching;
 mod parameters;
 mod results;
 mod search;
+mod source;
 mod system;
 #[cfg(test)]
 mod yente_test;

@@ -4,14 +4,14 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use axum::http::StatusCode;
-use client::Client;
-use client::v1::{GetLookoutRequest, Hit, LookoutRecord, ScreenRequest, Verdict};
+use client::v1::{GetLookoutRequest, Hit, LookoutRecord, ScreenEntityRequest, Verdict};
 use prost::Message;
 use serde_json::{Map, Value, json};
 
 use super::candidates::{Candidates, Scores};
 use super::entity;
 use super::filter::{Filter, Subjects, may_be};
+use super::system::System;
 use crate::gateway::problem::{Answer, Problem};
 
 const RECORDS_MAX: usize = 2_000;
@@ -48,6 +48,11 @@ impl Page {
         total(self.results.len(), self.more_matches || self.more_weak)
     }
 
+    fn count_beyond(&mut self, is_match: bool) {
+        self.matches += usize::from(is_match);
+        self.more_weak = true;
+    }
+
     fn push(&mut self, mut entity: Value, score: f64, is_match: bool) {
         entity["score"] = score.into();
         entity["match"] = is_match.into();
@@ -58,7 +63,7 @@ impl Page {
 
 /// Answers the queries of one request.
 pub struct Finder<'a> {
-    client: &'a Client,
+    system: &'a System,
     filter: Filter<'a>,
     scores: Option<Scores>,
     limit: usize,
@@ -67,12 +72,12 @@ pub struct Finder<'a> {
 }
 
 impl<'a> Finder<'a> {
-    pub fn new(client: &'a Client, filter: Filter<'a>, scores: Option<Scores>, limit: usize) -> Self {
-        Self { client, filter, scores, limit, records: 0.into(), bytes: 0.into() }
+    pub fn new(system: &'a System, filter: Filter<'a>, scores: Option<Scores>, limit: usize) -> Self {
+        Self { system, filter, scores, limit, records: 0.into(), bytes: 0.into() }
     }
 
-    pub async fn find(&self, requests: Vec<ScreenRequest>, subjects: Subjects) -> Result<Page, Problem> {
-        let candidates = Candidates::screen(self.client, requests, self.scores).await?;
+    pub async fn find(&self, requests: Vec<ScreenEntityRequest>, subjects: Subjects) -> Result<Page, Problem> {
+        let candidates = Candidates::screen(&self.system.client, requests, self.scores).await?;
         let mut page =
             Page { more_matches: candidates.more_matches, more_weak: candidates.more_weak, ..Page::default() };
         if let Some(Verdict { advice, state, reason, reasons, safety, unchecked, .. }) = &candidates.verdict {
@@ -88,23 +93,43 @@ impl<'a> Finder<'a> {
         let mut ranked = candidates.ranked();
         ranked.retain(|candidate| self.filter.admits_hit(&candidate.hit));
         for candidate in ranked {
-            if page.results.len() >= limit {
-                // Counted without its record, so a filter on the record may make the total too high, never too low.
-                page.matches += usize::from(candidate.is_match);
-                page.more_weak = true;
+            if self.is_excluded_by_reference(&candidate.hit).await? {
+                continue;
+            }
+            let is_beyond = page.results.len() >= limit;
+            if is_beyond && !(candidate.is_match && self.filter.needs_records()) {
+                // Counted without its record, so one of another schema may make the total too high, never too low.
+                page.count_beyond(candidate.is_match);
                 continue;
             }
             let record = self.read(&candidate.hit.id).await?;
             let lookout = entity::content(&record)?;
             // A car's plate may be on the lookout for its driver.
-            if (candidate.shares_number || may_be(lookout, subjects)) && self.filter.admits_record(&record, lookout) {
-                let mut entity = entity::of(&record, lookout);
+            if !(candidate.shares_number || may_be(lookout, subjects)) || !self.filter.admits_record(&record, lookout) {
+                continue;
+            }
+            if is_beyond {
+                page.count_beyond(candidate.is_match);
+            } else {
+                let mut entity = entity::of(&record, lookout, self.system.wants_source_ids);
                 entity["explanations"] = explanations(&candidate.hit).into();
                 page.push(entity, candidate.hit.score, candidate.is_match);
             }
         }
         candidates.check_page(page.results.len(), page.matches, limit)?;
         Ok(page)
+    }
+
+    /// An id that several lists use for different parties excludes none of them.
+    async fn is_excluded_by_reference(&self, hit: &Hit) -> Result<bool, Problem> {
+        if !self.filter.excludes_reference(hit) {
+            return Ok(false);
+        }
+        match entity::by_any_id(&self.system.client, &hit.source_ref).await {
+            Ok(_) => Ok(true),
+            Err(problem) if [StatusCode::BAD_REQUEST, StatusCode::NOT_FOUND].contains(&problem.status) => Ok(false),
+            Err(problem) => Err(problem),
+        }
     }
 
     async fn read(&self, id: &str) -> Result<LookoutRecord, Problem> {
@@ -114,7 +139,7 @@ impl<'a> Finder<'a> {
             let detail = "the answer is too large; send fewer queries or lower the limit";
             return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "too-broad", detail));
         }
-        let record = self.client.get_lookout(GetLookoutRequest { id: id.into(), version: 0 }).await;
+        let record = self.system.client.get_lookout(GetLookoutRequest { id: id.into(), version: 0 }).await;
         let record = record.map_err(Problem::from).map_err(|problem| match problem.status {
             // A client could take a 404 to mean that nothing matched.
             StatusCode::NOT_FOUND => Problem::new(

@@ -1,7 +1,7 @@
 //! `GET /search/{dataset}`: finds lookouts by one name or number.
 
 use axum::extract::Path;
-use client::v1::ScreenRequest;
+use client::v1::ScreenEntityRequest;
 use model::limits::{HITS_MAX, NAME_CHARS_MAX};
 use serde_json::json;
 
@@ -19,7 +19,7 @@ const NUMBER_BYTES_MIN: usize = 5;
 /// The longest text that is tried as one number with blanks in it.
 const SPACED_NUMBER_BYTES_MAX: usize = 24;
 
-pub fn requests(text: &str) -> Result<Vec<ScreenRequest>, Problem> {
+pub fn requests(text: &str) -> Result<Vec<ScreenEntityRequest>, Problem> {
     model::lookout::text("q", text, NAME_CHARS_MAX, true)?;
     let is_operator = |word| ["OR", "NOT", "||", "&&"].contains(&word);
     if text.contains(['*', '?', '~', ':', '|']) || text.split_whitespace().any(is_operator) {
@@ -29,13 +29,14 @@ pub fn requests(text: &str) -> Result<Vec<ScreenRequest>, Problem> {
     let whole = Some(text).filter(|text| text.len() <= SPACED_NUMBER_BYTES_MAX && !text.contains([',', ';']));
     let mut numbers: Vec<_> = words.chain(whole).filter(|it| it.contains(char::is_numeric)).collect();
     numbers.dedup();
-    let by_number = numbers.into_iter().map(|it| ScreenRequest {
-        document: it.into(),
-        plate: it.into(),
-        registration: it.into(),
-        ..ScreenRequest::default()
+    let numbers = Vec::from_iter(numbers.into_iter().map(String::from));
+    let by_number = (!numbers.is_empty()).then(|| ScreenEntityRequest {
+        documents: numbers.clone(),
+        plates: numbers.clone(),
+        registrations: numbers,
+        ..Default::default()
     });
-    Ok(by_number.chain([ScreenRequest { name: text.into(), ..ScreenRequest::default() }]).collect())
+    Ok(by_number.into_iter().chain([ScreenEntityRequest { names: vec![text.into()], ..Default::default() }]).collect())
 }
 
 pub async fn serve(system: System, Path(dataset): Path<String>) -> Answer {
@@ -51,7 +52,7 @@ async fn answer(system: &System, dataset: &str) -> Answer {
     let subjects = subjects_of(parameters.one("schema")?.unwrap_or("Thing"))?;
     let (limit, offset) = (parameters.limit(LIMIT)?, parameters.number("offset", 0..=HITS_MAX)?.unwrap_or(0));
     // One more than the page, so that the total tells a client to ask for the next.
-    let finder = Finder::new(&system.client, Filter::checked(system, dataset).await?, Some(SCORES), offset + limit + 1);
+    let finder = Finder::new(system, Filter::checked(system, dataset).await?, Some(SCORES), offset + limit + 1);
     let mut page = finder.find(requests, subjects).await?;
     // A search makes no claim that a result is the same party.
     page.results.iter_mut().filter_map(|it| it.as_object_mut()).for_each(|it| drop(it.remove("match")));

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use axum::extract::FromRequestParts;
 use axum::http::StatusCode;
 use axum::http::request::Parts;
+use client::source_ids::KEY_SUFFIX;
 use client::{Client, metadata};
 use model::access::function::Function;
 
@@ -17,6 +18,8 @@ use crate::gateway::problem::Problem;
 pub struct System {
     pub client: Client,
     pub parameters: Parameters,
+    /// Whether its key asks for the ids of the source lists.
+    pub wants_source_ids: bool,
     _permit: Permit,
 }
 
@@ -33,7 +36,9 @@ impl FromRequestParts<Arc<Portal>> for System {
         }
         let named = head.headers.get(metadata::PURPOSE).map(|value| String::from_utf8_lossy(value.as_bytes()));
         let client = caller.client(portal, purpose(named.as_deref(), may(Function::PrimaryQuery))?)?;
-        Ok(Self { client, parameters: Parameters(parameters(head).into_owned().collect()), _permit: caller.permit()? })
+        let (parameters, wants_source_ids) =
+            (Parameters(parameters(head).into_owned().collect()), caller.key.ends_with(KEY_SUFFIX));
+        Ok(Self { client, parameters, wants_source_ids, _permit: caller.permit()? })
     }
 }
 

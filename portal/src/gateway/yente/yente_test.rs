@@ -1,10 +1,13 @@
 //! Tests that nothing incomplete looks like a clear answer.
 
-use client::v1::{Country, Hit, Lookout, LookoutRecord, Overridden, ScreenRequest, ScreenResponse};
+use client::source_ids::reference_of;
+use client::v1::{Country, Hit, Lookout, LookoutRecord, Overridden, ScreenEntityRequest, ScreenResponse};
 use serde_json::{Value, json};
 
 use super::candidates::Candidates;
+use super::filter::Filter;
 use super::matching::read_queries;
+use super::parameters::Parameters;
 use super::{Problem, entity, system};
 
 fn hit(id: &str, score: f64) -> Hit {
@@ -17,17 +20,16 @@ fn merged(answer: ScreenResponse) -> Result<Candidates, u16> {
     Ok(candidates)
 }
 
-fn requests(properties: Value) -> Result<Vec<ScreenRequest>, Problem> {
+fn request(properties: Value) -> Result<ScreenEntityRequest, Problem> {
     let body = json!({ "queries": { "q": { "schema": "Person", "properties": properties } } });
-    Ok(read_queries(body.to_string().as_bytes())?.remove(0).1.requests)
+    Ok(read_queries(body.to_string().as_bytes())?.remove(0).1.request)
 }
 
 #[test]
-fn a_partial_or_unchecked_answer_is_an_error_even_with_hits() {
+fn a_partial_answer_is_an_error_even_with_hits() {
     for hits in [vec![], vec![hit("a", 0.9)]] {
         let whole = ScreenResponse { hits, ..Default::default() };
         assert_eq!(merged(ScreenResponse { partial: true, ..whole.clone() }).err(), Some(503));
-        assert_eq!(merged(ScreenResponse { unchecked: vec!["name: bad".into()], ..whole.clone() }).err(), Some(400));
         assert!(merged(whole).is_ok());
     }
 }
@@ -51,34 +53,72 @@ fn a_match_is_not_displaced_by_a_higher_score_that_is_none() {
 }
 
 #[test]
-fn every_name_is_screened_with_every_date_and_no_number_is_lost() {
-    let all = requests(json!({
+fn an_entity_is_one_request_with_all_its_values() {
+    let all = request(json!({
         "firstName": "Ann", "lastName": ["Lee"], "alias": ["Bo Lind"], "birthDate": [1970, "1971-02-03T00:00:00"],
-        "nationality": ["gb", "gb-sct"], "passportNumber": ["1", "2", "3", "4", "5"],
+        "nationality": ["gb-sct", "ie"], "passportNumber": ["1", "2", "3", "4"], "registrationNumber": "5",
     }));
     let all = all.expect("valid");
-    for (name, date) in [("Ann Lee", "1970"), ("Ann Lee", "1971-02-03"), ("Bo Lind", "1970"), ("Bo Lind", "1971-02-03")]
-    {
-        assert!(all.iter().any(|it| it.name == name && it.birth_date == date && it.nationality == "GBR"));
+    assert_eq!(
+        [all.names, all.birth_dates, all.nationalities],
+        [["Ann Lee", "Bo Lind"], ["1970", "1971-02-03"], ["GBR", "IRL"]]
+    );
+    assert_eq!(all.documents.concat(), "12345");
+    let many = Vec::from_iter(1700..2000);
+    assert_eq!(request(json!({ "name": many, "birthDate": many })).expect("valid").names.len(), many.len());
+}
+
+fn listed(reference: &str, reason: &str, remarks: &str) -> (LookoutRecord, Lookout) {
+    let record =
+        LookoutRecord { id: "0b".into(), source: "list".into(), source_ref: reference.into(), ..Default::default() };
+    (record, Lookout { reason: reason.into(), remarks: remarks.into(), ..Default::default() })
+}
+
+#[test]
+fn a_result_has_the_id_of_its_source() {
+    let ids = |(record, lookout): &(LookoutRecord, Lookout), with_source_id| {
+        let entity = entity::of(record, lookout, with_source_id);
+        json!([entity["id"], entity["referents"]])
+    };
+    assert_eq!(ids(&listed("NK-7", "", ""), false), json!(["0b", ["NK-7"]]));
+    assert_eq!(ids(&listed("NK-7", "", "Source ID: other"), true), json!(["NK-7", ["NK-7", "0b"]]));
+    assert_eq!(ids(&listed("36", "", ""), true), json!(["list:36", ["36", "0b"]]));
+    assert_eq!(ids(&listed("", "", ""), true), json!(["0b", []]));
+    let long = "ab-".repeat(30);
+    assert_eq!(ids(&listed(&reference_of(&long), "", &format!("Source ID: {long}; Died: 2001")), true)[0], long);
+}
+
+#[test]
+fn topics_rule_out_only_lookouts_that_are_known_to_have_others() {
+    let lookouts = [
+        listed("1", "FollowTheMoney", "Topics: role.pep, crime.fin; Datasets: a"),
+        listed("2", "OFAC SDN: SDGT", ""),
+        listed("3", "FollowTheMoney", ""),
+        listed("4", "Wanted", "Topics: none"),
+    ];
+    for (topic, expected) in [("sanction", "234"), ("crime.fin", "134"), ("crime", "34"), ("", "1234")] {
+        let parameters = Parameters(vec![("topics".into(), topic.into())]);
+        let filter = Filter::read(&parameters, "default").expect("valid");
+        let admitted = lookouts.iter().filter(|(record, lookout)| filter.admits_record(record, lookout));
+        assert_eq!(String::from_iter(admitted.map(|it| it.0.source_ref.as_str())), expected, "{topic}");
     }
-    assert_eq!(all.iter().map(|it| it.document.as_str()).collect::<String>(), "12345");
 }
 
 #[test]
 fn a_former_state_is_left_out_and_named() {
     let body = json!({ "queries": { "q": { "schema": "Person", "properties": { "name": "Ann Lee", "country": ["suhh", "ru"] } } } });
     let query = read_queries(body.to_string().as_bytes()).expect("valid").remove(0).1;
-    assert_eq!(Vec::from_iter(query.requests.iter().map(|it| it.nationality.as_str())), ["RUS"]);
+    assert_eq!(query.request.nationalities, ["RUS"]);
     assert_eq!(query.echo["ignored"], json!(["country suhh"]));
 }
 
 #[test]
 fn a_query_that_cannot_be_screened_in_full_is_refused() {
-    let many: Vec<_> = (1960..1971).collect();
+    let many: Vec<_> = (1960..2000).collect();
     for properties in
-        [json!({ "email": "a" }), json!({ "name": ["Ann", {}] }), json!({ "name": many, "birthDate": many })]
+        [json!({ "email": "a" }), json!({ "name": ["Ann", {}] }), json!({ "firstName": many, "lastName": many })]
     {
-        assert!(requests(properties).is_err());
+        assert!(request(properties).is_err());
     }
     let query = r#""q": {"schema": "Person", "properties": {"name": "Ann Lee"}}"#;
     assert!(read_queries(format!(r#"{{"queries": {{{query}}}}}"#).as_bytes()).is_ok());
@@ -102,7 +142,7 @@ fn what_follow_the_money_cannot_express_becomes_a_note() {
         ..Lookout::default()
     };
     assert_eq!(
-        entity::of(&LookoutRecord::default(), &lookout)["properties"],
+        entity::of(&LookoutRecord::default(), &lookout, false)["properties"],
         json!({ "birthDate": ["1970-01"], "nationality": ["gb", "de"], "notes": ["Action: refer", "birthDate: circa 1972"] })
     );
 }

@@ -1,6 +1,7 @@
 //! API keys. The portal generates a key and shows it once; the cluster gets only its digest.
 
 use client::rpc::api_keys;
+use client::source_ids::KEY_SUFFIX;
 use model::access::api_key::{digest_of, generate};
 use model::ids::to_hex;
 use serde_json::json;
@@ -22,7 +23,8 @@ pub async fn form(cx: Cx) -> Reply {
 
 pub async fn issue(cx: Cx) -> Reply {
     let form = cx.form();
-    let key: String = cx.unseal(PURPOSE, form.get("sealed"))?;
+    let mut key: String = cx.unseal(PURPOSE, form.get("sealed"))?;
+    key.extend((!form.get("source_ids").is_empty()).then_some(KEY_SUFFIX));
     let request = json!({
         "sha256": to_hex(&digest_of(&key)), "agency": form.get("agency"), "system": form.get("system"),
         "purpose": form.get("purpose"), "expires": form.get("expires"),

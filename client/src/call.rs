@@ -155,6 +155,11 @@ impl Client {
         Plan { kind: if self.gives_way { Kind::Batch } else { Kind::Question }, ..self.read() }
     }
 
+    /// The same for a large entity: one attempt may take all the time.
+    pub(crate) fn long_question(&self) -> Plan {
+        Plan { attempt: self.shared.config.deadline, ..self.question() }
+    }
+
     /// The plan of a write.
     pub(crate) fn write(&self, id: RequestId) -> Plan {
         let config = &self.shared.config;

@@ -7,6 +7,7 @@ use model::error::Invalid;
 use model::ids::RequestId;
 use model::signed::Signature;
 use prost::Message;
+use proto::entities::is_long;
 use proto::rpc::{self, Bytes};
 use proto::{metadata, v1};
 use tonic::metadata::MetadataValue;
@@ -72,12 +73,16 @@ impl Client {
         write: Option<RequestId>,
         signature: Option<Signature>,
     ) -> Result<Vec<u8>, ClientError> {
-        let (inspects, screens) = (path == rpc::primary::INSPECT.path, path == rpc::screening::SCREEN.path);
+        let (inspects, is_entity) = (path == rpc::primary::INSPECT.path, path == rpc::entities::SCREEN.path);
+        let screens = is_entity || path == rpc::screening::SCREEN.path;
         let plan = match write {
             Some(id) if path == rpc::federation::RECORD_VERIFICATION.path => {
                 self.write(id).after_waiting(VERIFICATION_WAIT_MS)
             }
             Some(id) => Plan { signature, ..self.write(id) },
+            None if is_entity && v1::ScreenEntityRequest::decode(&*message).is_ok_and(|it| is_long(&it)) => {
+                self.long_question()
+            }
             None if inspects || screens => self.question(),
             None if path == rpc::reports::GENERATE.path => self.reporting(),
             None if path == rpc::federation::GET.path => self.read().after_waiting(WAIT_MS_MAX),

@@ -1,6 +1,6 @@
 //! The question at primary.
 
-use proto::entities::SHORT_ENTITY_NAMES;
+use proto::entities::is_long;
 use proto::{rpc, v1};
 
 use crate::call::Worth;
@@ -18,10 +18,7 @@ impl Client {
 
     /// Screens a whole entity, with all its names, dates, nationalities and numbers, in one audited query.
     pub async fn screen_entity(&self, message: v1::ScreenEntityRequest) -> Result<v1::ScreenResponse, ClientError> {
-        let mut plan = self.question();
-        if message.names.len() > SHORT_ENTITY_NAMES {
-            plan.attempt = plan.deadline;
-        }
+        let plan = if is_long(&message) { self.long_question() } else { self.question() };
         self.unary_whole(plan, message, rpc::entities::SCREEN, |answer| Worth::of(answer.partial, &answer.as_of)).await
     }
 

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 
 use model::date::BirthDate;
 use model::error::{Invalid, Warning};
-use model::limits::NUMBER_CHARS_MAX;
+use model::limits::{NUMBER_CHARS_MAX, TERM_CHARS_MAX};
 use model::lookout::bounded;
 use model::primary::{Checklist, LANE_HITS};
 use model::screen::Query;
@@ -16,7 +16,7 @@ use model::time::UnixMillis;
 use crate::presented::{Input, NUMBER_CHARS_MIN, Presented, Probe, ROUNDED, UNREADABLE};
 use crate::tables::Tables;
 
-/// The values of one entity, of all fields together.
+/// The values of one entity, of all fields together. Each number in a text counts.
 pub const VALUES_MAX: usize = 2_000;
 pub const BYTES_MAX: usize = 128 * 1024;
 /// The first numbers of each kind are scored together with the first name. An exact number matches without it too.
@@ -128,16 +128,22 @@ fn distinct(texts: &[String]) -> impl Iterator<Item = (usize, &str)> {
     numbered.filter(move |(_, text)| !text.is_empty() && seen.insert(text.to_lowercase()))
 }
 
-/// The numbers to search for. Of a text that is too long for a number, these are its words that may be one.
+/// The words of a text that may be numbers, as far as an audit event keeps the text.
+pub fn numbers_in(text: &str) -> impl Iterator<Item = &str> {
+    let kept = text.char_indices().nth(TERM_CHARS_MAX).map_or(text, |(end, _)| &text[..end]);
+    let words = kept.split(|it: char| it.is_whitespace() || it.is_control() || ",;:|()".contains(it));
+    let fits = |word: &&str| (NUMBER_CHARS_MIN..=NUMBER_CHARS_MAX).contains(&word.len());
+    words.filter(fits).filter(|word| word.contains(char::is_numeric))
+}
+
+/// The numbers to search for. Of a text that is no number, these are its words that may be one.
 fn usable_numbers<'a>(values: &[Value<'a>]) -> Vec<&'a str> {
     let mut numbers = Vec::new();
     for value in values {
         if value.query().is_some_and(|query| !query.numbers().is_empty()) {
             numbers.push(value.text);
         } else {
-            let words = value.text.split(|it: char| it.is_whitespace() || it.is_control() || ",;:|()".contains(it));
-            let fits = |word: &&str| (NUMBER_CHARS_MIN..=NUMBER_CHARS_MAX).contains(&word.len());
-            numbers.extend(words.filter(fits).filter(|word| word.contains(char::is_numeric)));
+            numbers.extend(numbers_in(value.text));
         }
     }
     numbers
@@ -146,14 +152,12 @@ fn usable_numbers<'a>(values: &[Value<'a>]) -> Vec<&'a str> {
 /// The fault that makes any answer misleading. Published records have odd values among good ones, and those are only listed.
 fn fatal_fault(names: &[Value<'_>], dates: &[Value<'_>], numbers: &[&Value<'_>]) -> Option<Invalid> {
     let is_good = |value: &Value<'_>| value.fault.is_none();
-    if !names.iter().any(is_good) {
-        if let Some(damaged) = names.iter().find(|name| name.is_damaged()) {
-            return damaged.fault.clone();
-        }
-        if !numbers.iter().any(|number| is_good(number)) {
-            let first = names.first().or(numbers.first().copied()).and_then(|value| value.fault.clone());
-            return first.or_else(|| Some(Invalid::new("names", "an entity needs a name or a number".into())));
-        }
+    if let Some(damaged) = names.iter().take_while(|name| !is_good(name)).find(|name| name.is_damaged()) {
+        return damaged.fault.clone();
+    }
+    if !names.iter().chain(numbers.iter().copied()).any(is_good) {
+        let first = names.first().or(numbers.first().copied()).and_then(|value| value.fault.clone());
+        return first.or_else(|| Some(Invalid::new("names", "an entity needs a name or a number".into())));
     }
     // A publisher may mask digits with stars.
     let damaged = numbers.iter().find(|number| number.is_damaged() && !number.text.contains('*')).copied();
@@ -164,7 +168,7 @@ impl Entity {
     /// Reads an entity as of a time. A bad value is listed as unchecked.
     ///
     /// Fails if the entity is too large, if no name or number is good, if no birth date can be read, or if a number or the
-    /// only usable name was damaged on its way.
+    /// main name was damaged on its way.
     pub fn read(values: Values<'_>, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
         // Without `..`, so that a new field cannot miss the checklist.
         let Values { names, birth_dates, nationalities, documents, plates, registrations } = values;
@@ -177,7 +181,9 @@ impl Entity {
             (REGISTRATION, registrations),
         ];
         let all = || fields.iter().flat_map(|(_, texts)| texts.iter());
-        bounded("values", all().count(), VALUES_MAX)?;
+        let texts = [documents, plates, registrations].into_iter().flatten();
+        let further: usize = texts.map(|text| numbers_in(text.trim()).skip(1).count()).sum();
+        bounded("values", all().count() + further, VALUES_MAX)?;
         if all().map(String::len).sum::<usize>() > BYTES_MAX {
             return Err(Invalid::new("values", format!("have over {BYTES_MAX} bytes in all")));
         }

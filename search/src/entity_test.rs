@@ -31,6 +31,13 @@ fn unchecked(entity: &Entity) -> Vec<String> {
     entity.presented.checklist.unchecked().map(|part| part.to_string()).collect()
 }
 
+fn person(name: &str, born: &str) -> Lookout {
+    let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "test");
+    lookout.names.push(Name { kind: NameKind::Primary, full: name.into(), family: None, given: None, original: None });
+    lookout.birth_dates.extend(born.parse::<BirthDate>());
+    lookout
+}
+
 fn is_hit(presented: &Presented, alternatives: &Alternatives, lookout: &Lookout) -> bool {
     let tables = Tables::shared();
     let record = PreparedRecord::new(lookout, tables);
@@ -52,9 +59,7 @@ proptest! {
         countries in subsequence(&COUNTRIES[..], 1..3).prop_shuffle(),
         (name, born, code) in (select(&NAMES[..]), select(&DATES[..6]), select(&COUNTRIES[..])),
     ) {
-        let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, "test");
-        lookout.names.push(Name { kind: NameKind::Primary, full: name.into(), family: None, given: None, original: None });
-        lookout.birth_dates.extend(born.parse::<BirthDate>());
+        let mut lookout = person(name, born);
         lookout.countries.push(Country { role: CountryRole::Nationality, code: code.into() });
         let mut any = false;
         for name in &names {
@@ -67,6 +72,20 @@ proptest! {
         let values = Values { names, birth_dates, nationalities, ..Values::default() };
         let entity = Entity::read(values, NOW, Tables::shared()).expect("valid");
         prop_assert!(!any || is_hit(&entity.presented, &entity.alternatives, &lookout));
+    }
+}
+
+#[test]
+fn a_further_date_never_weakens_a_hit() {
+    for (listed, name) in NAMES.into_iter().flat_map(|listed| NAMES.map(|name| (listed, name))) {
+        let lookout = person(listed, DATES[0]);
+        let hits = |dates: &[&str]| {
+            let entity = read(&[name], dates, &[]).expect("valid");
+            is_hit(&entity.presented, &entity.alternatives, &lookout)
+        };
+        for date in DATES.into_iter().filter(|date| hits(&[date])) {
+            assert!(DATES.iter().all(|other| hits(&[other, date])), "{listed} as {name}, {date}");
+        }
     }
 }
 
@@ -115,6 +134,9 @@ fn an_entity_whose_answer_would_mislead_is_refused() {
     assert_eq!(field(&[" "], &["1971"], &[]), some("names"));
     assert_eq!(field(&["Unknown"], &[], &["none"]), some("name"));
     assert_eq!(field(&["Il?? ???qu?rdt"], &[], &["P4471902"]), some("name"));
+    assert_eq!(field(&["Il?? ???qu?rdt", "Ilse Brandt"], &[], &[]), some("name"));
+    let many = String::from_iter((1_000_000..1_000_050).map(|number| format!("A{number} ")));
+    assert_eq!(field(&["Ilse Marquardt"], &[], &[many.as_str(); 41]), some("values"));
     assert_eq!(field(&["Ilse Marquardt"], &["1971-13"], &[]), some("birth_date"));
     assert_eq!(field(&["Ilse Marquardt"], &[], &["P4471902", "12??567"]), some("document"));
     assert_eq!(field(&["Ilse Marquardt"], &[], &["4.47E+08"]), some("document"));

@@ -5,6 +5,7 @@
 //! hundredths of a bit and were chosen on the part *tune* of `bench/matching`.
 
 use std::borrow::Borrow;
+use std::collections::BTreeSet;
 
 use model::calibration::ListSize;
 use model::country::may_be_one_issuer;
@@ -168,6 +169,7 @@ impl Dates {
 }
 
 /// What grading a name needs to know of the rest of the record.
+#[derive(Clone, Copy)]
 pub(crate) struct NameFacts<'a> {
     pub score: Score,
     pub dates: Dates,
@@ -198,7 +200,9 @@ impl Grader<'_> {
                 .any(|part| part.field == "nationality" && part.agreement == Score::MAX),
             is_within: &|edits| self.is_within(edits, lookout),
         };
-        let by_name = scored.name.as_ref().map(|name| self.by_name(name, &record.names[name.prepared].tokens, facts));
+        let born = || lookout.birth_dates.iter().copied();
+        let by_name =
+            scored.name.as_ref().map(|name| self.by_any_date(name, &record.names[name.prepared].tokens, facts, born));
         match (self.by_number(lookout, scored), by_name.unwrap_or(Grade::Nothing)) {
             _ if scored.score == Score::default() => Grade::Nothing,
             (Grade::Nothing, grade) | (_, grade @ Grade::Hit) | (grade, _) => grade,
@@ -225,7 +229,25 @@ impl Grader<'_> {
         if scored.score >= THRESHOLD_DEFAULT { Grade::Hit } else { Grade::Possible(Doubt::SimilarNumber) }
     }
 
-    pub(crate) fn by_name<T: Borrow<Token>>(&self, name: &NameFound, held: &[T], facts: NameFacts<'_>) -> Grade {
+    /// Grades a name with each of the query's dates. The one that agrees best need not ask the least of the name.
+    pub(crate) fn by_any_date<T: Borrow<Token>, I: Iterator<Item = BirthDate>>(
+        &self,
+        name: &NameFound,
+        held: &[T],
+        facts: NameFacts<'_>,
+        born: impl Fn() -> I,
+    ) -> Grade {
+        let (mut grade, asked) = (self.by_name(name, held, facts), &self.prepared.birth_dates);
+        let each = asked.chunks(1).filter(|_| asked.len() > 1).map(|date| Dates::best(date, born()));
+        for dates in BTreeSet::from_iter(each.filter(|dates| ![facts.dates, Dates::Different].contains(dates))) {
+            grade = match (grade, self.by_name(name, held, NameFacts { dates, ..facts })) {
+                (Grade::Nothing, other) | (_, other @ Grade::Hit) | (other, _) => other,
+            };
+        }
+        grade
+    }
+
+    fn by_name<T: Borrow<Token>>(&self, name: &NameFound, held: &[T], facts: NameFacts<'_>) -> Grade {
         let (NameFacts { score, dates, is_person, is_compatriot, is_within }, laid) = (facts, &name.alignment);
         let is_exact = laid.whole == Some(0) || name.copy.is_some_and(|copy| copy.slip == crate::Slip::None);
         let is_whole = laid.whole.is_some() || name.copy.is_some();

@@ -152,7 +152,7 @@ impl<'a> Leads<'a> {
             let is_within = &|edits| edits > 0 || is_anagram();
             let facts = NameFacts { score, dates, is_person: body.is_person, is_compatriot, is_within };
             let grader = Grader { prepared: query, issued: &Issued::default(), list_size, tables };
-            grader.by_name(&name, &names[name.prepared].tokens, facts)
+            grader.by_any_date(&name, &names[name.prepared].tokens, facts, || body.born())
         });
         let may_hit = grade == Grade::Hit || !query.is_graded && score >= scorer.query.threshold;
         (may_hit || grade != Grade::Nothing).then_some(Lead { most: score, may_hit, ..lead })

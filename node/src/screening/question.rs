@@ -1,6 +1,7 @@
 //! A question with the policies that it is answered by: as many searches as they need, and the threshold of each record.
 
 use model::calibration::ListSize;
+use model::identity::birth_date::is_doubtful;
 use model::ids::{Purpose, SourceList};
 use model::lookout::Lookout;
 use model::policy::{Pass, Policies, Weighing};
@@ -117,12 +118,14 @@ impl Question {
         self.alternatives.names.len()
     }
 
-    /// A reading of this query, then the same with each other date and each other nationality.
+    /// A reading of this query, then the same with each other date and nationality, and without a date that is doubtful.
     pub(crate) fn variants(&self, query: &Query) -> impl Iterator<Item = Query> {
         let Alternatives { birth_dates: dates, nationalities: countries, .. } = &self.alternatives;
         let dated = dates.iter().map(|date| Query { birth_date: Some(*date), ..query.clone() });
         let of_country = countries.iter().map(|code| Query { nationality: Some(code.clone()), ..query.clone() });
-        [query.clone()].into_iter().chain(dated).chain(of_country)
+        let undated =
+            query.birth_date.filter(|date| is_doubtful(*date)).map(|_| Query { birth_date: None, ..query.clone() });
+        [query.clone()].into_iter().chain(undated).chain(dated).chain(of_country)
     }
 
     /// The same query, which also returns possible matches.

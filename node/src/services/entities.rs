@@ -10,7 +10,7 @@ use model::ids::RecordId;
 use model::limits::LIST_LOOKED_AT_MAX;
 use model::record::{RecordKind, RecordState};
 use model::storage::tables::IMPORTS;
-use proto::entities::{SHORT_ENTITY_NAMES, reference_of};
+use proto::entities::{is_long, reference_of};
 use proto::v1 as message;
 
 use super::handlers::Reply;
@@ -35,7 +35,7 @@ impl Api {
             );
         }
         let rules = self.rules(admitted.caller.purpose.clone())?;
-        let is_long = request.names.len() + request.documents.len() > SHORT_ENTITY_NAMES;
+        let is_long = is_long(&request);
         let (at, own_rules, cut, tables) = (admitted.at, rules.clone(), admitted.cut.clone(), self.0.tables.clone());
         let prepare = move || {
             let asks = Asks::read_entity(&request, at, &tables)?;
@@ -77,19 +77,22 @@ impl Api {
         request: message::GetEntityRequest,
     ) -> Reply<message::LookoutRecord> {
         model::lookout::text("id", &request.id, model::limits::NAME_CHARS_MAX, true)?;
-        let (mut found, mut miss) = (Vec::new(), ApiError::NoRecord);
+        let (mut found, mut names, mut miss) = (None, BTreeSet::new(), ApiError::NoRecord);
         for id in self.possible_records(admitted, &request.id).await? {
-            let record = self.0.store.watched(id, None)?.filter(|it| it.header.state != RecordState::Removed);
-            match sighted(&admitted.cut, record) {
-                Ok(record) => found.push((id, self.0.records.open(record.get())?.display_name().to_string())),
+            match sighted(&admitted.cut, self.0.store.watched(id, None)?) {
+                Ok(record) => {
+                    names.insert(self.0.records.open(record.get())?.display_name().to_string());
+                    found = found.or((record.get().header.state != RecordState::Removed).then_some(id));
+                }
                 Err(ApiError::NoRecord) => {}
                 // The caller cannot tell it from a missing one, but the audit log can.
                 Err(hidden @ ApiError::Hidden(_)) => miss = hidden,
                 Err(error) => return Err(error),
             }
         }
-        let Some((id, name)) = found.first() else { return Err(miss) };
-        if found.iter().any(|(_, other)| other != name) {
+        let id = found.ok_or(miss)?;
+        // Removed entries count, or the id of a delisted party would come to mean another list's.
+        if names.len() > 1 {
             return Err(Invalid::new("id", "is used by several lists; give it as LIST:REFERENCE".into()).into());
         }
         let record = self.read_record(admitted, RecordKind::Lookout, &id.to_string(), 0).await?;

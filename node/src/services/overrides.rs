@@ -7,7 +7,9 @@ use model::audit::event::{EventKind, EventPayload, ResultRef};
 use model::command::Command;
 use model::command::end_override::EndOverride;
 use model::command::record_override::RecordOverride;
+use model::date::BirthDate;
 use model::error::Invalid;
+use model::identity::birth_date::is_doubtful;
 use model::ids::{OverrideId, RecordId};
 use model::lookout::Lookout;
 use model::overrides::{StoredOverride, check_expiry};
@@ -55,6 +57,10 @@ impl Api {
         // refuses by itself, a lookout that is out of force or has another version, is refused and audited there.
         if !remembered {
             check_expiry(content.expires, admitted.at)?;
+            if content.birth_date.is_some_and(|date| is_doubtful(BirthDate::exact(date))) {
+                let reason = "is a placeholder or of another calendar; identify the person by a document";
+                return Err(model::error::Invalid::new("birth_date", reason.into()).into());
+            }
             if state == RecordState::Active && version == seen_version {
                 content.check_distinct(&self.0.records.open(record.get())?)?;
             }

@@ -90,6 +90,9 @@ fn an_override_applies_only_if_it_fits_every_date_of_an_entity() {
     let ann = User::of(&cluster, "ann", "CBP");
     let expires = new_id().time().years_later(1).rfc3339_seconds();
     let innocent = json!({"lookout": ann.lookout("1"), "name": NAME, "birth_date": "1971-03-08", "reason": "Other", "expires": expires});
+    let mut in_thai_years = innocent.clone();
+    in_thai_years["birth_date"] = "2514-03-09".into();
+    assert!(ann.try_call("Overrides/Record", in_thai_years).unwrap_err().contains("another calendar"));
     ann.call("Overrides/Record", innocent);
     let advice = |dates: &[&str]| ann.screen(json!({"names": [NAME], "birth_dates": dates}))["advice"].take();
     assert_eq!([advice(&["1971-03-08"]), advice(&["1971-03-08", "1971-03-09"])], ["go", "refer"]);
@@ -114,7 +117,7 @@ fn every_document_is_checked_against_its_issuer_and_may_be_in_any_of_the_names()
     };
     let names = ["Brisa Quakeston", NAME];
     assert_eq!(reasons(&names, &["A4471902"]), json!([]));
-    assert_eq!(reasons(&["Brisa Quakeston", "Hedda Lindqvist"], &["A4471902"]), json!(["holder-differs"]));
+    assert_eq!(reasons(&["Brisa Quakeston", "Hedda Lindqvist"], &["A4471902"]), json!(["document-of-another"]));
     assert_eq!(reasons(&names, &["A4471902", "B4471903"]), json!(["document-expired"]));
     assert_eq!(reasons(&names, &["B4471903", "A4471902", "C4471904"]), json!(["document-stolen"]));
 }
@@ -133,6 +136,9 @@ fn a_lookout_is_read_by_the_id_of_its_source_unless_that_is_ambiguous_or_hidden(
         [NAME, "Hedda Lindqvist", "Brisa Quakeston", "Ivo Brandt"]
     );
     assert!(get(&ann, &json!("36")).unwrap_err().contains("LIST:REFERENCE"));
+
+    import(&cluster, "one", &[("NK-7", NAME), ("37", "Hedda Lindqvist"), ("38", "Brisa Quakeston")]);
+    assert!(get(&ann, &json!("36")).unwrap_err().contains("LIST:REFERENCE"), "a delisted party keeps its id");
 
     let (hidden, missing) = (eve.lookout("3"), get(&ann, &json!("NK-8")).unwrap_err());
     assert_eq!(get(&eve, &hidden).unwrap()["id"], hidden);

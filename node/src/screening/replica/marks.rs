@@ -52,7 +52,7 @@ impl Judge {
         Ok(Ok(()))
     }
 
-    /// The first of a lookout's overrides that applies, whichever of an entity's dates and nationalities is true.
+    /// The first of a lookout's overrides that applies, whichever of the query's dates and nationalities is true.
     fn mark_of(
         &self,
         lookout: &Lookout,

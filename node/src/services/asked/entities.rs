@@ -3,12 +3,14 @@
 use model::audit::event::{TRAVELLER, Term};
 use model::ssn;
 use proto::v1;
-use search::entity::{BYTES_MAX, VALUES_MAX};
+use search::entity::{BYTES_MAX, VALUES_MAX, numbers_in};
 
 use super::{Asked, check_whole, number, question_of, stated};
 
 /// The first term of an entity. Its value is the number of values that were sent.
 const ENTITY: &str = "entity";
+/// A number within a longer value, by which the event is found.
+const NUMBER: &str = "number";
 
 asked! {
     GetEntityRequest(it) => ["id" = it.id.clone()],
@@ -31,18 +33,23 @@ impl Asked for v1::ScreenEntityRequest {
             ("threshold", self.threshold.map(|threshold| threshold.to_string()).unwrap_or_default()),
             ("limit", number(self.limit)),
         ]);
-        let values = fields.into_iter().flat_map(|(field, values)| (1..).zip(values).map(move |it| (field, it)));
-        let mut bytes = 0;
-        // A larger request is refused, and its event keeps the beginning.
-        for (field, (place, value)) in values.take(VALUES_MAX) {
-            if bytes > BYTES_MAX {
+        let values = fields.into_iter().flat_map(|(field, values)| values.iter().map(move |it| (field, it.trim())));
+        let (mut count, mut bytes) = (0_u64, 0);
+        for (field, value) in values {
+            // A larger request is refused, and its event keeps the beginning.
+            if count > VALUES_MAX as u64 || bytes > BYTES_MAX {
                 break;
             }
-            bytes += value.len();
-            let value = if field == "document" { ssn::guarded(value.trim()) } else { value.trim().to_string() };
-            // The rules of misuse look at one name for each traveller.
-            terms.extend(stated([(TRAVELLER, number(if field == "name" { place } else { 0_u32 }))]));
-            terms.push(Term { field: field.into(), value: super::cut(&value) });
+            (count, bytes) = (count + 1, bytes + value.len());
+            let is_number = ["document", "plate", "registration"].contains(&field);
+            // The rules of misuse look at one name or number for each traveller.
+            terms.extend(stated([(TRAVELLER, number(if is_number || field == "name" { count } else { 0 }))]));
+            let kept = if field == "document" { ssn::guarded_text(&ssn::guarded(value)) } else { value.to_string() };
+            terms.push(Term { field: field.into(), value: super::cut(&kept) });
+            for (place, word) in numbers_in(value).filter(|word| is_number && *word != value).enumerate() {
+                count += u64::from(place > 0);
+                terms.extend(stated([(TRAVELLER, number(count)), (NUMBER, ssn::guarded(word))]));
+            }
         }
         terms
     }
@@ -54,6 +61,9 @@ pub(in crate::services) fn entity_of(terms: &[Term]) -> Result<Option<v1::Screen
     let (mut entity, mut others) = (v1::ScreenEntityRequest::default(), Vec::new());
     for term in terms {
         check_whole(term)?;
+        if term.field == "document" && term.value.contains("***-**-") {
+            return Err("its event holds only the last four digits of a social security number".into());
+        }
         let values = match term.field.as_str() {
             "name" => &mut entity.names,
             "birth_date" => &mut entity.birth_dates,
@@ -61,7 +71,7 @@ pub(in crate::services) fn entity_of(terms: &[Term]) -> Result<Option<v1::Screen
             "document" => &mut entity.documents,
             "plate" => &mut entity.plates,
             "registration" => &mut entity.registrations,
-            TRAVELLER => continue,
+            TRAVELLER | NUMBER => continue,
             _ => {
                 others.push(term.clone());
                 continue;
@@ -108,10 +118,19 @@ mod tests {
     }
 
     #[test]
+    fn each_number_in_a_text_is_audited_and_a_social_security_number_is_masked() {
+        let entity = v1::ScreenEntityRequest { documents: texts(&["K8830417, 123-45-6789"]), ..Default::default() };
+        let terms = entity.terms();
+        let kept = terms.iter().filter(|term| ["document", NUMBER].contains(&term.field.as_str()));
+        assert_eq!(Vec::from_iter(kept.map(|term| &term.value)), ["K8830417, ***-**-6789", "K8830417", "***-**-6789"]);
+        assert!(entity_of(&terms).is_err());
+    }
+
+    #[test]
     fn the_terms_of_any_entity_fit_an_event() {
-        for name in ["ж".repeat(500), "a".into()] {
-            let terms = v1::ScreenEntityRequest { names: vec![name; 50_000], ..Default::default() }.terms();
-            assert!(EventPayload { terms, ..EventPayload::default() }.to_cbor().len() < COMMAND_BYTES_MAX / 4);
+        for value in ["ж".repeat(500), "a".into(), "1234567 ".repeat(64), format!("{} a", "1".repeat(63))] {
+            let terms = v1::ScreenEntityRequest { documents: vec![value; 5_000], ..Default::default() }.terms();
+            assert!(EventPayload { terms, ..EventPayload::default() }.to_cbor().len() < COMMAND_BYTES_MAX / 2);
         }
     }
 }

@@ -48,6 +48,13 @@ fn a_given_name_alone_is_unchecked_and_an_unknown_country_is_reported() {
 }
 
 #[test]
+fn each_document_column_of_a_list_gives_a_document() {
+    let report = check("Family name,Given names,Passport No,Seaman book No\nRoe,Al,X1234567,S7654321\n");
+    let documents = &report["travellers"][0]["documents"];
+    assert_eq!([&documents[0]["number"], &documents[1]["number"]], ["X1234567", "S7654321"]);
+}
+
+#[test]
 fn a_list_whose_travellers_could_be_hidden_is_refused() {
     let error = Report::read("file", b"name\nAl\n\"Bo\nCy\nDi\n", &Default::default()).expect_err("refused");
     assert!(error.to_string().contains("row 3: a quote is not closed"), "{error}");

@@ -26,7 +26,9 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     for service in public.file.iter().flat_map(|file| &file.service) {
         for method in &service.method {
             let answer = method.output_type().rsplit('.').next().unwrap_or_default();
-            calls.entry(answer).or_default().push(format!("{}.{}", service.name(), method.name()));
+            let calls = calls.entry(answer).or_default();
+            // It shares its answers with `Screening` and `Lookouts`, whose receipts keep their released names.
+            calls.extend((service.name() != "Entities").then(|| format!("{}.{}", service.name(), method.name())));
         }
     }
     let answers = calls.into_iter().map(|(answer, calls)| {

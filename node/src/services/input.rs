@@ -87,7 +87,12 @@ impl Asks {
             threshold,
         } = request;
         let values = Values { names, birth_dates, nationalities, documents, plates, registrations };
-        let Entity { presented, alternatives, documents, .. } = Entity::read(values, at, tables)?;
+        let Entity { mut presented, alternatives, documents, .. } = Entity::read(values, at, tables)?;
+        // These are looked up for reports, and the holder need not have the first of several names or dates.
+        for shown in &mut presented.documents {
+            shown.holder.take_if(|_| alternatives.names.len() > 1);
+            shown.birth_date.take_if(|_| alternatives.birth_dates.len() > 1);
+        }
         Self { alternatives, documents, ..presented.into() }.with_options(freshness, *limit, *threshold)
     }
 

@@ -159,16 +159,19 @@ fn fatal_fault(names: &[Value<'_>], dates: &[Value<'_>], numbers: &[&Value<'_>])
         let first = names.first().or(numbers.first().copied()).and_then(|value| value.fault.clone());
         return first.or_else(|| Some(Invalid::new("names", "an entity needs a name or a number".into())));
     }
-    // A publisher may mask digits with stars.
-    let damaged = numbers.iter().find(|number| number.is_damaged() && !number.text.contains('*')).copied();
-    damaged.or(dates.first().filter(|_| !dates.iter().any(is_good))).and_then(|value| value.fault.clone())
+    // A publisher may mask digits with stars, or write a word for a date.
+    let is_lost = |number: &&Value<'_>| number.is_damaged() && !number.text.contains('*');
+    let lost =
+        numbers.iter().copied().find(is_lost).filter(|_| names.len() < 2 && !numbers.iter().any(|it| is_good(it)));
+    let unread = dates.iter().find(|date| date.text.contains(char::is_numeric)).filter(|_| !dates.iter().any(is_good));
+    lost.or(unread).and_then(|value| value.fault.clone())
 }
 
 impl Entity {
     /// Reads an entity as of a time. A bad value is listed as unchecked.
     ///
-    /// Fails if the entity is too large, if no name or number is good, if no birth date can be read, or if a number or the
-    /// main name was damaged on its way.
+    /// Fails if the entity is too large, if no name or number is good, if no birth date can be read, or if its main name was
+    /// damaged on its way. So does a damaged number, if it is all that the entity has besides one name.
     pub fn read(values: Values<'_>, at: UnixMillis, tables: &Tables) -> Result<Self, Invalid> {
         // Without `..`, so that a new field cannot miss the checklist.
         let Values { names, birth_dates, nationalities, documents, plates, registrations } = values;

@@ -138,7 +138,8 @@ fn an_entity_whose_answer_would_mislead_is_refused() {
     let many = String::from_iter((1_000_000..1_000_050).map(|number| format!("A{number} ")));
     assert_eq!(field(&["Ilse Marquardt"], &[], &[many.as_str(); 41]), some("values"));
     assert_eq!(field(&["Ilse Marquardt"], &["1971-13"], &[]), some("birth_date"));
-    assert_eq!(field(&["Ilse Marquardt"], &[], &["P4471902", "12??567"]), some("document"));
+    assert_eq!(field(&["Ilse Marquardt"], &[], &["12??567"]), some("document"));
+    assert_eq!(field(&["Ilse Marquardt"], &["unknown"], &["P4471902", "12??567"]), None);
     assert_eq!(field(&["Ilse Marquardt"], &[], &["4.47E+08"]), some("document"));
     assert_eq!(field(&["Ilse Marquardt"; VALUES_MAX + 1], &[], &[]), some("values"));
     assert_eq!(field(&["Unknown"], &[], &["P4471902"]), None);

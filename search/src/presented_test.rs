@@ -264,6 +264,16 @@ fn other_ways_of_writing_a_name_meet_on_both_sides() {
 }
 
 #[test]
+fn a_joined_label_or_a_repeated_single_name_hides_nobody() {
+    let lookout = person("Rahmatullah", "", "KX9921873");
+    for document in ["PassportKX9921873", "护照KX9921873", "여권KX9921873", "паспортKX9921873"] {
+        assert_eq!(grade(&lookout, typed("", "", document)), Grade::Hit, "{document}");
+    }
+    assert_ne!(grade(&person("Ann Lee", "", "9921873"), typed("", "", "МР9921873")), Grade::Hit);
+    assert_eq!(grade(&lookout, typed("RAHMATULLAH, Rahmatullah", "", "")), Grade::Hit);
+}
+
+#[test]
 fn placeholders_and_frames_are_no_names() {
     let listed = person("No Given Name Sarwendah", "", "");
     assert_eq!(grade(&listed, typed("No Given Name Kusmiyati", "", "")), Grade::Nothing);

@@ -31,7 +31,16 @@ pub(crate) fn is_garbled(text: &str) -> bool {
         }
         _ => false,
     };
-    chars.windows(3).any(is_damage) || has_accented_run(text)
+    chars.windows(3).any(is_damage) || has_accented_run(text) || has_inverted_case(text)
+}
+
+/// KOI8 and Windows-1251 read each other's Cyrillic as other letters in the other case: `уЕТЗЕК`.
+fn has_inverted_case(text: &str) -> bool {
+    let is_inverted = |word: &str| {
+        let rest = word.strip_prefix(|c| matches!(c, 'а'..='я')).unwrap_or_default();
+        rest.chars().count() > 2 && rest.chars().all(|c| matches!(c, 'А'..='Я'))
+    };
+    text.split(|c: char| !c.is_alphabetic()).any(is_inverted)
 }
 
 /// The likeliest original of a name that was read in a Western encoding instead of its own. It is only a guess.
@@ -135,11 +144,13 @@ mod tests {
             assert_eq!(repaired(damaged).as_deref(), Some(meant));
             assert!(!is_garbled(meant), "{meant}");
         }
-        for garbled in ["J?rgen", "Jos? Diaz", "??? Li", "J\u{fffd}rgen", "jã¼rgen", "Ñåðãåé", "J├╝rgen"] {
+        for garbled in ["J?rgen", "Jos? Diaz", "??? Li", "J\u{fffd}rgen", "jã¼rgen", "Ñåðãåé", "J├╝rgen", "уЕТЗЕК"]
+        {
             assert!(is_garbled(garbled), "{garbled}");
         }
         assert_eq!(guessed("Ñåðãåé").as_deref(), Some("Сергей"));
-        for sound in ["MATÚŠ KRÁĽ", "Åsa Öberg", "JOÃO", "Marcel·lí", "Сіль", "Smith & Sons", "100% Cotton®", "王伟"]
+        for sound in
+            ["MATÚŠ KRÁĽ", "Åsa Öberg", "JOÃO", "Marcel·lí", "Сіль", "СЕРГЕЙ", "Smith & Sons", "100% Cotton®", "王伟"]
         {
             assert_eq!((repaired(sound), is_garbled(sound)), (None, false), "{sound}");
         }

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use crate::error::{listed, shown};
 use crate::grid::Grid;
 use crate::header::{self, Certainty, Vocabulary, among, filled, selects};
-use crate::{Error, Field, Kind, Options, Purpose, Record, Schema, birth, cell, date, number, unused};
+use crate::{Error, Field, Kind, Options, Purpose, Record, Schema, birth, cell, date, number, sheets, unused};
 
 /// Values of a column that says which kind of document the next column numbers.
 const DOCUMENT_KINDS: &str = "passport|p|pp|visa|v|id|i|id-card|identity-card|national-id|residence-permit|other|\
@@ -177,12 +177,29 @@ fn check_above(grid: &Grid, columns: &[Column], schema: &Schema) -> Result<(), E
         None => false,
     };
     let width = filled(&grid.header);
+    // A numbered row with names under the name columns, or `Passenger` beside a name.
+    let is_person = |row: &Record| {
+        let cells =
+            Vec::from_iter(row.cells.iter().map(|text| cell::trim(text)).enumerate().filter(|it| !it.1.is_empty()));
+        let Some(((_, first), rest)) = cells.split_first() else { return false };
+        let is_named = |at: usize| columns.get(at).and_then(|it| it.field(schema)).is_some_and(|it| it.kind.is_name());
+        let is_role = among("passenger|pax|traveller|traveler|supernumerary", &first.to_lowercase());
+        let is_name = |&(at, text): &(usize, &str)| {
+            let is_whole = text.contains(' ') && is_role;
+            (is_whole || number::is_digits(first) && is_named(at))
+                && unused::is_name(text)
+                && !sheets::has_label_word(text)
+        };
+        !rest.is_empty() && rest.iter().all(is_name)
+    };
     let is_data = |row: &&Record| {
         let is_adjacent = row.number + 1 == header;
         let is_label = row.cells.iter().any(|cell| cell.trim_end().ends_with(':') || cell.starts_with("sep="));
         let is_typed = columns.iter().zip(&row.cells).any(fits);
         let is_like_below = is_adjacent && filled(row) == width && (width > 1 || grid.above.len() > 1);
-        !is_label && (is_like_below && width < 4 || is_typed && 2 * filled(row) > width && (is_adjacent || width > 3))
+        is_person(row)
+            || !is_label
+                && (is_like_below && width < 4 || is_typed && 2 * filled(row) > width && (is_adjacent || width > 3))
     };
     grid.above.iter().find(is_data).map_or(Ok(()), |row| Err(Error::DataAboveHeader { row: row.number, header }))
 }

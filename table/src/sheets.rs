@@ -70,8 +70,12 @@ fn is_aside(grid: &Grid, vocabulary: &Vocabulary) -> bool {
     grid.score == 1 && 2 * labels.count() > grid.sample.len()
 }
 
+pub(crate) fn has_label_word(text: &str) -> bool {
+    has_word(text, LABELS)
+}
+
 fn is_label(text: &str, vocabulary: &Vocabulary) -> bool {
-    has_word(text, LABELS) || vocabulary.recognise(text).is_some() || text.trim_end().ends_with(':')
+    has_label_word(text) || vocabulary.recognise(text).is_some() || text.trim_end().ends_with(':')
 }
 
 /// The first row with a name beside an old date or a document number. Unless the sheet is guidance or a list of codes, a name
@@ -90,6 +94,8 @@ fn first_person(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Re
     };
     let (title, is_voyage) = (words(&sheet.name), has_word(&sheet.name, VOYAGE));
     let mut is_explained = (!title.is_empty() && title.iter().all(|word| among(GUIDANCE, word))).then_some(true);
+    // Under a heading such as `Passengers`, one word is a name too.
+    let mut words_min = 2;
     for row in Records::with_encoding(sheet.csv.rewound(), b',', Some(Encoding::UTF_8))? {
         let row = row?;
         let cells = Vec::from_iter(row.cells.iter().map(|text| cell::trim(text)).filter(|text| !text.is_empty()));
@@ -104,10 +110,13 @@ fn first_person(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Re
             _ if is_explained => false,
             Some(Kind::BirthDate | Kind::Document) => has_detail,
             Some(kind) if kind.is_name() => named > 1 && !is_voyage,
-            _ => named > 1 && !is_label(first, vocabulary),
+            _ => named >= words_min && !is_label(first, vocabulary) && !among("none|nil", &first.to_lowercase()),
         };
         if is_person {
             return Ok(Some(row.number));
+        }
+        if cells.len() == 1 && among("crew|passenger|passengers|pax|travellers|travelers", &first.to_lowercase()) {
+            words_min = 1;
         }
     }
     Ok(None)

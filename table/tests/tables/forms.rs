@@ -117,6 +117,7 @@ fn a_sheet_is_left_out_only_if_it_holds_no_people() {
         ("Instructions", "How to fill in this form\nSurname;As in the passport\nPassport;Without blanks"),
         ("Sheet2", "Surname;As in the passport\nFirst name;All of them\nDOB;Day first"),
         ("Ship", "Name;Lyngholm Star\nIMO number;9074729\nDate of arrival;2026-03-14"),
+        ("Pax", "Passengers\nNone"),
         ("Sheet3", "Country;Code\nUnited Kingdom;GBR\nSouth Africa;ZAF"),
     ] {
         assert_eq!(people(screening(with(sheet))), [ANN], "{sheet:?}");
@@ -130,6 +131,7 @@ fn a_sheet_is_left_out_only_if_it_holds_no_people() {
         ("Passengers", "Surname;Roe\nGiven names;Bo\nDate of birth;23.04.1970"),
         ("Passengers", "Name:;Bo Roe\nCabin:;12"),
         ("Yolcular", "王伟"),
+        ("Pax", "Passengers\nRahmatullah"),
     ] {
         for purpose in [Purpose::Screening, Purpose::Storing] {
             let refusal = open(with(sheet), purpose, &options()).err();
@@ -137,6 +139,22 @@ fn a_sheet_is_left_out_only_if_it_holds_no_people() {
         }
         let chosen = Options { sheet: Some("Crew".into()), ..options() };
         assert_eq!(people(open(with(sheet), Purpose::Screening, &chosen).unwrap()), [ANN]);
+    }
+}
+
+#[test]
+fn a_person_above_the_header_of_a_form_is_not_skipped() {
+    let form = |row: &str| {
+        let text = format!(
+            "CREW LIST,,,,\n{row}\nNo.,Family name,Given names,Date of birth,Passport\n1,Lee,Ann,1970-01-02,X1234567\n"
+        );
+        open(text.into_bytes(), Purpose::Screening, &options()).err()
+    };
+    for row in ["1,Roe,Bo,,", "Passenger,Bo Roe,,,"] {
+        assert!(matches!(form(row), Some(Error::DataAboveHeader { row: 2, .. })), "{row}");
+    }
+    for row in ["1,Name of ship,,,", "Port of arrival,Hamburg,,,", "Passenger,Arrival List,,,"] {
+        assert!(form(row).is_none(), "{row}");
     }
 }
 

@@ -88,6 +88,7 @@ fn property(party: &mut Party, name: &str, value: &str) {
         "socialSecurityNumber" => document(DocumentKind::SocialSecurity),
         "taxNumber" | "innCode" | "vatCode" => document(DocumentKind::TaxId),
         "ogrnCode" | "okpoCode" | "uscCode" => document(DocumentKind::CompanyRegistration),
+        "swiftBic" | "licenseNumber" => document(DocumentKind::Other),
         "dunsCode" => document(DocumentKind::Duns),
         "leiCode" => document(DocumentKind::Lei),
         "registrationNumber" => match subject {

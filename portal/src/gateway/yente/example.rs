@@ -92,10 +92,39 @@ impl Properties {
         Ok(all)
     }
 
-    /// As in yente, the parts of a name count only where there is no whole name.
+    /// The numbers of nested passports and other documents.
+    fn nested_numbers(&mut self) -> Result<Vec<String>, Problem> {
+        let is_document = |it: &&Value| it["schema"] == "Passport" || it["schema"] == "Identification";
+        let nested = self.unread.get("identification").and_then(Value::as_array).into_iter().flatten();
+        let numbers =
+            nested.filter(is_document).flat_map(|it| ["number", "passportNumber"].map(|key| &it["properties"][key]));
+        let numbers = numbers.flat_map(|it| it.as_array().map_or(std::slice::from_ref(it), Vec::as_slice));
+        let numbers = Value::from_iter(numbers.cloned());
+        if is_blank(&numbers) {
+            return Ok(Vec::new());
+        }
+        self.unread.insert("identification".into(), numbers);
+        self.take(&["identification"])
+    }
+
+    /// Beside whole names, one first and one last name count if no whole name has both. Several are too many to pair.
+    fn further_name(&mut self, whole: &[String]) -> Result<Option<String>, Problem> {
+        let is_single =
+            |part: &&str| self.unread.get(*part).is_some_and(|it| it.as_array().is_none_or(|all| all.len() == 1));
+        if !["firstName", "lastName"].iter().all(is_single) {
+            return Ok(None);
+        }
+        let parts = [self.take(&["firstName"])?, self.take(&["lastName"])?].concat();
+        let has_both = |name: &String| parts.iter().all(|part| name.to_lowercase().contains(&part.to_lowercase()));
+        Ok((parts.len() == 2 && !whole.iter().any(has_both)).then(|| parts.join(" ")))
+    }
+
+    /// The whole names, and those that their parts make.
     fn names(&mut self) -> Result<Vec<String>, Problem> {
-        let whole = self.take(&NAMES)?;
+        let mut whole = self.take(&NAMES)?;
         if self.read.contains_key("name") {
+            let further = self.further_name(&whole)?;
+            whole.extend(further);
             return Ok(whole);
         }
         let mut joined = vec![String::new()];
@@ -124,7 +153,7 @@ impl Properties {
             false => Vec::new(),
         };
         Ok(ScreenEntityRequest {
-            documents: [self.take(&DOCUMENTS)?, of(&["person", "business"])].concat(),
+            documents: [self.take(&DOCUMENTS)?, self.nested_numbers()?, of(&["person", "business"])].concat(),
             registrations: [self.take(&REGISTRATIONS)?, of(&["vehicle", "vessel", "aircraft"])].concat(),
             plates: of(&["vehicle"]),
             ..Default::default()

@@ -68,6 +68,18 @@ fn an_entity_is_one_request_with_all_its_values() {
     assert_eq!(request(json!({ "name": many, "birthDate": many })).expect("valid").names.len(), many.len());
 }
 
+#[test]
+fn a_nested_passport_and_a_name_in_parts_are_screened_too() {
+    let passport = json!({ "id": "p", "schema": "Passport", "properties": { "number": ["AC4455667"] } });
+    for (first, names) in [("Bo", json!(["Ann Lee", "Bo Lee"])), ("ANN", json!(["Ann Lee"]))] {
+        let all = request(
+            json!({ "name": "Ann Lee", "firstName": [first], "lastName": "Lee", "identification": [passport] }),
+        );
+        let all = all.expect("valid");
+        assert_eq!((json!(all.names), all.documents), (names, vec!["AC4455667".to_string()]));
+    }
+}
+
 fn listed(reference: &str, reason: &str, remarks: &str) -> (LookoutRecord, Lookout) {
     let record =
         LookoutRecord { id: "0b".into(), source: "list".into(), source_ref: reference.into(), ..Default::default() };

@@ -191,10 +191,12 @@ fn rows_stay_local_until_every_voter_can_read_the_archive() {
     let mut cluster = in_2100();
     inspect(&cluster, USER);
     let vault = Arc::new(Memory::default());
+    // The cluster's first year is due already, so node 3 must never start with a readable archive.
+    cluster.power_cut();
     cluster.archive = Some(vault.clone());
-    restart(&mut cluster);
+    cluster.restart(1);
+    cluster.restart(2);
     cluster.archive = Some(Arc::new(Unreadable(vault.clone())));
-    cluster.cut_off(3);
     cluster.restart(3);
     travel_to(&cluster, "2126-06-15");
     inspect(&cluster, "officer");

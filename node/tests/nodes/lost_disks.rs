@@ -64,6 +64,13 @@ fn loses_no_lookout(is_copy: bool) {
     let (id, group) = write(&cluster, 1);
     cluster.power_cut();
     cluster.disk(2).memory.replace_with(&content);
+    // Node 3 remembers the last leader that it knew, which may be node 2.
+    cluster.restart(3);
+    let remembered = cluster.run(3, async |_| {
+        until("it has read its vote", async || cluster.group(3, group).status().term > 0).await;
+        cluster.group(3, group).status()
+    });
+    cluster.cut_off(3);
 
     cluster.restart(2);
     cluster.restart(3);
@@ -73,7 +80,12 @@ fn loses_no_lookout(is_copy: bool) {
     assert_eq!(stopped.exit_code(), 3);
     assert!(cluster.disk(2).read_file(OUTDATED_FILE).unwrap().is_some());
     std::thread::sleep(WATCHED);
-    assert_eq!(cluster.group(3, group).leader().filter(|leader| leader.0 != 1), None);
+    let status = cluster.group(3, group).status();
+    let known = status.leader.map(|leader| (leader, status.term));
+    assert!(
+        known.is_none() || known == remembered.leader.map(|leader| (leader, remembered.term)),
+        "{known:?} was elected"
+    );
 
     cluster.restart(1);
     assert_finds(&cluster, 3, id);

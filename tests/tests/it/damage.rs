@@ -232,7 +232,10 @@ fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() 
         flip(&file, |_| leaves[at]);
         patient.playground.start_again();
         let endpoint = patient.playground.node(1).grpc;
-        let ran = patient.playground.cli().run(&["audit", "verify"]);
+        // Each round takes the whole cluster back, which an earlier round's checkpoint would rightly report.
+        let checkpoints = patient.playground.path(&format!("checkpoints-{at}"));
+        let verify = ["audit", "verify", "--state", checkpoints.to_str().unwrap()];
+        let ran = patient.playground.cli().run(&verify);
         assert!(matches!(ran.code, Some(0 | 6)), "{ran:?}");
         let verified = ran.json();
         let replicas = verified["replicas"].as_array().unwrap_or_else(|| panic!("no replicas: {ran:?}"));
@@ -243,7 +246,7 @@ fn a_flipped_byte_in_the_audit_log_of_one_node_is_found_and_the_others_verify() 
             assert_eq!(replica["error"].is_string(), damaged, "{what}: {replica}");
         }
         patient.ends(what, ".sst", 1);
-        patient.playground.cli_of(2).json(&["audit", "verify"]);
+        patient.playground.cli_of(2).json(&verify);
         patient.playground.stop();
     }
 }

@@ -201,8 +201,10 @@ fn slow_broken_and_garbled_partners_are_named_and_a_circuit_opens_and_closes() {
     assert_eq!(until("no-gateway"), 0);
 
     cli.json(&["user", "revoke", "officer", "--role=ncic"]);
-    let answer = inspect(&cli, &["--name=Ann Lee"]);
-    assert_eq!([&statuses(&answer["federated"])["ncic"], &answer["advice"]], ["not-certified", "ask-again"]);
+    // The node knows at once that no partner can be asked, so there is nothing to wait for.
+    let lines = cli.run(&[&INSPECT[..], &["--name=Ann Lee"]].concat()).ok().lines();
+    assert_eq!(Vec::from_iter(lines.iter().map(|line| &line["advice"])), ["ask-again"; 2]);
+    assert_eq!(statuses(&lines[1]["federated"])["ncic"], "not-certified");
 }
 
 #[test]

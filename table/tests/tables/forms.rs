@@ -150,10 +150,10 @@ fn a_person_above_the_header_of_a_form_is_not_skipped() {
         );
         open(text.into_bytes(), Purpose::Screening, &options()).err()
     };
-    for row in ["1,Roe,Bo,,", "Passenger,Bo Roe,,,"] {
+    for row in ["1,Roe,Bo,,", "Passenger,Bo Roe,,,", "Master:,Bo Roe,,,"] {
         assert!(matches!(form(row), Some(Error::DataAboveHeader { row: 2, .. })), "{row}");
     }
-    for row in ["1,Name of ship,,,", "Port of arrival,Hamburg,,,", "Passenger,Arrival List,,,"] {
+    for row in ["1,Name of ship,,,", "Port of arrival,Hamburg,,,", "Passenger,Arrival List,,,", "Master,A. Lee,,,"] {
         assert!(form(row).is_none(), "{row}");
     }
 }

@@ -119,6 +119,18 @@ impl Properties {
         Ok((parts.len() == 2 && !whole.iter().any(has_both)).then(|| parts.join(" ")))
     }
 
+    /// The weak aliases of several words. One word identifies nobody, and stays unread.
+    fn weak_aliases(&mut self) -> Result<Vec<String>, Problem> {
+        let given = self.unread.remove("weakAlias").unwrap_or_default();
+        let values = given.as_array().map_or(std::slice::from_ref(&given), Vec::as_slice).iter().cloned();
+        let (long, short): (Vec<_>, Vec<_>) =
+            values.partition(|it| it.as_str().is_some_and(|it| it.trim().contains(' ')));
+        self.unread.insert("weakAlias".into(), long.into());
+        let aliases = self.take(&["weakAlias"]);
+        self.unread.insert("weakAlias".into(), short.into());
+        aliases
+    }
+
     /// The whole names, and those that their parts make.
     fn names(&mut self) -> Result<Vec<String>, Problem> {
         let mut whole = self.take(&NAMES)?;
@@ -172,7 +184,8 @@ impl Example {
         }
         let subjects = subjects_of(&self.schema)?;
         let mut properties = Properties { unread: self.properties, read: BTreeMap::new() };
-        let mut request = ScreenEntityRequest { names: properties.names()?, ..properties.numbers(subjects)? };
+        let names = [properties.names()?, properties.weak_aliases()?].concat();
+        let mut request = ScreenEntityRequest { names, ..properties.numbers(subjects)? };
         if request == ScreenEntityRequest::default() {
             return Err(Problem::invalid("has no name or number that can be screened"));
         }

@@ -80,6 +80,12 @@ fn a_nested_passport_and_a_name_in_parts_are_screened_too() {
     }
 }
 
+#[test]
+fn a_weak_alias_is_screened_unless_it_is_one_word() {
+    let all = request(json!({ "name": "Ann Lee", "weakAlias": ["Heron", "Bo Lind"] })).expect("valid");
+    assert_eq!(all.names, ["Ann Lee", "Bo Lind"]);
+}
+
 fn listed(reference: &str, reason: &str, remarks: &str) -> (LookoutRecord, Lookout) {
     let record =
         LookoutRecord { id: "0b".into(), source: "list".into(), source_ref: reference.into(), ..Default::default() };

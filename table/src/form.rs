@@ -2,7 +2,7 @@
 
 use crate::header::{among, filled, words};
 use crate::survey::Survey;
-use crate::{Kind, Purpose, Record, cell, number};
+use crate::{Kind, Purpose, Record, cell, number, unused};
 
 /// A heading has one of these words.
 const ANCHORS: &str = "crew|passenger|passengers|pax|total|signature|signed|yyyy|mandatory|optional|required";
@@ -21,6 +21,7 @@ impl Survey {
             return false;
         }
         let first = self.grid.header.cells.iter().position(|header| !cell::trim(header).is_empty()).unwrap_or(0);
+        let has_heading = row.cells.iter().any(|text| is_heading(cell::trim(text)));
         let is_printed = |(at, text): (usize, &String)| {
             let (text, field) = (cell::trim(text), self.columns.get(at).and_then(|it| it.field(&self.schema)));
             let digits = text.trim_end_matches(['.', ')']);
@@ -28,6 +29,8 @@ impl Survey {
             match field.map(|field| field.kind) {
                 _ if text.is_empty() => true,
                 None if is_counter => at <= first && !self.columns.get(at).is_some_and(|it| is_key(&it.label)),
+                // A remark beside a heading.
+                None if has_heading && !unused::is_name(text) && !text.contains(char::is_numeric) => true,
                 Some(Kind::DocumentKind) => !text.contains(char::is_numeric) && !text.contains(' '),
                 _ => is_heading(text),
             }

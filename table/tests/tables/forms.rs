@@ -159,6 +159,15 @@ fn a_person_above_the_header_of_a_form_is_not_skipped() {
 }
 
 #[test]
+fn a_heading_with_a_remark_is_nobody_unless_the_remark_may_be_a_name() {
+    let rows = |remark: &str| {
+        let text = format!("Name,DOB,Passport,Desk\nAnn Lee,1970-01-22,X1234567,\nPASSENGERS,,,{remark}\n");
+        screening(text).count()
+    };
+    assert_eq!([rows("checked"), rows("Bo Roe")], [1, 2]);
+}
+
+#[test]
 fn each_person_in_a_cell_is_screened() {
     let table = screening("Name\nAnn Lee & Bo Roe\nAnn and Bo Lee\nLEE / Ann\nIvan Petrov / Иван Петров\n");
     let names =

@@ -1,5 +1,7 @@
 //! Decides which sheets of a workbook are tables, and refuses a workbook in which people would be left out.
 
+use std::collections::BTreeSet;
+
 use crate::error::{listed, shown};
 use crate::grid::Grid;
 use crate::header::{Vocabulary, among, words};
@@ -19,10 +21,19 @@ const LABELS: &str = "name|names|no|date|code|codes|country|countries|port|ports
 
 /// The tables of a workbook, and the names of the other sheets that hold something.
 pub(crate) fn tables(
-    sheets: Vec<Sheet>,
+    mut sheets: Vec<Sheet>,
     vocabulary: &Vocabulary,
     options: &Options,
 ) -> Result<(Vec<Grid>, Vec<String>), Error> {
+    // Only a damaged workbook has two sheets of one name. Both are read, and a report must tell their rows apart.
+    let mut names = BTreeSet::new();
+    for sheet in &mut sheets {
+        let (name, mut count) = (sheet.name.clone(), 1);
+        while !names.insert(shown(&sheet.name)) {
+            count += 1;
+            sheet.name = format!("({count}) {name}");
+        }
+    }
     let (mut found, mut others, mut fallback) = (Vec::new(), Vec::new(), Err(Error::Empty));
     for sheet in sheets {
         match Grid::in_sheet(&sheet, vocabulary, options) {

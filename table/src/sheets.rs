@@ -121,7 +121,8 @@ fn first_person(sheet: &Sheet, vocabulary: &Vocabulary, options: &Options) -> Re
             _ if is_explained => false,
             Some(Kind::BirthDate | Kind::Document) => has_detail,
             Some(kind) if kind.is_name() => named > 1 && !is_voyage,
-            _ => named >= words_min && !is_label(first, vocabulary) && !among("none|nil", &first.to_lowercase()),
+            _ if cells.len() == 1 && among("none|nil", &first.to_lowercase()) => false,
+            _ => named >= words_min && !is_label(first, vocabulary),
         };
         if is_person {
             return Ok(Some(row.number));

@@ -131,6 +131,7 @@ fn a_sheet_is_left_out_only_if_it_holds_no_people() {
         ("Passengers", "Surname;Roe\nGiven names;Bo\nDate of birth;23.04.1970"),
         ("Passengers", "Name:;Bo Roe\nCabin:;12"),
         ("Yolcular", "王伟"),
+        ("Late", "None;Bo Roe"),
         ("Pax", "Passengers\nRahmatullah"),
     ] {
         for purpose in [Purpose::Screening, Purpose::Storing] {

@@ -12,6 +12,7 @@ use crate::gateway::problem::Problem;
 
 /// Names that are put together from their parts.
 const JOINED_MAX: usize = 1_000;
+const JOINED_BYTES_MAX: usize = 64 * 1024;
 const NAMES: [&str; 4] = ["name", "alias", "previousName", "pastNames"];
 const NAME_PARTS: [&str; 6] = ["firstName", "secondName", "middleName", "fatherName", "motherName", "lastName"];
 const COUNTRIES: [&str; 6] = ["nationality", "citizenship", "country", "mainCountry", "jurisdiction", "flag"];
@@ -143,10 +144,11 @@ impl Properties {
         for part in NAME_PARTS {
             let words = self.take(&[part])?;
             words.iter().try_for_each(|word| model::lookout::text(part, word, model::limits::NAME_CHARS_MAX, true))?;
-            if joined.len() * words.len() > JOINED_MAX {
-                return Err(Problem::invalid(format!(
-                    "the parts of its name make over {JOINED_MAX} names; send `name`"
-                )));
+            let bytes = |texts: &[String]| texts.iter().map(|text| text.len() + 1).sum::<usize>();
+            if joined.len() * words.len() > JOINED_MAX
+                || bytes(&joined) * words.len() + bytes(&words) * joined.len() > JOINED_BYTES_MAX
+            {
+                return Err(Problem::invalid("the parts of its name make too many names; send `name`"));
             }
             if !words.is_empty() {
                 joined =

@@ -138,6 +138,8 @@ fn a_query_that_cannot_be_screened_in_full_is_refused() {
     {
         assert!(request(properties).is_err());
     }
+    let long = Vec::from_iter((0..20).map(|number| format!("{}{number}", "a".repeat(400))));
+    assert!(request(json!({ "firstName": long, "lastName": long })).is_err());
     let query = r#""q": {"schema": "Person", "properties": {"name": "Ann Lee"}}"#;
     assert!(read_queries(format!(r#"{{"queries": {{{query}}}}}"#).as_bytes()).is_ok());
     assert!(read_queries(format!(r#"{{"queries": {{{query}, {query}}}}}"#).as_bytes()).is_err());

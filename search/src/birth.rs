@@ -4,7 +4,7 @@
 //! less than the same date does. Assumes what cannot be compared was not asked: no date is no evidence.
 
 use model::date::{BirthDate, CIRCA_YEARS, PartialDate};
-use model::identity::birth_date::{is_doubtful, is_doubtful_in_record, readings};
+use model::identity::birth_date::{is_doubtful, is_doubtful_in_record, is_ethiopian_for, readings};
 
 /// What two dates say.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -81,6 +81,9 @@ fn days(a: PartialDate, b: PartialDate, one: (u8, u8), other: (u8, u8), years: u
         return verdict(7_500, 460, "one digit differs");
     }
     match years {
+        7 | 8 if is_ethiopian_for(a, b) || is_ethiopian_for(b, a) => {
+            verdict(7_500, 460, "same date in the Ethiopian calendar")
+        }
         0 => verdict(4_000, 0, "same year, another day"),
         1 => verdict(2_500, -210, "a year apart, another day"),
         _ => CONFLICT,
@@ -168,6 +171,7 @@ mod tests {
             ("1970-03-04", "circa 1972", "within the range of years"),
             ("1970-03-04", "circa 1990", "dates of birth differ"),
             ("1970-03-04", "1971/1975", "just outside the range"),
+            ("1985-03-14", "1977-07-05", "same date in the Ethiopian calendar"),
             ("1985-03-14", "2528-03-14", "same date"),
             ("1981-09-23", "1360-07-01", "within the range of dates"),
             ("1951-10-25", "2528-03-14", DOUBTFUL.note),

@@ -62,10 +62,20 @@ impl Hint {
         self.day != 0 && self.day == other.day && (self.month ^ other.month) & 15 == 0
     }
 
+    /// Ethiopian years begin in September, and count seven or eight less.
+    #[inline]
+    fn may_be_ethiopian(self, other: Self) -> bool {
+        self.gap(other) <= 8
+            && self.last.max(other.last) - self.first.min(other.first) >= 7
+            && self.day.min(other.day) != 0
+            && matches!((self.month & 15).abs_diff(other.month & 15), 3 | 4 | 8 | 9)
+    }
+
     /// `false` is certain: no pair of the dates speaks for a match.
     #[inline]
     pub fn may_gain(self, other: Self) -> bool {
         match self.gap(other) {
+            _ if self.may_be_ethiopian(other) => true,
             2.. => self.has_birthday_of(other),
             1 => self.day != 0 && self.day == other.day,
             0 if (self.month | other.month) >= VAGUE => (self.month | other.month) & MISSING == 0,
@@ -78,6 +88,7 @@ impl Hint {
     pub fn conflicts(self, other: Self) -> bool {
         self.gap(other) >= 2
             && !self.has_birthday_of(other)
+            && !self.may_be_ethiopian(other)
             && self.last.max(other.last) - self.first.min(other.first) < CENTURY
     }
 }
@@ -106,6 +117,22 @@ mod tests {
                 prop_assert!(differ || !one.conflicts(other), "{:?} {:?}", asked, held);
             }
         }
+    }
+
+    #[test]
+    fn no_hint_rules_out_an_ethiopian_date() {
+        let year =
+            |year| (1..=12).flat_map(move |month| (1..=31).map(move |day| format!("{year}-{month:02}-{day:02}")));
+        let dates = |years: [u16; 2]| years.into_iter().flat_map(year).filter_map(|text| text.parse().ok());
+        let (gregorian, mut pairs): (Vec<BirthDate>, _) = (dates([1987, 1988]).collect(), 0);
+        for (one, other) in dates([1979, 1980]).flat_map(|one| gregorian.iter().map(move |other| (one, *other))) {
+            if birth::compare(one, other).note.contains("Ethiopian") {
+                let [one, other] = [one, other].map(|date| Hint::of([date].into_iter()));
+                assert!(one.may_gain(other) && other.may_gain(one) && !one.conflicts(other), "{one:?}");
+                pairs += 1;
+            }
+        }
+        assert!(pairs > 500, "{pairs}");
     }
 
     #[test]

@@ -133,6 +133,12 @@ pub(crate) fn written_words(name: &str) -> Vec<String> {
     name.split(|c: char| !c.is_alphanumeric()).filter(|word| !word.is_empty()).map(str::to_lowercase).collect()
 }
 
+/// `sunil` for `Sunil Sunil`: forms that need two names make people repeat their only one.
+pub(crate) fn repeated_word(name: &str) -> Option<String> {
+    let [one, other] = <[String; 2]>::try_from(written_words(name)).ok()?;
+    (one == other).then_some(one)
+}
+
 /// A name of a record, ready to be compared.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct PreparedName<T = Token> {
@@ -209,7 +215,9 @@ impl PreparedRecord {
             let (tokens, mut family) = full_tokens(name, make, tables);
             let mut read = vec![tokens];
             let others = match lookout.subject {
-                SubjectKind::Person => rewrite::of_person(&name.full, tables),
+                SubjectKind::Person => {
+                    rewrite::of_person(&name.full, tables).into_iter().chain(repeated_word(&name.full)).collect()
+                }
                 _ => rewrite::of_thing(&name.full, tables),
             };
             add_readings(&mut read, &others, make, tables);

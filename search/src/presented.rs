@@ -17,7 +17,7 @@ use model::{check_digit, country, written};
 
 use crate::grade::Issued;
 use crate::normalise::piece;
-use crate::prepared::written_words;
+use crate::prepared::repeated_word;
 use crate::repair;
 use crate::tables::Tables;
 use crate::travel_document::fill;
@@ -200,13 +200,11 @@ impl Presented {
         }
     }
 
-    /// Probes `Sunil Sunil` as `Sunil`: forms that need two names make people repeat their only one.
+    /// Probes `Sunil Sunil` as `Sunil`.
     fn add_single_name(&mut self) {
         let Query { name: Some(name), birth_date, nationality, limit, .. } = self.main.query.clone() else { return };
-        if let [one, other] = &written_words(&name)[..]
-            && one == other
-        {
-            let query = Query { name: Some(one.clone()), birth_date, nationality, limit, ..Query::default() };
+        if let name @ Some(_) = repeated_word(&name) {
+            let query = Query { name, birth_date, nationality, limit, ..Query::default() };
             self.others.extend(query.validate().is_ok().then(|| query.into()));
         }
     }
@@ -215,7 +213,6 @@ impl Presented {
     fn add_number_readings(&mut self) {
         let Probe { query, issued, .. } = &self.main;
         let documents = query.document.iter().flat_map(|text| number_readings::of_document(text));
-        let documents = documents.chain(query.document.as_deref().and_then(after_joined_label).map(String::from));
         let documents = documents.map(|number| Query { document: Some(number), ..Query::default() });
         let [plate, registration] =
             [&query.plate, &query.registration].map(|it| number_readings::of_mark(it.as_ref()?));
@@ -458,17 +455,6 @@ impl Presented {
         self.doubtful_documents.extend(unlikely.iter().filter_map(shown));
         self.others.extend([likely, unlikely, probes(national_numbers, DocumentKind::NationalId, &countries)].concat());
     }
-}
-
-/// The number in `PassportKX9921873` or `护照KX9921873`. Two or three letters of an alphabet are a series.
-fn after_joined_label(text: &str) -> Option<&str> {
-    let (label, rest) = match text.split_at_checked("passport".len()) {
-        Some((label, rest)) if label.eq_ignore_ascii_case("passport") => (label, rest),
-        _ => text.split_at(text.find(|c: char| c.is_ascii() || !c.is_alphabetic())?),
-    };
-    let is_label = label.chars().count() > 3 || label.contains(|c| c >= '\u{2e80}');
-    let is_number = rest.len() >= NUMBER_CHARS_MIN && rest.bytes().all(|byte| byte.is_ascii_alphanumeric());
-    (is_label && is_number && rest.contains(char::is_numeric)).then_some(rest)
 }
 
 type Parser = fn(&mut Presented, &str) -> Result<(), Invalid>;

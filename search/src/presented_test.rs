@@ -252,6 +252,7 @@ fn other_ways_of_writing_a_name_meet_on_both_sides() {
         ("歐陽國棟", "欧阳国栋"),
         ("Deepak", "FNU Deepak"),
         ("Sunil", "Sunil LNU"),
+        ("Rahmatullah", "RAHMATULLAH, Rahmatullah"),
         ("LV, Zhenhai", "LYU ZHENHAI"),
         ("Salah al-Din Abu Rashid", "Salaheddine Abourachid"),
         ("Nur al-Din Fawzi Abu Shanab", "Noureddine Faouzi Abouchanab"),
@@ -264,13 +265,23 @@ fn other_ways_of_writing_a_name_meet_on_both_sides() {
 }
 
 #[test]
-fn a_joined_label_or_a_repeated_single_name_hides_nobody() {
+fn a_joined_label_hides_nobody() {
     let lookout = person("Rahmatullah", "", "KX9921873");
     for document in ["PassportKX9921873", "护照KX9921873", "여권KX9921873", "паспортKX9921873"] {
         assert_eq!(grade(&lookout, typed("", "", document)), Grade::Hit, "{document}");
+        assert_eq!(grade(&person("Ann Lee", "", document), typed("", "", "KX9921873")), Grade::Hit, "{document}");
     }
     assert_ne!(grade(&person("Ann Lee", "", "9921873"), typed("", "", "МР9921873")), Grade::Hit);
-    assert_eq!(grade(&lookout, typed("RAHMATULLAH, Rahmatullah", "", "")), Grade::Hit);
+}
+
+#[test]
+fn an_ethiopian_date_or_the_first_day_of_2000_hides_nobody() {
+    for (one, other) in [("1977-07-05", "1985-03-14"), ("1980-02-10", "1987-10-21"), ("2000-01-01", "1985-03-14")] {
+        for (held, asked) in [(one, other), (other, one)] {
+            let (lookout, input) = (person("Tesfaye Woldemichael", held, ""), typed("Tesfaye Woldemichael", asked, ""));
+            assert_eq!(grade(&lookout, input), Grade::Hit, "{asked}");
+        }
+    }
 }
 
 #[test]

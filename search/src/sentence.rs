@@ -82,6 +82,7 @@ fn birth_clause(note: &str) -> String {
         "same date, but 1 January often stands for the year" => "same year of birth (1 January)",
         "day and month swapped" => "day and month of birth swapped",
         "one digit differs" => "date of birth off by one digit",
+        "same date in the Ethiopian calendar" => "same date of birth in the Ethiopian calendar",
         "same month and year" => "same month and year of birth",
         "same year" => "same year of birth",
         "same year, another month" | "same year, another day" => "other date of birth in the same year",

@@ -91,7 +91,7 @@ pub struct Tables {
 
 impl Tables {
     /// Raised with every change of the tables or of how names become keys: an index of another version is rebuilt.
-    pub const VERSION: u32 = 14;
+    pub const VERSION: u32 = 15;
 
     /// The tables that the crate carries.
     pub fn standard() -> Self {

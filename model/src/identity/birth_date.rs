@@ -12,7 +12,7 @@ const QUERY_YEAR_MAX: i16 = 2099;
 /// A later year in a record is doubtful. Indexes have no clock, so this is fixed; raising it needs a new index version.
 const RECORD_YEAR_MAX: i16 = 2026;
 /// Defaults of databases and forms that could also be real dates.
-const DEFAULTS: [(i16, u8, u8); 3] = [(1911, 11, 11), (1969, 12, 31), (1970, 1, 1)];
+const DEFAULTS: [(i16, u8, u8); 4] = [(1911, 11, 11), (1969, 12, 31), (1970, 1, 1), (2000, 1, 1)];
 
 fn is_default(date: BirthDate) -> bool {
     date.to.is_none() && !date.circa && date.from.day().is_some() && DEFAULTS.contains(&date.from.first_day())
@@ -65,6 +65,20 @@ pub fn readings(date: BirthDate) -> Vec<BirthDate> {
     all.into_iter().flatten().collect()
 }
 
+/// Whether a day of the Ethiopian calendar, whose years pass for Gregorian ones, is the same as a Gregorian day.
+pub fn is_ethiopian_for(ethiopian: PartialDate, gregorian: PartialDate) -> bool {
+    let Some((month, day)) = ethiopian.month().zip(ethiopian.day()) else { return false };
+    let year = ethiopian.year();
+    if gregorian.day().is_none() || !(7..=8).contains(&(gregorian.year() - year)) {
+        return false;
+    }
+    // From 1900 to 2099 the year begins on 11 September, or a day later after a leap year. Months have 30 days.
+    let new_year = jiff::civil::Date::new(year + 7, 9, if year % 4 == 0 { 12 } else { 11 });
+    let days = jiff::Span::new().days(30 * (i32::from(month) - 1) + i32::from(day) - 1);
+    let converted = new_year.and_then(|date| date.checked_add(days));
+    converted.is_ok_and(|date| (date.year(), date.month() as u8, date.day() as u8) == gregorian.first_day())
+}
+
 /// What to tell someone whose date cannot be a Gregorian birth date.
 pub fn warning(field: impl Into<String>) -> Warning {
     Warning::new(
@@ -82,6 +96,21 @@ pub fn warnings(dates: &[BirthDate]) -> impl Iterator<Item = Warning> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn ethiopian_days_are_converted() {
+        let is_same = |one: &str, other: &str| {
+            let [one, other] = [one, other].map(|text| text.parse::<BirthDate>().expect("a date").from);
+            is_ethiopian_for(one, other)
+        };
+        // The millennium, the victory at Adwa in 2024, and Christmas 2025.
+        for (ethiopian, gregorian) in
+            [("2000-01-01", "2007-09-12"), ("2016-06-23", "2024-03-02"), ("2017-04-29", "2025-01-07")]
+        {
+            assert!(is_same(ethiopian, gregorian) && !is_same(gregorian, ethiopian), "{ethiopian}");
+        }
+        assert!(!is_same("2000-01-01", "2007-09-11") && !is_same("2000", "2007-09-12"));
+    }
 
     #[test]
     fn other_calendars_are_converted_and_placeholders_mean_nothing() {

@@ -38,6 +38,9 @@ pub fn of_mark(text: &str) -> Option<String> {
 
 /// The further readings of a document number, the likeliest first.
 pub fn of_document(text: &str) -> Vec<String> {
+    if let Some(number) = after_joined_label(text) {
+        return vec![normalise_number(number)];
+    }
     if text.bytes().all(|byte| byte.is_ascii_alphanumeric()) {
         return Vec::new();
     }
@@ -73,6 +76,17 @@ pub fn of_document(text: &str) -> Vec<String> {
         }
     }
     known.split_off(1)
+}
+
+/// The number in `PassportKX9921873` or `护照KX9921873`. Two or three letters of an alphabet are a series.
+fn after_joined_label(text: &str) -> Option<&str> {
+    let (label, rest) = match text.split_at_checked("passport".len()) {
+        Some((label, rest)) if label.eq_ignore_ascii_case("passport") => (label, rest),
+        _ => text.split_at(text.find(|c: char| c.is_ascii() || !c.is_alphabetic())?),
+    };
+    let is_label = label.chars().count() > 3 || label.contains(|c| c >= '\u{2e80}');
+    let is_bare = rest.bytes().all(|byte| byte.is_ascii_alphanumeric());
+    (is_label && is_bare && is_number(rest, WORD_CHARS_MIN)).then_some(rest)
 }
 
 /// The words in upper case, without dates and what follows a word that announces one.
@@ -125,6 +139,8 @@ mod tests {
             ("P90103715 (PL)", "P90103715"),
             ("GBR 533401372", "533401372"),
             ("T24666818 / R77022141", "T24666818 R77022141"),
+            ("PassportKX9921873", "KX9921873"),
+            ("护照KX9921873", "KX9921873"),
             ("AB 066-2519", ""),
             ("45 07 1234567", ""),
             ("123-45-6789", ""),

@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 
 use crate::error::{listed, shown};
-use crate::grid::{Grid, SAMPLE_ROWS};
+use crate::grid::Grid;
 use crate::header::{self, Certainty, Vocabulary, among, filled, selects};
 use crate::{Error, Field, Kind, Options, Purpose, Record, Schema, birth, cell, date, number, sheets, unused};
 
@@ -11,6 +11,8 @@ use crate::{Error, Field, Kind, Options, Purpose, Record, Schema, birth, cell, d
 const DOCUMENT_KINDS: &str = "passport|p|pp|visa|v|id|i|id-card|identity-card|national-id|residence-permit|other|\
                               driver-licence|driving-licence|enhanced-licence|tribal-card|trusted-traveller|seafarer-id|\
                               passport-number|seaman's-book|seamans-book";
+
+const TRAVELLER_ROLES: &str = "passenger|pax|traveller|traveler|supernumerary";
 
 /// Where the text of a column's value is.
 #[derive(Default, Clone, Copy)]
@@ -165,14 +167,6 @@ impl Grid {
     }
 }
 
-fn mentions(rows: &[Record], words: &[String]) -> bool {
-    rows.iter().flat_map(|row| &row.cells).flat_map(|cell| header::words(cell)).any(|word| words.contains(&word))
-}
-
-fn is_crew_list(grid: &Grid) -> bool {
-    mentions(&grid.above, &["crew".into()]) && !mentions(&grid.above, &["passenger".into(), "passengers".into()])
-}
-
 /// Refuses a table in which data would be lost in the header or above it, as when a sheet was sorted with its header.
 fn check_above(grid: &Grid, columns: &[Column], schema: &Schema) -> Result<(), Error> {
     let header = grid.header.number;
@@ -191,14 +185,7 @@ fn check_above(grid: &Grid, columns: &[Column], schema: &Schema) -> Result<(), E
             Vec::from_iter(row.cells.iter().map(|text| cell::trim(text)).enumerate().filter(|it| !it.1.is_empty()));
         let Some(((_, first), rest)) = cells.split_first() else { return false };
         let is_named = |at: usize| columns.get(at).and_then(|it| it.field(schema)).is_some_and(|it| it.kind.is_name());
-        let role = header::words(first);
-        let has_role = |roles: &str| matches!(&role[..], [word] if among(roles, word));
-        // A crew list names its master again in the table. Other lists leave him to the crew list.
-        let would_be_sampled = || grid.sample.len() < SAMPLE_ROWS || mentions(&grid.sample, &role);
-        let is_absent =
-            |&(_, name): &(usize, &str)| would_be_sampled() && !mentions(&grid.sample, &header::words(name));
-        let is_role = has_role("passenger|pax|traveller|traveler|supernumerary")
-            || has_role("master|captain|pilot") && is_crew_list(grid) && rest.iter().all(is_absent);
+        let is_role = matches!(&header::words(first)[..], [word] if among(TRAVELLER_ROLES, word));
         let is_name = |&(at, text): &(usize, &str)| {
             let is_whole = text.contains(' ') && is_role;
             (is_whole || number::is_digits(first) && is_named(at))

@@ -11,7 +11,7 @@ use crate::{Encoding, Error, Flaw, Input, Options, Record, Records, layout};
 
 const DELIMITERS: [(u8, &str); 4] = [(b',', "comma"), (b';', "semicolon"), (b'\t', "tab"), (b'|', "pipe")];
 /// Rows that show what the columns of a later table hold.
-pub(crate) const SAMPLE_ROWS: usize = 8;
+const SAMPLE_ROWS: usize = 8;
 
 /// A table whose header has been found. A sheet has been converted to delimited text.
 pub(crate) struct Grid {

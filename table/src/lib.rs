@@ -17,6 +17,7 @@ mod header;
 mod input;
 mod layout;
 pub mod limits;
+mod master;
 mod name;
 mod number;
 mod phrase;

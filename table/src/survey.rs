@@ -4,6 +4,7 @@ use crate::columns::Column;
 use crate::error::listed;
 use crate::grid::Grid;
 use crate::header::{Certainty, Vocabulary, among, filled, key};
+use crate::master::Master;
 use crate::{
     ColumnReport, Encoding, Error, Kind, Options, Purpose, Record, Schema, UnusedColumn, UsedColumn, cell, unused,
 };
@@ -20,6 +21,8 @@ pub(crate) struct Survey {
     pub(crate) end: Option<u64>,
     /// How many rows belong to the form itself, and the first of them.
     form_rows: (u64, u64),
+    /// People whom only the heading names.
+    pub(crate) heading_rows: Vec<Record>,
 }
 
 impl Survey {
@@ -32,7 +35,9 @@ impl Survey {
     ) -> Result<(Self, Option<Grid>), Error> {
         let (columns, mut records) = (crate::columns::map(&grid, vocabulary, options, is_first)?, grid.body()?);
         let (schema, options, encoding) = (vocabulary.schema, options.clone(), Encoding::UTF_8);
-        let mut survey = Self { schema, options, grid, columns, rows: 0, encoding, end: None, form_rows: (0, 0) };
+        let mut masters = Master::in_heading(&grid, &columns, &schema);
+        let (form_rows, heading_rows) = ((0, 0), Vec::new());
+        let mut survey = Self { schema, options, grid, columns, rows: 0, encoding, end: None, form_rows, heading_rows };
         let mut next = None;
         while let Some(record) = records.read()? {
             if survey.grid.skips(&record) {
@@ -51,13 +56,19 @@ impl Survey {
                 survey.form_rows = (count + 1, if count == 0 { record.number } else { first });
                 continue;
             }
+            masters.retain(|master| !master.is_in(&record));
             survey.add(&record);
             survey.hidden_rows(&record).iter().for_each(|hidden| survey.add(hidden));
         }
         survey.encoding = records.encoding();
         if schema.purpose == Purpose::Storing {
+            if let Some(master) = masters.first() {
+                return Err(Error::DataAboveHeader { row: master.row.number, header: survey.grid.header.number });
+            }
             survey.refuse_doubt()?;
         }
+        masters.iter().for_each(|master| survey.add(&master.row));
+        survey.heading_rows = masters.into_iter().map(|master| master.row).collect();
         Ok((survey, next))
     }
 
@@ -162,6 +173,9 @@ impl Survey {
         let mut warnings = Vec::new();
         if let (count @ 1.., first) = self.form_rows {
             warnings.push(format!("rows skipped as headings or unused lines of a form: {count}, from row {first}"));
+        }
+        for Record { number, .. } in &self.heading_rows {
+            warnings.push(format!("row {number}: the table lacks the master whom the heading names; screened by name"));
         }
         for column in &self.columns {
             let mut warn = |text: &str| warnings.push(format!("column `{}`: {text}", column.label));

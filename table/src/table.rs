@@ -23,6 +23,8 @@ pub struct Table {
     records: Records<Input>,
     /// Rows that a cell of the last row swallowed.
     hidden: std::vec::IntoIter<Record>,
+    /// How many of the current part's heading rows have been yielded.
+    heading_rows: usize,
 }
 
 struct Part {
@@ -60,7 +62,8 @@ impl Table {
             return Err(if has_several_sheets { Error::SeveralSheets(sheets) } else { Error::SecondHeader { row } });
         }
         let records = parts.first().ok_or(Error::Empty)?.survey.grid.body()?;
-        Ok(Self { parts, headers, other_sheets, has_several_sheets, current: 0, records, hidden: Default::default() })
+        let hidden = Default::default();
+        Ok(Self { parts, headers, other_sheets, has_several_sheets, current: 0, records, hidden, heading_rows: 0 })
     }
 
     fn surveys(&self) -> impl Iterator<Item = &Survey> {
@@ -141,6 +144,10 @@ impl Table {
         }
         loop {
             let survey = &self.parts[self.current].survey;
+            if let Some(record) = survey.heading_rows.get(self.heading_rows) {
+                self.heading_rows += 1;
+                return Ok(Some(self.row(record.clone())));
+            }
             match self.records.read()?.filter(|record| survey.end.is_none_or(|end| record.number < end)) {
                 Some(record) if survey.grid.skips(&record) || survey.is_form_row(&record) => {}
                 Some(record) => {
@@ -150,6 +157,7 @@ impl Table {
                 None => {
                     let Some(next) = self.parts.get(self.current + 1) else { return Ok(None) };
                     (self.current, self.records) = (self.current + 1, next.survey.grid.body()?);
+                    self.heading_rows = 0;
                 }
             }
         }

@@ -151,11 +151,26 @@ fn a_person_above_the_header_of_a_form_is_not_skipped() {
         );
         open(text.into_bytes(), Purpose::Screening, &options()).err()
     };
-    for row in ["1,Roe,Bo,,", "Passenger,Bo Roe,,,", "Master:,Bo Roe,,,"] {
+    for row in ["1,Roe,Bo,,", "Passenger,Bo Roe,,,"] {
         assert!(matches!(form(row), Some(Error::DataAboveHeader { row: 2, .. })), "{row}");
     }
     for row in ["1,Name of ship,,,", "Port of arrival,Hamburg,,,", "Passenger,Arrival List,,,", "Master,A. Lee,,,"] {
         assert!(form(row).is_none(), "{row}");
+    }
+}
+
+#[test]
+fn a_master_whom_only_the_heading_names_is_screened() {
+    let crew = |heading: &str| {
+        let rows = "Lee,Ann,1970-01-22,X1234567\n".repeat(20) + "Lind,Bo,1971-02-23,X7654321\n";
+        let text = format!("CREW LIST,,,\n{heading}\nFamily name,Given names,Date of birth,Passport\n{rows}");
+        people(open(text.into_bytes(), Purpose::Screening, &options()).unwrap())
+    };
+    for heading in ["Master:,Bo Roe,,", "Port:,Split,Name of master,Bo Roe"] {
+        assert_eq!(crew(heading)[..2], ["Bo Roe||", ANN], "{heading}");
+    }
+    for heading in ["Master:,Capt. Bo Lind,,", "Master,B. Lind,,"] {
+        assert_eq!(crew(heading).len(), 21, "{heading}");
     }
 }
 

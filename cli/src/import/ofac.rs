@@ -12,7 +12,7 @@ use model::lookout::*;
 use table::{Flaw, Record, Records};
 
 use super::published::ofac_files::Files;
-use super::published::party::Party;
+use super::published::party::{Party, Pending};
 use super::published::tabular;
 use super::reader::Entries;
 use super::source::{Counted, Opening, Source};
@@ -69,7 +69,7 @@ pub(super) struct Ofac {
     sides: Sides,
     /// A row of the main file could not be read at all, so that what belongs to it is left over.
     unread: bool,
-    warnings: Vec<String>,
+    pending: Pending,
 }
 
 /// The name of the list in the reason of a lookout.
@@ -119,8 +119,8 @@ impl Ofac {
         let file = sdn.name;
         let rows = Rows::new(sdn.input, b',').map_err(|source| ImportError::Io { file: file.clone(), source })?;
         let warning = |other| format!("{other}: not imported, only {file} was; give its path to import it");
-        let warnings = ignored.iter().map(warning).collect();
-        Ok(Self { file, comments_file, non_sdn, rows, sides, unread: false, warnings })
+        let pending = Pending { warnings: ignored.iter().map(warning).collect(), ..Pending::default() };
+        Ok(Self { file, comments_file, non_sdn, rows, sides, unread: false, pending })
     }
 
     fn entry(&mut self, mut cells: [String; COLUMNS.len()]) -> Result<Entry, Fault> {
@@ -148,7 +148,7 @@ impl Ofac {
         } else if stale {
             party.warn(format!("remarks: complete, but {file} continues them; fetch both files again"));
         }
-        party.finish(Format::OfacSdn, &self.file, self.rows.number(), &mut self.warnings)
+        party.finish(Format::OfacSdn, &self.file, self.rows.number(), &mut self.pending)
     }
 
     /// Checks that the other files hold nothing for entries that the main file lacks.
@@ -160,7 +160,9 @@ impl Ofac {
         }
         for orphan in std::mem::take(&mut self.sides.comments).keys() {
             let (comments, orphan) = (&self.comments_file, shown(orphan, 40));
-            self.warnings.push(format!("{comments}: entry {orphan} was not read from {file}; fetch both files again"));
+            self.pending
+                .warnings
+                .push(format!("{comments}: entry {orphan} was not read from {file}; fetch both files again"));
         }
         Ok(())
     }
@@ -172,6 +174,9 @@ impl Entries<Lookout> for Ofac {
     }
 
     fn next_item(&mut self) -> Result<Option<Item>, ImportError> {
+        if let Some(entry) = self.pending.entries.pop_front() {
+            return Ok(Some(Item::Entry(entry)));
+        }
         let Some(row) = next(&mut self.rows, &self.file, COLUMNS)? else {
             self.end()?;
             return Ok(self.sides.rejected.pop_front());
@@ -190,7 +195,7 @@ impl Entries<Lookout> for Ofac {
     }
 
     fn take_warnings(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.warnings)
+        std::mem::take(&mut self.pending.warnings)
     }
 }
 

@@ -72,7 +72,7 @@ fn a_bad_date_gives_a_warning_and_keeps_the_party() {
 }
 
 #[test]
-fn values_beyond_the_limits_give_warnings_and_keep_the_party() {
+fn names_and_numbers_beyond_the_limits_go_to_further_lookouts() {
     let many = |prefix: &str| Vec::from_iter((0..300).map(|n| format!("{prefix}{n}")));
     let properties = json!({
         "name": ["Ilo Varnek", "???"], "abbreviation": many("W"), "alias": many("A b c d e"), "idNumber": many("N"),
@@ -81,7 +81,12 @@ fn values_beyond_the_limits_give_warnings_and_keep_the_party() {
     let list =
         read_text(FtmJsonl, &json!({"id": "x".repeat(80), "schema": "Person", "properties": properties}).to_string());
     assert_facts(&list.entries[0], "primary Ilo Varnek|alias A b c d e200|passport K1002003");
-    for cause in ["limit of 256", "limit of 1024 words", "limit of 128", "malformed", "remarks: shortened"] {
+    let lookouts = || list.entries.iter().map(|entry| &entry.content);
+    assert!(lookouts().all(|lookout| lookout.names[0].full == "Ilo Varnek"));
+    assert_eq!(lookouts().map(|lookout| lookout.names.len() - 1).sum::<usize>(), 600);
+    assert_eq!(lookouts().map(|lookout| lookout.documents.len()).sum::<usize>(), 301);
+    assert_eq!(list.entries[1].reference, format!("{}#2", list.entries[0].reference));
+    for cause in ["are imported as", "limit of 128", "malformed", "remarks: shortened"] {
         assert!(list.warnings.iter().any(|warning| warning.contains(cause)), "{cause}: {:?}", list.warnings);
     }
 }

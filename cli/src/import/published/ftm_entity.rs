@@ -63,7 +63,7 @@ fn names(party: &mut Party, entity: &Value) {
         let parts = |name| elements(&properties[name]).iter().map(text);
         let pairs = parts("firstName").flat_map(|first| parts("lastName").map(move |last| (first.clone(), last)));
         // One more than fits, so that the excess is reported.
-        for (first, last) in pairs.take(model::limits::NAMES_MAX + 1) {
+        for (first, last) in pairs.take(super::party::COLLECTED_MAX + 1) {
             party.name_parts(NameKind::Primary, &prose::one_line(&format!("{first} {middle}")), &last);
         }
     }

@@ -1,4 +1,4 @@
-//! Fits a party into the limits of a lookout, so that no single value rejects it.
+//! Fits a party into the limits of a lookout, so that no single value rejects it and no name or number is lost.
 
 use std::mem::take;
 use std::slice::from_ref;
@@ -12,14 +12,20 @@ use super::party::Party;
 
 const NONE: Identifiers = Identifiers { names: &[], countries: &[], documents: &[], plates: &[], registrations: &[] };
 
-/// Sets aside every value that is invalid or beyond a limit.
-pub fn fit(party: &mut Party) {
+/// Sets aside every value that is invalid. Returns the names and numbers that need a further lookout.
+pub fn fit(party: &mut Party) -> Option<Lookout> {
+    let mut rest = None;
     if party.lookout.validate().is_err() {
-        names(party);
-        documents(party);
-        others(party);
+        let (names, documents) = (names(party), documents(party));
+        let (registrations, plates) = others(party);
+        if names.len() + documents.len() + registrations.len() + plates.len() > 0 {
+            let primary = party.lookout.names.iter().filter(|name| name.kind == NameKind::Primary).cloned();
+            let names = primary.chain(names).collect();
+            rest = Some(Lookout { names, documents, registrations, plates, ..party.lookout.clone() });
+        }
     }
     party.lookout.names.sort_by_key(|name| name.kind != NameKind::Primary);
+    rest
 }
 
 /// Sets the reason and the remarks, shortened if need be.
@@ -43,28 +49,28 @@ pub fn shortened(text: String, max: usize) -> String {
     if text.chars().count() <= max { text } else { text.chars().take(max - CUT.len()).chain(CUT.chars()).collect() }
 }
 
-/// Weak aliases are given up first.
-fn names(party: &mut Party) {
+/// Weak aliases move first.
+fn names(party: &mut Party) -> Vec<Name> {
     let valid = |names: &[Name]| Identifiers { names, ..NONE }.validate().is_ok();
     if valid(&party.lookout.names) {
-        return;
+        return Vec::new();
     }
     party.lookout.names.sort_by_key(|name| (name.kind != NameKind::Primary, name.kind == NameKind::WeakAlias));
-    keep(party, "Name", NAMES_MAX, |l| &mut l.names, |name| valid(from_ref(name)), |name| name.full.clone());
+    keep(party, "Name", usize::MAX, |l| &mut l.names, |name| valid(from_ref(name)), |name| name.full.clone());
     let names = &mut party.lookout.names;
-    if valid(names) {
-        return;
+    let counts = Vec::from_iter(1..=names.len().min(NAMES_MAX));
+    let fitting = counts.partition_point(|count| valid(&names[..*count]));
+    if fitting == 1 && names.len() > 1 {
+        // Too long to stand beside the primary name, which every further lookout repeats.
+        let name = names.remove(1);
+        party.set_aside("Name", &name.full, "is too long");
+        return self::names(party);
     }
-    // The words of a family name count twice, and the full name has them too.
-    names.iter_mut().skip(1).for_each(|name| (name.family, name.given) = (None, None));
-    let fitting = Vec::from_iter(1..=names.len()).partition_point(|count| valid(&names[..*count]));
-    for name in names.split_off(fitting) {
-        party.set_aside("Name", &name.full, &format!("is beyond the limit of {NAME_WORDS_MAX} words"));
-    }
+    names.split_off(fitting)
 }
 
-/// Passports are given up last.
-fn documents(party: &mut Party) {
+/// Passports move last.
+fn documents(party: &mut Party) -> Vec<Document> {
     let mut documents = take(&mut party.lookout.documents);
     if documents.len() > IDENTIFIERS_MAX {
         documents.sort_by_key(|document| document.kind != DocumentKind::Passport);
@@ -79,25 +85,39 @@ fn documents(party: &mut Party) {
     }
     party.lookout.documents = documents;
     let valid = |document: &Document| Identifiers { documents: from_ref(document), ..NONE }.validate().is_ok();
-    keep(party, "Document", IDENTIFIERS_MAX, |l| &mut l.documents, valid, |document| document.shown().into_owned());
+    keep(party, "Document", IDENTIFIERS_MAX, |l| &mut l.documents, valid, |document| document.shown().into_owned())
 }
 
-fn others(party: &mut Party) {
+fn others(party: &mut Party) -> (Vec<Registration>, Vec<Plate>) {
     let max = IDENTIFIERS_MAX;
+    let dates = keep(party, "Date of birth", max, |l| &mut l.birth_dates, |_| true, ToString::to_string);
+    let places =
+        keep(party, "Place of birth", max, |l| &mut l.birth_places, |it| fits(it, NAME_CHARS_MAX), String::clone);
+    let countries =
+        keep(party, "Country", max, |l| &mut l.countries, |c| fits(&c.code, NUMBER_CHARS_MAX), |c| c.code.clone());
+    let programs =
+        keep(party, "Programme", max, |l| &mut l.programs, |code| fits(code, NUMBER_CHARS_MAX), String::clone);
+    if !dates.is_empty() {
+        // The dates that fit would rule out a person who has one of the others.
+        party.lookout.birth_dates.clear();
+        party.warn(format!("date of birth: more than {max} are listed, so none is compared"));
+    }
+    let cause = format!("is beyond the limit of {max}");
+    places.iter().for_each(|place| party.set_aside("Place of birth", place, &cause));
+    countries.iter().for_each(|country| party.set_aside("Country", &country.code, &cause));
+    programs.iter().for_each(|code| party.set_aside("Programme", code, &cause));
     let is_number = |text: &str| number("", text).is_ok();
-    keep(party, "Registration", max, |l| &mut l.registrations, |r| is_number(&r.number), |r| r.number.clone());
-    keep(party, "Plate", max, |l| &mut l.plates, |plate| is_number(&plate.number), |plate| plate.number.clone());
-    keep(party, "Date of birth", max, |l| &mut l.birth_dates, |_| true, ToString::to_string);
-    keep(party, "Place of birth", max, |l| &mut l.birth_places, |place| fits(place, NAME_CHARS_MAX), String::clone);
-    keep(party, "Country", max, |l| &mut l.countries, |c| fits(&c.code, NUMBER_CHARS_MAX), |c| c.code.clone());
-    keep(party, "Programme", max, |l| &mut l.programs, |code| fits(code, NUMBER_CHARS_MAX), String::clone);
+    (
+        keep(party, "Registration", max, |l| &mut l.registrations, |r| is_number(&r.number), |r| r.number.clone()),
+        keep(party, "Plate", max, |l| &mut l.plates, |plate| is_number(&plate.number), |plate| plate.number.clone()),
+    )
 }
 
 fn fits(value: &str, max: usize) -> bool {
     text("", value, max, true).is_ok()
 }
 
-/// Keeps the first `max` valid values of a list.
+/// Keeps the first `max` valid values of a list, and returns the other valid ones.
 fn keep<T>(
     party: &mut Party,
     field: &str,
@@ -105,14 +125,10 @@ fn keep<T>(
     list: fn(&mut Lookout) -> &mut Vec<T>,
     valid: impl Fn(&T) -> bool,
     written: impl Fn(&T) -> String,
-) {
-    for value in take(list(&mut party.lookout)) {
-        if list(&mut party.lookout).len() >= max {
-            party.set_aside(field, &written(&value), &format!("is beyond the limit of {max}"));
-        } else if valid(&value) {
-            list(&mut party.lookout).push(value);
-        } else {
-            party.set_aside(field, &written(&value), "is too long or malformed");
-        }
-    }
+) -> Vec<T> {
+    let (mut values, invalid): (Vec<T>, Vec<T>) = take(list(&mut party.lookout)).into_iter().partition(valid);
+    invalid.iter().for_each(|value| party.set_aside(field, &written(value), "is too long or malformed"));
+    let rest = values.split_off(values.len().min(max));
+    *list(&mut party.lookout) = values;
+    rest
 }

@@ -2,7 +2,7 @@
 
 use model::lookout::Lookout;
 
-use super::party::Party;
+use super::party::{Party, Pending};
 use crate::import::reader::Entries;
 use crate::import::source::Source;
 use crate::import::xml::{Node, Trees};
@@ -31,16 +31,19 @@ pub struct List {
     pub file: String,
     pub parties: Parties,
     pub row: u64,
-    pub warnings: Vec<String>,
+    pub pending: Pending,
     /// Why the file may be cut short.
     pub incomplete: Option<String>,
 }
 
 impl Entries<Lookout> for List {
     fn next_item(&mut self) -> Result<Option<Item>, ImportError> {
+        if let Some(entry) = self.pending.entries.pop_front() {
+            return Ok(Some(Item::Entry(entry)));
+        }
         let Some((row, party)) = self.parties.next().transpose()? else { return Ok(None) };
         self.row = row;
-        let entry = party.and_then(|party| party.finish(self.format, &self.file, row, &mut self.warnings));
+        let entry = party.and_then(|party| party.finish(self.format, &self.file, row, &mut self.pending));
         Ok(Some(entry.map_or_else(|fault| fault.at(&self.file, row), Item::Entry)))
     }
 
@@ -49,7 +52,7 @@ impl Entries<Lookout> for List {
     }
 
     fn take_warnings(&mut self) -> Vec<String> {
-        std::mem::take(&mut self.warnings)
+        std::mem::take(&mut self.pending.warnings)
     }
 
     fn describe(&self, findings: &mut Findings) {

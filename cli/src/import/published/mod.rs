@@ -88,5 +88,6 @@ pub(super) fn open(
             further.open(source, &mut warnings)?
         }
     };
-    Ok(Box::new(list::List { format, file, parties, row: 0, warnings, incomplete }))
+    let pending = party::Pending { warnings, ..Default::default() };
+    Ok(Box::new(list::List { format, file, parties, row: 0, pending, incomplete }))
 }

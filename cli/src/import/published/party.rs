@@ -2,7 +2,7 @@
 //!
 //! Empty and repeated values are ignored. A value that cannot be used goes to the remarks with a warning.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, VecDeque};
 
 use client::source_ids;
 use model::country::code_of;
@@ -16,7 +16,7 @@ use crate::import::prose::{self, one_line};
 use crate::import::{Entry, Fault, Format, checked, fields, name, shown};
 
 /// Values of one kind that are collected before the limits of a lookout choose among them.
-const COLLECTED_MAX: usize = 2_048;
+pub const COLLECTED_MAX: usize = 2_048;
 
 /// A lookout that is being filled.
 pub struct Party {
@@ -290,17 +290,43 @@ impl Party {
     }
 
     /// The entry. It is rejected only if it has no reference, or nothing by which it could be found.
-    pub fn finish(mut self, format: Format, file: &str, row: u64, warnings: &mut Vec<String>) -> Result<Entry, Fault> {
-        limits::fit(&mut self);
+    pub fn finish(mut self, format: Format, file: &str, row: u64, pending: &mut Pending) -> Result<Entry, Fault> {
+        let mut rest = limits::fit(&mut self);
         if self.is_person() && self.lookout.names.is_empty() {
             self.warn("the person has no usable name; check the entry in the list");
         }
-        let remarks = self.notes.join("; ");
-        limits::describe(&mut self, &remarks);
-        let entry = checked(&self.reference, self.lookout, format.reference_column())?;
-        warnings.extend(self.warnings.iter().map(|text| format!("{file}: row {row} ({}): {text}", entry.reference)));
+        let mut further = Vec::new();
+        while let Some(lookout) = rest {
+            let id = format!("{}#{}", self.reference, further.len() + 2);
+            let mut part = Self { lookout, ..Self::with_id(&id, self.lookout.subject, "") };
+            part.note(source_ids::CONTINUES, &self.reference);
+            part.notes.extend(self.notes.iter().cloned());
+            rest = limits::fit(&mut part);
+            self.warn(format!("names or numbers beyond a lookout's limits are imported as {}", part.reference));
+            further.push(part.entry(format)?);
+            self.warnings.append(&mut part.warnings);
+        }
+        let entry = self.entry(format)?;
+        let warnings = self.warnings.iter().map(|text| format!("{file}: row {row} ({}): {text}", entry.reference));
+        pending.warnings.extend(warnings);
+        pending.entries.extend(further);
         Ok(entry)
     }
+
+    fn entry(&mut self, format: Format) -> Result<Entry, Fault> {
+        let remarks = self.notes.join("; ");
+        limits::describe(self, &remarks);
+        let empty = Lookout::new(self.lookout.subject, Action::Refer, "");
+        checked(&self.reference, std::mem::replace(&mut self.lookout, empty), format.reference_column())
+    }
+}
+
+/// What parties gave beside their entries, until the reader yields it.
+#[derive(Default)]
+pub struct Pending {
+    pub warnings: Vec<String>,
+    /// Further lookouts of parties that are too large for one.
+    pub entries: VecDeque<Entry>,
 }
 
 /// 32 hexadecimal digits that stand for a text.

@@ -82,8 +82,8 @@ pub fn of(record: &LookoutRecord, lookout: &Lookout, with_source_id: bool) -> Va
     // yente writes UTC to the second, without a zone.
     let [created, updated] = [&record.created_at, &record.updated_at].map(|at| at.get(.."YYYY-MM-DDThh:mm:ss".len()));
     let (id, referents) = match source::unique_id(record, lookout).filter(|_| with_source_id) {
-        Some(id) => (id, Vec::from_iter(source::id(record, lookout).into_iter().chain([record.id.as_str()]))),
-        None => (record.id.clone(), Vec::from_iter(source::id(record, lookout))),
+        Some(id) => (id, Vec::from_iter(source::referents(record, lookout).chain([record.id.as_str()]))),
+        None => (record.id.clone(), Vec::from_iter(source::referents(record, lookout))),
     };
     json!({
         "id": id, "caption": caption, "schema": schema, "properties": values,

@@ -120,12 +120,12 @@ impl Properties {
         Ok((parts.len() == 2 && !whole.iter().any(has_both)).then(|| parts.join(" ")))
     }
 
-    /// The weak aliases of several words. One word identifies nobody, and stays unread.
-    fn weak_aliases(&mut self) -> Result<Vec<String>, Problem> {
+    /// The weak aliases. Beside a name, one word identifies nobody and stays unread, except in scripts without spaces.
+    fn weak_aliases(&mut self, has_name: bool) -> Result<Vec<String>, Problem> {
+        let is_screened = |alias: &str| !has_name || alias.trim().contains(|c| c == ' ' || c >= '\u{2e80}');
         let given = self.unread.remove("weakAlias").unwrap_or_default();
         let values = given.as_array().map_or(std::slice::from_ref(&given), Vec::as_slice).iter().cloned();
-        let (long, short): (Vec<_>, Vec<_>) =
-            values.partition(|it| it.as_str().is_some_and(|it| it.trim().contains(' ')));
+        let (long, short): (Vec<_>, Vec<_>) = values.partition(|it| it.as_str().is_some_and(is_screened));
         self.unread.insert("weakAlias".into(), long.into());
         let aliases = self.take(&["weakAlias"]);
         self.unread.insert("weakAlias".into(), short.into());
@@ -186,7 +186,8 @@ impl Example {
         }
         let subjects = subjects_of(&self.schema)?;
         let mut properties = Properties { unread: self.properties, read: BTreeMap::new() };
-        let names = [properties.names()?, properties.weak_aliases()?].concat();
+        let mut names = properties.names()?;
+        names.extend(properties.weak_aliases(!names.is_empty())?);
         let mut request = ScreenEntityRequest { names, ..properties.numbers(subjects)? };
         if request == ScreenEntityRequest::default() {
             return Err(Problem::invalid("has no name or number that can be screened"));

@@ -1,6 +1,6 @@
 //! What a lookout's source list says of it beside its identity: its own id, and its topics.
 
-use client::source_ids::{NOTE, reference_of};
+use client::source_ids::{CONTINUES, NOTE, reference_of};
 use client::v1::{Lookout, LookoutRecord};
 
 /// How the reason begins on a lookout from a FollowTheMoney file, and on one from an official sanctions list.
@@ -26,6 +26,13 @@ fn notes<'a>(lookout: &'a Lookout, label: &'a str) -> impl Iterator<Item = &'a s
 pub fn id<'a>(record: &'a LookoutRecord, lookout: &'a Lookout) -> Option<&'a str> {
     let written = notes(lookout, NOTE).find(|id| reference_of(id) == record.source_ref);
     Some(written.unwrap_or(&record.source_ref)).filter(|id| !id.is_empty())
+}
+
+/// The id in the list, and that of the entry which a further lookout continues.
+pub fn referents<'a>(record: &'a LookoutRecord, lookout: &'a Lookout) -> impl Iterator<Item = &'a str> {
+    let own = id(record, lookout);
+    let is_first = move |first: &&str| own.and_then(|id| id.rsplit_once('#')).is_some_and(|(it, _)| it == *first);
+    own.into_iter().chain(notes(lookout, CONTINUES).find(is_first))
 }
 
 /// An id that names one lookout. Many lists number their entries, so a plain number gets its list as a prefix.

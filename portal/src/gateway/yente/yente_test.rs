@@ -81,9 +81,10 @@ fn a_nested_passport_and_a_name_in_parts_are_screened_too() {
 }
 
 #[test]
-fn a_weak_alias_is_screened_unless_it_is_one_word() {
-    let all = request(json!({ "name": "Ann Lee", "weakAlias": ["Heron", "Bo Lind"] })).expect("valid");
-    assert_eq!(all.names, ["Ann Lee", "Bo Lind"]);
+fn a_weak_alias_is_screened_unless_it_is_one_word_beside_a_name() {
+    let all = request(json!({ "name": "Ann Lee", "weakAlias": ["Heron", "Bo Lind", "李安"] })).expect("valid");
+    assert_eq!(all.names, ["Ann Lee", "Bo Lind", "李安"]);
+    assert_eq!(request(json!({ "weakAlias": "Heron" })).expect("valid").names, ["Heron"]);
 }
 
 fn listed(reference: &str, reason: &str, remarks: &str) -> (LookoutRecord, Lookout) {

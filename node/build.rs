@@ -11,13 +11,13 @@ mod rocksdb_path;
 
 fn main() -> Result<(), Box<dyn std::error::Error>> {
     rocksdb_path::main();
-    println!("cargo:rerun-if-changed=../proto/portcullis");
-    let files = std::fs::read_dir("../proto/portcullis/v1")?.map(|file| Ok(file?.path()));
+    println!("cargo:rerun-if-changed=../crates/proto/portcullis");
+    let files = std::fs::read_dir("../crates/proto/portcullis/v1")?.map(|file| Ok(file?.path()));
     let mut files = files.collect::<std::io::Result<Vec<_>>>()?;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "proto"));
     files.sort();
     let (mut code, mut routes) = (String::new(), String::new());
-    let files = protox::compile(files, ["../proto"])?.file;
+    let files = protox::compile(files, ["../crates/proto"])?.file;
     for message in files.iter().flat_map(|file| &file.message_type) {
         let has =
             |name: &str, kind: &str| message.field.iter().any(|it| it.name() == name && it.type_name().ends_with(kind));

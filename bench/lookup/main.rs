@@ -18,10 +18,10 @@ use clap::Parser;
 use model::access::grants::Grants;
 use model::access::labels::{Labels, Visibility};
 use model::access::principal::Principal;
-use model::ids::{AgencyId, RecordId, UserId};
-use model::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
-use model::record::Dataset;
-use model::screen::{Query, THRESHOLD_DEFAULT};
+use model::base::ids::{AgencyId, RecordId, UserId};
+use model::records::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
+use model::records::record::Dataset;
+use model::screening::screen::{Query, THRESHOLD_DEFAULT};
 use search::{Best, Index, IndexChange, Place, PreparedQuery, PreparedRecord, Scorer, Sought, Tables};
 use serde::Serialize;
 
@@ -86,7 +86,7 @@ enum Failure {
     #[error("--names {0} has no name")]
     NoName(PathBuf),
     #[error(transparent)]
-    Labels(#[from] model::error::Invalid),
+    Labels(#[from] model::base::error::Invalid),
 }
 
 /// What was measured of one kind of question, in microseconds.

@@ -12,11 +12,11 @@ use std::time::Instant;
 
 use clap::Parser;
 use model::access::labels::{Labels, Visibility};
-use model::date::BirthDate;
-use model::ids::{AgencyId, RecordId};
-use model::lookout::{Action, Country, CountryRole, Lookout, Name, NameKind, SubjectKind};
-use model::record::Dataset;
-use model::screen::{Query, Score};
+use model::base::date::BirthDate;
+use model::base::ids::{AgencyId, RecordId};
+use model::records::lookout::{Action, Country, CountryRole, Lookout, Name, NameKind, SubjectKind};
+use model::records::record::Dataset;
+use model::screening::screen::{Query, Score};
 use search::{Index, IndexChange, Place, PreparedQuery, PreparedRecord, Scored, Scorer, Sought, Tables, birth};
 use serde::{Deserialize, Serialize};
 
@@ -103,13 +103,13 @@ enum Failure {
     #[error("{}, line {line}", path.display())]
     Line { path: PathBuf, line: usize, source: serde_json::Error },
     #[error("{id}: {text:?} is no date of birth")]
-    Date { id: String, text: String, source: model::error::Invalid },
+    Date { id: String, text: String, source: model::base::error::Invalid },
     #[error("no such queries")]
     NoQueries,
     #[error(transparent)]
     Index(#[from] search::IndexError),
     #[error(transparent)]
-    Labels(#[from] model::error::Invalid),
+    Labels(#[from] model::base::error::Invalid),
 }
 
 fn main() -> std::process::ExitCode {

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::io::Write;
 
-use model::calibration::ListSize;
-use model::screen::{Query, THRESHOLD_DEFAULT};
+use model::screening::calibration::ListSize;
+use model::screening::screen::{Query, THRESHOLD_DEFAULT};
 use search::grade::{Grade, Grader, Issued};
 use search::{PreparedQuery, Scorer, Sought, is_candidate};
 

@@ -6,11 +6,11 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
 use channel::{Secured, Settings};
 use client::{Client, Config, Network, SessionFile, Tcp};
+use model::access::session::banner_digest;
 use model::audit::note::SignerKey;
-use model::ids::to_hex;
-use model::limits::DEADLINE_DEFAULT_MS;
-use model::session::banner_digest;
-use model::time::{Clock, Entropy, UnixMillis};
+use model::base::ids::to_hex;
+use model::base::limits::DEADLINE_DEFAULT_MS;
+use model::base::time::{Clock, Entropy, UnixMillis};
 
 use crate::cluster::Cluster;
 use crate::error::BenchError;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use model::ids::{ClusterId, from_hex};
-use model::seal::Keyring;
+use model::base::ids::{ClusterId, from_hex};
+use model::keys::seal::Keyring;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
-use model::codec;
+use model::base::codec;
+use model::base::ids::{GroupId, RequestId};
+use model::base::time::{Clock, UnixMillis};
 use model::command::append::AppendEvents;
+use model::command::envelope::Envelope;
 use model::command::{Command, Outcome};
-use model::envelope::Envelope;
-use model::ids::{GroupId, RequestId};
-use model::time::{Clock, UnixMillis};
 use proto::peer;
 use proto::peer::peer_client::PeerClient;
 use tonic::transport::Channel;

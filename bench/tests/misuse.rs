@@ -7,15 +7,15 @@ use std::io::Write as _;
 use std::sync::Arc;
 
 use generator::{Month, MonthConfig, Someone, Why, month};
+use model::access::people::{Personal, Relation};
 use model::audit::event::EventDraft;
 use model::audit::leaf::{Numbers, StoredLeaf};
 use model::audit::merkle::Hash;
-use model::ids::{RecordId, UserId};
-use model::misuse::near::own;
-use model::misuse::rules::{Hours, Opening, Protected, Protection, Rule, TimeOfDay};
-use model::misuse::{Bond, Event, Finding, Near, Person, Rules, Tie, Watch};
-use model::people::{Personal, Relation};
-use model::seal::Sealed;
+use model::audit::misuse::near::own;
+use model::audit::misuse::rules::{Hours, Opening, Protected, Protection, Rule, TimeOfDay};
+use model::audit::misuse::{Bond, Event, Finding, Near, Person, Rules, Tie, Watch};
+use model::base::ids::{RecordId, UserId};
+use model::keys::seal::Sealed;
 use search::{Acquaintance, Tables, alike};
 
 /// The rules as internal affairs would have them: the built-in ones, who is famous, and when the stations are open.

@@ -2,7 +2,7 @@
 //! device or the connection does; and what two devices do together is never silent (promises NoUnauditedAnswer and
 //! Available; DESIGN.md, Reads; SECURITY.md 3.7; decision 15).
 //!
-//! Runs the functions of `model::island`. The port writes an event to both devices, one after the other, and then lets
+//! Runs the functions of `model::cluster::island`. The port writes an event to both devices, one after the other, and then lets
 //! its answer leave; it may crash between any two steps. Entries are delivered one by one, each at any time, any number
 //! of times or never, so every cut of every batch and every broken connection is among that. What the log has it has
 //! for good, so an old answer of it is as good as a new one, and either device forgets by itself.
@@ -13,8 +13,10 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::NodeId;
-use model::island::{Place, ReadChain, Spool, SpoolEntry, Start, Taken, is_after_gap, is_durable, merged, start, take};
+use model::base::ids::NodeId;
+use model::cluster::island::{
+    Place, ReadChain, Spool, SpoolEntry, Start, Taken, is_after_gap, is_durable, merged, start, take,
+};
 use stateright::{Model, Property};
 
 use crate::support::{fails, holds};

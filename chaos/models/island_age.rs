@@ -2,15 +2,15 @@
 //! newer copy comes, whatever is restarted and whatever its clock says (DESIGN.md, Reads; SECURITY.md 3.7; decision
 //! 15).
 //!
-//! Runs `model::island::mode`. What the port remembers over a restart is what its spools hold: the times of its events,
+//! Runs `model::cluster::island::mode`. What the port remembers over a restart is what its spools hold: the times of its events,
 //! among them the closing of the island. No port can tell a clock that was set back while it was down and nothing was
 //! spooled since from a right one, so there the age is understated, by as much at most.
 //!
 //! Bounds: 9 seconds, a copy that may be 3 seconds old, an authorisation for 6, one clock set back by 2 seconds, any
 //! number of restarts and returns. Explored to the end.
 
-use model::island::{Closed, Mode, Outlook, mode};
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
+use model::cluster::island::{Closed, Mode, Outlook, mode};
 use stateright::{Model, Property};
 
 use crate::support::{fails, holds};

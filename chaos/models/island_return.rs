@@ -2,7 +2,7 @@
 //! revoked officers alike, and nobody who was revoked gets an answer in the cluster's own mode (promise
 //! NoMissedLookout; DESIGN.md, Writes, *Moved versions*, and Reads; SECURITY.md 3.7; decision 15).
 //!
-//! Runs `model::island`: `take`, `judge` and `holds_against`. Centrally, lookouts that match one traveller come, change
+//! Runs `model::cluster::island`: `take`, `judge` and `holds_against`. Centrally, lookouts that match one traveller come, change
 //! and go, and the officer is revoked; the directory's floor reaches the audit group a while later, as a message. The
 //! port has a copy of both that follows when it is connected, as far as it likes. What should have been shown is kept
 //! by the model itself, moment by moment, and compared with what was judged from the history.
@@ -12,8 +12,8 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::RecordId;
-use model::island::{Answered, InForce, Judgement, holds_against, judge};
+use model::base::ids::RecordId;
+use model::cluster::island::{Answered, InForce, Judgement, holds_against, judge};
 use stateright::{Model, Property};
 
 use crate::support::{fails, holds};

@@ -2,9 +2,9 @@
 //! it takes place once or not at all, what a client is told stays true, and each change has exactly one event (promises
 //! Durable, Linearizable, NoUnauditedAnswer, NoMissedLookout).
 //!
-//! Runs `model::decide` for `CreateRecord`, `UpdateRecord`, `Deliver` and `Acknowledge`. An attempt is an entry that
+//! Runs `model::command::decide` for `CreateRecord`, `UpdateRecord`, `Deliver` and `Acknowledge`. An attempt is an entry that
 //! was sent: it may be applied at any time, any number of times, or never, whether or not somebody still waits for its
-//! answer; that is every loss, repetition and change of leaders. What a client concludes is what `client/src/error.rs`
+//! answer; that is every loss, repetition and change of leaders. What a client concludes is what `crates/client/src/error.rs`
 //! does: a refusal by a rule is final, a lapsed decision and a request that is too old are not.
 //!
 //! Bounds: one client that creates a record with 3 attempts, decided on by nodes of which one has a clock 1.5 s ahead, at
@@ -14,13 +14,13 @@
 use std::collections::BTreeSet;
 
 use model::audit::event::Verdict;
+use model::base::error::RefusalCode;
+use model::base::ids::{GroupId, RecordId, RequestId, SlotId};
+use model::base::limits::REQUEST_ID_MEMORY_MS;
+use model::base::time::UnixMillis;
+use model::cluster::outbox::Posted;
+use model::cluster::slots::SlotMap;
 use model::command::{Command, Outcome};
-use model::error::RefusalCode;
-use model::ids::{GroupId, RecordId, RequestId, SlotId};
-use model::limits::REQUEST_ID_MEMORY_MS;
-use model::outbox::Posted;
-use model::slots::SlotMap;
-use model::time::UnixMillis;
 use stateright::{Model, Property};
 
 use crate::support::{
@@ -182,7 +182,7 @@ impl Writes {
 }
 
 impl Client {
-    /// What `client/src/error.rs` makes of an outcome.
+    /// What `crates/client/src/error.rs` makes of an outcome.
     fn hears(&mut self, outcome: &Outcome, mistake: Option<Mistake>) {
         self.waits_for = None;
         let is_final = |code| {
@@ -307,7 +307,7 @@ impl Model for Writes {
             Property::always(FOUND, |_, state: &State| {
                 let done = state.clients.iter().any(|client| matches!(client.word, Some(Word::Done(_))));
                 let newest = state.records.records.values().filter_map(|versions| versions.last());
-                let found = |record: &model::record::StoredRecord| {
+                let found = |record: &model::records::record::StoredRecord| {
                     let header = &record.header;
                     state.records.fed.contains(&(header.id, header.version))
                         && state.records.tokens.contains(&(header.tokens[0], header.id))

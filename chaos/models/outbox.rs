@@ -1,7 +1,7 @@
 //! Delivery of an outbox: each message takes effect once, in the order of its lane, and is not forgotten before
 //! (DESIGN.md, Groups; promise Durable of events).
 //!
-//! Runs `model::decide` for `CreateRecord` (posts), `Deliver` and `Acknowledge`; a round is what `raft/src/outbox/`
+//! Runs `model::command::decide` for `CreateRecord` (posts), `Deliver` and `Acknowledge`; a round is what `raft/src/outbox/`
 //! does. A records group has two replicas of which either may believe that it leads and deliver, one of them as far
 //! behind as it likes: that is every change of leaders and every crash, since what a replica has applied is a prefix of
 //! the log.
@@ -12,11 +12,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::base::ids::{GroupId, RecordId, SlotId};
+use model::cluster::outbox::{Lane, Posted};
+use model::cluster::slots::SlotMap;
 use model::command::Outcome;
-use model::envelope::Envelope;
-use model::ids::{GroupId, RecordId, SlotId};
-use model::outbox::{Lane, Posted};
-use model::slots::SlotMap;
+use model::command::envelope::Envelope;
 use stateright::{Model, Property};
 
 use crate::support::{AUDIT, BEGIN, Group, Held, Recorded, acknowledge, asked, create, deliver, fails, holds, request};
@@ -141,7 +141,9 @@ impl State {
             .posted
             .iter()
             .map(|(key, posted)| {
-                let model::outbox::Message::Audit(event) = &posted.message else { unreachable!("no directory") };
+                let model::cluster::outbox::Message::Audit(event) = &posted.message else {
+                    unreachable!("no directory")
+                };
                 (Recorded::of(&event.header), *key)
             })
             .collect();

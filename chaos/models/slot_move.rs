@@ -3,7 +3,7 @@
 //! doubled in effect, no question misses what was acknowledged, and a move that is called off leaves everything as it
 //! was (promises Durable, Linearizable, NoMissedLookout; DESIGN.md, Groups; decision 16).
 //!
-//! Runs `model::slot_move` for what either group may do, and `model::decide` for what it does: `CreateRecord`,
+//! Runs `model::cluster::slot_move` for what either group may do, and `model::command::decide` for what it does: `CreateRecord`,
 //! `UpdateRecord`, `Deliver` (to the audit group, and in its place to the slot, with events for messages) and
 //! `Acknowledge`. Whoever carries the move may die, repeat and delay each step, also one of a move that
 //! is over: every step of every move that was ever begun is tried at any time, on nothing but facts that stay true.
@@ -18,15 +18,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::{EventKind, Verdict};
 use model::audit::merkle;
+use model::base::error::RefusalCode;
+use model::base::ids::{GroupId, RecordId, RequestId, SlotId};
+use model::base::limits::REQUEST_ID_MEMORY_MS;
+use model::base::time::UnixMillis;
+use model::cluster::outbox::{Destination, Lane, Message, Posted};
+use model::cluster::slot_move::{Answer, Begins, Claim, Holding, MoveId, Role, answers};
+use model::cluster::slots::SlotMap;
 use model::command::Outcome;
-use model::envelope::Envelope;
-use model::error::RefusalCode;
-use model::ids::{GroupId, RecordId, RequestId, SlotId};
-use model::limits::REQUEST_ID_MEMORY_MS;
-use model::outbox::{Destination, Lane, Message, Posted};
-use model::slot_move::{Answer, Begins, Claim, Holding, MoveId, Role, answers};
-use model::slots::SlotMap;
-use model::time::UnixMillis;
+use model::command::envelope::Envelope;
 use stateright::{Model, Property};
 
 use crate::slot_side::{Part, Side, Which, digest};

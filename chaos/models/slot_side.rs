@@ -4,12 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use model::audit::merkle;
+use model::base::ids::{RecordId, RequestId, SlotId, Token};
+use model::base::time::UnixMillis;
+use model::cluster::outbox::{Destination, Lane};
+use model::cluster::slot_move::{Begins, Holding, Role};
 use model::command::Remembered;
-use model::ids::{RecordId, RequestId, SlotId, Token};
-use model::outbox::{Destination, Lane};
-use model::record::StoredRecord;
-use model::slot_move::{Begins, Holding, Role};
-use model::time::UnixMillis;
+use model::records::record::StoredRecord;
 
 use crate::slot_move::{Mistake, SLOT};
 use crate::support::{Group, Held};

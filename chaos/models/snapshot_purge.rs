@@ -8,7 +8,7 @@
 //! log is purged, with or without a tail; a received snapshot replaces the state in one step, after its own checkpoints
 //! were dropped, and only then the log below it is purged. A crash takes what is not durable and any part of the rest.
 //! What openraft does at a start (fill a hole between log and state by a purge, take a snapshot where there is none) is
-//! done here too. Entries are real: `model::decide` for writes with retries, deliveries that come twice, and
+//! done here too. Entries are real: `model::command::decide` for writes with retries, deliveries that come twice, and
 //! acknowledgements.
 //!
 //! Bounds: one replica with all its layers and 2 crashes; once as the leader, which commits what it has synced, once as
@@ -17,10 +17,10 @@
 
 use std::collections::BTreeMap;
 
-use model::envelope::Envelope;
-use model::ids::{GroupId, RecordId, SlotId};
-use model::outbox::{Destination, Lane, Message, Posted};
-use model::slots::SlotMap;
+use model::base::ids::{GroupId, RecordId, SlotId};
+use model::cluster::outbox::{Destination, Lane, Message, Posted};
+use model::cluster::slots::SlotMap;
+use model::command::envelope::Envelope;
 use stateright::{Model, Property};
 
 use crate::support::{AUDIT, BEGIN, Group, acknowledge, asked, create, deliver, event, fails, holds, request, update};

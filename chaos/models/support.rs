@@ -1,6 +1,6 @@
 //! What the models share: a group's state in memory, requests and envelopes, and how a model is checked.
 //!
-//! A [`Group`] applies real envelopes through `model::decide` and keeps what that writes; it stands for the committed
+//! A [`Group`] applies real envelopes through `model::command::decide` and keeps what that writes; it stands for the committed
 //! and applied state of a Raft group. Log time moves only as a model says, and the index of an entry is never stored by
 //! what the models run, so that states which differ in nothing else are one state to the checker.
 
@@ -9,30 +9,30 @@ use std::fmt::Debug;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 
+use model::access::people::Epochs;
 use model::audit::event::{EventDraft, EventHeader, EventKind, Verdict};
 use model::audit::leaf::StoredLeaf;
 use model::audit::merkle::Frontier;
 use model::audit::shard::{Shard, year_of};
-use model::codec::{self, Stored};
+use model::base::codec::{self, Stored};
+use model::base::error::RefusalCode;
+use model::base::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, RecordId, RequestId, SlotId, Token, UserId};
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
+use model::cluster::outbox::{Lane, Message, Posted};
+use model::cluster::slots::SlotMap;
 use model::command::acknowledge::Acknowledge;
 use model::command::create::CreateRecord;
+use model::command::decide::{Context, decide};
 use model::command::deliver::Deliver;
+use model::command::envelope::{Caller, Decision, Envelope};
 use model::command::update::UpdateRecord;
 use model::command::{Command, Outcome, Remembered};
-use model::decide::{Context, decide};
-use model::envelope::{Caller, Decision, Envelope};
-use model::error::RefusalCode;
-use model::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, RecordId, RequestId, SlotId, Token, UserId};
-use model::level::Level;
-use model::lookout::SubjectKind;
-use model::outbox::{Lane, Message, Posted};
-use model::people::Epochs;
-use model::record::{AccessLevel, Dataset, Draft, RecordKind, StoredRecord};
-use model::seal::Sealed;
-use model::slots::SlotMap;
+use model::keys::seal::Sealed;
+use model::records::lookout::SubjectKind;
+use model::records::record::{AccessLevel, Dataset, Draft, RecordKind, StoredRecord};
+use model::storage::view::Write;
 use model::storage::{self, MemoryRows, Reader, Slotted, Tables, Value, Visit, tables};
-use model::time::UnixMillis;
-use model::view::Write;
 use stateright::{Checker, HasDiscoveries, Model};
 
 /// Log time at which every model begins.

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::Path;
 
-use model::known_bugs::KnownBug;
+use model::base::known_bugs::KnownBug;
 
 use crate::ledger::Ledger;
 use crate::outcome::Outcome;

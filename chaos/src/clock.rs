@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicI64, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use model::time::{Clock, Entropy, UnixMillis};
+use model::base::time::{Clock, Entropy, UnixMillis};
 
 use crate::rng::Rng;
 

@@ -6,12 +6,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use model::audit::merkle::Hash;
-use model::codec;
+use model::base::codec;
+use model::base::ids::{GroupId, NodeId, RecordId};
 use model::command::Command;
-use model::envelope::Envelope;
-use model::ids::{GroupId, NodeId, RecordId};
-use model::life::Mailbox;
-use model::record::StoredRecord;
+use model::command::envelope::Envelope;
+use model::records::life::Mailbox;
+use model::records::record::StoredRecord;
 use node::env::BoxFuture;
 use raft::storage::memory::{Loss, MemoryEngine, Which};
 use raft::storage::{Batch, Before, Check, Engine, Manifest, Op, Reader, Result, StateStore, StorageError, Store};
@@ -206,9 +206,9 @@ impl Disk {
                 true
             }));
             drop(store.scan(&[0x40], &[0x41], &mut |_, value| {
-                holds
-                    .leaves
-                    .push(model::codec::decode::<model::audit::leaf::StoredLeaf>(value).map(|leaf| leaf.hash()).ok());
+                holds.leaves.push(
+                    model::base::codec::decode::<model::audit::leaf::StoredLeaf>(value).map(|leaf| leaf.hash()).ok(),
+                );
                 true
             }));
         }

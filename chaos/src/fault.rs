@@ -3,7 +3,7 @@
 
 use std::fmt;
 
-use model::level::Level;
+use model::cluster::level::Level;
 use raft::storage::memory::Which;
 use serde::{Deserialize, Serialize};
 
@@ -394,7 +394,7 @@ impl Kind {
 
     /// What of a node's disk is damaged.
     pub fn which(group: Option<u32>) -> Which {
-        group.and_then(model::ids::GroupId::from_number).map_or(Which::Log, Which::State)
+        group.and_then(model::base::ids::GroupId::from_number).map_or(Which::Log, Which::State)
     }
 }
 

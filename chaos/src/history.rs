@@ -5,8 +5,8 @@ use std::hash::{DefaultHasher, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use client::{ClientError, v1};
-use model::ids::RequestId;
-use model::number::plate_with_state;
+use model::base::ids::RequestId;
+use model::identity::number::plate_with_state;
 use prost::Message;
 
 use crate::event;

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
-use model::ids::{GroupId, NodeId};
-use model::level::Level;
-use model::people::Ceremony;
-use model::root_key::RootKeys;
-use model::seal::Keyring;
+use model::access::people::Ceremony;
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
+use model::keys::root_key::RootKeys;
+use model::keys::seal::Keyring;
 use node::backup::Schedule;
 use node::config::{Capacity, Config, Start};
 use node::env::{Env, Indexes, Library, Network, Work};

@@ -21,7 +21,7 @@ impl Ledger {
     pub fn open() -> io::Result<Self> {
         let program = std::env::current_exe()?;
         let digest = Sha256::digest(std::fs::read(&program)?);
-        let digest = model::ids::to_hex(&digest[..8]);
+        let digest = model::base::ids::to_hex(&digest[..8]);
         let directory = program.parent().map(PathBuf::from).unwrap_or_default().join("chaos-ledger");
         std::fs::create_dir_all(&directory)?;
         let path = directory.join(format!("{digest}.jsonl"));

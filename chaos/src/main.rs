@@ -204,7 +204,7 @@ fn say(line: &str) -> std::io::Result<()> {
 
 fn plant(bug: Option<String>) -> Result<()> {
     if let Some(name) = bug {
-        model::known_bugs::plant(bugs::find(&name)?);
+        model::base::known_bugs::plant(bugs::find(&name)?);
     }
     Ok(())
 }

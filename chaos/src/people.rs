@@ -2,18 +2,18 @@
 
 use client::v1;
 use model::access::function::Function;
+use model::access::people::Profile;
+use model::access::people::signing::key_name;
+use model::access::session::banner_digest;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
 use model::audit::note::{SignatureKind, SignerKey};
-use model::certificate::{Bearer, CertificateName};
+use model::base::ids::{AgencyId, ClusterId, NodeId, PortId, Purpose, RequestId, UserId};
+use model::base::time::UnixMillis;
 use model::command::Command;
+use model::command::envelope::{Caller, Envelope};
 use model::command::people::user::{ChangeUser, Grant, UserChange};
-use model::envelope::{Caller, Envelope};
-use model::ids::{AgencyId, ClusterId, NodeId, PortId, Purpose, RequestId, UserId};
-use model::people::Profile;
-use model::people::signing::key_name;
-use model::seal::Scope;
-use model::session::banner_digest;
-use model::time::UnixMillis;
+use model::crypto::certificate::{Bearer, CertificateName};
+use model::keys::seal::Scope;
 use sha2::{Digest, Sha256};
 
 use crate::clock::EPOCH_MS;
@@ -198,7 +198,7 @@ pub fn day_before() -> String {
 
 /// The banner that everybody acknowledges.
 pub fn banner() -> String {
-    model::ids::to_hex(&banner_digest())
+    model::base::ids::to_hex(&banner_digest())
 }
 
 /// What the ceremony is held with.
@@ -281,7 +281,7 @@ pub fn without_curfews(text: &str) -> String {
 
 /// SHA-256 of a text, by which its approval names it.
 pub fn text_digest(text: &str) -> String {
-    model::ids::to_hex(&Sha256::digest(text.as_bytes()))
+    model::base::ids::to_hex(&Sha256::digest(text.as_bytes()))
 }
 
 /// What is sometimes shut to strangers so.

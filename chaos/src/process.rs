@@ -144,7 +144,7 @@ impl Process {
 
 #[cfg(test)]
 mod tests {
-    use model::time::Clock;
+    use model::base::time::Clock;
 
     use super::*;
     use crate::clock::EPOCH_MS;

@@ -79,7 +79,7 @@ impl Trace {
             let _ = out.flush();
         }
         let hash = inner.hash.clone().finalize();
-        (model::ids::to_hex(&hash[..16]), inner.lines)
+        (model::base::ids::to_hex(&hash[..16]), inner.lines)
     }
 }
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use model::backup::Digest;
+use model::cluster::backup::Digest;
 
 use crate::trace::Trace;
 

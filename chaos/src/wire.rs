@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex, PoisonError};
 
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use node::env::{BoxFuture, Certificate, Listener, Network, Remote, Stream};
 use sha2::{Digest, Sha256};
 use tokio::io::{AsyncReadExt, AsyncWriteExt, DuplexStream};

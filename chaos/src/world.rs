@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use model::ids::GroupId;
-use model::limits::FOUNDERS_MAX;
+use model::base::ids::GroupId;
+use model::base::limits::FOUNDERS_MAX;
 use raft::groups::Timings;
 use serde::{Deserialize, Serialize};
 

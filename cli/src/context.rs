@@ -7,8 +7,8 @@ use std::time::Duration;
 use channel::{Files, Secured, Settings};
 use client::{Client, Config, Network, SessionFile, Tcp};
 use model::access::function::Function;
-use model::certificate::CertificateName;
-use model::ids::ClusterId;
+use model::base::ids::ClusterId;
+use model::crypto::certificate::CertificateName;
 use serde::{Deserialize, Serialize};
 
 use crate::audit::receipts::Keeper;

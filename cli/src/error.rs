@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use client::{ClientError, ConfigError, ErrorKind};
-use model::error::Invalid;
+use model::base::error::Invalid;
 
 use crate::import::ImportError;
 

@@ -10,7 +10,7 @@ use serde::de::DeserializeOwned;
 use crate::error::CliError;
 
 /// Bytes of a file that is read whole, and of a line of one that is not.
-pub const SMALL_FILE_BYTES_MAX: u64 = model::limits::MESSAGE_BYTES_MAX as u64;
+pub const SMALL_FILE_BYTES_MAX: u64 = model::base::limits::MESSAGE_BYTES_MAX as u64;
 /// Bytes of a file that grows with use, such as a ledger or a list of receipts.
 pub const LEDGER_BYTES_MAX: u64 = 128 << 20;
 

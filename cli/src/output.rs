@@ -102,8 +102,9 @@ impl Output {
 /// who sent it must not erase or forge lines before whoever reads them (T31).
 fn printable(text: &str) -> String {
     let mut shown = String::with_capacity(text.len());
-    text.chars()
-        .for_each(|c| if model::printable::is_active(c) { shown.extend(c.escape_unicode()) } else { shown.push(c) });
+    text.chars().for_each(|c| {
+        if model::base::printable::is_active(c) { shown.extend(c.escape_unicode()) } else { shown.push(c) }
+    });
     shown
 }
 

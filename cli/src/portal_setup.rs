@@ -7,8 +7,8 @@ use std::time::Duration;
 use channel::oidc::Providers;
 use channel::{Files, Secured};
 use client::{Client, Config, Tcp};
-use model::certificate::{Bearer, CertificateName};
-use model::ids::from_hex;
+use model::base::ids::from_hex;
+use model::crypto::certificate::{Bearer, CertificateName};
 use portal::{Sample, Settings, StartError};
 use zeroize::Zeroizing;
 

@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
-use model::ids::to_hex;
-use model::ssn;
+use model::base::ids::to_hex;
+use model::identity::ssn;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

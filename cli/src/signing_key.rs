@@ -2,11 +2,11 @@
 
 use std::path::Path;
 
+use model::access::people::signing::key_name;
 use model::audit::note::{SignatureKind, SignerKey, VerifierKey};
-use model::certificate::CertificateName;
-use model::ids::UserId;
-use model::people::signing::key_name;
-use model::time::Entropy;
+use model::base::ids::UserId;
+use model::base::time::Entropy;
+use model::crypto::certificate::CertificateName;
 use zeroize::Zeroizing;
 
 use crate::error::CliError;
@@ -49,7 +49,7 @@ pub fn public(flag: &str, user: &str, text: &str) -> Result<[u8; 32], CliError> 
 mod tests {
     use super::*;
     use crate::system::SystemEntropy;
-    use model::ids::ClusterId;
+    use model::base::ids::ClusterId;
 
     #[test]
     fn a_key_is_made_once_and_is_its_owners_alone() {

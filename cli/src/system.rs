@@ -2,7 +2,7 @@
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use model::time::{Clock, Entropy, UnixMillis};
+use model::base::time::{Clock, Entropy, UnixMillis};
 
 /// The wall clock.
 #[derive(Debug, Clone, Copy, Default)]

@@ -1,4 +1,4 @@
-"""Runs the `sh` blocks of docs/install.md. The desk is a set of namespaces, with which all that it starts ends; stand-ins/ has what
+"""Runs the `sh` blocks of docs/operate/install.md. The desk is a set of namespaces, with which all that it starts ends; stand-ins/ has what
 plays ssh, systemd and Kubernetes there."""
 
 import os
@@ -26,11 +26,11 @@ mkdir "$WORLD/desk"
 
 
 def lines(*sections):
-    text = (ROOT / "docs/install.md").read_text()
+    text = (ROOT / "docs/operate/install.md").read_text()
     parts = dict(re.findall(r"^## (.*?)\n(.*?)(?=^## |\Z)", text, re.M | re.S))
     blocks = [re.findall(r"^```sh\n(.*?)^```", parts.get(section, ""), re.M | re.S) for section in sections]
     if not all(blocks):
-        raise Failed(f"docs/install.md lacks lines in one of {sections}")
+        raise Failed(f"docs/operate/install.md lacks lines in one of {sections}")
     return "".join(block for section in blocks for block in section)
 
 

@@ -25,8 +25,8 @@ UNPROVOKED = (
     "portcullis_reseal_failed_total",
 )
 SELECTOR = re.compile(r"\b(?:(?:job:)?portcullis_[\w:]+|ALERTS|up)\b(?:\{.*?\})?", re.S)
-REFERENCE = ROOT / "docs/metrics.md"
-GUIDES = [ROOT / "docs" / page for page in ("operator-guide.md", "errors.md", "witnesses.md")]
+REFERENCE = ROOT / "docs/reference/metrics.md"
+GUIDES = [ROOT / "docs" / page for page in ("operate/running-nodes.md", "reference/errors.md", "security/witnesses.md")]
 
 
 def get(url):

@@ -69,14 +69,14 @@ def anchors(page):
 
 
 def runbooks():
-    book = ROOT / "docs/runbooks.md"
+    book = ROOT / "docs/operate/runbooks.md"
     written = set(re.findall(r"^### (\w+)\n\n[^#\n]", book.read_text(), re.M))
     names = {rule["alert"] for rule in all_alerts()}
     faults = [f"{name} has no runbook" for name in names - written] + [f"{name} is no alert" for name in written - names]
     for rule in all_alerts():
-        if rule["annotations"].get("runbook") != f"docs/runbooks.md#{rule['alert'].lower()}":
+        if rule["annotations"].get("runbook") != f"docs/operate/runbooks.md#{rule['alert'].lower()}":
             faults.append(f"{rule['alert']} does not name its runbook")
-    for page in (book, ROOT / "docs/install.md", K8S / "README.md"):
+    for page in (book, ROOT / "docs/operate/install.md", K8S / "README.md"):
         for path, anchor in re.findall(r"\]\(([^)#:]*)#?([^):]*)\)", page.read_text()):
             target = page.parent / path if path else page
             if not target.exists() or anchor and anchor not in anchors(target):

@@ -1,4 +1,4 @@
-# The gateway (docs/gateway.md). It has its own namespace, so that it cannot mount the nodes' root key.
+# The gateway (docs/integrate/gateway.md). It has its own namespace, so that it cannot mount the nodes' root key.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: portcullis-gateway

@@ -25,7 +25,7 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "{{ $value | humanizePercentage }} of queries in the last hour failed; the objective is at most 0.01 %."
-            runbook: docs/runbooks.md#portcullisquestionsfail
+            runbook: docs/operate/runbooks.md#portcullisquestionsfail
         - alert: PortcullisQuestionsFail
           expr: |
             sum_over_time(job:portcullis_questions_failed:rate5m[6h]) / sum_over_time(job:portcullis_questions:rate5m[6h]) > 6 * 0.0001
@@ -34,7 +34,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value | humanizePercentage }} of queries in the last six hours failed; the objective is at most 0.01 %."
-            runbook: docs/runbooks.md#portcullisquestionsfail
+            runbook: docs/operate/runbooks.md#portcullisquestionsfail
         - alert: PortcullisQuestionsSlow
           expr: |
             sum_over_time(job:portcullis_questions_slow:rate5m[1h]) / sum_over_time(job:portcullis_questions:rate5m[1h]) > 14.4 * 0.01
@@ -43,7 +43,7 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "{{ $value | humanizePercentage }} of queries in the last hour were slow; the objective is at most 1 %."
-            runbook: docs/runbooks.md#portcullisquestionsslow
+            runbook: docs/operate/runbooks.md#portcullisquestionsslow
         - alert: PortcullisQuestionsSlow
           expr: |
             sum_over_time(job:portcullis_questions_slow:rate5m[6h]) / sum_over_time(job:portcullis_questions:rate5m[6h]) > 6 * 0.01
@@ -52,14 +52,14 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $value | humanizePercentage }} of queries in the last six hours were slow; the objective is at most 1 %."
-            runbook: docs/runbooks.md#portcullisquestionsslow
+            runbook: docs/operate/runbooks.md#portcullisquestionsslow
         - alert: PortcullisCopyOld
           expr: max by (job, instance) (portcullis_group_copy_age_seconds > 60 or portcullis_group_copy_age_seconds < 0)
           for: 2m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} has a replica or mirror that may be more than a minute stale."
-            runbook: docs/runbooks.md#portculliscopyold
+            runbook: docs/operate/runbooks.md#portculliscopyold
     - name: portcullis-cluster
       rules:
         - alert: PortcullisNoLeader
@@ -68,62 +68,62 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "{{ $labels.group }} has no leader."
-            runbook: docs/runbooks.md#portcullisnoleader
+            runbook: docs/operate/runbooks.md#portcullisnoleader
         - alert: PortcullisNoNodeAnswers
           expr: max by (job) (up{job=~"portcullis.*"}) == 0 or absent(up{job=~"portcullis.*"})
           for: 1m
           labels: {severity: critical}
           annotations:
             summary: "No node can be scraped."
-            runbook: docs/runbooks.md#portcullisnonodeanswers
+            runbook: docs/operate/runbooks.md#portcullisnonodeanswers
         - alert: PortcullisNodeDown
           expr: up{job=~"portcullis.*"} == 0
           for: 1m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} cannot be scraped."
-            runbook: docs/runbooks.md#portcullisnodedown
+            runbook: docs/operate/runbooks.md#portcullisnodedown
         - alert: PortcullisNodeMissing
           expr: count by (job) (up{job=~"portcullis.*"}) < max_over_time(count by (job) (up{job=~"portcullis.*"})[1d:5m])
           for: 10m
           labels: {severity: warning}
           annotations:
             summary: "The node count is below its peak in the last day."
-            runbook: docs/runbooks.md#portcullisnodemissing
+            runbook: docs/operate/runbooks.md#portcullisnodemissing
         - alert: PortcullisNodeNotReady
           expr: portcullis_ready == 0
           for: 1m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} is running but not ready."
-            runbook: docs/runbooks.md#portcullisnodenotready
+            runbook: docs/operate/runbooks.md#portcullisnodenotready
         - alert: PortcullisLeadersChange
           expr: sum by (job, group) (changes(portcullis_group_leader[15m])) > 12
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.group }} is changing leader frequently."
-            runbook: docs/runbooks.md#portcullisleaderschange
+            runbook: docs/operate/runbooks.md#portcullisleaderschange
         - alert: PortcullisOutboxStuck
           expr: portcullis_group_outbox_messages > 0 unless rate(portcullis_group_outbox_delivered_total[5m]) > 0
           for: 5m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.group }} is not delivering messages to other groups."
-            runbook: docs/runbooks.md#portcullisoutboxstuck
+            runbook: docs/operate/runbooks.md#portcullisoutboxstuck
         - alert: PortcullisIndexBehind
           expr: portcullis_index_lag_entries > 1000
           for: 10m
           labels: {severity: warning}
           annotations:
             summary: "The index of {{ $labels.group }} on {{ $labels.instance }} is {{ $value }} entries behind."
-            runbook: docs/runbooks.md#portcullisindexbehind
+            runbook: docs/operate/runbooks.md#portcullisindexbehind
         - alert: PortcullisLanesRefused
           expr: rate(portcullis_admission_refused_total{priority="primary", why="place"}[2m]) > 0
           for: 2m
           labels: {severity: critical}
           annotations:
             summary: "{{ $labels.instance }} is overloaded and rejecting primary queries."
-            runbook: docs/runbooks.md#portcullislanesrefused
+            runbook: docs/operate/runbooks.md#portcullislanesrefused
     - name: portcullis-machines
       rules:
         - alert: PortcullisNodeAiling
@@ -132,39 +132,39 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} is degraded: {{ $labels.ailment }}."
-            runbook: docs/runbooks.md#portcullisnodeailing
+            runbook: docs/operate/runbooks.md#portcullisnodeailing
         - alert: PortcullisResourceLow
           expr: portcullis_resource_used / (portcullis_resource_limit > 0) > 0.85
           for: 10m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} uses {{ $value | humanizePercentage }} of its {{ $labels.resource }}."
-            runbook: docs/runbooks.md#portcullisresourcelow
+            runbook: docs/operate/runbooks.md#portcullisresourcelow
         - alert: PortcullisCertificateEnds
           expr: (portcullis_certificate_expiry_timestamp_seconds > 0) - time() < 10 * 86400
           labels: {severity: warning}
           annotations:
             summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-            runbook: docs/runbooks.md#portculliscertificateends
+            runbook: docs/operate/runbooks.md#portculliscertificateends
         - alert: PortcullisCertificateEnds
           expr: (portcullis_certificate_expiry_timestamp_seconds > 0) - time() < 2 * 86400
           labels: {severity: critical}
           annotations:
             summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}."
-            runbook: docs/runbooks.md#portculliscertificateends
+            runbook: docs/operate/runbooks.md#portculliscertificateends
         - alert: PortcullisDataDamaged
           expr: portcullis_reseal_failed_total > 0
           labels: {severity: critical}
           annotations:
             summary: "Records of {{ $labels.group }} cannot be decrypted on {{ $labels.instance }}."
-            runbook: docs/runbooks.md#portcullisdatadamaged
+            runbook: docs/operate/runbooks.md#portcullisdatadamaged
         - alert: PortcullisNoBackup
           expr: count by (job) (portcullis_ready) unless on (job) time() - portcullis_backup_timestamp_seconds < 3600
           for: 30m
           labels: {severity: critical}
           annotations:
             summary: "No node has a backup from the last hour."
-            runbook: docs/runbooks.md#portcullisnobackup
+            runbook: docs/operate/runbooks.md#portcullisnobackup
         - alert: PortcullisGroupNotBackedUp
           expr: |
             max by (job, group) (portcullis_group_has_replica and on (job, instance) time() - portcullis_backup_timestamp_seconds < 3600) == 0
@@ -172,21 +172,21 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "No node with a replica of {{ $labels.group }} has a backup from the last hour."
-            runbook: docs/runbooks.md#portcullisgroupnotbackedup
+            runbook: docs/operate/runbooks.md#portcullisgroupnotbackedup
         - alert: PortcullisBackupBehind
           expr: time() - portcullis_backup_timestamp_seconds > 600 or time() - portcullis_backup_base_timestamp_seconds > 26 * 3600
           for: 15m
           labels: {severity: warning}
           annotations:
             summary: "The backup of {{ $labels.instance }} is behind."
-            runbook: docs/runbooks.md#portcullisbackupbehind
+            runbook: docs/operate/runbooks.md#portcullisbackupbehind
         - alert: PortcullisBackupFails
           expr: increase(portcullis_backup_failures_total[10m]) > 0
           for: 15m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} fails to write its backup."
-            runbook: docs/runbooks.md#portcullisbackupfails
+            runbook: docs/operate/runbooks.md#portcullisbackupfails
     - name: portcullis-sources
       rules:
         - alert: PortcullisManifestsBehind
@@ -194,31 +194,31 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "New lookouts are not reaching expected travellers."
-            runbook: docs/runbooks.md#portcullismanifestsbehind
+            runbook: docs/operate/runbooks.md#portcullismanifestsbehind
         - alert: PortcullisManifestQuarantined
           expr: sum by (job) (increase(portcullis_manifests_quarantined_total[15m])) > 0
           labels: {severity: warning}
           annotations:
             summary: "A carrier's message could not be read."
-            runbook: docs/runbooks.md#portcullismanifestquarantined
+            runbook: docs/operate/runbooks.md#portcullismanifestquarantined
         - alert: PortcullisSourceStale
           expr: max by (job) (portcullis_sources{state="stale"}) > 0
           labels: {severity: warning}
           annotations:
             summary: "A list or feed is older than its maximum age."
-            runbook: docs/runbooks.md#portcullissourcestale
+            runbook: docs/operate/runbooks.md#portcullissourcestale
         - alert: PortcullisImportHeld
           expr: max by (job) (portcullis_sources{state="held"}) > 0
           labels: {severity: warning}
           annotations:
             summary: "An import is held for approval."
-            runbook: docs/runbooks.md#portcullisimportheld
+            runbook: docs/operate/runbooks.md#portcullisimportheld
         - alert: PortcullisLargeSourceChange
           expr: max by (job) (portcullis_sources{state="large-change"}) > 0
           labels: {severity: warning}
           annotations:
             summary: "An import removed, replaced or weakened many entries, or lifted a report."
-            runbook: docs/runbooks.md#portcullislargesourcechange
+            runbook: docs/operate/runbooks.md#portcullislargesourcechange
     - name: portcullis-audit
       rules:
         - alert: PortcullisAuditSplit
@@ -226,27 +226,27 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "Audit log replicas have diverged."
-            runbook: docs/runbooks.md#portcullisauditsplit
+            runbook: docs/operate/runbooks.md#portcullisauditsplit
         - alert: PortcullisAuditDisputed
           expr: portcullis_audit_publish_failures_total{reason=~"turned-back|disowned|alone"} > 0
           labels: {severity: critical}
           annotations:
             summary: "The audit log conflicts with what others have seen: {{ $labels.reason }}."
-            runbook: docs/runbooks.md#portcullisauditdisputed
+            runbook: docs/operate/runbooks.md#portcullisauditdisputed
         - alert: PortcullisAuditNotWitnessed
           expr: sum by (job, reason) (rate(portcullis_audit_publish_failures_total{reason=~"silent-replicas|group|no-witness|witness-away"}[10m])) > 0
           for: 30m
           labels: {severity: warning}
           annotations:
             summary: "Checkpoints are not signed or cosigned: {{ $labels.reason }}."
-            runbook: docs/runbooks.md#portcullisauditnotwitnessed
+            runbook: docs/operate/runbooks.md#portcullisauditnotwitnessed
         - alert: PortcullisAuditQueueLong
           expr: portcullis_audit_queue > 4096
           for: 1m
           labels: {severity: critical}
           annotations:
             summary: "{{ $value }} events are waiting for the audit log on {{ $labels.instance }}."
-            runbook: docs/runbooks.md#portcullisauditqueuelong
+            runbook: docs/operate/runbooks.md#portcullisauditqueuelong
     - name: portcullis-islands
       rules:
         - alert: PortcullisIsland
@@ -255,33 +255,33 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "{{ $labels.instance }} is disconnected from the quorum."
-            runbook: docs/runbooks.md#portcullisisland
+            runbook: docs/operate/runbooks.md#portcullisisland
         - alert: PortcullisIslandNotReady
           expr: portcullis_island_ready == 0 and portcullis_island_spool_limit > 0
           for: 10m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} is not ready to operate offline."
-            runbook: docs/runbooks.md#portcullisislandnotready
+            runbook: docs/operate/runbooks.md#portcullisislandnotready
         - alert: PortcullisSpoolsStuck
           expr: portcullis_island_spooled > 0 and portcullis_island_alone == 0 and delta(portcullis_island_spooled[5m]) >= 0
           for: 10m
           labels: {severity: warning}
           annotations:
             summary: "{{ $labels.instance }} has reconnected but is not uploading spooled events."
-            runbook: docs/runbooks.md#portcullisspoolsstuck
+            runbook: docs/operate/runbooks.md#portcullisspoolsstuck
         - alert: PortcullisLateHit
           expr: increase(portcullis_late_hits_total[15m]) > 0
           labels: {severity: critical}
           annotations:
             summary: "{{ $labels.instance }} reported a lookout hit missed during offline operation."
-            runbook: docs/runbooks.md#portcullislatehit
+            runbook: docs/operate/runbooks.md#portcullislatehit
         - alert: PortcullisIslandIncident
           expr: increase(portcullis_island_incidents_total[15m]) > 0 or (portcullis_island_incidents_total > 0 unless portcullis_island_incidents_total offset 15m)
           labels: {severity: critical}
           annotations:
             summary: "Events uploaded by {{ $labels.instance }} have a gap or a fork."
-            runbook: docs/runbooks.md#portcullisislandincident
+            runbook: docs/operate/runbooks.md#portcullisislandincident
     - name: portcullis-gate
       rules:
         - alert: PortcullisUnsignedGrant
@@ -289,13 +289,13 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "{{ $labels.instance }} rejected an unsigned privilege grant."
-            runbook: docs/runbooks.md#portcullisunsignedgrant
+            runbook: docs/operate/runbooks.md#portcullisunsignedgrant
         - alert: PortcullisPolicyFault
           expr: increase(portcullis_policy_errors_total[15m]) > 0 or increase(portcullis_second_looks_differ_total[15m]) > 0
           labels: {severity: warning}
           annotations:
             summary: "Access policies fail on {{ $labels.instance }}, or disagree with labels."
-            runbook: docs/runbooks.md#portcullispolicyfault
+            runbook: docs/operate/runbooks.md#portcullispolicyfault
         - alert: PortcullisBudgetSpent
           expr: |
             increase(portcullis_budgets_spent_total[15m]) > 0
@@ -303,7 +303,7 @@ spec:
           labels: {severity: warning}
           annotations:
             summary: "A user or agency reached the daily record quota ({{ $labels.way }})."
-            runbook: docs/runbooks.md#portcullisbudgetspent
+            runbook: docs/operate/runbooks.md#portcullisbudgetspent
     - name: portcullis-gateway
       rules:
         - alert: PortcullisGatewayDown
@@ -314,32 +314,32 @@ spec:
           labels: {severity: critical}
           annotations:
             summary: "No gateway of {{ $labels.job }} answers, so no interface runs."
-            runbook: docs/runbooks.md#portcullisgatewaydown
+            runbook: docs/operate/runbooks.md#portcullisgatewaydown
         - alert: PortcullisInterfaceFailing
           expr: max by (job, interface) (portcullis_gateway_failing) == 1
           for: 5m
           labels: {severity: critical}
           annotations:
             summary: "Interface {{ $labels.interface }} keeps failing."
-            runbook: docs/runbooks.md#portcullisinterfacefailing
+            runbook: docs/operate/runbooks.md#portcullisinterfacefailing
         - alert: PortcullisInterfaceLagging
           expr: max by (job, interface) (portcullis_gateway_lag_seconds) > 900
           for: 5m
           labels: {severity: warning}
           annotations:
             summary: "Interface {{ $labels.interface }} is {{ $value | humanizeDuration }} behind."
-            runbook: docs/runbooks.md#portcullisinterfacelagging
+            runbook: docs/operate/runbooks.md#portcullisinterfacelagging
         - alert: PortcullisInterfaceStale
           expr: max by (job, interface) (portcullis_gateway_stale) == 1
           for: 5m
           labels: {severity: warning}
           annotations:
             summary: "The data of interface {{ $labels.interface }} is older than its declaration allows."
-            runbook: docs/runbooks.md#portcullisinterfacestale
+            runbook: docs/operate/runbooks.md#portcullisinterfacestale
         - alert: PortcullisInterfaceDeadLetters
           expr: max by (job, interface) (portcullis_gateway_dead_letters) > 0
           for: 5m
           labels: {severity: warning}
           annotations:
             summary: "Interface {{ $labels.interface }} has {{ $value }} dead letters."
-            runbook: docs/runbooks.md#portcullisinterfacedeadletters
+            runbook: docs/operate/runbooks.md#portcullisinterfacedeadletters

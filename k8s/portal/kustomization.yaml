@@ -1,4 +1,4 @@
-# The web portal (docs/portal.md). It has its own namespace, so that it cannot mount the nodes' root key.
+# The web portal (docs/operate/portal.md). It has its own namespace, so that it cannot mount the nodes' root key.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
 namespace: portcullis-portal

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use model::backup::{self, Digest, Mark, Tree};
-use model::codec;
-use model::ids::GroupId;
+use model::base::codec;
+use model::base::ids::GroupId;
+use model::cluster::backup::{self, Digest, Mark, Tree};
 
 use crate::machine::{Machine, Sending, State};
 use crate::metrics::{GroupMetrics, Registry};

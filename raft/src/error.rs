@@ -1,6 +1,6 @@
 //! What can go wrong with a group, for those who ask it something.
 
-use model::ids::{GroupId, NodeId};
+use model::base::ids::{GroupId, NodeId};
 
 use crate::storage::StorageError;
 

@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use model::codec::{self, Stored};
-use model::ids::NodeId;
+use model::base::codec::{self, Stored};
+use model::base::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::watch;
 use tonic::Status;

@@ -11,9 +11,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::Stream;
-use model::codec::{self, CodecError, Stored};
-use model::ids::GroupId;
-use model::known_bugs::{KnownBug, planted};
+use model::base::codec::{self, CodecError, Stored};
+use model::base::ids::GroupId;
+use model::base::known_bugs::{KnownBug, planted};
 use openraft::OptionalSend;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use tokio::sync::{mpsc, oneshot};

@@ -2,18 +2,18 @@
 
 use model::access::policy_bundle::{PolicyDraft, ProposedBundle};
 use model::audit::found_by::FoundBy;
-use model::codec;
+use model::base::codec;
+use model::base::ids::{AgencyId, OverrideId, RecordId, SlotId, SourceList, Token, UserId};
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
+use model::cluster::slots::SlotMap;
 use model::command::sweep::Due;
-use model::feed::Change;
-use model::ids::{AgencyId, OverrideId, RecordId, SlotId, SourceList, Token, UserId};
-use model::level::Level;
-use model::life::Mailbox;
-use model::overrides::{OverrideHeader, StoredOverride};
-use model::record::{Dataset, Stamp};
-use model::seal::Sealed;
-use model::slots::SlotMap;
-use model::time::UnixMillis;
-use model::view::{Timed, Write};
+use model::keys::seal::Sealed;
+use model::records::feed::Change;
+use model::records::life::Mailbox;
+use model::records::record::{Dataset, Stamp};
+use model::screening::overrides::{OverrideHeader, StoredOverride};
+use model::storage::view::{Timed, Write};
 use openraft::storage::{RaftSnapshotBuilder, RaftStateMachine};
 
 use super::*;
@@ -136,7 +136,7 @@ async fn overrides_are_read_with_their_lookout_and_come_with_a_snapshot() {
             .view(&mut |reader| {
                 let mut overlay = Overlay::new(reader);
                 overlay.write((1, Level::NEWEST), writes.clone()).expect("writes");
-                let seen = model::view::View::overrides(&overlay, Dataset::Tecs, lookout).expect("reads");
+                let seen = model::storage::view::View::overrides(&overlay, Dataset::Tecs, lookout).expect("reads");
                 assert!(seen.iter().all(|one| one.header.lookout == lookout));
                 batch = overlay.into_batch();
                 Ok(())
@@ -200,9 +200,9 @@ async fn what_is_found_of_the_audit_log_is_read_newest_first_whatever_it_is_foun
 /// A group that does not answer may have any number of messages.
 #[tokio::test]
 async fn messages_that_nobody_wants_now_are_in_the_way_of_no_others() {
-    use model::ids::SlotId;
-    use model::link::Told;
-    use model::outbox::{Destination, Lane, Message, Posted};
+    use model::base::ids::SlotId;
+    use model::cluster::outbox::{Destination, Lane, Message, Posted};
+    use model::records::link::Told;
     let machine = machine();
     let to = |slot| Destination::Slot(SlotId(slot));
     let all = [(1, 7, 1), (1, 7, 2), (1, 8, 1), (2, 7, 1), (2, 8, 4), (2, 9, 1)].map(|(from, slot, sequence)| {
@@ -270,14 +270,15 @@ async fn people_are_read_as_they_were_written_by_id_and_in_pages() {
     use std::collections::BTreeSet;
 
     use model::access::function::Function;
-    use model::access::principal::ClassId;
-    use model::ids::{MemorandumId, RoleId};
-    use model::people::memorandum::{Grantee, MemorandumTerms};
-    use model::people::scores::DenialKind;
-    use model::people::{
-        Agency, Ceremony, CertificateKey, Memorandum, MemorandumStage, MemorandumSubject, Party, PeopleView, Role,
-        Scores, Signatures, SigningKey,
+    use model::access::people::memorandum::{Grantee, MemorandumTerms};
+    use model::access::people::scores::DenialKind;
+    use model::access::people::{
+        Agency, Ceremony, CertificateKey, Memorandum, MemorandumStage, MemorandumSubject, Party, Role, Scores,
+        Signatures, SigningKey,
     };
+    use model::access::principal::ClassId;
+    use model::base::ids::{MemorandumId, RoleId};
+    use model::storage::people_view::PeopleView;
 
     let machine = machine();
     let user = |id: &str| UserId::new(id).expect("code");
@@ -399,7 +400,7 @@ async fn links_are_found_from_their_ends_one_after_another() {
     let writes = [(7, 3), (7, 1), (7, 2), (8, 1)].map(|(record, link)| Write::PutLinked(id(record), id(link)));
     overlay.write((1, Level::NEWEST), writes.into()).expect("writes");
     overlay.write((2, Level::NEWEST), vec![Write::DeleteLinked(id(7), id(2))]).expect("writes");
-    assert_eq!(model::view::View::linked(&overlay, id(7), 9), Ok(vec![id(1), id(3)]));
+    assert_eq!(model::storage::view::View::linked(&overlay, id(7), 9), Ok(vec![id(1), id(3)]));
     machine.store().write(overlay.into_batch()).expect("commits");
     let next = |record, after: Option<u8>| {
         let after = after.map(id);
@@ -411,7 +412,7 @@ async fn links_are_found_from_their_ends_one_after_another() {
 
 #[tokio::test]
 async fn cases_of_disclosure_come_back_in_order_and_are_checked_when_a_state_is_read() {
-    use model::disclosure::{Accounting, DisclosureCase};
+    use model::audit::disclosure::{Accounting, DisclosureCase};
     let machine = machine();
     let stamp = Stamp { by: UserId::new("a").expect("code"), at: UnixMillis(6) };
     let case = |id| DisclosureCase {
@@ -431,7 +432,7 @@ async fn cases_of_disclosure_come_back_in_order_and_are_checked_when_a_state_is_
     ];
     let mut overlay = Overlay::new(&**machine.store());
     overlay.write((1, Level::NEWEST), writes).expect("writes");
-    assert_eq!(model::people::PeopleView::accounting(&overlay).expect("reads"), Some(accounting.clone()));
+    assert_eq!(model::access::people::PeopleView::accounting(&overlay).expect("reads"), Some(accounting.clone()));
     machine.store().write(overlay.into_batch()).expect("commits");
     let read = machine.read(|state| {
         assert_eq!(state.disclosure_case(RecordId([2; 16]))?, Some(case(2)));
@@ -445,7 +446,7 @@ async fn cases_of_disclosure_come_back_in_order_and_are_checked_when_a_state_is_
 
 #[tokio::test]
 async fn a_reference_table_is_read_by_version_and_checked_when_a_state_is_read() {
-    use model::reference::{Entry, Table, TableName};
+    use model::access::reference::{Entry, Table, TableName};
     let machine = machine();
     let table = |version, code: &str| Table::new(TableName::Ports, version, None, vec![Entry::new(code, "a port")]);
     let mut overlay = Overlay::new(&**machine.store());
@@ -465,10 +466,10 @@ async fn a_reference_table_is_read_by_version_and_checked_when_a_state_is_read()
 /// Whoever seals anew must come past every body, whatever rows have none.
 #[tokio::test]
 async fn sealed_bodies_are_walked_through_row_by_row_and_none_is_passed_over() {
+    use model::access::people::Credential;
+    use model::access::people::credential::Factors;
     use model::command::reseal::Body;
-    use model::data_key::{Bucket, DataKey, KeySet, Month};
-    use model::people::Credential;
-    use model::people::credential::Factors;
+    use model::keys::data_key::{Bucket, DataKey, KeySet, Month};
 
     let (machine, lookout) = (machine(), RecordId([7; 16]));
     let sealed = |byte| Sealed { algorithm: 1, key: 1, nonce: [byte; 12], ciphertext: vec![byte] };
@@ -481,13 +482,13 @@ async fn sealed_bodies_are_walked_through_row_by_row_and_none_is_passed_over() {
         Write::PutCredential(Box::new(with_factors)),
         Write::PutCredential(Box::new(Credential::none(user("a")))),
         Write::PutOverride(override_(lookout, 5)),
-        Write::PutImage(model::image::StoredImage { dataset: Dataset::Tecs, id: lookout, sealed: sealed(6) }),
+        Write::PutImage(model::records::image::StoredImage { dataset: Dataset::Tecs, id: lookout, sealed: sealed(6) }),
         Write::PutDataKey(key(17, 2)),
         Write::PutDataKey(key(16, 1)),
     ];
     let mut overlay = Overlay::new(&**machine.store());
     overlay.write((1, Level::NEWEST), writes).expect("writes");
-    assert_eq!(model::view::View::data_key(&overlay, 17).expect("reads"), Some(key(17, 2)));
+    assert_eq!(model::storage::view::View::data_key(&overlay, 17).expect("reads"), Some(key(17, 2)));
     machine.store().write(overlay.into_batch()).expect("commits");
     let expected = [
         (Body::Override((Dataset::Tecs, lookout, OverrideId([5; 16]))), 0),
@@ -509,8 +510,8 @@ async fn sealed_bodies_are_walked_through_row_by_row_and_none_is_passed_over() {
 
 /// A state in which two slots have rows of every sort, from the fixtures of all kinds of records.
 fn with_rows_of_every_sort() -> (Machine, SlotId) {
-    use model::outbox::{Destination, Lane, Posted};
-    use model::record::{RecordKind, Source, StoredRecord};
+    use model::cluster::outbox::{Destination, Lane, Posted};
+    use model::records::record::{RecordKind, Source, StoredRecord};
     fn one<T: codec::Stored>() -> Vec<T> {
         codec::fixtures(include_str!("../../formats/stored.txt")).expect("fixtures")
     }
@@ -522,19 +523,20 @@ fn with_rows_of_every_sort() -> (Machine, SlotId) {
             let mut record = one::<StoredRecord>().remove(0);
             let (header, list) = (&mut record.header, SourceList::new("wanted").expect("a code"));
             (header.id, header.kind, header.tokens) = (id(number), kind, vec![Token([number; 16])]);
-            header.life = model::life::Life::begun(kind, false, &header.created);
+            header.life = model::records::life::Life::begun(kind, false, &header.created);
             header.source = Some(Source { list: list.clone(), reference: "r".into() });
-            writes.push(Write::PutSourceMark(list, header.id, model::ids::ImportId([3; 16])));
+            writes.push(Write::PutSourceMark(list, header.id, model::base::ids::ImportId([3; 16])));
             writes.extend(model::command::remember::put(None, record));
         }
-        let (mut spared, mut image) = (one::<StoredOverride>().remove(0), one::<model::image::StoredImage>().remove(0));
+        let (mut spared, mut image) =
+            (one::<StoredOverride>().remove(0), one::<model::records::image::StoredImage>().remove(0));
         (spared.header.lookout, image.id) = (id(0), id(2));
         let lane = Lane { from: slot, to: Destination::Slot(slot) };
         writes.extend([
             Write::PutOverride(spared),
             Write::PutImage(image),
             Write::PutLinked(id(0), id(1)),
-            Write::PutRequest(slot, model::ids::RequestId([1; 16]), one().remove(0)),
+            Write::PutRequest(slot, model::base::ids::RequestId([1; 16]), one().remove(0)),
             Write::Post(Posted { lane, sequence: 1, ..one().remove(0) }),
             Write::DeletePosted(lane, 1),
             Write::PutCursor(lane, 1),
@@ -548,19 +550,20 @@ fn with_rows_of_every_sort() -> (Machine, SlotId) {
 
 #[tokio::test]
 async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_nothing_behind() {
+    use model::cluster::slot_move::MoveId;
     use model::command::move_slots::{MoveSlots, Part, Step};
     use model::command::{Command, Outcome};
-    use model::slot_move::MoveId;
     let ((owner, slot), taker) = (with_rows_of_every_sort(), machine());
     taker
         .store()
         .write(vec![Op::Put(keys::SLOT_MAP.to_vec(), codec::encode(&SlotMap::even(1)).expect("encodes"))])
         .expect("writes");
     let take = |(machine, number): (&Machine, u16), step| {
-        let context = model::decide::Context { group: GroupId::Records(number), index: 2, time: UnixMillis(1) };
+        let context =
+            model::command::decide::Context { group: GroupId::Records(number), index: 2, time: UnixMillis(1) };
         let envelope = crate::outbox::of_the_cluster(Command::MoveSlots(MoveSlots { steps: vec![(slot, step)] }));
         let mut overlay = Overlay::new(&**machine.store());
-        let effects = model::decide::decide(&overlay, context, &envelope).expect("reads");
+        let effects = model::command::decide::decide(&overlay, context, &envelope).expect("reads");
         overlay.write((2, Level::NEWEST), effects.writes).expect("writes");
         machine.store().write(overlay.into_batch()).expect("commits");
         effects.outcome == Outcome::Done(())
@@ -584,7 +587,7 @@ async fn a_slot_moves_with_rows_of_every_sort_is_sealed_only_whole_and_leaves_no
     let (id, mut digest) = (MoveId { epoch: 1, attempt: 1, to: GroupId::Records(1) }, [0; 32]);
     rows.iter().for_each(|row| row.toggle(&mut digest));
     let (from, to) = ((&owner, 0), (&taker, 1));
-    let stage = |put: &[model::scale::Row]| Step::Stage((id, Part { put: put.to_vec(), delete: Vec::new() }));
+    let stage = |put: &[model::cluster::scale::Row]| Step::Stage((id, Part { put: put.to_vec(), delete: Vec::new() }));
     assert!(take(from, Step::Begin(id.to)) && take(to, stage(&rows[1..])) && take(from, Step::Freeze(id)));
     assert!(!take(to, Step::Seal((id, digest))), "a row is missing");
     assert!(!take(to, stage(&rows_of(SlotId(8)))), "of another slot");
@@ -622,7 +625,7 @@ async fn who_reads_a_damaged_row_for_a_move_finds_the_damage_himself() {
 
 #[tokio::test]
 async fn a_damaged_row_does_not_go_into_the_digest_of_a_copy() {
-    use model::scale::SlotView;
+    use model::storage::view::SlotView;
     for (taker, slot, key) in with_each_row_damaged() {
         assert!(Overlay::new(&**taker.store()).row(slot, &key).is_err(), "{key:02x?} was read");
     }
@@ -641,7 +644,7 @@ async fn a_new_copy_continues_the_search_feed_unless_there_is_a_gap() {
         mirror.write(at(start), Default::default()).expect("writes");
         mirror.write(at(change), [row].into()).expect("writes");
         machine.adopt_mirror(mirror).await.expect("adopts");
-        machine.switch_copy(model::ids::NodeId(1)).await.expect("switches");
+        machine.switch_copy(model::base::ids::NodeId(1)).await.expect("switches");
         assert_eq!(feed_of(&machine), (Vec::from_iter(indexes.into_iter().map(fed)), trimmed));
     }
 }

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use model::ids::{GroupId, NodeId};
+use model::base::ids::{GroupId, NodeId};
 use openraft::async_runtime::WatchReceiver;
 use sha2::{Digest, Sha256};
 use tonic::Status;

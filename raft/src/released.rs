@@ -3,7 +3,14 @@
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
+use model::access::budget::{BudgetsInForce, Holder, Shown, Way};
+use model::access::people::{
+    Agency, Agreement, Ceremony, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey,
+};
 use model::access::policy_bundle::{PolicyBundle, ProposedBundle};
+use model::access::reference::{Table, TableName};
+use model::access::session::Session;
+use model::audit::disclosure::{Accounting, DisclosureCase};
 use model::audit::found_by::FoundBy;
 use model::audit::groups::AuditGroups;
 use model::audit::leaf::StoredLeaf;
@@ -11,36 +18,29 @@ use model::audit::merkle::{Hash, Node};
 use model::audit::published::Published;
 use model::audit::shard::{Shard, Shards};
 use model::audit::tiles::Tile;
-use model::budget::{BudgetsInForce, Holder, Shown, Way};
+use model::base::ids::{
+    AgencyId, AgreementId, GroupId, MemorandumId, NodeId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList,
+    Token, UserId,
+};
+use model::base::time::UnixMillis;
+use model::cluster::island::{Authorisation, Chain, Drill, Episode};
+use model::cluster::level::Level;
+use model::cluster::outbox::{Lane, Posted};
+use model::cluster::placement::Applied;
+use model::cluster::scale::{Moved, Row, Scale};
+use model::cluster::slots::SlotMap;
 use model::command::Remembered;
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::import::ImportState;
 use model::command::sweep::Due;
-use model::data_key::DataKey;
-use model::disclosure::{Accounting, DisclosureCase};
-use model::ids::{
-    AgencyId, AgreementId, GroupId, MemorandumId, NodeId, PortId, RecordId, RequestId, RoleId, SlotId, SourceList,
-    Token, UserId,
-};
-use model::image::StoredImage;
-use model::island::{Authorisation, Chain, Drill, Episode};
-use model::level::Level;
-use model::life::Mailbox;
-use model::outbox::{Lane, Posted};
-use model::overrides::StoredOverride;
-use model::people::{
-    Agency, Agreement, Ceremony, Credential, Memorandum, Party, Profile, Role, Scores, Signatures, SigningKey,
-};
-use model::placement::Applied;
-use model::policy::Policies;
-use model::record::{Dataset, StoredRecord};
-use model::reference::{Table, TableName};
-use model::root_register::RootRegister;
-use model::scale::{Moved, Row, Scale};
-use model::session::Session;
-use model::slots::SlotMap;
-use model::time::UnixMillis;
-use model::view::Timed;
+use model::keys::data_key::DataKey;
+use model::keys::root_register::RootRegister;
+use model::records::image::StoredImage;
+use model::records::life::Mailbox;
+use model::records::record::{Dataset, StoredRecord};
+use model::screening::overrides::StoredOverride;
+use model::screening::policy::Policies;
+use model::storage::view::Timed;
 
 use crate::machine::{BodyRow, Facts, Fed, Page, State};
 use crate::storage::Result;

@@ -6,11 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{join_all, try_join_all};
-use model::ids::{GroupId, SlotId};
-use model::known_bugs::{KnownBug, planted};
-use model::scale::{Holdings, Moved};
-use model::slot_move::Claim;
-use model::slots::SlotSet;
+use model::base::ids::{GroupId, SlotId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::cluster::scale::{Holdings, Moved};
+use model::cluster::slot_move::Claim;
+use model::cluster::slots::SlotSet;
 use tokio::time::Instant;
 
 use crate::error::GroupError;

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use model::storage::tables::FENCE;
 use tokio::time::sleep;
 

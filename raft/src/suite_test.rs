@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use futures_util::Stream;
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use openraft::OptionalSend;
 use openraft::StorageError as RaftStorageError;
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};

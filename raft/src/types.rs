@@ -4,9 +4,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use model::codec::{self, CodecError, Stored};
+use model::base::codec::{self, CodecError, Stored};
+use model::base::time::UnixMillis;
 use model::command::Outcome;
-use model::time::UnixMillis;
 use proto::peer;
 use serde::{Deserialize, Serialize};
 
@@ -253,7 +253,7 @@ impl Position {
         self.applied.map_or(0, |id| id.index)
     }
 
-    pub(crate) fn has_member(&self, node: model::ids::NodeId) -> bool {
+    pub(crate) fn has_member(&self, node: model::base::ids::NodeId) -> bool {
         self.members.as_ref().is_some_and(|members| members.addresses.contains_key(&node.0))
     }
 
@@ -310,7 +310,7 @@ mod tests {
 
     #[test]
     fn the_fixtures_of_what_a_log_stores_are_read() {
-        use model::codec::fixtures;
+        use model::base::codec::fixtures;
         let lines =
             std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/../formats/stored.txt")).expect("is there");
         fixtures::<StoredLogId>(&lines).expect("reads");

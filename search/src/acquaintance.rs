@@ -1,11 +1,11 @@
 //! People on record, compared with what somebody asks, so that rules of misuse tell whether he asks about one of them
-//! (`model/src/audit/misuse/`). The same likeness as of lookouts: typing errors, order, other scripts, dates of birth.
+//! (`crates/model/src/audit/misuse/`). The same likeness as of lookouts: typing errors, order, other scripts, dates of birth.
 
 use std::borrow::Borrow;
 
-use model::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
-use model::misuse::{Asked, Person};
-use model::screen::{Query, Score};
+use model::audit::misuse::{Asked, Person};
+use model::records::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::{Query, Score};
 
 use crate::candidate::is_candidate;
 use crate::prepared::{PreparedQuery, PreparedRecord};

@@ -3,7 +3,7 @@
 //! Lists carry 1 January for 'year only', officers swap day and month and mistype digits; all of these speak for a match,
 //! less than the same date does. Assumes what cannot be compared was not asked: no date is no evidence.
 
-use model::date::{BirthDate, CIRCA_YEARS, PartialDate};
+use model::base::date::{BirthDate, CIRCA_YEARS, PartialDate};
 use model::identity::birth_date::{is_doubtful, is_doubtful_in_record, is_ethiopian_for, readings};
 
 /// What two dates say.

@@ -1,6 +1,6 @@
 //! A record's birth dates in four bytes, kept in every posting, so that most records are ruled out without being read.
 
-use model::date::BirthDate;
+use model::base::date::BirthDate;
 use model::identity::birth_date::is_doubtful_in_record;
 
 use crate::birth;

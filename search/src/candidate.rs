@@ -9,9 +9,9 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use model::ids::RecordId;
-use model::known_bugs::{KnownBug, planted};
-use model::screen::Score;
+use model::base::ids::RecordId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::screening::screen::Score;
 
 use crate::birth;
 use crate::bound::{self, Held};
@@ -168,7 +168,7 @@ impl PreparedQuery {
     /// Whether a record matters only if [`bound::may_be_namesake`] holds.
     pub(crate) fn needs_namesake(
         &self,
-        born: impl Iterator<Item = model::date::BirthDate>,
+        born: impl Iterator<Item = model::base::date::BirthDate>,
         mut prints: impl Iterator<Item = Print>,
     ) -> bool {
         self.is_graded
@@ -187,7 +187,7 @@ impl PreparedQuery {
     }
 
     /// What dates of birth add to a name or take from it, before it is seen how much the name bears.
-    pub(crate) fn date_gain(&self, held: impl Iterator<Item = model::date::BirthDate>) -> Option<i32> {
+    pub(crate) fn date_gain(&self, held: impl Iterator<Item = model::base::date::BirthDate>) -> Option<i32> {
         held.flat_map(|held| self.birth_dates.iter().map(move |asked| birth::compare(*asked, held).gain)).max()
     }
 }

@@ -1,8 +1,8 @@
 //! Whoever scores enough is a candidate: over names as they are really written, misspelt, joined, split, shortened, in other
 //! order and script, and over words of few letters, which meet each other in every way that keys and score know.
 
-use model::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
-use model::screen::{Query, Score, THRESHOLD_COMPLETE, THRESHOLD_DEFAULT};
+use model::records::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::{Query, Score, THRESHOLD_COMPLETE, THRESHOLD_DEFAULT};
 use proptest::prelude::*;
 use proptest::sample::select;
 
@@ -186,9 +186,10 @@ fn held(name: &str) -> Lookout {
     let full = name.to_string();
     lookout.names.push(Name { kind: NameKind::Primary, full, family: None, given: None, original: None });
     lookout.birth_dates.push("1970-03-04".parse().expect("a date"));
-    lookout
-        .countries
-        .push(model::lookout::Country { role: model::lookout::CountryRole::Nationality, code: "EGY".into() });
+    lookout.countries.push(model::records::lookout::Country {
+        role: model::records::lookout::CountryRole::Nationality,
+        code: "EGY".into(),
+    });
     lookout
 }
 
@@ -255,7 +256,11 @@ fn one_word_of_a_record_is_not_both_halves_of_one_of_the_question() {
 #[test]
 fn a_question_of_frequent_words_finds_who_has_enough_of_them() {
     let candidate = |asked: &str, name: &str| {
-        let query = Query { name: Some(asked.into()), threshold: model::screen::THRESHOLD_DEFAULT, ..Query::default() };
+        let query = Query {
+            name: Some(asked.into()),
+            threshold: model::screening::screen::THRESHOLD_DEFAULT,
+            ..Query::default()
+        };
         let tables = Tables::shared();
         is_candidate(&PreparedQuery::new(&query, tables), &PreparedRecord::new(&held(name), tables), tables)
     };
@@ -340,7 +345,7 @@ fn a_name_of_particles_alone_is_found_by_itself() {
     }
 }
 
-fn birth_date() -> impl Strategy<Value = model::date::BirthDate> {
+fn birth_date() -> impl Strategy<Value = model::base::date::BirthDate> {
     const DATES: &[&str] = &[
         "1970-03-04",
         "1970-04-03",
@@ -366,7 +371,7 @@ proptest! {
         nationality in proptest::option::of("EGY|FRA|Egypt|ITA"), doublings in 13..22u32,
     ) {
         use crate::grade::{Grade, Grader, Issued};
-        use model::lookout::{Country, CountryRole, Plate};
+        use model::records::lookout::{Country, CountryRole, Plate};
         static TABLES: std::sync::LazyLock<std::sync::Arc<Tables>> = std::sync::LazyLock::new(|| Tables::standard().into());
         let ([is_firm, is_weak, is_original, has_family, has_plate, without_weak_aliases], tables) = (flags, &**TABLES);
         let mut lookout = Lookout { birth_dates: born, ..held(&name) };
@@ -380,7 +385,7 @@ proptest! {
         let (name, plate, threshold) = (Some(asked), Some("XYZ9033".into()), THRESHOLD_DEFAULT);
         let query = Query { name, birth_date, nationality, plate, threshold, without_weak_aliases, ..Query::default() };
         let (plain, record) = (PreparedQuery::new(&query, tables).with_namesakes(), PreparedRecord::new(&lookout, tables));
-        let (prepared, list_size) = (&plain.clone().graded(), model::calibration::ListSize(1u64 << doublings));
+        let (prepared, list_size) = (&plain.clone().graded(), model::screening::calibration::ListSize(1u64 << doublings));
         let scored = score(&query, &plain, &lookout, &record, tables);
         let grade = Grader { prepared, issued: &Issued::default(), list_size, tables }.grade(&lookout, &record, &scored);
 

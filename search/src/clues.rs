@@ -5,7 +5,7 @@
 
 use std::collections::BTreeSet;
 
-use model::lookout::Lookout;
+use model::records::lookout::Lookout;
 
 /// Words of a name that give a clue, and clues of a record.
 const WORDS_MAX: usize = 6;

@@ -13,9 +13,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use model::access::labels::{Labels, Visibility};
-use model::ids::RecordId;
-use model::known_bugs::{KnownBug, planted};
-use model::lookout::Lookout;
+use model::base::ids::RecordId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::records::lookout::Lookout;
 
 use crate::candidate::{Candidate, Met, in_order};
 use crate::files::Payload;

@@ -6,9 +6,9 @@ use std::sync::LazyLock;
 
 use model::access::grants::{Grants, visible};
 use model::access::labels::Labels;
-use model::ids::RecordId;
-use model::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
-use model::screen::{Query, Score};
+use model::base::ids::RecordId;
+use model::records::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::{Query, Score};
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::{TestCaseError, TestRunner};
@@ -160,7 +160,7 @@ fn t04_what_is_hidden_changes_neither_order_nor_bounds_nor_what_is_found() {
 }
 
 fn named(user: &str) -> Labels {
-    let users = [model::ids::UserId::new(user).expect("a code")].into();
+    let users = [model::base::ids::UserId::new(user).expect("a code")].into();
     Labels { visibility: Visibility::Users(users), ..testing::level_one() }
 }
 

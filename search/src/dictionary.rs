@@ -5,7 +5,7 @@
 use std::cmp::Reverse;
 use std::sync::{Arc, OnceLock};
 
-use model::known_bugs::{KnownBug, planted};
+use model::base::known_bugs::{KnownBug, planted};
 
 use crate::key_table::KeyTable;
 use crate::keys::{self, Key};

@@ -5,13 +5,13 @@
 
 use std::collections::BTreeSet;
 
-use model::date::BirthDate;
-use model::error::{Invalid, Warning};
-use model::limits::{NUMBER_CHARS_MAX, TERM_CHARS_MAX};
-use model::lookout::bounded;
-use model::primary::{Checklist, LANE_HITS};
-use model::screen::Query;
-use model::time::UnixMillis;
+use model::base::date::BirthDate;
+use model::base::error::{Invalid, Warning};
+use model::base::limits::{NUMBER_CHARS_MAX, TERM_CHARS_MAX};
+use model::base::time::UnixMillis;
+use model::records::lookout::bounded;
+use model::screening::primary::{Checklist, LANE_HITS};
+use model::screening::screen::Query;
 
 use crate::presented::{Input, NUMBER_CHARS_MIN, Presented, Probe, ROUNDED, UNREADABLE};
 use crate::tables::Tables;

@@ -1,8 +1,8 @@
 //! An entity is screened at least as strictly as any combination of its values. All people are invented.
 
-use model::calibration::ListSize;
-use model::lookout::{Action, Country, CountryRole, Lookout, Name, NameKind, SubjectKind};
-use model::screen::THRESHOLD_DEFAULT;
+use model::records::lookout::{Action, Country, CountryRole, Lookout, Name, NameKind, SubjectKind};
+use model::screening::calibration::ListSize;
+use model::screening::screen::THRESHOLD_DEFAULT;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 

@@ -3,7 +3,7 @@
 
 use std::fmt::Display;
 
-use model::screen::{Evidence, Score};
+use model::screening::screen::{Evidence, Score};
 
 use crate::align::Alignment;
 use crate::copy::Slip;

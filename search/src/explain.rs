@@ -1,9 +1,9 @@
 //! Why a record comes up for a question, or does not. The verdict is that of [`is_candidate`] and [`Scorer`], which
 //! answers follow, and a property test holds it against an index; what is told beside it says how they came to it.
 
-use model::lookout::{CountryRole, Lookout};
-use model::policy::Weighing;
-use model::screen::{Evidence, Outcome, Query, Score};
+use model::records::lookout::{CountryRole, Lookout};
+use model::screening::policy::Weighing;
+use model::screening::screen::{Evidence, Outcome, Query, Score};
 
 use crate::bound;
 use crate::candidate::{find, find_all, is_candidate};

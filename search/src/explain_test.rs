@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use model::ids::RecordId;
-use model::lookout::{Action, Country, Document, DocumentKind, Name, NameKind, SubjectKind};
-use model::policy::Weighing;
-use model::screen::THRESHOLD_DEFAULT;
+use model::base::ids::RecordId;
+use model::records::lookout::{Action, Country, Document, DocumentKind, Name, NameKind, SubjectKind};
+use model::screening::policy::Weighing;
+use model::screening::screen::THRESHOLD_DEFAULT;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::test_runner::TestRunner;
@@ -20,7 +20,7 @@ fn record(names: &[&str], date: Option<&str>, document: Option<&str>) -> Lookout
         let full = name.to_string();
         lookout.names.push(Name { kind: NameKind::Primary, full, family: None, given: None, original: None });
     }
-    lookout.birth_dates.extend(date.map(|date| date.parse::<model::date::BirthDate>().expect("a date")));
+    lookout.birth_dates.extend(date.map(|date| date.parse::<model::base::date::BirthDate>().expect("a date")));
     lookout.countries.push(Country { role: CountryRole::Nationality, code: "EGY".into() });
     let of =
         |number: &str| Document { kind: DocumentKind::Passport, number: number.into(), country: None, state: None };

@@ -7,12 +7,12 @@
 use std::borrow::Borrow;
 use std::collections::BTreeSet;
 
-use model::calibration::ListSize;
-use model::country::may_be_one_issuer;
-use model::date::BirthDate;
-use model::lookout::{Document, DocumentKind, Lookout, SubjectKind};
-use model::number::NumberKind;
-use model::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
+use model::base::date::BirthDate;
+use model::identity::country::may_be_one_issuer;
+use model::identity::number::NumberKind;
+use model::records::lookout::{Document, DocumentKind, Lookout, SubjectKind};
+use model::screening::calibration::ListSize;
+use model::screening::screen::{DOUBT, Evidence, Score, THRESHOLD_DEFAULT};
 
 use crate::align::{Met, overlap};
 use crate::birth;

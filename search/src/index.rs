@@ -9,7 +9,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError, RwLock};
 
 use model::access::labels::Labels;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use tantivy::TantivyError;
 
 use crate::candidate::{Candidate, Met, in_order};

@@ -4,9 +4,9 @@ use std::cell::Cell;
 use std::collections::BTreeMap;
 use std::sync::LazyLock;
 
-use model::date::BirthDate;
-use model::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
-use model::screen::{Query, Score};
+use model::base::date::BirthDate;
+use model::records::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::{Query, Score};
 use proptest::prelude::*;
 use proptest::test_runner::{TestCaseError, TestRunner};
 

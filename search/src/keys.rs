@@ -4,7 +4,7 @@
 //!
 //! Deterministic; raise `Tables::VERSION` with a change.
 
-use model::number::{NumberForm, NumberKey};
+use model::identity::number::{NumberForm, NumberKey};
 
 use crate::bones;
 use crate::normalise::Token;

@@ -8,8 +8,8 @@ use std::cell::Cell;
 use model::access::grants::{Grants, visible};
 use model::access::labels::{Label, Labels, Visibility};
 use model::access::principal::ClassId;
-use model::ids::{AgencyId, UserId};
-use model::record::Dataset;
+use model::base::ids::{AgencyId, UserId};
+use model::records::record::Dataset;
 use rustc_hash::FxHashSet;
 use tantivy::{DocId, TantivyError};
 

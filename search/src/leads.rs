@@ -5,10 +5,10 @@ use std::borrow::Borrow;
 use std::sync::Arc;
 
 use model::access::labels::Labels;
-use model::calibration::ListSize;
-use model::ids::RecordId;
-use model::lookout::Action;
-use model::screen::Score;
+use model::base::ids::RecordId;
+use model::records::lookout::Action;
+use model::screening::calibration::ListSize;
+use model::screening::screen::Score;
 use tantivy::DocId;
 
 use crate::candidate::Candidate;

@@ -1,6 +1,6 @@
 //! Search: names, numbers and dates of lookouts against those of a question. Candidates come by exact keys
 //! ([`is_candidate`], which [`Index`] implements term for term), the score is a pure function of question and record
-//! ([`score`]) and keeps its parts as [`model::screen::Evidence`].
+//! ([`score`]) and keeps its parts as [`model::screening::screen::Evidence`].
 //!
 //! The path of a query: [`PreparedQuery::new`], then [`Leads`] for what is indexed and [`is_candidate`] for what is not yet,
 //! then [`score`] on the opened lookouts that can enter the answer. What is answered gets its words ([`WordTeller`]) and its

@@ -5,7 +5,7 @@
 
 use std::cmp::Reverse;
 
-use model::screen::Score;
+use model::screening::screen::Score;
 use tantivy::DocId;
 
 use crate::birth;

@@ -163,7 +163,7 @@ impl Near<'_> {
 
 #[cfg(test)]
 mod tests {
-    use model::screen::{Query, THRESHOLD_DEFAULT};
+    use model::screening::screen::{Query, THRESHOLD_DEFAULT};
 
     use super::*;
 

@@ -8,7 +8,7 @@
 use std::borrow::{Borrow, Cow};
 use std::sync::OnceLock;
 
-use model::limits::NAME_CHARS_MAX;
+use model::base::limits::NAME_CHARS_MAX;
 use unicode_normalization::UnicodeNormalization;
 
 use crate::bones;

@@ -4,9 +4,9 @@
 
 use std::borrow::Cow;
 
-use model::lookout::{DocumentState, Lookout};
-use model::number::{Likeness, Number, NumberKind};
-use model::screen::Query;
+use model::identity::number::{Likeness, Number, NumberKind};
+use model::records::lookout::{DocumentState, Lookout};
+use model::screening::screen::Query;
 
 use crate::evidence::{Field, Tally};
 use crate::prepared::PreparedQuery;

@@ -5,7 +5,7 @@
 
 use std::cmp::Reverse;
 
-use model::screen::Score;
+use model::screening::screen::Score;
 use rustc_hash::FxHashMap;
 use tantivy::DocId;
 

@@ -4,10 +4,10 @@
 
 use std::borrow::Borrow;
 
-use model::date::BirthDate;
-use model::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
-use model::number::{Number, NumberKey};
-use model::screen::Query;
+use model::base::date::BirthDate;
+use model::identity::number::{Number, NumberKey};
+use model::records::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::Query;
 
 use crate::compounds;
 use crate::copy::{Letters, Originals, Print, mixed};

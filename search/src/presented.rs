@@ -2,18 +2,20 @@
 //!
 //! A bad field never stops the others from being screened. Where a field can be read in several ways, each is a probe.
 
-use model::date::BirthDate;
-use model::error::{Invalid, Warning};
+use model::base::date::BirthDate;
+use model::base::error::{Invalid, Warning};
+use model::base::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
+use model::base::time::UnixMillis;
+use model::identity::check_digit;
+use model::identity::country;
+use model::identity::mrz::{self, CheckResult, DocumentCheck, Scan};
+use model::identity::number::{normalise_number, plate_with_state};
+use model::identity::written;
 use model::identity::{birth_date, number_readings, reader};
-use model::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
-use model::lookout::{DocumentKind, SubjectKind, name_letters, number, text};
-use model::mrz::{self, CheckResult, DocumentCheck, Scan};
-use model::number::{normalise_number, plate_with_state};
-use model::primary::{Checklist, LANE_HITS};
-use model::screen::Query;
-use model::time::UnixMillis;
-use model::travel_document::{ShownDocument, TravelDocumentKind};
-use model::{check_digit, country, written};
+use model::records::lookout::{DocumentKind, SubjectKind, name_letters, number, text};
+use model::records::travel_document::{ShownDocument, TravelDocumentKind};
+use model::screening::primary::{Checklist, LANE_HITS};
+use model::screening::screen::Query;
 
 use crate::grade::Issued;
 use crate::normalise::piece;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use model::calibration::ListSize;
-use model::lookout::{Action, Lookout, Name, NameKind};
-use model::primary::{Advice, advise};
-use model::screen::THRESHOLD_DEFAULT;
+use model::records::lookout::{Action, Lookout, Name, NameKind};
+use model::screening::calibration::ListSize;
+use model::screening::primary::{Advice, advise};
+use model::screening::screen::THRESHOLD_DEFAULT;
 use proptest::prelude::*;
 use proptest::sample::select;
 

@@ -1,7 +1,7 @@
 //! Further spellings of a name, with the conventions of airlines, passports and shipping documents undone. They are tried
 //! beside the name as written, so a wrong guess loses no match.
 
-use model::limits::NAME_CHARS_MAX;
+use model::base::limits::NAME_CHARS_MAX;
 
 use crate::tables::Tables;
 

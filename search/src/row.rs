@@ -3,8 +3,8 @@
 //! The body has the same bytes in memory and on disk. Raise `files::LAYOUT_VERSION` with any change.
 
 use model::access::labels::Labels;
-use model::date::{BirthDate, PartialDate};
-use model::lookout::{Action, Lookout, NameKind};
+use model::base::date::{BirthDate, PartialDate};
+use model::records::lookout::{Action, Lookout, NameKind};
 
 use crate::copy::{Letters, Print};
 use crate::keys::{self, Key};

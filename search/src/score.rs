@@ -1,5 +1,5 @@
 //! The score of a record for a question: numbers, name, date of birth and nationality, in this order, each adding or taking
-//! hundredths of a bit of evidence; the sum is shown on a scale of which `docs/matching.md` says what it means. It never
+//! hundredths of a bit of evidence; the sum is shown on a scale of which `docs/internals/matching.md` says what it means. It never
 //! saturates, more evidence ranks higher, and a conflict lowers without excluding.
 //!
 //! Pure and in whole numbers. Assumes that `prepared` and `record` were made from `query` and `lookout` with these tables.
@@ -7,9 +7,9 @@
 use std::borrow::Borrow;
 use std::cmp::Reverse;
 
-use model::date::BirthDate;
-use model::lookout::{CountryRole, DocumentState, Lookout, NameKind, SubjectKind};
-use model::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE};
+use model::base::date::BirthDate;
+use model::records::lookout::{CountryRole, DocumentState, Lookout, NameKind, SubjectKind};
+use model::screening::screen::{Evidence, Query, Score, THRESHOLD_COMPLETE};
 
 use crate::align::{Alignment, JOINED, Known, Met, align_with};
 use crate::birth;
@@ -148,7 +148,7 @@ pub struct Copied {
 
 /// Evidence in hundredths of a bit, and the score in millionths that it is shown as; straight lines between. Up to 0.97 it is
 /// about the share of true pairs among the best hits of as many listed as unlisted people, on a list of 9,000, by name alone
-/// as with dates (`docs/matching.md`, `bench/matching/train/scale.py`).
+/// as with dates (`docs/internals/matching.md`, `bench/matching/train/scale.py`).
 const SCALE: [(i32, u32); 17] = [
     (NOTHING, 0),
     (-100, 50_000),
@@ -519,7 +519,7 @@ fn birth_date(asked: BirthDate, found: BirthDate, verdict: birth::Verdict, most:
 fn nationality(asked: &[(String, u32)], lookout: &Lookout, tally: &mut Tally) {
     let Some((first, _)) = asked.first() else { return };
     let (owned, other): (Vec<_>, Vec<_>) = lookout.countries.iter().partition(|country| is_nationality(country.role));
-    let shared = |countries: &[&model::lookout::Country]| {
+    let shared = |countries: &[&model::records::lookout::Country]| {
         let mut codes = asked.iter().map(|(text, _)| (text, country(text)));
         codes.find(|(_, code)| countries.iter().any(|held| country(&held.code) == *code))
     };
@@ -546,7 +546,7 @@ pub(crate) fn country_key(text: &str) -> u32 {
 
 /// Alpha-3 where a table knows the country, else the text as written.
 fn country(text: &str) -> String {
-    model::country::code_of(text).map_or_else(|| text.trim().to_uppercase(), str::to_string)
+    model::identity::country::code_of(text).map_or_else(|| text.trim().to_uppercase(), str::to_string)
 }
 
 #[cfg(test)]

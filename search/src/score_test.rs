@@ -1,9 +1,9 @@
 //! Scores of realistic pairs: who must be a hit at the default threshold, who must not, and what ranks above what.
 
-use model::date::BirthDate;
-use model::lookout::{Action, Country, Document, DocumentKind, Name, SubjectKind};
-use model::number::NumberKind;
-use model::screen::THRESHOLD_DEFAULT;
+use model::base::date::BirthDate;
+use model::identity::number::NumberKind;
+use model::records::lookout::{Action, Country, Document, DocumentKind, Name, SubjectKind};
+use model::screening::screen::THRESHOLD_DEFAULT;
 use proptest::prelude::*;
 
 use super::*;
@@ -278,7 +278,7 @@ fn more_evidence_ranks_higher_and_nothing_saturates() {
 fn each_hundredth_of_a_bit_is_another_score() {
     assert!((NOTHING..14_000).all(|bits| scaled(bits) < scaled(bits + 1)));
     assert!((14_000..210_000).all(|bits| scaled(bits) <= scaled(bits + 1)));
-    assert!(scaled(i32::MAX) < model::screen::Score::MAX);
+    assert!(scaled(i32::MAX) < model::screening::screen::Score::MAX);
 }
 
 #[test]
@@ -332,7 +332,7 @@ fn asks_number(kind: NumberKind, number: &str) -> Query {
 
 fn with_plate(mut lookout: Lookout, number: &str, jurisdiction: Option<&str>) -> Lookout {
     let jurisdiction = jurisdiction.map(str::to_string);
-    lookout.plates.push(model::lookout::Plate { number: number.into(), jurisdiction });
+    lookout.plates.push(model::records::lookout::Plate { number: number.into(), jurisdiction });
     lookout
 }
 

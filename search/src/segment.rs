@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use rustc_hash::FxHashMap;
 use tantivy::DocId;
 

@@ -1,7 +1,7 @@
 //! The evidence of a hit in one sentence, read in two seconds: numbers first, then the name, the date of birth and the
 //! nationality. Pure: it says what the evidence says and nothing else.
 
-use model::screen::{DOUBT, Evidence, Score, WordHow, WordMet};
+use model::screening::screen::{DOUBT, Evidence, Score, WordHow, WordMet};
 
 /// Characters of a sentence at most.
 pub const SENTENCE_CHARS_MAX: usize = 120;

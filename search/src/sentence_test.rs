@@ -1,8 +1,10 @@
 //! Sentences as officers read them.
 
-use model::date::BirthDate;
-use model::lookout::{Action, Country, CountryRole, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
-use model::screen::Query;
+use model::base::date::BirthDate;
+use model::records::lookout::{
+    Action, Country, CountryRole, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind,
+};
+use model::screening::screen::Query;
 use proptest::prelude::*;
 
 use super::*;

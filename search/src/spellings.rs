@@ -1,7 +1,7 @@
 //! What any name may have been meant as: repaired, in one script, in simplified Chinese, or as the several names that it holds.
 //! Queries and records get the same spellings, beside the name as written.
 
-use model::limits::NAME_CHARS_MAX;
+use model::base::limits::NAME_CHARS_MAX;
 
 use crate::repair;
 use crate::script::{self, Script};

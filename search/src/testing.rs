@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use model::access::grants::Grants;
 use model::access::labels::{Labels, Visibility};
 use model::access::principal::{AgreementScope, ClassId, Principal};
-use model::ids::{AgencyId, UserId};
-use model::record::Dataset;
+use model::base::ids::{AgencyId, UserId};
+use model::records::record::Dataset;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 

@@ -1,12 +1,12 @@
 //! A question that comes with the machine readable zone of a travel document: what the zone says is asked where nothing else
 //! was given, and what contradicts it is asked as given and said.
 
-use model::date::{BirthDate, CIRCA_YEARS, PartialDate};
-use model::error::Warning;
-use model::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
-use model::mrz::Mrz;
-use model::number::{Number, NumberKind};
-use model::screen::{Query, THRESHOLD_DEFAULT};
+use model::base::date::{BirthDate, CIRCA_YEARS, PartialDate};
+use model::base::error::Warning;
+use model::identity::mrz::Mrz;
+use model::identity::number::{Number, NumberKind};
+use model::records::lookout::{Action, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::{Query, THRESHOLD_DEFAULT};
 
 use crate::prepared::{PreparedQuery, PreparedRecord};
 use crate::score::score;
@@ -70,8 +70,8 @@ fn contradicts(given: BirthDate, of_zone: PartialDate) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use model::mrz::read;
-    use model::time::UnixMillis;
+    use model::base::time::UnixMillis;
+    use model::identity::mrz::read;
 
     use super::*;
 

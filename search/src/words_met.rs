@@ -1,8 +1,8 @@
 //! Which word met which, and how, for the hits that are answered: texts are made for these alone, since hundreds of
 //! records are scored for one answer.
 
-use model::lookout::{Lookout, SubjectKind};
-use model::screen::{Evidence, Query, WordHow, WordMet};
+use model::records::lookout::{Lookout, SubjectKind};
+use model::screening::screen::{Evidence, Query, WordHow, WordMet};
 use unicode_normalization::UnicodeNormalization;
 
 use crate::align::{Alignment, Met, carries, first, last, overlap};

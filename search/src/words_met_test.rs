@@ -1,6 +1,6 @@
 //! Words that met, as an officer is told of them.
 
-use model::lookout::{Action, Name, NameKind, SubjectKind};
+use model::records::lookout::{Action, Name, NameKind, SubjectKind};
 use proptest::prelude::*;
 
 use super::*;

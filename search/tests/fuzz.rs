@@ -4,11 +4,11 @@
 
 use std::sync::LazyLock;
 
-use model::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
-use model::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
-use model::mrz;
-use model::screen::{Query, Score, THRESHOLD_COMPLETE};
-use model::time::UnixMillis;
+use model::base::limits::{MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
+use model::base::time::UnixMillis;
+use model::identity::mrz;
+use model::records::lookout::{Action, Document, DocumentKind, Lookout, Name, NameKind, SubjectKind};
+use model::screening::screen::{Query, Score, THRESHOLD_COMPLETE};
 use portcullis_search::normalise::{normalise, readings};
 use portcullis_search::{PreparedQuery, PreparedRecord, Tables, is_candidate, score, travel_document};
 

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use channel::{Files, Secured, Settings};
 use client::{Client, Config, SessionFile, Tcp, v1};
+use model::access::session::banner_digest;
 use model::audit::note::SignerKey;
-use model::ids::to_hex;
-use model::session::banner_digest;
-use model::time::{Clock, UnixMillis};
+use model::base::ids::to_hex;
+use model::base::time::{Clock, UnixMillis};
 
 use crate::system::{SystemClock, SystemEntropy};
 

@@ -1,6 +1,6 @@
 //! Choices that follow from a seed which is printed, so that a run can be had again.
 
-use model::time::Clock;
+use model::base::time::Clock;
 
 use crate::system::SystemClock;
 

@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::Read;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use model::time::{Clock, Entropy, UnixMillis};
+use model::base::time::{Clock, Entropy, UnixMillis};
 
 /// The wall clock.
 pub struct SystemClock;

@@ -4,8 +4,8 @@ use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
 use client::{Client, v1};
-use model::ids::{GroupId, RecordId};
-use model::slots::SlotMap;
+use model::base::ids::{GroupId, RecordId};
+use model::cluster::slots::SlotMap;
 use serde::Serialize;
 use tokio::task::JoinSet;
 

@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use client::{Client, v1};
 use generator::border::{Border, BorderConfig, Crossing, Traveller};
-use model::mrz;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
+use model::identity::mrz;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use tokio::task::JoinSet;

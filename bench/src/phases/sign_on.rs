@@ -11,8 +11,8 @@ use std::time::{Duration, Instant};
 
 use client::v1::Factors;
 use hdrhistogram::Histogram;
-use model::ids::to_hex;
-use model::session::banner_digest;
+use model::access::session::banner_digest;
+use model::base::ids::to_hex;
 use serde::Serialize;
 use tokio::task::JoinSet;
 

@@ -1,6 +1,6 @@
 //! Disks that are emptied, or replaced by an older copy. The node must find that out; operators then replace it.
 
-use model::ids::{GroupId, NodeId};
+use model::base::ids::{GroupId, NodeId};
 use raft::storage::memory::MemoryEngine;
 
 use super::{Driver, Meant, Sim};

@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use model::ids::{GroupId, UserId};
-use model::level::Level;
-use model::outbox::Destination;
-use model::time::UnixMillis;
+use model::base::ids::{GroupId, UserId};
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
+use model::cluster::outbox::Destination;
 
 use super::{Driver, Meant, Sim, name};
 use crate::brink::Kill;

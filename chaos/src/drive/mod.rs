@@ -14,8 +14,8 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, UNIX_EPOCH};
 
-use model::ids::GroupId;
-use model::level::Level;
+use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use raft::storage::memory::MemoryEngine;
 
 use crate::clock::{DAY_MS, EPOCH_MS, SeededEntropy, WallClock};
@@ -112,7 +112,7 @@ pub struct Run {
 #[derive(Debug, Clone)]
 pub struct Stand {
     pub node: u64,
-    pub group: model::ids::GroupId,
+    pub group: model::base::ids::GroupId,
     pub status: raft::group::Status,
     pub outbox: usize,
     /// What its state holds.
@@ -226,7 +226,7 @@ struct Driver {
     bridged: Vec<Steady>,
     watch: Vec<WatchSample>,
     /// Messages that were in an outbox, to be delivered again.
-    posted: Vec<model::outbox::Posted>,
+    posted: Vec<model::cluster::outbox::Posted>,
     next_node: u64,
     /// How far every clock is behind until the night, if there is one.
     early_ms: i64,

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use model::storage::tables::WATCH_MARKS;
 use raft::groups::Groups;
 

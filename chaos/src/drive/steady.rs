@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use model::audit::groups::FIRST;
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use raft::group::Group;
 
 use super::{Driver, Meant, name};

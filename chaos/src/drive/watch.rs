@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::slots::SlotSet;
+use model::cluster::slots::SlotSet;
 
 use super::{Driver, Steady};
 

@@ -8,8 +8,8 @@ use model::audit::leaf::StoredLeaf;
 use model::audit::merkle::{Frontier, Hash, check_consistency, empty_root};
 use model::audit::sequences::Sequences;
 use model::audit::shard::{YearEnd, year_of};
-use model::ids::GroupId;
-use model::time::UnixMillis;
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
 
 use super::{Case, Findings};
 use crate::history::{Answer, Call};

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 
 use client::{ClientError, v1};
 use model::access::denial::Denial;
+use model::base::time::UnixMillis;
 use model::command::people::shown::BUDGET_SPENT;
-use model::time::UnixMillis;
 
 use super::powers::{Moment, function_of};
 use super::{Case, Findings};

@@ -4,15 +4,15 @@ use super::{Case, Findings};
 
 /// Metrics of queues, with the bound of each. (An outbox is no queue that could refuse: what stands in it was committed.)
 const BOUNDS: [(&str, f64); 13] = [
-    ("portcullis_admission_waiting", model::limits::ADMISSION_QUEUE_MAX as f64),
-    ("portcullis_audit_queue", model::limits::AUDIT_QUEUE_MAX as f64),
-    ("portcullis_island_queue", model::limits::AUDIT_QUEUE_MAX as f64),
-    ("portcullis_excess_waiting", model::limits::EXCESS_PAUSED_MAX as f64),
-    ("portcullis_denials_queue", model::limits::DENIALS_QUEUE_MAX as f64),
+    ("portcullis_admission_waiting", model::base::limits::ADMISSION_QUEUE_MAX as f64),
+    ("portcullis_audit_queue", model::base::limits::AUDIT_QUEUE_MAX as f64),
+    ("portcullis_island_queue", model::base::limits::AUDIT_QUEUE_MAX as f64),
+    ("portcullis_excess_waiting", model::base::limits::EXCESS_PAUSED_MAX as f64),
+    ("portcullis_denials_queue", model::base::limits::DENIALS_QUEUE_MAX as f64),
     // The queue, and what was taken from it at once.
-    ("portcullis_looks_back_waiting", 2.0 * model::limits::NOTICES_QUEUE_MAX as f64),
-    ("portcullis_seen_queue", model::limits::SEEN_QUEUE_MAX as f64),
-    ("portcullis_shown_queue", model::limits::SHOWN_QUEUE_MAX as f64),
+    ("portcullis_looks_back_waiting", 2.0 * model::base::limits::NOTICES_QUEUE_MAX as f64),
+    ("portcullis_seen_queue", model::base::limits::SEEN_QUEUE_MAX as f64),
+    ("portcullis_shown_queue", model::base::limits::SHOWN_QUEUE_MAX as f64),
     ("portcullis_group_proposals", raft::group::PROPOSALS_MAX as f64),
     ("portcullis_group_reads", raft::group::BARRIERS_MAX as f64),
     ("portcullis_log_sync_queue", raft::FLUSH_QUEUE_MAX as f64),

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use model::records::case::{CaseFile, LogEntry};
 
 use super::{Case, Findings};

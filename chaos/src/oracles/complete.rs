@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use client::v1;
-use model::crossing::Crossing;
-use model::limits::CROSSINGS_AT_THE_LANE_MAX;
-use model::record::RecordKind;
+use model::base::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::records::crossing::Crossing;
+use model::records::record::RecordKind;
 
 use super::available::steady_time;
 use super::dated::BLIND_MS;

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::RecordId;
-use model::record::RecordKind;
+use model::base::ids::RecordId;
 use model::records::case::{Case as Body, CaseState, Details};
 use model::records::correction::Corrected;
+use model::records::record::RecordKind;
 
 use super::{Case, Findings};
 use crate::history::{Answer, Call};

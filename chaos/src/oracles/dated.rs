@@ -3,8 +3,8 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::{GroupId, RecordId};
-use model::time::UnixMillis;
+use model::base::ids::{GroupId, RecordId};
+use model::base::time::UnixMillis;
 
 use super::{Case, Findings};
 use crate::fault::Kind;

@@ -3,11 +3,11 @@
 //! it. The first day of unapproved lookouts and additions that were made before a night ([`Kind::Night`]) ends
 //! among the faults; in other worlds no deadline passes.
 
-use model::ids::RecordId;
-use model::life::{Place, Stage};
-use model::limits::CLOCK_AHEAD_MAX_MS;
-use model::record::StoredRecord;
-use model::time::UnixMillis;
+use model::base::ids::RecordId;
+use model::base::limits::CLOCK_AHEAD_MAX_MS;
+use model::base::time::UnixMillis;
+use model::records::life::{Place, Stage};
+use model::records::record::StoredRecord;
 
 use super::available::SKEW_MS;
 use super::{Case, Findings};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 
 use super::{Case, Findings};
 use crate::drive::Stand;

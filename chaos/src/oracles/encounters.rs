@@ -6,12 +6,12 @@ use std::collections::BTreeMap;
 
 use client::v1;
 use model::audit::event::EventKind;
-use model::crossing::Crossing;
-use model::ids::{RecordId, RequestId};
-use model::island::carries_decision;
-use model::record::{RecordHeader, RecordKind};
+use model::base::ids::{RecordId, RequestId};
+use model::cluster::island::carries_decision;
 use model::records::case::Case as Body;
 use model::records::case::secondary::LANE;
+use model::records::crossing::Crossing;
+use model::records::record::{RecordHeader, RecordKind};
 
 use super::{Case, Findings};
 use crate::history::{Answer, Call};

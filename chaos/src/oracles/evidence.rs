@@ -6,9 +6,9 @@ use client::v1;
 use model::audit::event::EventPayload;
 use model::audit::leaf::{Leaf, receipt_of};
 use model::audit::merkle::Hash;
-use model::ids::{GroupId, from_hex};
-use model::island::carries_decision;
-use model::seal::{Keyring, Scope};
+use model::base::ids::{GroupId, from_hex};
+use model::cluster::island::carries_decision;
+use model::keys::seal::{Keyring, Scope};
 use prost::Message;
 use sha2::{Digest, Sha256};
 

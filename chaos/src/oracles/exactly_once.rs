@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{RecordId, RequestId};
-use model::record::RecordState;
-use model::seal::Scope;
+use model::base::ids::{RecordId, RequestId};
+use model::keys::seal::Scope;
+use model::records::record::RecordState;
 
 use super::{Case, Findings};
 use crate::history::{Answer, Call};

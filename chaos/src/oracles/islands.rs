@@ -4,9 +4,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{GroupId, Purpose, RecordId};
-use model::record::RecordState;
-use model::screen::Score;
+use model::base::ids::{GroupId, Purpose, RecordId};
+use model::records::record::RecordState;
+use model::screening::screen::Score;
 use search::{PreparedQuery, PreparedRecord, Scorer};
 
 use super::deadlines::is_on_primary;

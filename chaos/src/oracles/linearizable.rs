@@ -4,8 +4,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::RecordId;
-use model::record::AccessLevel;
+use model::base::ids::RecordId;
+use model::records::record::AccessLevel;
 
 use super::deadlines::is_expiry;
 use super::{Case, Findings};

@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::{GroupId, RecordId};
-use model::link::Link;
-use model::record::{RecordKind, RecordState};
+use model::base::ids::{GroupId, RecordId};
+use model::records::link::Link;
+use model::records::record::{RecordKind, RecordState};
 
 use super::{Case, Findings};
 use crate::sight::SeenVersion;

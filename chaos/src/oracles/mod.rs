@@ -43,11 +43,11 @@ mod withdrawn;
 
 use std::collections::BTreeMap;
 
-use model::codec::{self, Stored};
-use model::ids::RecordId;
-use model::lookout::Lookout;
-use model::record::StoredRecord;
-use model::seal::{Keyring, Scope};
+use model::base::codec::{self, Stored};
+use model::base::ids::RecordId;
+use model::keys::seal::{Keyring, Scope};
+use model::records::lookout::Lookout;
+use model::records::record::StoredRecord;
 
 use crate::drive::{Run, Stand};
 use crate::history::Operation;

@@ -3,7 +3,7 @@
 //! made later.
 
 use client::v1;
-use model::island::DEFERRED;
+use model::cluster::island::DEFERRED;
 
 use super::complete::known_before_ms;
 use super::evidence::Event;

@@ -9,12 +9,12 @@ use client::v1;
 use model::access::function::Function;
 use model::access::grants::visible;
 use model::access::labels::Labels;
-use model::date::BirthDate;
-use model::ids::{GroupId, Purpose, RecordId, SourceList};
-use model::lookout::{Action, DocumentState, Lookout};
-use model::policy::{Policies, Weighing};
-use model::record::RecordState;
-use model::screen::{Query, Score, THRESHOLD_DEFAULT};
+use model::base::date::BirthDate;
+use model::base::ids::{GroupId, Purpose, RecordId, SourceList};
+use model::records::lookout::{Action, DocumentState, Lookout};
+use model::records::record::RecordState;
+use model::screening::policy::{Policies, Weighing};
+use model::screening::screen::{Query, Score, THRESHOLD_DEFAULT};
 use prost::Message;
 use search::grade::{Grade, Grader, Issued};
 use search::{PreparedQuery, PreparedRecord, Scorer, Tables};
@@ -68,8 +68,9 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             found.push((0, format!("version {number} of {id} does not open")));
         }
         let scored = lookout.map(|it| Lookout { remarks: Default::default(), action: Action::Refer, ..it.clone() });
-        let at =
-            scored.and_then(|it| model::codec::encode(&it).ok()).map_or(at, |key| *places.entry(key).or_insert(at));
+        let at = scored
+            .and_then(|it| model::base::codec::encode(&it).ok())
+            .map_or(at, |key| *places.entry(key).or_insert(at));
         let in_force = seen.record.header.state == RecordState::Active;
         let content = lookout.filter(|_| in_force).map(|lookout| {
             let prepared = PreparedRecord::new(lookout, &tables);

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::{EventHeader, EventKind, Verdict};
 use model::audit::groups::{FIRST, told};
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 
 use super::evidence::{Held, fits};
 use super::{Case, Findings};

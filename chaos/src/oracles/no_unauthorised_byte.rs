@@ -9,11 +9,11 @@ use client::v1;
 use model::access::denial::Denial;
 use model::access::grants::{Grants, visible};
 use model::access::labels::Labels;
-use model::ids::{GroupId, RecordId, UserId};
-use model::limits::DECISION_VALID_MS;
-use model::number::NumberKind;
-use model::people::floor::asked_of;
-use model::record::{AccessLevel, RecordState};
+use model::access::people::floor::asked_of;
+use model::base::ids::{GroupId, RecordId, UserId};
+use model::base::limits::DECISION_VALID_MS;
+use model::identity::number::NumberKind;
+use model::records::record::{AccessLevel, RecordState};
 use raft::storage::keys;
 
 use super::powers::{decided_at, function_of, sights};
@@ -127,8 +127,9 @@ fn is_minimal(hit: &v1::Hit) -> bool {
     let bare = hit.source.is_empty() && hit.source_ref.is_empty() && hit.reason.is_empty();
     let mark = hit.overridden.as_ref().is_none_or(|mark| mark.reason.is_empty() && mark.recorded_by.is_empty());
     // Why a match is only possible is a fixed text, without a value of the record.
-    let is_doubt =
-        |part: &v1::Evidence| part.field == model::screen::DOUBT && part.found.is_empty() && part.words.is_empty();
+    let is_doubt = |part: &v1::Evidence| {
+        part.field == model::screening::screen::DOUBT && part.found.is_empty() && part.words.is_empty()
+    };
     bare && mark && hit.explanation.iter().all(|part| shown(&part.field) || is_doubt(part))
 }
 

@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::EventKind;
-use model::ids::{GroupId, RecordId, UserId};
-use model::life::{Mailbox, Notice, NoticeKind};
+use model::base::ids::{GroupId, RecordId, UserId};
+use model::records::life::{Mailbox, Notice, NoticeKind};
 
 use super::evidence::Event;
 use super::{Case, Findings};

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 
 use super::{Case, Findings};
 

@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 
 use client::v1;
-use model::codec;
-use model::ids::{OverrideId, RecordId};
-use model::lookout::Lookout;
-use model::overrides::Override;
-use model::screen::Query;
-use model::seal::Scope;
-use model::time::UnixMillis;
+use model::base::codec;
+use model::base::ids::{OverrideId, RecordId};
+use model::base::time::UnixMillis;
+use model::keys::seal::Scope;
+use model::records::lookout::Lookout;
+use model::screening::overrides::Override;
+use model::screening::screen::Query;
 
 use super::evidence::Event;
 use super::no_missed_lookout::query;

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::GroupId;
-use model::record::RecordKind;
-use model::travel_document::{DocumentStatus, TravelDocument};
+use model::base::ids::GroupId;
+use model::records::record::RecordKind;
+use model::records::travel_document::{DocumentStatus, TravelDocument};
 
 use super::{Case, Findings};
 use crate::drive::Stand;

@@ -10,16 +10,16 @@ use std::rc::Rc;
 
 use model::access::function::Function;
 use model::access::grants::Grants;
+use model::access::people::principal::{grants_by, principal};
+use model::access::people::{Agency, Agreement, Memorandum, Profile, Role};
 use model::access::policy_bundle::PolicyBundle;
 use model::access::principal::Principal;
+use model::access::session::Session;
 use model::access::standing::{function_denials, standing_denials};
-use model::codec;
-use model::ids::{AgencyId, UserId};
-use model::limits::DECISION_VALID_MS;
-use model::people::principal::{grants_by, principal};
-use model::people::{Agency, Agreement, Memorandum, Profile, Role};
-use model::session::Session;
-use model::time::UnixMillis;
+use model::base::codec;
+use model::base::ids::{AgencyId, UserId};
+use model::base::limits::DECISION_VALID_MS;
+use model::base::time::UnixMillis;
 use raft::machine::State;
 use raft::storage::{self, Reader, Visit};
 

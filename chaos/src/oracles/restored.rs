@@ -6,10 +6,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use model::backup::{Plan, Wish};
-use model::ids::{GroupId, NodeId, SlotId};
-use model::outbox::{Destination, Lane};
-use model::scale::Holdings;
+use model::base::ids::{GroupId, NodeId, SlotId};
+use model::cluster::backup::{Plan, Wish};
+use model::cluster::outbox::{Destination, Lane};
+use model::cluster::scale::Holdings;
 use node::backup::{Archive, BackupError, Found, Picks, pick, rehearse};
 use raft::restore::{RestoreError, Restoring};
 use raft::storage::memory::MemoryEngine;
@@ -171,8 +171,9 @@ pub(super) fn has_all_records(case: &Case<'_>, restored: &Restoring, plan: &Plan
 
 fn lanes_go_on(restored: &Restoring) -> Judged {
     let holdings = holdings(restored)?;
-    let owner =
-        |slot: SlotId| if slot.0 < model::limits::SLOTS { holdings.taker(slot) } else { Some(GroupId::Directory) };
+    let owner = |slot: SlotId| {
+        if slot.0 < model::base::limits::SLOTS { holdings.taker(slot) } else { Some(GroupId::Directory) }
+    };
     let receiver = |lane: Lane| match lane.to {
         Destination::Group(group) => Some(group),
         Destination::Slot(slot) => owner(slot),

@@ -8,8 +8,8 @@ use std::rc::Rc;
 use client::v1;
 use model::access::function::Function;
 use model::access::grants::Grants;
-use model::ids::GroupId;
-use model::time::UnixMillis;
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
 use prost::Message;
 
 use super::deadlines::until;

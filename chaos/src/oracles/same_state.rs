@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 
 use super::{Case, Findings};
 use crate::drive::Stand;
@@ -22,7 +22,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             found.push((end, format!("{group}: {committed} entries were committed, {} are left", most.status.applied)));
         }
         for stand in &stands {
-            let member = most.status.addresses.contains_key(&model::ids::NodeId(stand.node));
+            let member = most.status.addresses.contains_key(&model::base::ids::NodeId(stand.node));
             if member && stand.status.applied < most.status.applied {
                 let what = format!(
                     "{group}: node {} has applied {} of {} entries long after everything was well",

@@ -4,10 +4,10 @@
 //! a root key that the directory calls needed no more: whoever reads that may destroy it.
 
 use model::audit::leaf::{Leaf, StoredLeaf};
-use model::data_key::Bucket;
-use model::root_key::ROOT_KEY_FIRST;
-use model::seal::Scope;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
+use model::keys::data_key::Bucket;
+use model::keys::root_key::ROOT_KEY_FIRST;
+use model::keys::seal::Scope;
 
 use super::available::SKEW_MS;
 use super::{Case, Findings};

@@ -4,7 +4,7 @@
 use std::cmp::Reverse;
 
 use client::v1;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 
 /// Actions and document reports that refer a traveller, most severe first.
 const REFERRING: [&str; 10] = [

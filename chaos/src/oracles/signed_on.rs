@@ -4,16 +4,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use model::access::people::credential::failures_max;
+use model::access::people::{Credential, LogOnFault, Party};
 use model::access::principal::Category;
+use model::access::session::{LogOnPath, Session};
 use model::audit::event::{EventHeader, EventKind, Verdict};
-use model::codec;
-use model::error::RefusalCode;
-use model::ids::UserId;
-use model::people::credential::failures_max;
-use model::people::{Credential, LogOnFault, Party};
-use model::session::{LogOnPath, Session};
-use model::time::UnixMillis;
-use model::totp::{WINDOW_STEPS, step_of};
+use model::base::codec;
+use model::base::error::RefusalCode;
+use model::base::ids::UserId;
+use model::base::time::UnixMillis;
+use model::crypto::totp::{WINDOW_STEPS, step_of};
 
 use super::available::{SKEW_MS, steady_time};
 use super::{Case, Findings};

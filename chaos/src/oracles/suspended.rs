@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 
 use model::access::denial::Denial;
+use model::access::people::scores::SHORT_SCORE;
 use model::audit::event::Verdict;
-use model::people::scores::SHORT_SCORE;
 
 use super::{Case, Findings};
 
@@ -34,7 +34,7 @@ pub(super) fn judge(case: &Case<'_>) -> Findings {
             *first = event.applied_ms.min(*first);
         }
     }
-    let needed = SHORT_SCORE.div_ceil(u32::from(model::people::scores::DenialKind::Function.weight())) as usize;
+    let needed = SHORT_SCORE.div_ceil(u32::from(model::access::people::scores::DenialKind::Function.weight())) as usize;
     for (user, events) in refused {
         let mut times: Vec<u64> = events.into_values().collect();
         times.sort_unstable();

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::RecordId;
-use model::life::Stage;
-use model::lookout::Lookout;
+use model::base::ids::RecordId;
+use model::records::life::Stage;
+use model::records::lookout::Lookout;
 
 use super::deadlines::is_on_primary;
 use super::{Case, Findings};

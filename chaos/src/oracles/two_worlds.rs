@@ -13,10 +13,10 @@ use client::v1;
 use model::access::function::Function;
 use model::access::grants::{Grants, visible};
 use model::access::labels::Labels;
-use model::ids::{GroupId, OverrideId, Purpose, RecordId};
-use model::policy::Policies;
-use model::record::{RecordState, StoredRecord};
-use model::time::UnixMillis;
+use model::base::ids::{GroupId, OverrideId, Purpose, RecordId};
+use model::base::time::UnixMillis;
+use model::records::record::{RecordState, StoredRecord};
+use model::screening::policy::Policies;
 use node::other_world::{Asked, Given, OtherWorld};
 use prost::Message;
 
@@ -118,7 +118,7 @@ impl<'a> Worlds<'a> {
         let given = self.given(&event.positions(), grants, is_at_the_lane(operation));
         // At a lane hidden lookouts take places too; NoMissedLookout judges which hits a shortened list keeps.
         let displaced = is_at_the_lane(operation) && (answer.more_hits || answer.more_possible);
-        let limit = if displaced { model::limits::HITS_MAX as u32 } else { message.limit };
+        let limit = if displaced { model::base::limits::HITS_MAX as u32 } else { message.limit };
         let request = &v1::ScreenRequest { limit, ..message.clone() };
         let asked = Asked { request, at, purpose, policies, partial: answer.partial };
         let mut expected = match self.other.screen(&given, asked) {

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 
 use client::v1;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 
 use super::{Case, Findings};
 use crate::drive::{WATCH_SAMPLE_MS, WatchSample};

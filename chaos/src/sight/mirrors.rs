@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::codec;
-use model::ids::GroupId;
-use model::record::{RecordKind, StoredRecord};
+use model::base::codec;
+use model::base::ids::GroupId;
+use model::records::record::{RecordKind, StoredRecord};
 use model::storage::tables::RECORDS;
 use model::storage::watch;
 use raft::Position;

@@ -10,12 +10,12 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hasher};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use model::codec;
-use model::data_key::DataKey;
-use model::feed::Change;
-use model::ids::{GroupId, RecordId};
-use model::root_register::RootRegister;
-use model::time::UnixMillis;
+use model::base::codec;
+use model::base::ids::{GroupId, RecordId};
+use model::base::time::UnixMillis;
+use model::keys::data_key::DataKey;
+use model::keys::root_register::RootRegister;
+use model::records::feed::Change;
 use raft::storage::memory::Which;
 use raft::storage::{Batch, Op, Reader, keys};
 use raft::{Position, StoredEntry, StoredPayload, StoredVote};

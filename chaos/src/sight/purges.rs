@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 use model::storage::tables::{HISTORY, LEGAL_HOLDS, TOMBSTONES};
 use model::storage::{HistoryRow, after_prefix};
 use raft::storage::{Reader, Result};
@@ -39,7 +39,7 @@ impl Seen {
             !self.purges.is_empty()
         })?;
         state.scan(HISTORY.tag, &after_prefix(HISTORY.tag), &mut |key, value| {
-            let copies = model::codec::decode::<HistoryRow>(value).into_iter().flat_map(|row| row.crossings);
+            let copies = model::base::codec::decode::<HistoryRow>(value).into_iter().flat_map(|row| row.crossings);
             remains.extend(copies.map(|it| (it.header.id, key[0])).filter(|(id, _)| self.purges.contains_key(id)));
             true
         })?;

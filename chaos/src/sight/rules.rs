@@ -3,14 +3,14 @@
 use std::collections::BTreeMap;
 
 use model::audit::leaf::StoredLeaf;
-use model::codec;
-use model::envelope::Envelope;
-use model::ids::{GroupId, RecordId};
-use model::overrides::StoredOverride;
-use model::policy::Policies;
-use model::record::{RecordKind, StoredRecord};
-use model::scale::Held;
-use model::slot_move::Claim;
+use model::base::codec;
+use model::base::ids::{GroupId, RecordId};
+use model::cluster::scale::Held;
+use model::cluster::slot_move::Claim;
+use model::command::envelope::Envelope;
+use model::records::record::{RecordKind, StoredRecord};
+use model::screening::overrides::StoredOverride;
+use model::screening::policy::Policies;
 use raft::storage::{Batch, Op, keys};
 use raft::{Position, StoredEntry, StoredPayload};
 

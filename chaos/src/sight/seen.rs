@@ -4,14 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::leaf::StoredLeaf;
 use model::audit::merkle::Hash;
-use model::data_key::DataKey;
-use model::envelope::{Caller, Decision};
-use model::ids::{GroupId, OverrideId, RecordId, SlotId};
-use model::overrides::StoredOverride;
-use model::policy::Policies;
-use model::record::StoredRecord;
-use model::root_register::RootRegister;
-use model::time::UnixMillis;
+use model::base::ids::{GroupId, OverrideId, RecordId, SlotId};
+use model::base::time::UnixMillis;
+use model::command::envelope::{Caller, Decision};
+use model::keys::data_key::DataKey;
+use model::keys::root_register::RootRegister;
+use model::records::record::StoredRecord;
+use model::screening::overrides::StoredOverride;
+use model::screening::policy::Policies;
 use raft::StoredVote;
 use raft::storage::memory::Which;
 

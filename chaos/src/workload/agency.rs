@@ -2,7 +2,7 @@
 //! what they were told. A removal takes two of them. Of some lookouts they wish to hear when they come up.
 
 use client::{ClientError, ErrorKind, v1};
-use model::ids::{RecordId, RequestId};
+use model::base::ids::{RecordId, RequestId};
 
 use super::{CALL_DEADLINE, Desk, Known, links};
 use crate::history::{Answer, Call};

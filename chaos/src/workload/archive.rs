@@ -1,8 +1,8 @@
 //! Old crossings for the retention workload. Their due dates are written out, so they do not depend on the product's rules.
 
 use client::v1;
-use model::ids::RecordId;
-use model::record::RecordHeader;
+use model::base::ids::RecordId;
+use model::records::record::RecordHeader;
 
 use crate::people;
 

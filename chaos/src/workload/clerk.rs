@@ -5,8 +5,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use client::{Client, ClientError, InMemory, SessionStore, v1};
-use model::people::Ceremony;
-use model::totp::{CodeDigest, CodeSecret, WINDOW_STEPS, step_of};
+use model::access::people::Ceremony;
+use model::crypto::totp::{CodeDigest, CodeSecret, WINDOW_STEPS, step_of};
 use v1::change_user_request::Change;
 use v1::set_password_request::By;
 

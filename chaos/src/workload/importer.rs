@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 
 use client::{ClientError, v1};
-use model::ids::to_hex;
+use model::base::ids::to_hex;
 
 use super::{Desk, SOURCE};
 use crate::history::{Answer, Call};

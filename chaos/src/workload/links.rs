@@ -2,7 +2,7 @@
 //! look along links.
 
 use client::v1;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 
 use super::Desk;
 use super::agency::deadline;

@@ -30,9 +30,9 @@ use std::time::Duration;
 
 use client::{Client, ClientError, Config, Network, SessionStore, convert, v1};
 use generator::{Subject, Traveller};
-use model::ids::RecordId;
-use model::lookout::Action;
-use model::time::{Clock, Entropy};
+use model::base::ids::RecordId;
+use model::base::time::{Clock, Entropy};
+use model::records::lookout::Action;
 
 use crate::history::{Answer, Call, History};
 use crate::host;

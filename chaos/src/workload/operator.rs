@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use client::{Client, ClientError, v1};
 use futures_util::future::join_all;
-use model::ids::GroupId;
-use model::level::Level;
-use model::limits::DECISION_VALID_MS;
+use model::base::ids::GroupId;
+use model::base::limits::DECISION_VALID_MS;
+use model::cluster::level::Level;
 
 use super::{Means, Office, client_of};
 use crate::event;

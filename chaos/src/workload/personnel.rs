@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use client::{Client, ClientError, v1};
 use model::access::function::Function;
-use model::ids::RequestId;
-use model::time::UnixMillis;
+use model::base::ids::RequestId;
+use model::base::time::UnixMillis;
 use v1::change_user_request::Change;
 
 use super::{CALL_DEADLINE, Desk, Means, Role, client_of, liaison};

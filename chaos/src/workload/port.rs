@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use client::{Client, v1};
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 
 use super::{Desk, lane, officer};
 use crate::clock::EPOCH_MS;

@@ -27,7 +27,7 @@ pub(super) async fn work(mut desk: Desk) {
                 // Some are of nothing that there is.
                 let id = id
                     .filter(|_| desk.rng.percent(70))
-                    .unwrap_or_else(|| model::ids::RecordId([desk.rng.below(250) as u8; 16]));
+                    .unwrap_or_else(|| model::base::ids::RecordId([desk.rng.below(250) as u8; 16]));
                 if desk.rng.percent(60) {
                     get(&desk, &desk.client, id.to_string()).await
                 } else {

@@ -2,8 +2,8 @@
 //! namesake does. Nobody on the list has a document of theirs.
 
 use client::v1;
-use model::ids::RecordId;
-use model::time::UnixMillis;
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
 
 use super::{CALL_DEADLINE, Desk, Known};
 use crate::history::{Answer, Call};

@@ -7,10 +7,10 @@ use model::audit::merkle::{Frontier, Hash, empty_root, leaf_hash};
 use model::audit::repeats::{Answer, Repeat, Repeats};
 use model::audit::sequences::{self, Sequences};
 use model::audit::shard::{Shard, YearEnd, year_of};
-use model::codec;
-use model::data_key::may_be_destroyed;
-use model::seal::Sealed;
-use model::time::UnixMillis;
+use model::base::codec;
+use model::base::time::UnixMillis;
+use model::keys::data_key::may_be_destroyed;
+use model::keys::seal::Sealed;
 use sha2::{Digest, Sha256};
 
 /// A leaf as it is stored and exported.
@@ -194,11 +194,11 @@ pub(crate) mod testing {
     use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
     use model::audit::leaf::{Numbers, StoredLeaf};
     use model::audit::shard::Shard;
-    use model::codec;
-    use model::envelope::Caller;
-    use model::ids::{AgencyId, NodeId, PortId, Purpose, RequestId, UserId};
-    use model::seal::{Keyring, Scope};
-    use model::time::UnixMillis;
+    use model::base::codec;
+    use model::base::ids::{AgencyId, NodeId, PortId, Purpose, RequestId, UserId};
+    use model::base::time::UnixMillis;
+    use model::command::envelope::Caller;
+    use model::keys::seal::{Keyring, Scope};
 
     /// A log of so many leaves.
     pub fn log(size: u64) -> Vec<RawLeaf> {

@@ -21,7 +21,7 @@ use model::audit::merkle::Hash;
 use model::audit::note::Note;
 use model::audit::shard::split;
 use model::audit::tiles::{self, Kind, TILE_WIDTH, Tile, TileBuilder};
-use model::time::Clock;
+use model::base::time::Clock;
 
 use super::chain::{Chain, RawLeaf};
 use super::hex;
@@ -365,7 +365,7 @@ mod tests {
     use crate::audit::chain::testing::{log, year};
     use model::audit::note::{SignatureKind, SignerKey};
     use model::audit::shard::{Shard, YearEnd, named};
-    use model::time::UnixMillis;
+    use model::base::time::UnixMillis;
 
     fn note(chain: &Chain) -> String {
         let key = SignerKey::new("log", SignatureKind::Log, &[1; 32]).expect("named");

@@ -18,7 +18,7 @@ use model::audit::note::Note;
 use model::audit::proof::Proof;
 use model::audit::shard::split;
 use model::audit::trust::{Believed, Trust};
-use model::time::Clock;
+use model::base::time::Clock;
 use serde::{Deserialize, Serialize};
 
 use super::chain::{RawLeaf, check_leaf};

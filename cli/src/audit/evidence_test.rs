@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use model::audit::merkle::{Frontier, inclusion_proof};
 use model::audit::note::{SignatureKind, SignerKey};
 use model::audit::shard::{Shard, YearEnd, named};
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 
 use super::*;
 use crate::audit::chain::testing::{log, year};

@@ -47,7 +47,7 @@ pub trait Listing: Serialize + DeserializeOwned {
 
 /// The content of the digest file.
 pub fn digest_line(bytes: &[u8]) -> String {
-    format!("{}  {MANIFEST}\n", model::ids::to_hex(&Sha256::digest(bytes)))
+    format!("{}  {MANIFEST}\n", model::base::ids::to_hex(&Sha256::digest(bytes)))
 }
 
 /// The content of an export.
@@ -83,7 +83,7 @@ pub struct ExportedFile {
 impl ExportedFile {
     /// A file of this content.
     pub fn new(name: &str, content: &[u8]) -> Self {
-        let sha256 = model::ids::to_hex(&Sha256::digest(content));
+        let sha256 = model::base::ids::to_hex(&Sha256::digest(content));
         Self { name: name.to_string(), bytes: content.len() as u64, sha256 }
     }
 }

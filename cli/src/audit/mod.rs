@@ -13,10 +13,10 @@ mod tamper_test;
 
 /// Shows a hash.
 pub fn hex(hash: &model::audit::merkle::Hash) -> String {
-    model::ids::to_hex(hash)
+    model::base::ids::to_hex(hash)
 }
 
 /// Reads a hash.
 pub fn hash(text: &str) -> Option<model::audit::merkle::Hash> {
-    model::ids::from_hex(text)?.try_into().ok()
+    model::base::ids::from_hex(text)?.try_into().ok()
 }

@@ -12,9 +12,9 @@ use model::audit::checkpoint::origin;
 use model::audit::groups::FIRST;
 use model::audit::merkle::Hash;
 use model::audit::shard::split;
-use model::ids::{ClusterId, GroupId};
-use model::limits::RECEIPTS_BYTES_MAX;
-use model::time::UnixMillis;
+use model::base::ids::{ClusterId, GroupId};
+use model::base::limits::RECEIPTS_BYTES_MAX;
+use model::base::time::UnixMillis;
 use serde::{Deserialize, Serialize};
 
 use super::hash;

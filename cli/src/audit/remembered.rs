@@ -7,7 +7,7 @@ use model::audit::checkpoint::Checkpoint as Signed;
 use model::audit::merkle::Hash;
 use model::audit::note::Note;
 use model::audit::shard::{YearEnd, named};
-use model::ids::{Epoch, GroupId};
+use model::base::ids::{Epoch, GroupId};
 use serde::{Deserialize, Serialize};
 
 use super::chain::Chain;
@@ -171,9 +171,9 @@ mod tests {
     fn a_kept_checkpoint_is_of_its_log_in_any_epoch() {
         use model::audit::note::{SignatureKind, SignerKey};
         let (cluster, key) =
-            (model::ids::ClusterId([7; 16]), SignerKey::new("log", SignatureKind::Log, &[1; 32]).expect("named"));
+            (model::base::ids::ClusterId([7; 16]), SignerKey::new("log", SignatureKind::Log, &[1; 32]).expect("named"));
         for epoch in [Epoch::FOUNDED, Epoch([1; 16])] {
-            let origin = named(&epoch.origin(cluster, model::ids::GroupId::Audit(0)), 2027);
+            let origin = named(&epoch.origin(cluster, model::base::ids::GroupId::Audit(0)), 2027);
             let kept = Remembered::kept(Signed { origin, size: 5, root: [7; 32] }.signed(&key).to_string().as_bytes())
                 .expect("reads");
             assert_eq!(kept.get(&cluster.to_string(), "audit-0/2027"), Some(Checkpoint { size: 5, root: [7; 32] }));

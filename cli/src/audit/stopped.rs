@@ -8,9 +8,9 @@ use std::process::{Command, Stdio};
 use model::audit::checkpoint::Checkpoint;
 use model::audit::note::Note;
 use model::audit::shard::named;
-use model::ids::from_hex;
-use model::limits::MESSAGE_BYTES_MAX;
-use model::time::Clock;
+use model::base::ids::from_hex;
+use model::base::limits::MESSAGE_BYTES_MAX;
+use model::base::time::Clock;
 use serde::Deserialize;
 
 use super::chain::{Chain, RawLeaf};

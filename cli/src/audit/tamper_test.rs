@@ -13,7 +13,7 @@ use model::audit::leaf::Leaf;
 use model::audit::note::{Note, SignatureKind, SignerKey};
 use model::audit::tiles;
 use model::audit::trust::Trust;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use sha2::{Digest, Sha256};
 use signed_note::{StandardVerifier, VerifierList};
 use tlog_tiles::{HashReader, check_tree, prove_tree, stored_hashes, tree_hash};

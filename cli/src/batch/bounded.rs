@@ -6,7 +6,7 @@ use std::io::{self, Read};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use model::limits::IMPORT_ENTRY_BYTES_MAX;
+use model::base::limits::IMPORT_ENTRY_BYTES_MAX;
 use table::Quotes;
 
 /// Ends a row that was cut. It is a control character, so that no row that holds one by itself is a valid question.

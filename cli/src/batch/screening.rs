@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use client::convert::verdict::combined;
 use client::{Client, ClientError, ErrorKind, v1};
-use model::primary::Advice;
+use model::screening::primary::Advice;
 
 use super::sink::Line;
 use super::travellers::{Traveller, add};

@@ -8,7 +8,7 @@ use std::os::unix::fs::MetadataExt;
 use std::os::unix::net::{SocketAddr, UnixListener};
 use std::path::{Path, PathBuf};
 
-use model::limits::MESSAGE_BYTES_MAX;
+use model::base::limits::MESSAGE_BYTES_MAX;
 use serde::{Deserialize, Serialize};
 
 use crate::error::CliError;

@@ -4,8 +4,8 @@ use client::source_ids::KEY_SUFFIX;
 use client::{Client, convert, v1};
 use model::access::api_key::{digest_of, generate};
 use model::access::function::Function;
-use model::ids::to_hex;
-use model::time::Clock;
+use model::base::ids::to_hex;
+use model::base::time::Clock;
 use serde::Serialize;
 
 use crate::context::Globals;

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use client::{Client, v1};
 use model::audit::shard::named;
-use model::ids::GroupId;
-use model::limits::{AUDIT_GROUPS_MAX, PAGE_MAX};
+use model::base::ids::GroupId;
+use model::base::limits::{AUDIT_GROUPS_MAX, PAGE_MAX};
 
 use crate::audit::chain::RawLeaf;
 use crate::commands::{

@@ -5,8 +5,8 @@ use std::fmt::Write;
 
 use model::access::function::Function;
 use model::audit::repeats::{Answer, Repeat, Repeats};
-use model::ids::{GroupId, from_hex};
-use model::time::UnixMillis;
+use model::base::ids::{GroupId, from_hex};
+use model::base::time::UnixMillis;
 use serde::Serialize;
 
 use super::audit_search::{Events, Question};

@@ -4,7 +4,7 @@ use client::v1;
 use model::access::function::Function;
 use model::audit::checkpoint::Checkpoint;
 use model::audit::note::Note;
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use serde::Serialize;
 
 use crate::audit::{hex, policy};

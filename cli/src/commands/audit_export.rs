@@ -7,8 +7,8 @@ use std::time::{Duration, Instant};
 use client::{Client, v1};
 use model::audit::checkpoint::Checkpoint;
 use model::audit::note::Note;
-use model::ids::GroupId;
-use model::time::Clock;
+use model::base::ids::GroupId;
+use model::base::time::Clock;
 use serde::Serialize;
 
 use crate::audit::chain::Chain;

@@ -5,8 +5,8 @@ use std::path::{Path, PathBuf};
 use client::v1;
 use model::access::function::Function;
 use model::audit::groups::FIRST;
-use model::ids::GroupId;
-use model::misuse::Rules;
+use model::audit::misuse::Rules;
+use model::base::ids::GroupId;
 use serde::{Deserialize, Serialize};
 
 use crate::context::Globals;

@@ -10,7 +10,7 @@ use model::audit::leaf::receipt_of;
 use model::audit::merkle::{Hash, check_inclusion, inclusion_proof, leaf_hash};
 use model::audit::note::Note;
 use model::audit::proof::Proof;
-use model::time::Clock;
+use model::base::time::Clock;
 use serde::Serialize;
 
 use crate::audit::chain::{RawLeaf, check_leaf};
@@ -26,7 +26,7 @@ use crate::system::SystemClock;
 pub struct Args {
     /// The audit group; needed for an index where the cluster has several.
     #[arg(long, conflicts_with = "dir")]
-    group: Option<model::ids::GroupId>,
+    group: Option<model::base::ids::GroupId>,
     /// The receipt that came with an answer.
     #[arg(long, value_name = "RECEIPT", required_unless_present = "index", conflicts_with = "index")]
     receipt: Option<String>,

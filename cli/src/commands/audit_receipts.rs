@@ -8,8 +8,8 @@ use model::audit::groups::FIRST;
 use model::audit::leaf::receipt_of;
 use model::audit::merkle::{Hash, check_inclusion, leaf_hash};
 use model::audit::trust::Trust;
-use model::ids::GroupId;
-use model::limits::RECEIPTS_MAX;
+use model::base::ids::GroupId;
+use model::base::limits::RECEIPTS_MAX;
 use serde::Serialize;
 
 use super::audit::YearLog;

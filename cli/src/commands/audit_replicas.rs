@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use client::{Client, ErrorKind, v1};
 use futures_util::future::join_all;
 use model::audit::merkle::{Hash, check_consistency, empty_root};
-use model::time::Clock;
+use model::base::time::Clock;
 use serde::Serialize;
 
 use crate::audit::chain::{Chain, Summary};

@@ -5,8 +5,8 @@ use std::path::PathBuf;
 
 use client::{Client, v1};
 use model::access::function::Function;
-use model::ids::GroupId;
-use model::limits::PAGE_MAX;
+use model::base::ids::GroupId;
+use model::base::limits::PAGE_MAX;
 
 use super::audit::{groups, one_group};
 use super::audit_evidence;

@@ -2,8 +2,8 @@
 
 use client::{Client, v1};
 use model::access::function::Function;
-use model::ids::GroupId;
-use model::time::UnixMillis;
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
 use prost::Message;
 use serde::Serialize;
 
@@ -61,7 +61,7 @@ Examples:
 
 const MINUTE_MS: u64 = 60_000;
 /// An event is recorded so long after its question was asked at most: a call has no more time.
-const RECORDED_WITHIN_MS: u64 = model::limits::DEADLINE_MAX_MS;
+const RECORDED_WITHIN_MS: u64 = model::base::limits::DEADLINE_MAX_MS;
 /// The clocks of nodes and log differ by no more.
 const CLOCKS_DIFFER_MS: u64 = 5_000;
 

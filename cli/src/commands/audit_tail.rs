@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use client::{Client, v1};
-use model::ids::GroupId;
-use model::limits::PAGE_MAX;
+use model::base::ids::GroupId;
+use model::base::limits::PAGE_MAX;
 
 use super::audit::{group_of_event, groups};
 use crate::context::Globals;

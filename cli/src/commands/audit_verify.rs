@@ -12,9 +12,9 @@ use model::audit::note::Note;
 use model::audit::proof::Proof;
 use model::audit::shard::{YearEnd, named};
 use model::audit::trust::{Believed, Trust};
-use model::ids::GroupId;
-use model::limits::AUDIT_GROUPS_MAX;
-use model::time::UnixMillis;
+use model::base::ids::GroupId;
+use model::base::limits::AUDIT_GROUPS_MAX;
+use model::base::time::UnixMillis;
 use serde::Serialize;
 
 use crate::audit::chain::{Chain, Summary};

@@ -7,8 +7,8 @@ use client::Client;
 use futures_util::future::join_all;
 use model::access::function::Function;
 use model::audit::note::Note;
-use model::backup::Plan;
-use model::limits::DEADLINE_MAX_MS;
+use model::base::limits::DEADLINE_MAX_MS;
+use model::cluster::backup::Plan;
 
 use crate::context::Globals;
 use crate::error::CliError;

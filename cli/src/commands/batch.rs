@@ -27,7 +27,7 @@ use crate::output::note;
 /// Rows that a node screens at a time for one stream, rows sent over one, and streams of one batch.
 const STREAM_CONCURRENCY: usize = 8;
 const STREAM_ROWS: usize = 64;
-const STREAMS_MAX: usize = model::limits::USER_STREAMS_MAX / 2;
+const STREAMS_MAX: usize = model::base::limits::USER_STREAMS_MAX / 2;
 
 /// Flags of `batch`.
 #[derive(Debug, clap::Args)]
@@ -164,7 +164,7 @@ pub(super) fn open(path: &Path, options: &TableOptions, manner: Manner) -> Resul
         while let length @ 1.. = input.read(&mut block)? {
             hash.update(&block[..length]);
         }
-        Ok((travellers, model::ids::to_hex(&hash.finalize()[..16])))
+        Ok((travellers, model::base::ids::to_hex(&hash.finalize()[..16])))
     };
     read().map_err(|error| refusal(path.display(), error))
 }

@@ -2,7 +2,7 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use serde::Serialize;
 
 use crate::context::Globals;

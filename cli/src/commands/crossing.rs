@@ -2,7 +2,7 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::limits::PAGE_MAX;
+use model::base::limits::PAGE_MAX;
 
 use super::lookout_change::Once;
 use super::{crossing_correct, load};

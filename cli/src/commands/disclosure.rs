@@ -3,7 +3,7 @@
 
 use client::{Client, convert, v1};
 use model::access::function::Function;
-use model::limits::PAGE_MAX;
+use model::base::limits::PAGE_MAX;
 
 use crate::commands::lookout_change::Once;
 use crate::commands::people::Paging;

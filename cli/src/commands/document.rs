@@ -6,8 +6,8 @@ use std::time::Instant;
 use client::convert::documents::{travel_document_from, travel_document_to};
 use client::v1;
 use model::access::function::Function;
-use model::time::Clock;
-use model::travel_document::source_of;
+use model::base::time::Clock;
+use model::records::travel_document::source_of;
 
 use crate::commands::import::{Guards, Job, Manner, Report as ImportReport};
 use crate::commands::lookout_change::Once;

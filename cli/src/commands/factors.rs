@@ -5,9 +5,9 @@ use std::path::{Path, PathBuf};
 
 use client::v1;
 use client::v1::set_password_request::By;
-use model::password::Password;
-use model::time::Clock;
-use model::totp::{CodeDigest, CodeSecret, step_of};
+use model::base::time::Clock;
+use model::crypto::password::Password;
+use model::crypto::totp::{CodeDigest, CodeSecret, step_of};
 use serde::Serialize;
 
 use crate::context::Globals;
@@ -105,7 +105,7 @@ pub async fn password(globals: &Globals, args: PasswordArgs) -> Result<(), CliEr
     let user = client.config().user.clone();
     // By the rules before anything is sent, so that a bad one is named at once, and no code is spent on it.
     let by_rule = Password::new("new password", &new_password)?;
-    by_rule.check_new("new password", &model::ids::UserId::new(&user)?)?;
+    by_rule.check_new("new password", &model::base::ids::UserId::new(&user)?)?;
     let message = v1::SetPasswordRequest { request_id: String::new(), by: Some(by), new_password };
     let set = client.set_password(message).await?;
     let authenticator = Some(set.authenticator).filter(|text| !text.is_empty());

@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 
 use client::v1;
 use model::access::function::Function;
-use model::ids::check_code;
-use model::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX, PAGE_MAX};
+use model::base::ids::check_code;
+use model::base::limits::{LOOK_BACK_DAYS, LOOK_BACK_DAYS_MAX, PAGE_MAX};
 
 use super::crossing::PAGE_SHOWN;
 use super::{screen, zone};
@@ -46,7 +46,7 @@ pub struct Args {
 }
 
 fn kinds() -> Vec<&'static str> {
-    let cases = model::record::RecordKind::CASES.map(|kind| kind.code());
+    let cases = model::records::record::RecordKind::CASES.map(|kind| kind.code());
     ["lookout", "subject", "travel-document", "crossing", "query", "manifest"].into_iter().chain(cases).collect()
 }
 

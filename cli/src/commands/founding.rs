@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
-use model::ids::to_hex;
-use model::people::Ceremony;
-use model::time::Entropy;
+use model::access::people::Ceremony;
+use model::base::ids::to_hex;
+use model::base::time::Entropy;
 use serde::Serialize;
 
 use crate::context::Globals;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use generator::border::{BorderConfig, Manifest, write_border};
-use model::limits::BORDER_PEOPLE_MAX;
+use model::base::limits::BORDER_PEOPLE_MAX;
 use serde::Serialize;
 
 use crate::context::Globals;

@@ -8,9 +8,9 @@ use std::path::{Path, PathBuf};
 
 use clap::builder::PossibleValuesParser;
 use client::v1;
-use model::ids::to_hex;
-use model::limits::PAGE_MAX;
-use model::record::Dataset;
+use model::base::ids::to_hex;
+use model::base::limits::PAGE_MAX;
+use model::records::record::Dataset;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

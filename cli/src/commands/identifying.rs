@@ -1,8 +1,8 @@
 //! The flags that say by what a subject is identified, the same for lookouts and subject records: a flag that is given
 //! replaces all values of its field.
 
-use model::error::Invalid;
-use model::written;
+use model::base::error::Invalid;
+use model::identity::written;
 
 use crate::commands::question::country;
 use crate::view::lookout::{Country, Document, Name, Plate, Registration};
@@ -127,7 +127,7 @@ pub fn replace<T>(
 }
 
 fn document_of(text: &str) -> Result<Document, Invalid> {
-    let model::lookout::Document { kind, number, country: issuer, state } = written::document(text)?.into();
+    let model::records::lookout::Document { kind, number, country: issuer, state } = written::document(text)?.into();
     let country = issuer.map(|issuer| country("document", &issuer)).transpose()?.unwrap_or_default();
     Ok(Document {
         kind: kind.to_string(),

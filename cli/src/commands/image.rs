@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use client::v1;
 use model::access::function::Function;
-use model::limits::IMAGE_BYTES_MAX;
+use model::base::limits::IMAGE_BYTES_MAX;
 
 use crate::commands::lookout_change::Once;
 use crate::context::Globals;

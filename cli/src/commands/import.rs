@@ -12,7 +12,7 @@ use std::time::Instant;
 
 use client::ImportSession;
 use model::access::function::Function;
-use model::ids::{check_code, to_hex};
+use model::base::ids::{check_code, to_hex};
 use sha2::{Digest, Sha256};
 
 use crate::context::Globals;

@@ -2,8 +2,8 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::limits::{ISLAND_HOURS_MAX, PAGE_DEFAULT, PAGE_MAX};
-use model::time::Clock;
+use model::base::limits::{ISLAND_HOURS_MAX, PAGE_DEFAULT, PAGE_MAX};
+use model::base::time::Clock;
 use serde::Serialize;
 
 use crate::context::Globals;

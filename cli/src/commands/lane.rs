@@ -5,9 +5,9 @@ use std::io::{BufRead, IsTerminal, Read};
 
 use client::{Client, ClientError, v1};
 use model::access::function::Function;
-use model::error::Warning;
-use model::ids::check_code;
-use model::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
+use model::base::error::Warning;
+use model::base::ids::check_code;
+use model::base::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
 
 use crate::context::Globals;
 use crate::error::CliError;
@@ -140,7 +140,7 @@ fn take(stands: &mut v1::InspectRequest, line: &str) {
 /// Accepts commas or tabs between the fields, from the birth date on. Earlier commas belong to the name.
 fn with_semicolons(line: &str) -> String {
     let parts: Vec<&str> = line.split([',', '\t']).collect();
-    match parts.iter().position(|part| part.parse::<model::date::BirthDate>().is_ok()) {
+    match parts.iter().position(|part| part.parse::<model::base::date::BirthDate>().is_ok()) {
         Some(date @ 1..) if !line.contains(';') => format!("{};{}", parts[..date].join(","), parts[date..].join(";")),
         _ => line.to_string(),
     }

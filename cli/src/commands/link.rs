@@ -2,8 +2,8 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::limits::{LINK_DEPTH_MAX, LINKS_SHOWN_MAX, PAGE_DEFAULT};
-use model::link::LinkKind;
+use model::base::limits::{LINK_DEPTH_MAX, LINKS_SHOWN_MAX, PAGE_DEFAULT};
+use model::records::link::LinkKind;
 
 use crate::commands::lookout_change::Once;
 use crate::context::Globals;

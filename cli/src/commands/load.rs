@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use client::v1;
 use model::access::function::Function;
-use model::ids::check_code;
+use model::base::ids::check_code;
 
 use super::import::{Checks, Manner, blocking, import_id, unguarded};
 use crate::context::Globals;

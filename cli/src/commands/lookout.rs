@@ -1,7 +1,7 @@
 //! `lookout`: the list of its commands; changes and reads have a file each.
 
 use model::command::edit_lookout::EditDecision;
-use model::life::Step;
+use model::records::life::Step;
 
 use crate::commands::{find, lookout_change, lookout_edits, lookout_life, lookout_read, lookout_review, subject_notes};
 use crate::context::Globals;

@@ -4,9 +4,9 @@ use client::{Client, ClientError, v1};
 use model::access::function::Function;
 use model::access::labels::Label;
 use model::audit::event::ChangeKind;
-use model::error::Invalid;
-use model::ids::RequestId;
-use model::ssn;
+use model::base::error::Invalid;
+use model::base::ids::RequestId;
+use model::identity::ssn;
 
 use crate::commands::lookout_fields::Fields;
 use crate::context::Globals;

@@ -2,8 +2,8 @@
 
 use client::{Client, ClientError, v1};
 use model::access::function::Function;
+use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
 use model::command::edit_lookout::EditDecision;
-use model::limits::{PAGE_DEFAULT, PAGE_MAX};
 
 use crate::commands::lookout_change::Once;
 use crate::context::Globals;

@@ -3,7 +3,7 @@
 
 use std::path::PathBuf;
 
-use model::error::Invalid;
+use model::base::error::Invalid;
 
 use crate::commands::identifying::{Birth, Identified, Identifying, put};
 use crate::error::CliError;

@@ -3,7 +3,7 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::life::Step;
+use model::records::life::Step;
 
 use crate::commands::lookout_change::Once;
 use crate::context::Globals;

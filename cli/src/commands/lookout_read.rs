@@ -2,9 +2,9 @@
 
 use client::{ClientError, v1};
 use model::access::function::Function;
-use model::life::Stage;
-use model::limits::{PAGE_DEFAULT, PAGE_MAX};
-use model::time::UnixMillis;
+use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
+use model::base::time::UnixMillis;
+use model::records::life::Stage;
 use serde::Serialize;
 
 use crate::commands::lookout_edits::edit_of;

@@ -1,8 +1,8 @@
-//! `lookout review`: what came of a lookout's referrals, and what is proposed for it (`model/src/records/life/hygiene.rs`).
+//! `lookout review`: what came of a lookout's referrals, and what is proposed for it (`crates/model/src/records/life/hygiene.rs`).
 
 use client::{Client, v1};
 use model::access::function::Function;
-use model::life::hygiene::{Came, propose};
+use model::records::life::hygiene::{Came, propose};
 use serde::Serialize;
 
 use crate::context::Globals;

@@ -2,7 +2,7 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::limits::{PAGE_DEFAULT, PAGE_MAX};
+use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
 
 use super::notice_forward;
 use crate::context::Globals;

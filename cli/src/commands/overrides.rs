@@ -2,7 +2,7 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::error::Invalid;
+use model::base::error::Invalid;
 
 use crate::commands::lookout_change::Once;
 use crate::commands::question::country;

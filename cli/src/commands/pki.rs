@@ -2,9 +2,9 @@
 
 use std::path::{Path, PathBuf};
 
-use model::certificate::Bearer;
-use model::ids::{AgencyId, ClusterId, NodeId, PortId, UserId};
-use model::time::{Clock, Entropy};
+use model::base::ids::{AgencyId, ClusterId, NodeId, PortId, UserId};
+use model::base::time::{Clock, Entropy};
+use model::crypto::certificate::Bearer;
 use serde::Serialize;
 
 use crate::context::Globals;

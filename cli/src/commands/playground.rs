@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use model::time::Clock;
+use model::base::time::Clock;
 use serde::Serialize;
 use tokio::sync::mpsc;
 

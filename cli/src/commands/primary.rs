@@ -2,8 +2,8 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::country::code_of;
-use model::date::BirthDate;
+use model::base::date::BirthDate;
+use model::identity::country::code_of;
 
 use crate::commands::lookout_change::Once;
 use crate::commands::zone;

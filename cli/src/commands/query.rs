@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 
 use client::v1;
 use model::access::function::Function;
-use model::limits::PAGE_MAX;
+use model::base::limits::PAGE_MAX;
 
 use super::audit::refuse_behind;
 use super::crossing::{PAGE_SHOWN, Period};

@@ -1,10 +1,10 @@
 //! A question as it comes from flags or a row: checked here, so that a wrong field costs no call and is named.
 
 use client::v1;
-use model::date::BirthDate;
-use model::error::Invalid;
-use model::limits::MRZ_CHARS_MAX;
-use model::screen::{Query, Score, THRESHOLD_DEFAULT};
+use model::base::date::BirthDate;
+use model::base::error::Invalid;
+use model::base::limits::MRZ_CHARS_MAX;
+use model::screening::screen::{Query, Score, THRESHOLD_DEFAULT};
 
 /// The parts of a question, as written; an empty one counts as not given.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -54,7 +54,7 @@ impl Question {
         let mut rest = self.clone();
         let dob = rest.dob.take_if(|text| birth_date(text.trim()).is_err());
         let nationality = rest.nationality.take_if(|text| country("nationality", text.trim()).is_err());
-        let document = rest.document.take_if(|text| model::lookout::number("document", text.trim()).is_err());
+        let document = rest.document.take_if(|text| model::records::lookout::number("document", text.trim()).is_err());
         let message = rest.to_message(manner).or_else(|_| self.to_message(manner))?;
         Ok(v1::ScreenRequest {
             birth_date: given(&dob).unwrap_or(message.birth_date),
@@ -144,7 +144,7 @@ fn checked_threshold(threshold: f64) -> Result<f64, Invalid> {
 
 /// The alpha-3 code of a country given by code or name.
 pub fn country(field: &str, text: &str) -> Result<String, Invalid> {
-    let code = model::country::code_of(text);
+    let code = model::identity::country::code_of(text);
     code.map(str::to_string).ok_or_else(|| {
         Invalid::new(field, "is not a known country; use an ISO 3166-1 code or an English name".to_string())
     })

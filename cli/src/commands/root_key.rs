@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use channel::root_key;
-use model::root_key::{RootKeys, Secret};
-use model::time::Entropy;
+use model::base::time::Entropy;
+use model::keys::root_key::{RootKeys, Secret};
 
 use crate::context::Globals;
 use crate::error::CliError;

@@ -2,9 +2,9 @@
 
 use std::path::PathBuf;
 
+use model::access::people::signing::key_name;
 use model::audit::note::SignatureKind;
-use model::ids::{ClusterId, UserId};
-use model::people::signing::key_name;
+use model::base::ids::{ClusterId, UserId};
 use serde::Serialize;
 
 use crate::context::Globals;

@@ -4,9 +4,9 @@ mod refresh;
 
 use client::{Client, v1};
 use model::access::function::Function;
-use model::ids::SourceList;
-use model::source::ImportChange;
-use model::travel_document::feed_of;
+use model::base::ids::SourceList;
+use model::records::source::ImportChange;
+use model::records::travel_document::feed_of;
 use serde::Serialize;
 
 use crate::context::Globals;

@@ -3,8 +3,8 @@
 use client::convert::subjects::{Writer, subject_from};
 use client::v1;
 use model::access::function::Function;
-use model::ids::{AgencyId, UserId};
-use model::time::Clock;
+use model::base::ids::{AgencyId, UserId};
+use model::base::time::Clock;
 
 use crate::commands::lookout_change::{Once, any_number_for_masked, label_of};
 use crate::commands::subject_fields::SubjectFields;

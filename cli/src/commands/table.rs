@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use client::v1;
 use model::access::function::Function;
-use model::reference::TableName;
+use model::access::reference::TableName;
 
 use crate::commands::lookout_change::Once;
 use crate::commands::table_file;

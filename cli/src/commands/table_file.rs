@@ -4,9 +4,9 @@
 use std::path::Path;
 
 use client::{convert, v1};
-use model::error::Invalid;
-use model::limits::MESSAGE_BYTES_MAX;
-use model::reference::{Entry, TableName, faults, validate};
+use model::access::reference::{Entry, TableName, faults, validate};
+use model::base::error::Invalid;
+use model::base::limits::MESSAGE_BYTES_MAX;
 
 use crate::error::CliError;
 use crate::view::table::Table;

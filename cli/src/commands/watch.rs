@@ -8,7 +8,7 @@ use std::time::Duration;
 use client::{Client, v1};
 use futures_util::future::join_all;
 use model::access::function::Function;
-use model::time::{Clock, UnixMillis};
+use model::base::time::{Clock, UnixMillis};
 use serde::Serialize;
 
 use crate::context::Globals;

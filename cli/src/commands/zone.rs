@@ -2,8 +2,8 @@
 
 use std::io::Read;
 
-use model::error::Invalid;
-use model::limits::MRZ_CHARS_MAX;
+use model::base::error::Invalid;
+use model::base::limits::MRZ_CHARS_MAX;
 
 use crate::error::CliError;
 

@@ -1,7 +1,7 @@
 //! A list as batches of the protocol, for whoever sends them.
 
 use client::{Entry, IMPORT_BATCH_BYTES_MAX, entry_bytes, v1};
-use model::limits::{COMMAND_BYTES_MAX, IMPORT_BATCH_MAX};
+use model::base::limits::{COMMAND_BYTES_MAX, IMPORT_BATCH_MAX};
 use tokio::sync::mpsc;
 
 use super::{Content, ImportError, Item, Reader, Rejection};

@@ -149,7 +149,7 @@ pub(super) fn refusal(file: &str, error: table::Error) -> ImportError {
     }
 }
 
-const _: () = assert!(table::limits::ROW_BYTES_MAX == model::limits::IMPORT_ENTRY_BYTES_MAX);
+const _: () = assert!(table::limits::ROW_BYTES_MAX == model::base::limits::IMPORT_ENTRY_BYTES_MAX);
 
 /// Why an entry beyond the bound is refused.
 pub(super) fn too_long() -> String {

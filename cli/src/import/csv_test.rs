@@ -1,6 +1,6 @@
 //! Tests of the CSV parser: what it reads, and how bad input is named.
 
-use model::lookout::*;
+use model::records::lookout::*;
 
 use super::test_support::*;
 use super::*;

@@ -2,10 +2,10 @@
 
 use client::convert::documents::{travel_document_from, travel_document_to};
 use client::v1;
-use model::error::Warning;
-use model::ids::check_code;
-use model::time::Clock;
-use model::travel_document::TravelDocument;
+use model::base::error::Warning;
+use model::base::ids::check_code;
+use model::base::time::Clock;
+use model::records::travel_document::TravelDocument;
 
 use super::fields::{Fields, Listed, many, one};
 use super::{Column, Content, Entry, Fault, schemas};

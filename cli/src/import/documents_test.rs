@@ -1,6 +1,6 @@
 //! Tests of what issuers report of travel documents.
 
-use model::travel_document::{DocumentStatus, TravelDocument, TravelDocumentKind, VisaEntries};
+use model::records::travel_document::{DocumentStatus, TravelDocument, TravelDocumentKind, VisaEntries};
 
 use super::*;
 

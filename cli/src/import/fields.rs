@@ -1,8 +1,8 @@
 //! The documented fields of `csv` and `ndjson` lists, and how they become a lookout.
 
-use model::country::code_of;
-use model::lookout::*;
-use model::written;
+use model::identity::country::code_of;
+use model::identity::written;
+use model::records::lookout::*;
 
 use super::{Entry, Fault, checked, name, schemas};
 
@@ -190,7 +190,9 @@ impl Fields {
         let mut lookout = Lookout::new(subject, action, self.first("reason").unwrap_or(REASON_DEFAULT));
         self.names(&mut lookout)?;
         for date in self.all("dob") {
-            lookout.birth_dates.push(date.parse().map_err(|e: model::error::Invalid| Fault::new("dob", e.reason))?);
+            lookout
+                .birth_dates
+                .push(date.parse().map_err(|e: model::base::error::Invalid| Fault::new("dob", e.reason))?);
         }
         lookout.sex = self.sex()?;
         for text in self.all("nationality") {

@@ -2,7 +2,7 @@
 
 use std::io::{self, BufRead};
 
-use model::limits::IMPORT_ENTRY_BYTES_MAX;
+use model::base::limits::IMPORT_ENTRY_BYTES_MAX;
 
 /// What came of reading a line.
 #[derive(Debug, PartialEq, Eq)]

@@ -2,9 +2,9 @@
 //! are checked by the cluster, which has the tables.
 
 use client::{convert, v1};
-use model::error::Warning;
-use model::ids::check_code;
-use model::lookout::Lookout;
+use model::base::error::Warning;
+use model::base::ids::check_code;
+use model::records::lookout::Lookout;
 
 use super::fields::{COLUMNS, Fields, Listed, one};
 use super::{Column, Content, Entry, Fault, schemas};

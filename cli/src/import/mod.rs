@@ -48,10 +48,10 @@ mod tables_test;
 mod un_test;
 
 use client::{convert, v1};
-use model::error::{Invalid, Warning};
-use model::ids::check_code;
-use model::lookout::{DocumentKind, Lookout};
-use model::ssn::{self, Ssn};
+use model::base::error::{Invalid, Warning};
+use model::base::ids::check_code;
+use model::identity::ssn::{self, Ssn};
+use model::records::lookout::{DocumentKind, Lookout};
 
 pub use fields::{COLUMNS, Column};
 pub use findings::Findings;

@@ -1,6 +1,6 @@
 //! Names as lists write them, `FAMILY, Given`, and put together from parts.
 
-use model::lookout::{Name, NameKind};
+use model::records::lookout::{Name, NameKind};
 
 /// A name that the source gives as one text.
 pub(super) fn whole(kind: NameKind, full: &str) -> Name {

@@ -1,6 +1,6 @@
 //! Tests of the NDJSON parser.
 
-use model::lookout::*;
+use model::records::lookout::*;
 
 use super::test_support::*;
 use super::*;

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::io::BufReader;
 use std::path::Path;
 
-use model::lookout::*;
+use model::records::lookout::*;
 use table::{Flaw, Record, Records};
 
 use super::published::ofac_files::Files;

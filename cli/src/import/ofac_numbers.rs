@@ -1,8 +1,8 @@
 //! Numbers in the remarks of the OFAC list: documents and registrations, as `Passport A123 (Iran) expires 02 Jan 2010`.
 
-use model::country::code_of;
-use model::limits::NUMBER_CHARS_MAX;
-use model::lookout::*;
+use model::base::limits::NUMBER_CHARS_MAX;
+use model::identity::country::code_of;
+use model::records::lookout::*;
 
 use super::ofac_remarks::{Taken, country};
 use super::ofac_terms::{DOCUMENTS, REGISTRATIONS};

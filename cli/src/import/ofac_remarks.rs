@@ -2,8 +2,8 @@
 //!
 //! What is not understood stays in the remarks as it was written; nothing here can reject an entry.
 
-use model::limits::{NAME_CHARS_MAX, NUMBER_CHARS_MAX};
-use model::lookout::*;
+use model::base::limits::{NAME_CHARS_MAX, NUMBER_CHARS_MAX};
+use model::records::lookout::*;
 
 use super::{fields, ofac, ofac_numbers, prose};
 
@@ -81,8 +81,8 @@ fn place(value: &str, lookout: &mut Lookout) -> Option<()> {
     }
     lookout.birth_places.push(value.to_string());
     // Only a country that the table knows: the last part may as well be a province.
-    let last = value.rsplit(',').next().and_then(model::country::code_of);
-    let code = model::country::code_of(value).or(last);
+    let last = value.rsplit(',').next().and_then(model::identity::country::code_of);
+    let code = model::identity::country::code_of(value).or(last);
     lookout.countries.extend(code.map(|code| Country { role: CountryRole::Birth, code: code.to_string() }));
     Some(())
 }

@@ -1,6 +1,6 @@
 //! How the remarks of the OFAC list name documents and registrations.
 
-use model::lookout::{DocumentKind, RegistrationKind};
+use model::records::lookout::{DocumentKind, RegistrationKind};
 
 /// Names of documents; a blank or a colon and the number follow.
 pub(super) const DOCUMENTS: [(DocumentKind, &[&str]); 10] = [

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::time::Instant;
 
-use model::lookout::*;
+use model::records::lookout::*;
 
 use super::test_support::*;
 use super::*;
@@ -186,8 +186,10 @@ fn the_real_list_reads_whole() {
     for word in ["DOB ", "POB ", "nationality ", "citizen ", "Gender ", "IMO ", "MMSI "] {
         eprintln!("{word}left in the remarks of {}", unread(word));
     }
-    let unknown =
-        all.iter().flat_map(|lookout| &lookout.countries).filter(|c| model::country::name_of(&c.code).is_none());
+    let unknown = all
+        .iter()
+        .flat_map(|lookout| &lookout.countries)
+        .filter(|c| model::identity::country::name_of(&c.code).is_none());
     let unknown: std::collections::BTreeSet<&str> = unknown.map(|country| country.code.as_str()).collect();
     eprintln!("countries that no table knows: {unknown:?}");
 }

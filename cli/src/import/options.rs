@@ -1,6 +1,6 @@
 //! Flags that say how to read a table.
 
-use model::time::Clock;
+use model::base::time::Clock;
 
 use crate::system::SystemClock;
 

@@ -1,7 +1,7 @@
 //! What lists write as prose: dates with names of months, and what kind of document words speak of.
 
-use model::date::{BirthDate, PartialDate};
-use model::lookout::DocumentKind;
+use model::base::date::{BirthDate, PartialDate};
+use model::records::lookout::DocumentKind;
 
 /// Reads `12 Mar 1970`, `Mar. 1970`, `1970`, each also as `circa ...`, `... to ...` and `1970-1975`.
 pub(super) fn birth_date(text: &str) -> Option<BirthDate> {

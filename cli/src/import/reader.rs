@@ -4,8 +4,8 @@ use std::io::BufRead;
 use std::path::Path;
 
 use client::v1;
-use model::lookout::Lookout;
-use model::travel_document::TravelDocument;
+use model::records::lookout::Lookout;
+use model::records::travel_document::TravelDocument;
 
 use super::csv::Csv;
 use super::fields::Listed;

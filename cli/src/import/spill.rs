@@ -6,7 +6,7 @@ use std::fs::File;
 use std::io::{self, Write};
 use std::os::unix::fs::FileExt;
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 

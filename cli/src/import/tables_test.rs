@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use model::travel_document::TravelDocument;
+use model::records::travel_document::TravelDocument;
 
 use super::fields::Listed;
 use super::test_support::{lookouts, rejection};

@@ -1,9 +1,9 @@
 //! Documents of the UN list, whose numbers are often prose: `Libyan passport No. 513519`, `R00012098, South Sudan`.
 
-use model::country::code_of;
-use model::limits::NUMBER_CHARS_MAX;
-use model::lookout::{Document, DocumentKind, DocumentState};
-use model::number::normalise_number;
+use model::base::limits::NUMBER_CHARS_MAX;
+use model::identity::country::code_of;
+use model::identity::number::normalise_number;
+use model::records::lookout::{Document, DocumentKind, DocumentState};
 
 use super::xml::Node;
 use super::{fields, prose};

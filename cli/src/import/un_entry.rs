@@ -1,8 +1,8 @@
 //! An entry of the UN list. Unknown elements are ignored; only an entry without a reference or a name is rejected.
 
-use model::date::{BirthDate, PartialDate};
-use model::limits::NAME_CHARS_MAX;
-use model::lookout::*;
+use model::base::date::{BirthDate, PartialDate};
+use model::base::limits::NAME_CHARS_MAX;
+use model::records::lookout::*;
 
 use super::published::party::Party;
 use super::published::spellings;

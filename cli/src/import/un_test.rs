@@ -1,6 +1,6 @@
 //! Tests of the UN parser, on a synthetic list in the real form.
 
-use model::lookout::*;
+use model::records::lookout::*;
 
 use super::test_support::*;
 use super::*;

@@ -5,7 +5,7 @@
 
 use std::io::{self, BufRead, Read};
 
-use model::limits::IMPORT_ENTRY_BYTES_MAX;
+use model::base::limits::IMPORT_ENTRY_BYTES_MAX;
 use quick_xml::events::{BytesStart, Event};
 use quick_xml::{Reader, XmlVersion};
 

@@ -2,9 +2,9 @@
 
 use std::path::Path;
 
-use model::certificate::CertificateName;
-use model::ids::ClusterId;
-use model::time::UnixMillis;
+use model::base::ids::ClusterId;
+use model::base::time::UnixMillis;
+use model::crypto::certificate::CertificateName;
 use serde::{Deserialize, Serialize};
 
 use crate::error::CliError;

@@ -13,9 +13,9 @@ mod ledger;
 use std::net::IpAddr;
 use std::path::{Path, PathBuf};
 
-use model::certificate::{Bearer, CertificateName};
-use model::ids::{ClusterId, from_hex, to_hex};
-use model::time::{Entropy, UnixMillis};
+use model::base::ids::{ClusterId, from_hex, to_hex};
+use model::base::time::{Entropy, UnixMillis};
+use model::crypto::certificate::{Bearer, CertificateName};
 use rcgen::{
     BasicConstraints, CertificateParams, CertificateRevocationListParams, DnType, ExtendedKeyUsagePurpose, IsCa,
     Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevokedCertParams, SanType, SerialNumber,
@@ -77,7 +77,7 @@ impl Authority {
         let key = KeyPair::generate().map_err(failed)?;
         let mut params = CertificateParams::default();
         // Revocation lists are found by name, so a CA and its successor need different ones.
-        let key_id = model::ids::to_hex(&<sha2::Sha256 as sha2::Digest>::digest(key.public_key_raw())[..4]);
+        let key_id = model::base::ids::to_hex(&<sha2::Sha256 as sha2::Digest>::digest(key.public_key_raw())[..4]);
         params.distinguished_name.push(DnType::CommonName, format!("Portcullis cluster {cluster} {key_id}"));
         params.is_ca = IsCa::Ca(BasicConstraints::Constrained(0));
         params.key_usages = vec![KeyUsagePurpose::KeyCertSign, KeyUsagePurpose::CrlSign];
@@ -274,8 +274,8 @@ fn common_name(bearer: &Bearer) -> String {
 mod tests {
     use super::*;
     use crate::system::{SystemClock, SystemEntropy};
-    use model::ids::{NodeId, UserId};
-    use model::time::Clock;
+    use model::base::ids::{NodeId, UserId};
+    use model::base::time::Clock;
 
     fn order(bearer: Bearer) -> Order {
         Order { bearer, hosts: vec!["127.0.0.1".into(), "node-1.example".into()], days: 30 }

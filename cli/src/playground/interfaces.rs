@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use client::{ErrorKind, v1};
 use gateway::{Gateway, Settings};
-use model::ids::ClusterId;
+use model::base::ids::ClusterId;
 use serde::Serialize;
 
 use super::layout::Dir;

@@ -5,15 +5,15 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use channel::root_key;
+use model::access::people::signing::key_name;
+use model::access::session::banner_digest;
 use model::audit::checkpoint::origin;
 use model::audit::note::SignatureKind;
-use model::certificate::Bearer;
-use model::ids::{ClusterId, GroupId, NodeId, UserId, to_hex};
-use model::limits::AUDIT_GROUPS_MAX;
-use model::people::signing::key_name;
-use model::seal::Keyring;
-use model::session::banner_digest;
-use model::time::{Entropy, UnixMillis};
+use model::base::ids::{ClusterId, GroupId, NodeId, UserId, to_hex};
+use model::base::limits::AUDIT_GROUPS_MAX;
+use model::base::time::{Entropy, UnixMillis};
+use model::crypto::certificate::Bearer;
+use model::keys::seal::Keyring;
 use serde::{Deserialize, Serialize};
 use zeroize::Zeroizing;
 
@@ -351,7 +351,7 @@ pub(super) fn local(port: u16) -> String {
 mod tests {
     use super::*;
     use crate::system::SystemEntropy;
-    use model::time::Clock;
+    use model::base::time::Clock;
 
     #[test]
     fn a_directory_finds_its_cluster_again() {

@@ -4,9 +4,9 @@ use std::path::Path;
 
 use client::{Client, ErrorKind, v1};
 use model::access::api_key::{digest_of, generate};
-use model::certificate::{Bearer, CertificateName};
-use model::ids::{AgencyId, ClusterId, UserId, to_hex};
-use model::time::Clock;
+use model::base::ids::{AgencyId, ClusterId, UserId, to_hex};
+use model::base::time::Clock;
+use model::crypto::certificate::{Bearer, CertificateName};
 
 use super::layout::Dir;
 use crate::commands::api_key::all_keys;

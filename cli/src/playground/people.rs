@@ -1,10 +1,10 @@
 //! The people of a playground: an agency with everybody whom its commands take, founded when the cluster first serves.
 
 use model::access::function::Function;
-use model::certificate::CertificateName;
-use model::ids::{ClusterId, UserId};
-use model::level::Level;
-use model::time::UnixMillis;
+use model::base::ids::{ClusterId, UserId};
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
+use model::crypto::certificate::CertificateName;
 
 use crate::error::CliError;
 use crate::founding::{Agency, Founder, Founding, Role};

@@ -4,7 +4,7 @@
 use std::io;
 use std::net::{Ipv4Addr, TcpListener};
 
-use model::time::Entropy;
+use model::base::time::Entropy;
 
 const RANGE: std::ops::Range<u16> = 15_000..32_000;
 

@@ -2,7 +2,7 @@
 
 use client::v1;
 use model::access::function::Function;
-use model::level::Level;
+use model::cluster::level::Level;
 
 use super::layout::Dir;
 use crate::context::Context;

@@ -7,9 +7,9 @@ use std::time::{Duration, Instant};
 
 use client::ErrorKind;
 use futures_util::future::OptionFuture;
-use model::error::RefusalCode;
-use model::level::Level;
-use model::time::Clock;
+use model::base::error::RefusalCode;
+use model::base::time::Clock;
+use model::cluster::level::Level;
 use tokio::net::TcpListener;
 use tokio::signal::unix::{Signal, SignalKind, signal};
 use tokio::sync::{mpsc, oneshot};
@@ -290,7 +290,7 @@ impl Supervisor {
             return Err(CliError::Failed(format!("node {id} exists or is not a valid node ID; choose another")));
         }
         for (field, code) in [("region", &site.region), ("port", &site.port)] {
-            code.as_ref().map_or(Ok(()), |code| model::ids::check_code(field, code))?;
+            code.as_ref().map_or(Ok(()), |code| model::base::ids::check_code(field, code))?;
         }
         let entropy = self.settings.entropy;
         let node = self.settings.layout.add(id, site, &entropy)?;

@@ -5,8 +5,8 @@
 use std::path::Path;
 
 use model::access::denial::Denial;
-use model::error::RefusalCode;
-use model::people::scores::{LONG_SCORE, SHORT_SCORE, SHORT_WINDOW_MS};
+use model::access::people::scores::{LONG_SCORE, SHORT_SCORE, SHORT_WINDOW_MS};
+use model::base::error::RefusalCode;
 
 use crate::context::Context;
 use crate::error::CliError;

@@ -3,9 +3,9 @@
 use std::path::PathBuf;
 
 use client::{Config, Network, Tcp};
-use model::certificate::Bearer;
-use model::ids::{UserId, to_hex};
-use model::time::{Clock, Entropy};
+use model::base::ids::{UserId, to_hex};
+use model::base::time::{Clock, Entropy};
+use model::crypto::certificate::Bearer;
 use portal::Portal;
 use serde::Serialize;
 

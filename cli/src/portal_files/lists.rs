@@ -7,7 +7,7 @@ use std::time::Instant;
 
 use clap::ValueEnum;
 use client::Client;
-use model::source::ImportChange;
+use model::records::source::ImportChange;
 use portal::files::{FileError, ImportMode, Imported, List, ListDescription};
 use table::Input;
 use tempfile::TempDir;

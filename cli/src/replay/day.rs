@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use client::{Completeness, v1};
 use generator::border::{Crossing, Truth, Why};
-use model::lookout::Action;
+use model::records::lookout::Action;
 
 use super::scenes::Scene;
 

@@ -6,9 +6,9 @@ use client::v1::case_details::Of;
 use client::v1::case_step::Step;
 use client::{Client, ClientError, ErrorKind, v1};
 use generator::border::Why;
-use model::record::RecordKind;
+use model::base::time::Clock;
 use model::records::case::{CaseState, Day, MatchVerdict};
-use model::time::Clock;
+use model::records::record::RecordKind;
 use serde::Serialize;
 
 use super::scenes::Scene;

@@ -336,7 +336,7 @@ pub(super) fn write_reasons(text: &mut String, sentence: &str, explanation: &[Ev
     for (at, evidence) in explanation.iter().enumerate() {
         let label = if at == 0 && sentence.is_empty() { "Because" } else { "" };
         let field = evidence.field.replace('_', " ");
-        if field == model::screen::DOUBT {
+        if field == model::screening::screen::DOUBT {
             let _ = writeln!(text, "  {label:<12} {field}: {}, {}", evidence.note, weight(evidence.weight));
             continue;
         }

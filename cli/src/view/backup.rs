@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::fmt::Write;
 
 use client::{ClientError, v1};
-use model::backup::Plan;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
+use model::cluster::backup::Plan;
 use serde::Serialize;
 
 use super::optional;

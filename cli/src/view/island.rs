@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use client::v1;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use serde::Serialize;
 
 use super::{AuditRef, optional, page_text, percent};

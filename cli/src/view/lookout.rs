@@ -170,7 +170,8 @@ pub(super) fn names_text(text: &mut String, names: &[Name]) {
 
 pub(super) fn countries_text(text: &mut String, countries: &[Country]) {
     for country in countries {
-        let name = model::country::name_of(&country.code).map(|name| format!(" ({name})")).unwrap_or_default();
+        let name =
+            model::identity::country::name_of(&country.code).map(|name| format!(" ({name})")).unwrap_or_default();
         line(text, &country.role, &format!("{}{name}", country.code));
     }
 }

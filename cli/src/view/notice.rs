@@ -1,8 +1,8 @@
 //! Notices of lookouts.
 
 use client::v1;
-use model::life::NoticeKind;
-use model::limits::LOOK_BACK_NOTICES_MAX;
+use model::base::limits::LOOK_BACK_NOTICES_MAX;
+use model::records::life::NoticeKind;
 use model::screening::subscription::NOTICE_KIND;
 use serde::Serialize;
 

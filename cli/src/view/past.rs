@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use serde::Serialize;
 use serde_json::Value;
 

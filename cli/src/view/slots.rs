@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use client::v1;
-use model::slots::SlotSet;
+use model::cluster::slots::SlotSet;
 use serde::Serialize;
 
 use super::optional;

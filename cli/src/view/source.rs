@@ -1,7 +1,7 @@
 //! Sources, as a table and as JSON.
 
 use client::v1;
-use model::source::ImportChange;
+use model::records::source::ImportChange;
 use serde::Serialize;
 
 use super::{columns, optional};

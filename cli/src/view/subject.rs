@@ -2,7 +2,7 @@
 //! notes on them.
 
 use client::v1;
-use model::subject::codes::{COLOURS, Codes, EYES, HAIR, RACES, SKIN, meaning};
+use model::records::subject::codes::{COLOURS, Codes, EYES, HAIR, RACES, SKIN, meaning};
 use serde::{Deserialize, Serialize};
 
 use super::lookout::{

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write;
 
 use client::v1;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use serde::{Deserialize, Serialize};
 
 use super::{Seen, best_view};

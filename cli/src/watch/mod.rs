@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use client::{Client, ClientError, v1};
 use futures_util::future::join_all;
-use model::time::Clock;
+use model::base::time::Clock;
 
 pub use samples::Samples;
 

@@ -14,8 +14,8 @@ use std::sync::{Mutex, PoisonError};
 use model::audit::checkpoint::Checkpoint;
 use model::audit::note::{Note, Signature, SignatureKind, SignerKey, VerifierKey};
 use model::audit::witness::{AddCheckpoint, Refused};
-use model::ids::to_hex;
-use model::time::Entropy;
+use model::base::ids::to_hex;
+use model::base::time::Entropy;
 use sha2::{Digest, Sha256};
 
 use crate::error::CliError;

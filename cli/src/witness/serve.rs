@@ -10,7 +10,7 @@ use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
 use model::audit::note::NOTE_BYTES_MAX;
 use model::audit::witness::Refused;
-use model::time::Clock;
+use model::base::time::Clock;
 use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use model::audit::event::EventDraft;
 use model::audit::merkle::Hash;
+use model::base::ids::GroupId;
+use model::base::known_bugs::{KnownBug, planted};
 use model::command::append::AppendEvents;
+use model::command::envelope::Envelope;
 use model::command::{Command, Outcome};
-use model::envelope::Envelope;
-use model::ids::GroupId;
-use model::known_bugs::{KnownBug, planted};
 use prometheus::IntCounter;
 use raft::error::GroupError;
 use raft::group::Group;

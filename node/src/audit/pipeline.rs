@@ -4,18 +4,18 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::audit::disclosure::ledger::ways;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, ReleasedBy};
 use model::audit::groups::FIRST;
 use model::audit::merkle::Hash;
 use model::audit::review::ReviewMark;
 use model::audit::subject::subjects;
-use model::codec;
-use model::disclosure::ledger::ways;
-use model::ids::{GroupId, PortId, to_hex};
-use model::island::Mode;
-use model::known_bugs::{KnownBug, planted};
-use model::limits::{AUDIT_BATCH_MAX, AUDIT_LINGER_MS, AUDIT_QUEUE_MAX, COMMAND_BYTES_MAX};
-use model::time::{Entropy, UnixMillis};
+use model::base::codec;
+use model::base::ids::{GroupId, PortId, to_hex};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{AUDIT_BATCH_MAX, AUDIT_LINGER_MS, AUDIT_QUEUE_MAX, COMMAND_BYTES_MAX};
+use model::base::time::{Entropy, UnixMillis};
+use model::cluster::island::Mode;
 use prometheus::{Histogram, HistogramOpts, IntCounter, IntGauge};
 use raft::groups::Groups;
 use raft::metrics::{Registry, SECONDS};

@@ -1,9 +1,9 @@
 //! The two states of an answer. `Released` has no public constructor: this folder alone makes it.
 
+use model::audit::disclosure::Disclosure;
 use model::audit::event::{ChangeKind, EventHeader, EventPayload, ReleasedBy};
 use model::audit::groups::told;
 use model::command::Changed;
-use model::disclosure::Disclosure;
 use prost::Message;
 use proto::{metadata, v1};
 

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use model::command::Command;
-use model::ids::GroupId;
-use model::level::Level;
 use model::storage::tables::HOME_LOGS;
 use raft::error::GroupError;
 use raft::group::Group;

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term};
-use model::envelope::Caller;
-use model::ids::{RequestId, to_hex};
+use model::base::ids::{RequestId, to_hex};
+use model::command::envelope::Caller;
 use sha2::{Digest, Sha256};
 use tokio_util::sync::CancellationToken;
 

@@ -16,10 +16,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::audit::note::{Note, Signature, SignerKey};
-use model::backup::{Chain, Digest, FORMAT, Manifest};
-use model::ids::{ClusterId, GroupId};
-use model::seal::{AES_256_GCM, Keyring, Scope, SealError, Sealed};
-use model::time::UnixMillis;
+use model::base::ids::{ClusterId, GroupId};
+use model::base::time::UnixMillis;
+use model::cluster::backup::{Chain, Digest, FORMAT, Manifest};
+use model::keys::seal::{AES_256_GCM, Keyring, Scope, SealError, Sealed};
 use sha2::{Digest as _, Sha256};
 
 use super::{BackupError, Result, Vault, refused};

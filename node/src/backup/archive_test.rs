@@ -1,8 +1,8 @@
 //! What is written into a vault is read as it was or not at all, is stored once, and goes with the last backup that has it.
 
-use model::backup::{File, Mark, Part, State};
-use model::ids::{Epoch, GroupId, NodeId, from_hex, to_hex};
-use model::time::UnixMillis;
+use model::base::ids::{Epoch, GroupId, NodeId, from_hex, to_hex};
+use model::base::time::UnixMillis;
+use model::cluster::backup::{File, Mark, Part, State};
 
 use super::*;
 use crate::backup::Directory;

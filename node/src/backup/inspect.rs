@@ -7,8 +7,8 @@ use std::io::Write;
 use std::path::{Path, PathBuf};
 
 use clap::Parser;
-use model::codec;
-use model::ids::{GroupId, to_hex};
+use model::base::codec;
+use model::base::ids::{GroupId, to_hex};
 use raft::machine::{State, intact};
 use raft::storage::StorageError;
 use raft::storage::rocks::{StoppedState, check_logs, lock_file};

@@ -6,11 +6,11 @@ use std::time::Duration;
 
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
 use model::audit::groups::FIRST;
-use model::backup::{Digest, FORMAT, Manifest, Mark, Part};
-use model::envelope::Caller;
-use model::ids::{GroupId, RequestId};
-use model::known_bugs::{KnownBug, planted};
-use model::time::{Entropy, UnixMillis};
+use model::base::ids::{GroupId, RequestId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::time::{Entropy, UnixMillis};
+use model::cluster::backup::{Digest, FORMAT, Manifest, Mark, Part};
+use model::command::envelope::Caller;
 use prometheus::{Gauge, IntCounter};
 use raft::groups::Groups;
 use raft::metrics::Registry;

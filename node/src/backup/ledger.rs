@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use model::codec;
-use model::ids::{ClusterId, GroupId};
-use model::limits::PAGE_MAX;
-use model::seal::{Scope, Sealed};
+use model::base::codec;
+use model::base::ids::{ClusterId, GroupId};
+use model::base::limits::PAGE_MAX;
+use model::keys::seal::{Scope, Sealed};
 use model::storage::ledger::{Fact, LedgerFile};
 use model::storage::tables::LEDGER;
 use raft::backup::Replica;

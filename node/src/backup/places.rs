@@ -5,9 +5,9 @@ use std::io::{self, ErrorKind};
 use std::path::Path;
 use std::sync::Arc;
 
-use model::backup::{Wish, choose};
-use model::ids::GroupId;
-use model::time::UnixMillis;
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
+use model::cluster::backup::{Wish, choose};
 use serde_json::{Value, json};
 
 use super::archive::{OBJECTS, OWNER};

@@ -4,17 +4,17 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use model::access::people::Profile;
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Verdict};
 use model::audit::groups::FIRST;
 use model::audit::note::Note;
-use model::backup::{Digest, FORMAT, Manifest, Moment, Plan, Source, Wish, choose, may_approve};
-use model::certificate::{Bearer, CertificateName};
-use model::data_key::DATA_KEY_FIRST;
-use model::envelope::Caller;
-use model::ids::{Epoch, GroupId, NodeId, RequestId};
-use model::limits::PAGE_MAX;
-use model::people::Profile;
-use model::seal::{Keyring, Scope};
+use model::base::ids::{Epoch, GroupId, NodeId, RequestId};
+use model::base::limits::PAGE_MAX;
+use model::cluster::backup::{Digest, FORMAT, Manifest, Moment, Plan, Source, Wish, choose, may_approve};
+use model::command::envelope::Caller;
+use model::crypto::certificate::{Bearer, CertificateName};
+use model::keys::data_key::DATA_KEY_FIRST;
+use model::keys::seal::{Keyring, Scope};
 use model::storage::tables::LAYOUT;
 use raft::machine::State;
 use raft::restore::{Losses, Restoring};

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use model::codec;
-use model::ids::GroupId;
+use model::base::codec;
+use model::base::ids::GroupId;
 use model::storage::ledger::{LedgerEntry, LedgerFile};
 use model::storage::tables::LEDGER;
 use raft::group::Group;

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::backup::{Digest, File, Mark, Part, State};
-use model::ids::GroupId;
+use model::base::ids::GroupId;
+use model::cluster::backup::{Digest, File, Mark, Part, State};
 use raft::backup::{Checkpoint, Replica};
 use sha2::{Digest as _, Sha256};
 

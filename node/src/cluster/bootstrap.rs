@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
+use model::access::people::Ceremony;
+use model::base::ids::GroupId;
+use model::cluster::slots::SlotMap;
 use model::command::Command;
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
-use model::ids::GroupId;
-use model::people::Ceremony;
-use model::slots::SlotMap;
 use raft::error::GroupError;
 use raft::groups::Groups;
 use raft::outbox::of_the_cluster;

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use model::command::Command;
-use model::ids::GroupId;
-use model::level::Level;
 use raft::groups::Groups;
 use raft::outbox::of_the_cluster;
 use raft::storage::Engine;

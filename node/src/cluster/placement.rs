@@ -1,5 +1,5 @@
 //! Brings the cluster to the placement that was applied: whoever leads the directory looks how things stand, takes the one step that
-//! `model::placement` says is safe, and looks again. He remembers nothing, so another goes on wherever he dies.
+//! `model::cluster::placement` says is safe, and looks again. He remembers nothing, so another goes on wherever he dies.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
+use model::base::ids::{GroupId, NodeId, RequestId};
+use model::base::time::{Clock, Entropy};
 use model::cluster::layout::Layout;
+use model::cluster::level::Level;
+use model::cluster::placement::{Applied, Cluster, Course, Found, Members, Next, Report, Site, Step, foresee, next};
 use model::command::Command;
-use model::envelope::Caller;
-use model::ids::{GroupId, NodeId, RequestId};
-use model::level::Level;
-use model::placement::{Applied, Cluster, Course, Found, Members, Next, Report, Site, Step, foresee, next};
+use model::command::envelope::Caller;
 use model::storage::tables::LAYOUT;
-use model::time::{Clock, Entropy};
 use raft::error::GroupError;
 use raft::group::{self, Group};
 use raft::groups::Groups;
@@ -133,7 +133,7 @@ pub fn report(said: &proto::peer::DescribeReply) -> Report {
     Report {
         mirrors: groups(&said.mirrors),
         replicas: groups(&said.replicas),
-        is_ailing: !model::ailment::Ailments(said.ailments).is_well(),
+        is_ailing: !model::cluster::ailment::Ailments(said.ailments).is_well(),
         is_spooling: said.spooled > 0,
     }
 }

@@ -6,16 +6,16 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
+use model::access::admission::{Buckets, Limit, Nanos, Priority};
 use model::access::function::Function;
-use model::admission::{Buckets, Limit, Nanos, Priority};
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
-use model::envelope::Caller;
-use model::ids::{AgencyId, RequestId, UserId, to_hex};
-use model::limits::{
+use model::base::ids::{AgencyId, RequestId, UserId, to_hex};
+use model::base::limits::{
     AGENCY_RATE, BATCH_RATE, CONTROL_RATE, EXCESS_PAUSE_MS, EXCESS_PAUSED_MAX, EXCESS_SUMMARY_MS, EXCESS_USERS_MAX,
     PASSWORD_TRIES, PASSWORD_TRY_MS, QUESTION_RATE, RATES_MAX, STREAMS_MAX, SYSTEM_RATE, USER_STREAMS_MAX, WRITE_RATE,
 };
-use model::time::{Clock, Entropy};
+use model::base::time::{Clock, Entropy};
+use model::command::envelope::Caller;
 use prometheus::{IntCounter, IntCounterVec, IntGauge, Opts};
 use proto::transport::Remote;
 use raft::metrics::Registry;

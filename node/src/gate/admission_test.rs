@@ -1,6 +1,6 @@
 //! Who gets a place and who is told to come later, and that no place stays held.
 
-use model::ids::{ClusterId, NodeId};
+use model::base::ids::{ClusterId, NodeId};
 use proto::metadata;
 use tonic::metadata::MetadataMap;
 
@@ -75,7 +75,7 @@ async fn t07_who_asks_beyond_his_rate_is_refused_and_counted_and_nobody_else_is(
 async fn t12_who_tries_a_password_at_many_accounts_from_one_terminal_is_slowed() {
     let admission = admission(4, Some(1));
     let tries = |terminal: u8, user: usize| {
-        let station = model::ids::PortId::new("2404").expect("a code");
+        let station = model::base::ids::PortId::new("2404").expect("a code");
         let proof = Proof::Terminal { certificate: Some([terminal; 32]), station };
         admission.try_password(&Admitted { proof, ..asks(&format!("user-{user}"), "primary") })
     };

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use std::sync::Mutex;
 
 use model::access::principal::Category;
+use model::access::session::{Session, TOTAL_MAX_MS, displaced};
 use model::audit::merkle::Hash;
-use model::limits::ISLAND_SESSIONS_MAX;
-use model::session::{Session, TOTAL_MAX_MS, displaced};
-use model::time::UnixMillis;
+use model::base::limits::ISLAND_SESSIONS_MAX;
+use model::base::time::UnixMillis;
 
 use super::admission::lock;
 
@@ -94,8 +94,8 @@ fn has_room(all: &mut BTreeMap<Hash, Kept>, now: UnixMillis) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use model::ids::{AgencyId, PortId, UserId};
-    use model::session::{IDLE_MAX_MS, LogOnPath};
+    use model::access::session::{IDLE_MAX_MS, LogOnPath};
+    use model::base::ids::{AgencyId, PortId, UserId};
 
     use super::*;
 

@@ -10,19 +10,19 @@ use model::access::api_key::KeyTerms;
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::principal::Category;
+use model::access::session::{
+    Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
+};
 use model::access::standing::standing;
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::merkle::Hash;
-use model::envelope::{Caller, Decision};
-use model::error::{Refusal, RefusalCode};
-use model::ids::{AgencyId, PortId, UserId};
-use model::known_bugs::{KnownBug, planted};
-use model::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
-use model::session::{
-    Handle, LogOnPath, STEP_UP_FUNCTIONS, Session, SessionFault, banner_digest, digest_of, may_begin,
-};
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::{AgencyId, PortId, UserId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{CLOCK_BEHIND_MAX_MS, DECISION_VALID_MS};
+use model::base::time::UnixMillis;
+use model::command::envelope::{Caller, Decision};
 use model::storage::tables::API_KEYS;
-use model::time::UnixMillis;
 use prometheus::{IntCounter, IntCounterVec, Opts};
 use raft::error::GroupError;
 use raft::group::Group;
@@ -534,7 +534,7 @@ impl Authorised {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::session::{FACTOR_FRESH_MS, LogOnPath};
+    use model::access::session::{FACTOR_FRESH_MS, LogOnPath};
 
     #[test]
     fn t26_a_clock_that_was_set_back_is_not_believed_and_one_that_differs_as_clocks_do_is() {

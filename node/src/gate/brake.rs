@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 
-use model::admission::Debts;
+use model::access::admission::Debts;
 use prometheus::IntCounter;
 use proto::transport::{Remote, Stream};
 use tokio::io::{AsyncRead, ReadBuf, ReadHalf};
@@ -82,7 +82,7 @@ impl AsyncRead for Braked {
 
 #[cfg(test)]
 mod tests {
-    use model::time::UnixMillis;
+    use model::base::time::UnixMillis;
     use proto::transport::Certificate;
     use tokio::io::{AsyncReadExt, AsyncWriteExt};
 

@@ -8,7 +8,7 @@ use model::access::admit::{Hidden, Labelled, Seen, Visible, Withheld, admit, sho
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::grants::{Grants, visible};
-use model::envelope::Caller;
+use model::command::envelope::Caller;
 use search::Sought;
 
 use crate::gate::Second;

@@ -4,7 +4,7 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use model::access::function::Function;
-use model::envelope::Caller;
+use model::command::envelope::Caller;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;
 

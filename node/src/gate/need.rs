@@ -1,7 +1,7 @@
 //! What each call needs of its caller before anything is looked at.
 
 use model::access::function::Function;
-use model::ids::Purpose;
+use model::base::ids::Purpose;
 
 /// What a call needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -3,7 +3,7 @@
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
-use model::admission::{Entry, Limit, Line, Nanos, Priority};
+use model::access::admission::{Entry, Limit, Line, Nanos, Priority};
 use prometheus::{Gauge, IntGauge, IntGaugeVec, Opts};
 use raft::metrics::Registry;
 use tokio::runtime::Handle;

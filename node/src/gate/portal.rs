@@ -4,7 +4,7 @@ use std::net::{IpAddr, Ipv4Addr};
 
 use model::access::api_key::{KeyTerms, digest_of};
 use model::audit::merkle::Hash;
-use model::certificate::{Bearer, CertificateName};
+use model::crypto::certificate::{Bearer, CertificateName};
 use proto::metadata;
 use proto::transport::Remote;
 use sha2::{Digest, Sha256};

@@ -91,9 +91,9 @@ mod tests {
     use access::Act;
     use model::access::function::Function;
     use model::access::principal::ClassId;
-    use model::ids::{AgencyId, PortId, Purpose, UserId};
-    use model::record::{AccessLevel, Dataset};
-    use model::time::UnixMillis;
+    use model::base::ids::{AgencyId, PortId, Purpose, UserId};
+    use model::base::time::UnixMillis;
+    use model::records::record::{AccessLevel, Dataset};
 
     use super::*;
 

@@ -5,10 +5,10 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use model::audit::merkle::Hash;
+use model::base::limits::{SEEN_MAX, SEEN_QUEUE_MAX};
+use model::base::time::UnixMillis;
 use model::command::Command;
 use model::command::people::session::SeenSessions;
-use model::limits::{SEEN_MAX, SEEN_QUEUE_MAX};
-use model::time::UnixMillis;
 use prometheus::IntGauge;
 use raft::group::Group;
 use raft::metrics::Registry;

@@ -10,20 +10,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
+use model::access::admission::{Buckets, Nanos};
+use model::access::budget::{Allowance, Budgets, Holder, Mark, Shown, Way};
 use model::access::function::Function;
-use model::admission::{Buckets, Nanos};
+use model::access::people::Agency;
 use model::audit::event::EventDraft;
-use model::budget::{Allowance, Budgets, Holder, Mark, Shown, Way};
-use model::command::people::shown::{RecordShown, Told};
-use model::command::{Command, Counted, Outcome};
-use model::ids::{AgencyId, UserId};
-use model::known_bugs::{KnownBug, planted};
-use model::limits::{
+use model::base::ids::{AgencyId, UserId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{
     BEYOND_BUDGET_RATE, DECISION_VALID_MS, RATES_MAX, SHOWN_AHEAD_SHARE, SHOWN_AHEAD_SHARE_LANE, SHOWN_BATCH_MAX,
     SHOWN_MARKS_MAX, SHOWN_QUEUE_MAX,
 };
-use model::people::Agency;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
+use model::command::people::shown::{RecordShown, Told};
+use model::command::{Command, Counted, Outcome};
 use prometheus::{IntCounterVec, IntGauge, Opts};
 use raft::error::GroupError;
 use raft::group::Group;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use model::command::reseal::Resealed;
-use model::data_key::{Bucket, KeySet, Month};
+use model::keys::data_key::{Bucket, KeySet, Month};
+use model::keys::seal::{Scope, SealError, Sealed};
 use model::records::retention::Basis;
-use model::seal::{Scope, SealError, Sealed};
 use raft::group::Group;
 use raft::machine::BodyRow;
 use zeroize::Zeroizing;

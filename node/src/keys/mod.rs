@@ -10,20 +10,20 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, PoisonError, RwLock};
 use std::time::Duration;
 
+use model::base::error::Invalid;
+use model::base::ids::NodeId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::DATA_KEYS_MAX;
+use model::base::time::{Clock, Entropy};
 use model::command::make_key::MakeKey;
 use model::command::root_key::ReplaceRootKey;
 use model::command::{Command, Outcome};
-use model::data_key::{Bucket, DATA_KEY_FIRST, DataKey, KeySet};
-use model::error::Invalid;
-use model::ids::NodeId;
-use model::known_bugs::{KnownBug, planted};
-use model::limits::DATA_KEYS_MAX;
-use model::record::Dataset;
+use model::keys::data_key::{Bucket, DATA_KEY_FIRST, DataKey, KeySet};
+use model::keys::root_register::RootFault;
+use model::keys::seal::{Keyring, Scope, SealError, Sealed};
 use model::records::case::Day;
+use model::records::record::Dataset;
 use model::records::retention::{Basis, Class};
-use model::root_register::RootFault;
-use model::seal::{Keyring, Scope, SealError, Sealed};
-use model::time::{Clock, Entropy};
 use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts};
 use raft::error::GroupError;
 use raft::group::Group;
@@ -358,7 +358,7 @@ impl Keys {
     }
 
     /// The time by this node's clock.
-    pub fn now(&self) -> model::time::UnixMillis {
+    pub fn now(&self) -> model::base::time::UnixMillis {
         self.0.clock.now()
     }
 

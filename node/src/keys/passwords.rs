@@ -5,13 +5,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use argon2::{Algorithm, Argon2, Params, PasswordHasher, PasswordVerifier, Version};
-use model::codec;
-use model::ids::{RequestId, UserId};
-use model::password::Password;
-use model::people::Party;
-use model::people::credential::Factors;
-use model::seal::{Scope, SealError, Sealed};
-use model::totp::{CodeDigest, CodeSecret, SECRET_BYTES};
+use model::access::people::Party;
+use model::access::people::credential::Factors;
+use model::base::codec;
+use model::base::ids::{RequestId, UserId};
+use model::crypto::password::Password;
+use model::crypto::totp::{CodeDigest, CodeSecret, SECRET_BYTES};
+use model::keys::seal::{Scope, SealError, Sealed};
 use prometheus::IntGauge;
 use raft::metrics::Registry;
 use tokio::sync::Semaphore;
@@ -160,7 +160,7 @@ fn hasher() -> Result<Argon2<'static>, ApiError> {
     Ok(Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
 }
 
-fn object(user: &UserId) -> model::ids::RecordId {
+fn object(user: &UserId) -> model::base::ids::RecordId {
     Party::User(user.clone()).object()
 }
 
@@ -171,8 +171,8 @@ fn broken(error: SealError) -> ApiError {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::seal::Keyring;
-    use model::time::UnixMillis;
+    use model::base::time::UnixMillis;
+    use model::keys::seal::Keyring;
 
     const LONG: Duration = Duration::from_secs(60);
 

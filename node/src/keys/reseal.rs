@@ -5,15 +5,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use model::base::ids::GroupId;
+use model::base::limits::{COMMAND_BYTES_MAX, DEADLINE_MAX_MS, RESEAL_MAX};
 use model::command::Command;
 use model::command::reseal::{Reseal, Resealed};
 use model::command::root_key::ClearRootKeys;
-use model::data_key::{Bucket, DATA_KEY_FIRST};
-use model::ids::GroupId;
-use model::limits::{COMMAND_BYTES_MAX, DEADLINE_MAX_MS, RESEAL_MAX};
-use model::root_key::ROOT_KEY_FIRST;
-use model::root_register::RootRegister;
-use model::seal::{Keyring, Sealed};
+use model::keys::data_key::{Bucket, DATA_KEY_FIRST};
+use model::keys::root_key::ROOT_KEY_FIRST;
+use model::keys::root_register::RootRegister;
+use model::keys::seal::{Keyring, Sealed};
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::machine::BodyRow;

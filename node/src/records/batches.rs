@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::try_join_all;
-use model::ids::GroupId;
-use model::limits::{PAGE_BYTES_MAX, PAGE_MAX};
-use model::record::StoredRecord;
+use model::base::ids::GroupId;
+use model::base::limits::{PAGE_BYTES_MAX, PAGE_MAX};
+use model::records::record::StoredRecord;
 use model::storage::Slotted;
 use model::storage::tables::{RECEIVED, TOMBSTONES};
 use raft::machine::State;

@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::audit::event::{EventHeader, EventKind, EventPayload};
+use model::base::ids::RequestId;
+use model::base::limits::SWEEP_MAX;
+use model::base::time::{Clock, Entropy, UnixMillis};
+use model::command::envelope::{Caller, Envelope};
 use model::command::sweep::{Due, SweepDeadlines};
 use model::command::{Command, Outcome};
-use model::envelope::{Caller, Envelope};
-use model::ids::RequestId;
-use model::limits::SWEEP_MAX;
-use model::time::{Clock, Entropy, UnixMillis};
 use raft::group::Group;
 use raft::groups::Groups;
 use tokio_util::sync::CancellationToken;

@@ -4,10 +4,10 @@ use std::collections::BTreeMap;
 
 use model::audit::found_by::FoundBy;
 use model::audit::leaf::StoredLeaf;
-use model::ids::Token;
-use model::island::Episode;
-use model::limits::PAGE_MAX;
-use model::record::{RecordKind, RecordState, StoredRecord};
+use model::base::ids::Token;
+use model::base::limits::PAGE_MAX;
+use model::cluster::island::Episode;
+use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::storage::tables::{LEAVES, UNDELIVERED};
 use model::storage::{Recent, Result};
 use raft::group::Group;

@@ -1,16 +1,16 @@
 //! Who is near an account's holder, from this node's replica of the directory, for the rules that look for misuse
-//! (`model/src/audit/misuse/`): himself and his own by his personal data, his colleagues, and whom the rules protect.
+//! (`crates/model/src/audit/misuse/`): himself and his own by his personal data, his colleagues, and whom the rules protect.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use model::ids::{AgencyId, PortId, UserId};
-use model::limits::{COLLEAGUES_MAX, PAGE_MAX, SUPERVISED_MAX};
-use model::misuse::near::own;
-use model::misuse::{Asked, Bond, Near, Person, Rules, Tie};
-use model::people::Profile;
-use model::screen::Score;
-use model::time::UnixMillis;
+use model::access::people::Profile;
+use model::audit::misuse::near::own;
+use model::audit::misuse::{Asked, Bond, Near, Person, Rules, Tie};
+use model::base::ids::{AgencyId, PortId, UserId};
+use model::base::limits::{COLLEAGUES_MAX, PAGE_MAX, SUPERVISED_MAX};
+use model::base::time::UnixMillis;
+use model::screening::screen::Score;
 use raft::group::Group;
 use raft::machine::Page;
 use search::{Acquaintance, Tables, alike};

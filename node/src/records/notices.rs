@@ -5,13 +5,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use model::base::ids::{GroupId, UserId};
+use model::base::limits::{NOTICES_BATCH_MAX, NOTICES_QUEUE_MAX};
 use model::command::Command;
 use model::command::notices::{Met, TellOwners};
-use model::ids::{GroupId, UserId};
-use model::life::{Mailbox, NoticeKind};
-use model::limits::{NOTICES_BATCH_MAX, NOTICES_QUEUE_MAX};
-use model::record::StoredRecord;
-use model::screen::Hit;
+use model::records::life::{Mailbox, NoticeKind};
+use model::records::record::StoredRecord;
+use model::screening::screen::Hit;
 use prometheus::IntCounter;
 use raft::error::GroupError;
 use raft::groups::Groups;

@@ -1,11 +1,11 @@
 //! Encrypts and decrypts the pending edits of lookouts.
 
-use model::codec::{self, Stored};
-use model::ids::RecordId;
-use model::life::{PendingEdit, Proposal, SealedProposal};
-use model::lookout::Lookout;
-use model::record::{Draft, RecordHeader};
-use model::seal::Scope;
+use model::base::codec::{self, Stored};
+use model::base::ids::RecordId;
+use model::keys::seal::Scope;
+use model::records::life::{PendingEdit, Proposal, SealedProposal};
+use model::records::lookout::Lookout;
+use model::records::record::{Draft, RecordHeader};
 
 use super::{DATASET, Records, unopened};
 use crate::runtime::error::ApiError;

@@ -5,16 +5,16 @@ use std::ops::Range;
 use std::time::Duration;
 
 use model::access::interface::Received;
-use model::ids::{GroupId, RecordId, RequestId, SlotId, Token};
-use model::image::StoredImage;
-use model::life::PendingEdit;
-use model::overrides::StoredOverride;
-use model::record::{Dataset, StoredRecord};
+use model::base::ids::{GroupId, RecordId, RequestId, SlotId, Token};
+use model::cluster::slots::SlotSet;
 use model::records::case::Day;
+use model::records::image::StoredImage;
 use model::records::job::{Job, JobPart, PartId};
-use model::slots::SlotSet;
+use model::records::life::PendingEdit;
+use model::records::record::{Dataset, StoredRecord};
+use model::screening::overrides::StoredOverride;
 use model::storage::Page;
-use model::view::Timed;
+use model::storage::view::Timed;
 
 use super::walk::Walk;
 use crate::runtime::error::ApiError;

@@ -3,18 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use model::crossing::Crossing;
-use model::ids::{RecordId, Token};
-use model::image::Image;
-use model::limits::PAGE_MAX;
-use model::link::Link;
-use model::record::{Dataset, RecordHeader, RecordKind, RecordState, StoredRecord};
+use model::base::ids::{RecordId, Token};
+use model::base::limits::PAGE_MAX;
 use model::records::biometric::Biometric;
 use model::records::case::{Case, CaseKey, Day};
+use model::records::crossing::Crossing;
+use model::records::image::Image;
+use model::records::link::Link;
+use model::records::record::{Dataset, RecordHeader, RecordKind, RecordState, StoredRecord};
 use model::records::retention::{Basis, Schedule, is_lookout_in_force};
+use model::records::subject::Discrepancy;
+use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
-use model::subject::Discrepancy;
-use model::travel_document::TravelDocument;
 use raft::routing::Routing;
 
 use super::Records;

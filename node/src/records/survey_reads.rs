@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use futures_util::future::try_join_all;
-use model::codec;
+use model::base::codec;
+use model::base::ids::{GroupId, RecordId, Token};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{PAGE_BYTES_MAX, PAGE_MAX};
 use model::command::reseal::Body;
-use model::ids::{GroupId, RecordId, Token};
-use model::known_bugs::{KnownBug, planted};
-use model::limits::{PAGE_BYTES_MAX, PAGE_MAX};
-use model::record::{Dataset, RecordHeader, StoredRecord};
+use model::records::record::{Dataset, RecordHeader, StoredRecord};
 use model::records::retention::Holds;
 use model::storage::tables::{LEGAL_HOLDS, LINKED, RECORDS, VERSIONS};
 use model::storage::{self, BodyRow, Page, Slotted};

@@ -2,12 +2,12 @@
 
 use std::time::Duration;
 
+use model::base::ids::{RecordId, SlotId, Token};
+use model::cluster::level::Level;
 use model::command::tally::TallyCrossings;
 use model::command::{Command, Outcome};
-use model::crossing::Crossing;
-use model::ids::{RecordId, SlotId, Token};
-use model::level::Level;
-use model::record::{RecordHeader, RecordKind, RecordState};
+use model::records::crossing::Crossing;
+use model::records::record::{RecordHeader, RecordKind, RecordState};
 use model::records::report::tally::token_of;
 use raft::groups::Groups;
 use raft::outbox::of_the_cluster;

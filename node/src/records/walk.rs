@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::{AgencyId, RecordId, SlotId, SourceList, Token};
-use model::life::{Life, Stage};
-use model::limits::PAGE_BYTES_MAX;
-use model::record::{RecordKind, RecordState, StoredRecord};
-use model::time::UnixMillis;
+use model::base::ids::{AgencyId, RecordId, SlotId, SourceList, Token};
+use model::base::limits::PAGE_BYTES_MAX;
+use model::base::time::UnixMillis;
+use model::records::life::{Life, Stage};
+use model::records::record::{RecordKind, RecordState, StoredRecord};
 use raft::machine::State;
 use raft::storage;
 

@@ -8,8 +8,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::ailment::Room;
-use model::time::{Clock, Entropy, UnixMillis};
+use model::base::time::{Clock, Entropy, UnixMillis};
+use model::cluster::ailment::Room;
 use raft::storage::Engine;
 use search::Tables;
 

@@ -4,12 +4,12 @@ use std::time::Duration;
 
 use model::access::denial::Denial;
 use model::access::id_token::TokenError;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::time::UnixMillis;
+use model::cluster::island::Closed;
 use model::command::people::shown::{AGENCY_BUDGET_SPENT, BUDGET_SPENT};
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::island::Closed;
-use model::known_bugs::{KnownBug, planted};
-use model::signed::SignatureFault;
-use model::time::UnixMillis;
+use model::command::signed::SignatureFault;
 use proto::metadata;
 use raft::error::GroupError;
 use tonic::metadata::MetadataValue;

@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use channel::Secured;
-use model::ailment::{Room, Use};
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
+use model::cluster::ailment::{Room, Use};
 use raft::storage::MEMORY_DEFAULT_MIB;
 use rustix::io::Errno;
 use rustix::process::{Resource, getrlimit};

@@ -1,7 +1,7 @@
 //! Who a data directory belongs to: checked at every start, so that a node never runs on another's data.
 
-use model::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
-use model::level::Level;
+use model::base::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
+use model::cluster::level::Level;
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 use serde::{Deserialize, Serialize};
 

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use std::fmt::{Debug, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use model::time::{Clock, UnixMillis};
+use model::base::time::{Clock, UnixMillis};
 use proto::v1::NodeEvent;
 use tracing::field::{Field, Visit};
 use tracing::{Event, Level, Subscriber};

@@ -1,8 +1,8 @@
 //! Why a node did not start, or stopped.
 
-use model::certificate::CertificateName;
-use model::ids::GroupId;
-use model::root_register::RootFault;
+use model::base::ids::GroupId;
+use model::crypto::certificate::CertificateName;
+use model::keys::root_register::RootFault;
 use raft::groups::StartError;
 use raft::storage::StorageError;
 

@@ -24,7 +24,7 @@ macro_rules! queries {
                 fn run(
                     &self,
                     $state: raft::machine::State<'_>,
-                    $slots: &model::slots::SlotSet,
+                    $slots: &model::cluster::slots::SlotSet,
                 ) -> raft::storage::Result<$output> {
                     let Self { $($field),* } = self;
                     $body

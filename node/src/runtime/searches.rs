@@ -4,7 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::admission::Priority;
+use model::access::admission::Priority;
 use prometheus::IntGauge;
 use raft::metrics::Registry;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};

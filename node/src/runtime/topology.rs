@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use model::envelope::Caller;
-use model::error::Invalid;
-use model::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, UserId};
-use model::placement::Site;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, UserId};
+use model::cluster::placement::Site;
+use model::command::envelope::Caller;
 
 /// The port of a node that stands at none.
 pub(crate) const NO_PORT: &str = "none";

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use model::ailment::{Ailment, Ailments, Examination, Room, Signs, Use};
+use model::cluster::ailment::{Ailment, Ailments, Examination, Room, Signs, Use};
 use prometheus::{IntCounter, IntGauge, IntGaugeVec, Opts};
 use raft::group::Group;
 use raft::groups::Groups;

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::Token;
-use model::record::{RecordKind, RecordState, StoredRecord};
-use model::travel_document::{ShownDocument, key_of};
-use model::written::reversed_plate_keys;
+use model::base::ids::Token;
+use model::identity::written::reversed_plate_keys;
+use model::records::record::{RecordKind, RecordState, StoredRecord};
+use model::records::travel_document::{ShownDocument, key_of};
 use search::{PreparedRecord, Tables, is_candidate};
 
 use crate::records::Records;

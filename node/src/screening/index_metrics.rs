@@ -1,6 +1,6 @@
 //! Metrics of the search indexes.
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use prometheus::{Histogram, HistogramOpts, IntCounterVec, IntGaugeVec, Opts};
 use raft::metrics::Registry;
 

@@ -1,12 +1,12 @@
 //! A question with the policies that it is answered by: as many searches as they need, and the threshold of each record.
 
-use model::calibration::ListSize;
+use model::base::ids::{Purpose, SourceList};
+use model::base::time::UnixMillis;
 use model::identity::birth_date::is_doubtful;
-use model::ids::{Purpose, SourceList};
-use model::lookout::Lookout;
-use model::policy::{Pass, Policies, Weighing};
-use model::screen::{Outcome, Query, Score};
-use model::time::UnixMillis;
+use model::records::lookout::Lookout;
+use model::screening::calibration::ListSize;
+use model::screening::policy::{Pass, Policies, Weighing};
+use model::screening::screen::{Outcome, Query, Score};
 use search::entity::Alternatives;
 use search::grade::{Grade, Grader};
 use search::presented::Probe;

@@ -21,9 +21,9 @@ use std::sync::atomic::AtomicU64;
 use std::time::Duration;
 
 use model::access::admit::Hidden;
-use model::ids::{GroupId, RecordId};
-use model::record::{RecordKind, RecordState};
-use model::screen::Score;
+use model::base::ids::{GroupId, RecordId};
+use model::records::record::{RecordKind, RecordState};
+use model::screening::screen::Score;
 use raft::group::Group;
 use raft::routing::Share;
 use search::{Compartments, Explained, Tables};

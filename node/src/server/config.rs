@@ -5,13 +5,13 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use clap::Parser;
+use model::access::people::Ceremony;
 use model::audit::trust::Trust;
-use model::ids::{ClusterId, NodeId, from_hex};
-use model::level::Level;
-use model::limits::ISLAND_HOURS_MAX;
-use model::people::Ceremony;
-use model::root_key::RootKeys;
-use model::seal::Keyring;
+use model::base::ids::{ClusterId, NodeId, from_hex};
+use model::base::limits::ISLAND_HOURS_MAX;
+use model::cluster::level::Level;
+use model::keys::root_key::RootKeys;
+use model::keys::seal::Keyring;
 use raft::groups::Timings;
 
 use crate::audit::Witnesses;
@@ -279,7 +279,7 @@ impl Arguments {
                 if !members.contains_key(&node) {
                     return Err(flag("initial-members", format!("must include node {node}")));
                 }
-                if self.records_groups == 0 || self.records_groups > model::limits::RECORDS_GROUPS_MAX {
+                if self.records_groups == 0 || self.records_groups > model::base::limits::RECORDS_GROUPS_MAX {
                     return Err(flag("records-groups", "must be 1 to 64".into()));
                 }
                 Start::First { cluster, members, records_groups: self.records_groups }
@@ -313,7 +313,7 @@ impl Arguments {
             return Err(flag("card-policy", reason));
         }
         for (name, code) in [("region", &self.region), ("zone", &self.zone), ("port-code", &self.port_code)] {
-            model::ids::check_code(name, code).map_err(|error| flag(name, error.reason))?;
+            model::base::ids::check_code(name, code).map_err(|error| flag(name, error.reason))?;
         }
         if self.election_timeout_ms < 2 * self.heartbeat_ms {
             return Err(flag("election-timeout-ms", "must be at least twice --heartbeat-ms".into()));
@@ -406,7 +406,7 @@ pub fn version_asked() -> Option<String> {
         return None;
     }
     let (version, build) = (env!("CARGO_PKG_VERSION"), option_env!("PORTCULLIS_BUILD").unwrap_or("from source"));
-    let features = [("rocksdb", cfg!(feature = "rocksdb")), ("known-bugs", model::known_bugs::COMPILED_IN)];
+    let features = [("rocksdb", cfg!(feature = "rocksdb")), ("known-bugs", model::base::known_bugs::COMPILED_IN)];
     let features: Vec<&str> = features.iter().filter(|(_, on)| *on).map(|(name, _)| *name).collect();
     let json = arguments.windows(2).any(|pair| pair[0] == "--output" && pair[1] == "json");
     Some(if json {

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use model::audit::archive::{Segment, SegmentRows};
-use model::ids::GroupId;
-use model::record::StoredRecord;
+use model::base::ids::GroupId;
+use model::records::record::StoredRecord;
+use model::records::travel_document::{DocumentStatus, TravelDocument};
 use model::storage::StorageError;
-use model::travel_document::{DocumentStatus, TravelDocument};
 use raft::remote::{Handler, Host};
 
 use crate::audit::archive::Objects;

@@ -1,7 +1,7 @@
 //! Finds a node's identity: in its data directory, on its command line, or from a member.
 
-use model::ids::{ClusterId, Epoch, GroupId};
-use model::level::Level;
+use model::base::ids::{ClusterId, Epoch, GroupId};
+use model::cluster::level::Level;
 use proto::peer::DescribeReply;
 use raft::network::Router;
 use std::time::Duration;

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use model::access::id_token::TokenVerifier;
-use model::certificate::CertificateName;
+use model::base::ids::{GroupId, RequestId};
 use model::command::cluster::{ClusterInfo, NodeInfo};
 use model::command::root_key::HoldRootKeys;
-use model::ids::{GroupId, RequestId};
+use model::crypto::certificate::CertificateName;
 use raft::groups::Groups;
 use raft::network::Router;
 use raft::remote::Host;

@@ -9,7 +9,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use raft::groups::Groups;
 use raft::incarnation::OUTDATED_FILE;
 use raft::readmission::{DAMAGED_FILE, FLOORS_FILE, RESET_FILE};

@@ -1,10 +1,10 @@
 //! What a request asks for, as its event keeps it: the same terms stand in the event of the answer and of a refusal.
 
+use model::access::session::LogOnPath;
 use model::audit::event::Term;
-use model::ids::to_hex;
-use model::limits::TERM_CHARS_MAX;
-use model::session::LogOnPath;
-use model::ssn;
+use model::base::ids::to_hex;
+use model::base::limits::TERM_CHARS_MAX;
+use model::identity::ssn;
 use prost::Message;
 use proto::v1;
 use sha2::{Digest, Sha256};

@@ -12,10 +12,10 @@ use model::audit::merkle::Hash;
 use model::audit::note::SignerKey;
 use model::audit::published::Published;
 use model::audit::shard::FIRST_YEAR;
-use model::error::Invalid;
-use model::ids::{GroupId, from_hex, to_hex};
-use model::island::Late;
-use model::time::UnixMillis;
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, from_hex, to_hex};
+use model::base::time::UnixMillis;
+use model::cluster::island::Late;
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::Group;
@@ -127,7 +127,7 @@ impl Api {
         let leaf = leaf.map_err(|error| ApiError::Internal(format!("audit leaf {index}: {error}")))?;
         let mut payload = open_event(self.0.records.keys(), &leaf, stored.payload.as_ref(), self.0.gate.now())?;
         // The records of an offline decision are for their delivery, and not for readers of the log.
-        if let Some(payload) = payload.as_mut().filter(|_| model::island::carries_decision(&leaf.header)) {
+        if let Some(payload) = payload.as_mut().filter(|_| model::cluster::island::carries_decision(&leaf.header)) {
             payload.text = None;
         }
         Ok((leaf, payload))

@@ -8,11 +8,11 @@ use model::audit::merkle::{Hash, empty_root};
 use model::audit::published::Published;
 use model::audit::shard::Shard;
 use model::audit::tiles::Tile;
-use model::error::Invalid;
-use model::limits::PAGE_BYTES_MAX;
+use model::base::error::Invalid;
+use model::base::limits::PAGE_BYTES_MAX;
+use model::base::time::UnixMillis;
 use model::storage::tables::LEAVES;
 use model::storage::{Result, StorageError, keys};
-use model::time::UnixMillis;
 use raft::machine::State;
 use serde::{Deserialize, Serialize};
 

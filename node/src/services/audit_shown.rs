@@ -10,12 +10,12 @@ use model::access::function::Function;
 use model::access::labels::Labels;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef, Verdict};
 use model::audit::leaf::Leaf;
-use model::ids::{GroupId, Purpose, RecordId};
-use model::policy::Policies;
-use model::primary::Ground;
-use model::record::{RecordKind, StoredRecord};
-use model::screen::Hit;
-use model::time::UnixMillis;
+use model::base::ids::{GroupId, Purpose, RecordId};
+use model::base::time::UnixMillis;
+use model::records::record::{RecordKind, StoredRecord};
+use model::screening::policy::Policies;
+use model::screening::primary::Ground;
+use model::screening::screen::Hit;
 use prost::Message;
 use proto::convert::policies_to;
 use proto::v1 as message;
@@ -93,7 +93,7 @@ pub(super) struct Given<'a> {
 impl Given<'_> {
     /// The rules that its answer was made by.
     pub(super) fn rules(&self, policies: Policies, purpose: Purpose) -> Rules {
-        Rules { policies, purpose, list_size: self.payload.list_size.map(model::calibration::ListSize) }
+        Rules { policies, purpose, list_size: self.payload.list_size.map(model::screening::calibration::ListSize) }
     }
 
     /// Whether an answer has the digest that the event holds.

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
-use model::error::{Refusal, RefusalCode};
-use model::ids::GroupId;
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::GroupId;
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 

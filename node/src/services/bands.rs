@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use model::audit::event::EventPayload;
-use model::ids::RecordId;
-use model::screen::Hit;
+use model::base::ids::RecordId;
+use model::screening::screen::Hit;
 use proto::v1 as message;
 
 use super::screening::hit_message;

@@ -7,7 +7,7 @@ use std::time::Duration;
 use futures_util::{Stream, StreamExt};
 use model::access::function::Function;
 use model::audit::event::EventKind;
-use model::limits::DEADLINE_DEFAULT_MS;
+use model::base::limits::DEADLINE_DEFAULT_MS;
 use proto::v1 as message;
 use tokio::sync::Semaphore;
 use tokio_util::task::AbortOnDropHandle;

@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use model::audit::event::{EventHeader, EventKind, EventPayload, Verdict};
+use model::base::ids::{GroupId, Purpose};
+use model::cluster::level::Level;
+use model::command::envelope::Caller;
 use model::command::matching::Calibrate;
 use model::command::{Command, Outcome};
-use model::envelope::Caller;
-use model::ids::{GroupId, Purpose};
-use model::level::Level;
 use raft::outbox::of_the_cluster;
 
 use super::Api;

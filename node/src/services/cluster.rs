@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::access::function::Function;
-use model::ailment::Ailments;
 use model::audit::event::{EventKind, Verdict};
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::{GroupId, NodeId, to_hex};
+use model::cluster::ailment::Ailments;
+use model::cluster::level::Level;
 use model::command::{Command, Outcome};
-use model::data_key::{DataKey, KeySet, newest};
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::{GroupId, NodeId, to_hex};
-use model::level::Level;
+use model::keys::data_key::{DataKey, KeySet, newest};
 use proto::v1 as message;
 use raft::error::GroupError;
 use raft::group::{Group, Step};

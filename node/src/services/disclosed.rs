@@ -5,11 +5,11 @@
 use std::collections::BTreeMap;
 
 use model::access::admit::Hidden;
+use model::audit::disclosure::entry::GIVEN_BY_SYSTEM;
+use model::audit::disclosure::rule::{accounted, is_of_a_person, nature};
+use model::audit::disclosure::{Basis, Condition, DisclosedRecord, Disclosure, Inquiry, Origin, Recipient};
 use model::audit::event::{EventHeader, EventKind, EventPayload};
-use model::disclosure::entry::GIVEN_BY_SYSTEM;
-use model::disclosure::rule::{accounted, is_of_a_person, nature};
-use model::disclosure::{Basis, Condition, DisclosedRecord, Disclosure, Inquiry, Origin, Recipient};
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 
 use super::Api;
 use super::shown::Fetched;

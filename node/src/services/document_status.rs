@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use access::Object;
 use futures_util::future::join_all;
 use model::access::admit::{Hidden, Seen};
-use model::ids::{GroupId, RecordId, Token};
-use model::record::{RecordHeader, RecordKind, StoredRecord};
-use model::slots::SlotSet;
-use model::time::UnixMillis;
-use model::travel_document::{DocumentStatus, ShownDocument, TravelDocument, key_of, meant, standing};
+use model::base::ids::{GroupId, RecordId, Token};
+use model::base::time::UnixMillis;
+use model::cluster::slots::SlotSet;
+use model::records::record::{RecordHeader, RecordKind, StoredRecord};
+use model::records::travel_document::{DocumentStatus, ShownDocument, TravelDocument, key_of, meant, standing};
 use proto::v1 as message;
 use raft::error::GroupError;
 

@@ -6,15 +6,17 @@ use model::access::admit::Visible;
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload};
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::limits::{NAME_CHARS_MAX, PAGE_BYTES_MAX, PAGE_MAX};
-use model::lookout::text;
-use model::mrz::{self, Mrz};
-use model::record::{RecordKind, StoredRecord};
-use model::time::UnixMillis;
-use model::travel_document::{ShownDocument, StandingState, TravelDocument, TravelDocumentKind, key_of, state_of};
-use model::written;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::limits::{NAME_CHARS_MAX, PAGE_BYTES_MAX, PAGE_MAX};
+use model::base::time::UnixMillis;
+use model::identity::mrz::{self, Mrz};
+use model::identity::written;
+use model::records::lookout::text;
+use model::records::record::{RecordKind, StoredRecord};
+use model::records::travel_document::{
+    ShownDocument, StandingState, TravelDocument, TravelDocumentKind, key_of, state_of,
+};
 use proto::convert::documents::travel_document_from;
 use proto::convert::{date_from, warnings_to};
 use proto::v1 as message;

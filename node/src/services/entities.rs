@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::limits::LIST_LOOKED_AT_MAX;
-use model::record::{RecordKind, RecordState};
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::limits::LIST_LOOKED_AT_MAX;
+use model::records::record::{RecordKind, RecordState};
 use model::storage::tables::IMPORTS;
 use proto::entities::{is_long, reference_of};
 use proto::v1 as message;
@@ -62,7 +62,7 @@ impl Api {
         let mut ids = BTreeSet::from_iter(id.parse::<RecordId>());
         for share in self.current(admitted).await?.shares() {
             let sources = share.read(|state| IMPORTS.scan(state.0).rows(LIST_LOOKED_AT_MAX + 1, |source, _| source))?;
-            model::lookout::bounded("sources", sources.len(), LIST_LOOKED_AT_MAX)?;
+            model::records::lookout::bounded("sources", sources.len(), LIST_LOOKED_AT_MAX)?;
             for source in sources.iter().map(|source| source.as_str()) {
                 let qualified = id.strip_prefix(source).and_then(|rest| rest.strip_prefix(':'));
                 ids.extend(qualified.into_iter().chain([id]).map(|id| RecordId::of_source(source, &reference_of(id))));
@@ -76,7 +76,7 @@ impl Api {
         admitted: &Admitted,
         request: message::GetEntityRequest,
     ) -> Reply<message::LookoutRecord> {
-        model::lookout::text("id", &request.id, model::limits::NAME_CHARS_MAX, true)?;
+        model::records::lookout::text("id", &request.id, model::base::limits::NAME_CHARS_MAX, true)?;
         let (mut found, mut names, mut miss) = (None, BTreeSet::new(), ApiError::NoRecord);
         for id in self.possible_records(admitted, &request.id).await? {
             match sighted(&admitted.cut, self.0.store.watched(id, None)?) {

@@ -1,9 +1,9 @@
 //! Writes working state for a caller. The log refuses it if the caller's access was revoked meanwhile.
 
 use model::audit::event::EventKind;
+use model::base::ids::RequestId;
 use model::command::entries::WriteEntries;
 use model::command::{Changed, Command};
-use model::ids::RequestId;
 
 use super::Api;
 use crate::gate::Admitted;

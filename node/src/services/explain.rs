@@ -6,9 +6,9 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload, Position, ResultRef};
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::screen::Outcome;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::screening::screen::Outcome;
 use proto::v1 as message;
 use proto::v1::ExplainResponse;
 use raft::error::GroupError;

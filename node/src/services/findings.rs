@@ -1,4 +1,4 @@
-//! Signs of misuse (T01, F61, F80): the rules of `model/src/audit/misuse/` over the audit logs as one, person by person, since a rule needs what one
+//! Signs of misuse (T01, F61, F80): the rules of `crates/model/src/audit/misuse/` over the audit logs as one, person by person, since a rule needs what one
 //! person did before. Nothing is stored: each search computes its findings from the log.
 //!
 //! Who asks hears nothing of himself, and nothing that tells that there is something: his own events are not even looked at. No metric
@@ -8,24 +8,24 @@ use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
 
 use model::access::function::Function;
+use model::access::people::{Profile, Viewer};
 use model::audit::event::{EventKind, EventPayload};
 use model::audit::found_by::FoundBy;
 use model::audit::groups::told;
 use model::audit::leaf::{Leaf, StoredLeaf};
-use model::error::Invalid;
-use model::ids::{GroupId, RecordId, UserId};
-use model::limits::{MISUSE_RULES_BYTES_MAX, PAGE_MAX};
-use model::misuse::asked::{Asked, at_the_lane};
-use model::misuse::described::record_of;
-use model::misuse::rules::Rule;
-use model::misuse::{Described, Event, Finding, Rules, Watch};
-use model::people::{Profile, Viewer};
-use model::record::RecordKind;
+use model::audit::misuse::asked::{Asked, at_the_lane};
+use model::audit::misuse::described::record_of;
+use model::audit::misuse::rules::Rule;
+use model::audit::misuse::{Described, Event, Finding, Rules, Watch};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId, UserId};
+use model::base::limits::{MISUSE_RULES_BYTES_MAX, PAGE_MAX};
+use model::base::time::UnixMillis;
 use model::records::case::Case;
+use model::records::record::RecordKind;
+use model::records::subject::SubjectRecord;
+use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
-use model::subject::SubjectRecord;
-use model::time::UnixMillis;
-use model::travel_document::TravelDocument;
 use proto::v1 as message;
 use tokio::time::Instant;
 

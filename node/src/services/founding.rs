@@ -1,13 +1,13 @@
-//! The founding ceremony: the first accounts of a cluster, by who has the one-time secret (model/src/access/people/founding.rs). The node
+//! The founding ceremony: the first accounts of a cluster, by who has the one-time secret (crates/model/src/access/people/founding.rs). The node
 //! proposes what he signed and can change none of it.
 
+use model::access::people::Personal;
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::GroupId;
 use model::command::Command;
 use model::command::people::founding::Found;
-use model::error::Invalid;
-use model::ids::GroupId;
-use model::people::Personal;
-use model::record::Stamp;
+use model::records::record::Stamp;
 use proto::convert::founding::{founding_from, name_of};
 use proto::v1 as message;
 

@@ -2,11 +2,11 @@
 //! releasing an answer also charges quotas and accounts for disclosures.
 
 use model::access::admit::Visible;
+use model::base::ids::{RecordId, RequestId};
 use model::command::Command;
 use model::command::create::CreateRecord;
 use model::command::update::UpdateRecord;
-use model::ids::{RecordId, RequestId};
-use model::record::{RecordHeader, StoredRecord};
+use model::records::record::{RecordHeader, StoredRecord};
 use proto::convert::warnings_to;
 use proto::v1 as message;
 

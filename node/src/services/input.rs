@@ -1,10 +1,10 @@
 //! Reads the query of a request.
 
 use model::audit::event::Term;
-use model::error::Invalid;
-use model::limits::{HITS_MAX, NUMBER_CHARS_MAX};
-use model::screen::Score;
-use model::time::UnixMillis;
+use model::base::error::Invalid;
+use model::base::limits::{HITS_MAX, NUMBER_CHARS_MAX};
+use model::base::time::UnixMillis;
+use model::screening::screen::Score;
 use proto::v1 as message;
 use search::Tables;
 use search::entity::{Alternatives, Entity, Values};
@@ -18,7 +18,7 @@ use crate::screening::question::{Question, Rules};
 pub(super) fn redress_number(quoted: &str) -> String {
     let mut characters = quoted.trim().chars().map(|it| if it.is_control() { '?' } else { it });
     let kept: String = characters.by_ref().take(NUMBER_CHARS_MAX).collect();
-    model::ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
+    model::identity::ssn::guarded_text(&kept) + characters.next().map_or("", |_| "...")
 }
 
 /// How fresh an answer must be.

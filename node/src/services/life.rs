@@ -2,13 +2,13 @@
 
 use access::Act;
 use model::access::function::Function;
+use model::access::people::duty;
 use model::audit::event::EventKind;
+use model::base::ids::MatterId;
 use model::command::Command;
 use model::command::advance::AdvanceLookout;
 use model::command::hold::ChangeHold;
-use model::ids::MatterId;
-use model::life::Step;
-use model::people::duty;
+use model::records::life::Step;
 use proto::v1 as message;
 
 use super::writing::{change_answer, codes, record_id};

@@ -8,8 +8,8 @@ use std::time::Duration;
 use futures_util::future::{join_all, try_join_all};
 use model::audit::found_by::FoundBy;
 use model::audit::leaf::StoredLeaf;
-use model::ids::GroupId;
-use model::time::UnixMillis;
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
 use raft::error::GroupError;
 use raft::group::Group;
 

@@ -5,10 +5,10 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload, Verdict};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, Purpose};
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{GroupId, Purpose};
-use model::policy::Policies;
+use model::screening::policy::Policies;
 use proto::convert::{policies_from, policies_to};
 use proto::v1 as message;
 

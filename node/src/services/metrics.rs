@@ -135,7 +135,7 @@ impl Metrics {
         Ok(metrics)
     }
 
-    /// docs/metrics.md: every metric that a node may have.
+    /// docs/reference/metrics.md: every metric that a node may have.
     pub fn reference() -> Result<String, prometheus::Error> {
         let all = Self::new(1)?;
         all.of_backups()?;

@@ -104,22 +104,22 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::{FutureExt, Stream, StreamExt};
+use model::access::admission::Priority;
 use model::access::function::Function;
-use model::admission::Priority;
-use model::ailment::Ailment;
+use model::access::people::floor::Epochs;
+use model::access::people::scores::DenialKind;
 use model::audit::event::{EventHeader, EventKind, EventPayload, Term, Verdict};
-use model::calibration::ListSize;
+use model::base::error::{Invalid, RefusalCode};
+use model::base::ids::{GroupId, RequestId};
+use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
+use model::base::time::UnixMillis;
+use model::cluster::ailment::Ailment;
+use model::cluster::island::Mode;
+use model::command::envelope::{Caller, Decision, Envelope};
+use model::command::signed::{self, Act, Statement};
 use model::command::{Command, Outcome};
-use model::envelope::{Caller, Decision, Envelope};
-use model::error::{Invalid, RefusalCode};
-use model::ids::{GroupId, RequestId};
-use model::island::Mode;
-use model::limits::{PAGE_DEFAULT, PAGE_MAX};
-use model::people::floor::Epochs;
-use model::people::scores::DenialKind;
-use model::policy::Policies;
-use model::signed::{self, Act, Statement};
-use model::time::UnixMillis;
+use model::screening::calibration::ListSize;
+use model::screening::policy::Policies;
 use proto::transport::Remote;
 use raft::error::GroupError;
 use raft::groups::Groups;
@@ -227,7 +227,7 @@ pub struct Settings {
     accounts_for_everybody: Cached<bool>,
     advice: primary::RecentAdvice,
     parties: primary::RecentParties,
-    zones: Cached<model::reference::PortZones>,
+    zones: Cached<model::access::reference::PortZones>,
 }
 
 /// The name of a call in metrics, the kind of its events, and what it needs of its caller.
@@ -338,7 +338,7 @@ impl Api {
     fn is_joining(&self) -> bool {
         let groups = &self.0.groups;
         let is_needed = |group| {
-            let map = groups.get(model::ids::GroupId::Directory).and_then(|it| it.read(|state| state.slot_map()));
+            let map = groups.get(model::base::ids::GroupId::Directory).and_then(|it| it.read(|state| state.slot_map()));
             map.ok().flatten().is_some_and(|map| map.groups().contains(&group))
                 && groups.in_use().any(|used| used.id() == group)
         };
@@ -665,7 +665,7 @@ mod tests {
 
     #[test]
     fn what_is_answered_without_an_event_is_told_in_the_documents_with_its_reason() {
-        let page = include_str!("../../../docs/security.md");
+        let page = include_str!("../../../docs/security/model.md");
         for call in WITHOUT_EVENT {
             assert!(page.contains(&format!("`{call}`")), "{call}");
         }

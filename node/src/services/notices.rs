@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, UserId};
+use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
+use model::base::time::UnixMillis;
 use model::command::notices::ReadNotices;
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{GroupId, UserId};
-use model::life::{Mailbox, Notice, NoticeKind};
-use model::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
-use model::time::UnixMillis;
+use model::records::life::{Mailbox, Notice, NoticeKind};
 use proto::v1 as message;
 
 use super::lookouts::sighted;
@@ -48,7 +48,7 @@ impl Found {
         let Notice { number, kind, change, record, version, at, port, by, read, cause, .. } = notice;
         let key = <sha2::Sha256 as sha2::Digest>::digest(format!("{owner} {cause} {record} {version} {kind}"));
         message::Notice {
-            key: model::ids::to_hex(&key[..16]),
+            key: model::base::ids::to_hex(&key[..16]),
             id: format!("{group}/{number}"),
             owner: owner.to_string(),
             kind: change.map_or(kind.to_string(), |change| change.to_string()),

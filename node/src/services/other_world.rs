@@ -7,12 +7,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::access::admit::Hidden;
-use model::ids::{GroupId, Purpose, RecordId, Token};
-use model::overrides::StoredOverride;
-use model::policy::Policies;
-use model::record::StoredRecord;
-use model::seal::Keyring;
-use model::time::UnixMillis;
+use model::base::ids::{GroupId, Purpose, RecordId, Token};
+use model::base::time::UnixMillis;
+use model::keys::seal::Keyring;
+use model::records::record::StoredRecord;
+use model::screening::overrides::StoredOverride;
+use model::screening::policy::Policies;
 use proto::v1 as message;
 use raft::storage;
 use search::Tables;
@@ -92,8 +92,11 @@ impl OtherWorld {
         let Asked { request, at, purpose, policies, partial } = asked;
         let (tables, version) = (&self.judge.tables, policies.version);
         let asks = Asks::read(request, at, tables).map_err(ApiError::from)?;
-        let rules =
-            Rules { policies, purpose, list_size: Some(model::calibration::ListSize::of(given.records.len() as u64)) };
+        let rules = Rules {
+            policies,
+            purpose,
+            list_size: Some(model::screening::calibration::ListSize::of(given.records.len() as u64)),
+        };
         let question = asks.question(at, &rules, &Cut::Ungated, tables).with_possible();
         // There is no index: by name each record is looked at, as one is that changed since the index was written.
         let looked_at: Vec<RecordId> = match question.query.name {
@@ -103,15 +106,15 @@ impl OtherWorld {
         let search = |question: &Question| -> Result<_, Unanswered> {
             let hits = self.judge.hits(given, question, Instant::now() + PATIENCE, Vec::new(), &looked_at);
             let mut hits = hits.map_err(|error| Unanswered(error.to_string()))??;
-            let more = model::primary::shorten_both(&mut hits, question.limit);
+            let more = model::screening::primary::shorten_both(&mut hits, question.limit);
             Ok((hits, more))
         };
         let (hits, more) = search(&question)?;
         let by_policy = asks.by_policy(at, &rules, &Cut::Ungated, tables).as_ref().map(search).transpose()?;
-        let open = |hit: &model::screen::Hit| self.judge.records.open(given.records.get(&hit.id)?).ok();
+        let open = |hit: &model::screening::screen::Hit| self.judge.records.open(given.records.get(&hit.id)?).ok();
         let screened = Screened {
             presented: &asks.presented,
-            by_policy: by_policy.map(|(hits, _)| model::primary::of_hits(1, &hits)),
+            by_policy: by_policy.map(|(hits, _)| model::screening::primary::of_hits(1, &hits)),
             standing: None,
             is_standing_unknown: false,
             flags: Flags::default(),

@@ -4,18 +4,18 @@ use access::{Act, Object};
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload, ResultRef};
+use model::base::date::BirthDate;
+use model::base::error::Invalid;
+use model::base::ids::{OverrideId, RecordId};
+use model::base::time::UnixMillis;
 use model::command::Command;
 use model::command::end_override::EndOverride;
 use model::command::record_override::RecordOverride;
-use model::date::BirthDate;
-use model::error::Invalid;
 use model::identity::birth_date::is_doubtful;
-use model::ids::{OverrideId, RecordId};
-use model::lookout::Lookout;
-use model::overrides::{StoredOverride, check_expiry};
-use model::record::{RecordHeader, RecordState};
-use model::ssn;
-use model::time::UnixMillis;
+use model::identity::ssn;
+use model::records::lookout::Lookout;
+use model::records::record::{RecordHeader, RecordState};
+use model::screening::overrides::{StoredOverride, check_expiry};
 use proto::convert::override_from;
 use proto::v1 as message;
 
@@ -59,7 +59,7 @@ impl Api {
             check_expiry(content.expires, admitted.at)?;
             if content.birth_date.is_some_and(|date| is_doubtful(BirthDate::exact(date))) {
                 let reason = "is a placeholder or of another calendar; identify the person by a document";
-                return Err(model::error::Invalid::new("birth_date", reason.into()).into());
+                return Err(model::base::error::Invalid::new("birth_date", reason.into()).into());
             }
             if state == RecordState::Active && version == seen_version {
                 content.check_distinct(&self.0.records.open(record.get())?)?;

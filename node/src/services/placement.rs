@@ -6,13 +6,13 @@ use std::time::Duration;
 use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
 use model::audit::groups::Added;
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, NodeId, RequestId};
+use model::base::limits::AUDIT_GROUPS_MAX;
+use model::cluster::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, holders_for};
 use model::command::Command;
 use model::command::place::PutPlacement;
 use model::command::scale::AddAuditGroup;
-use model::error::Invalid;
-use model::ids::{GroupId, NodeId, RequestId};
-use model::limits::AUDIT_GROUPS_MAX;
-use model::placement::{Applied, Cluster, Members, Next, Step, Wish, choose, holders_for};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 
@@ -223,7 +223,7 @@ fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>)
     }
     let alone =
         Cluster { nodes, groups: [(group, Members::default())].into(), homes: [(group, region.clone())].into() };
-    let model::placement::Placement { mut members, voters, .. } = choose(&alone, &wish, &BTreeSet::new())?;
+    let model::cluster::placement::Placement { mut members, voters, .. } = choose(&alone, &wish, &BTreeSet::new())?;
     members.retain(|node, _| voters.values().any(|voters| voters.contains(node)));
     Ok(Added { region, founders: members })
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::remote::Query;

@@ -3,9 +3,9 @@
 
 use model::access::admit::{Hidden, Visible};
 use model::audit::event::{EventPayload, ResultRef};
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::record::{RecordKind, StoredRecord};
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::records::record::{RecordKind, StoredRecord};
 use proto::v1 as message;
 
 use super::writing::{record_id, sighted_as};
@@ -14,7 +14,7 @@ use crate::audit::{Answer, Released, Unreleased};
 use crate::gate::Admitted;
 use crate::records::walk::Walk;
 use crate::runtime::error::ApiError;
-use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
+use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
 
 pub(super) fn result_of(record: &Visible<StoredRecord>) -> ResultRef {
     let header = &record.get().header;

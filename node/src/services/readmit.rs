@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
-use model::error::Invalid;
-use model::ids::{GroupId, NodeId};
-use model::level::Level;
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
 use proto::peer::DescribeReply;
 use proto::v1 as message;
 use raft::group::{Group, Step};

@@ -6,12 +6,12 @@ use std::time::Duration;
 use futures_util::future::join_all;
 use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, NodeId};
 use model::cluster::layout::Layout;
+use model::cluster::placement::{Applied, Plan};
 use model::command::Command;
 use model::command::place::Rebalance;
-use model::error::Invalid;
-use model::ids::{GroupId, NodeId};
-use model::placement::{Applied, Plan};
 use proto::v1 as message;
 use raft::group::Step;
 

@@ -3,13 +3,13 @@
 use std::collections::{BTreeMap, btree_map};
 
 use model::access::function::Function;
+use model::access::reference::{Entry, Table, TableName, built_in, validate};
 use model::audit::event::{EventKind, Verdict};
+use model::base::error::Invalid;
+use model::base::ids::GroupId;
 use model::command::Command;
 use model::command::put_table::PutTable;
-use model::error::Invalid;
-use model::ids::GroupId;
 use model::records::admission::ClassRules;
-use model::reference::{Entry, Table, TableName, built_in, validate};
 use proto::convert::reference::{entry_from, entry_to, table_to};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::audit::event::EventPayload;
+use model::base::error::RefusalCode;
+use model::base::ids::{RecordId, RequestId, SlotId};
 use model::command::{Command, Outcome};
-use model::error::RefusalCode;
-use model::ids::{RecordId, RequestId, SlotId};
 use raft::error::GroupError;
 use raft::routing::Routing;
 

@@ -1,8 +1,8 @@
 //! The answer to one query, from what was looked up. It reads nothing, so the answer can be rebuilt from its audit event.
 
 use model::audit::event::{GROUND, Term, UNCHECKED};
-use model::primary::{Cause, Ground, of_document, of_hits};
-use model::screen::Hit;
+use model::screening::primary::{Cause, Ground, of_document, of_hits};
+use model::screening::screen::Hit;
 use model::screening::verdict::{Findings, Flag, State};
 use proto::convert::warnings_to;
 use proto::v1 as message;

@@ -1,19 +1,19 @@
 //! Signing on and off: a session is an entry of the directory, its handle is made here and leaves once.
 
 use model::access::function::Function;
+use model::access::people::founding::proof;
+use model::access::people::{LogOnFault, Proven};
+use model::access::session::{BANNER, Handle, IDLE_MAX_MS, LogOnPath, Session, TOTAL_MAX_MS, banner_digest, digest_of};
 use model::audit::circumstances::{Circumstances, session_name};
 use model::audit::event::{EventKind, EventPayload, Verdict};
 use model::audit::merkle::Hash;
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RequestId, Token, UserId, from_hex, to_hex};
+use model::base::time::UnixMillis;
 use model::command::people::session::{BeginSession, EndSession};
 use model::command::people::sign_on::{BeginPasswordSession, FailLogOn, LockSession, ProveSession, SetBy, SetPassword};
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{GroupId, RequestId, Token, UserId, from_hex, to_hex};
-use model::password::Password;
-use model::people::founding::proof;
-use model::people::{LogOnFault, Proven};
-use model::session::{BANNER, Handle, IDLE_MAX_MS, LogOnPath, Session, TOTAL_MAX_MS, banner_digest, digest_of};
-use model::time::UnixMillis;
+use model::crypto::password::Password;
 use proto::v1 as message;
 use proto::v1::set_password_request::By;
 use sha2::{Digest, Sha256};
@@ -274,7 +274,7 @@ impl Api {
     async fn end_sessions(
         &self,
         admitted: &Admitted,
-        (call, id): (Call, model::ids::RequestId),
+        (call, id): (Call, model::base::ids::RequestId),
         user: UserId,
         handle: Option<model::audit::merkle::Hash>,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {

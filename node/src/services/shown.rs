@@ -4,11 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::access::admit::Hidden;
+use model::access::budget::{Mark, Way};
 use model::audit::event::{EventDraft, EventKind, EventPayload};
-use model::budget::{Mark, Way};
-use model::ids::RecordId;
-use model::record::{AccessLevel, StoredRecord};
-use model::screen::Hit;
+use model::base::ids::RecordId;
+use model::records::record::{AccessLevel, StoredRecord};
+use model::screening::screen::Hit;
 use search::sentence;
 
 use super::Api;

@@ -6,14 +6,14 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, Verdict};
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::{GroupId, NodeId, SlotId};
+use model::cluster::placement::{Cluster, holders_for};
+use model::cluster::scale::{Order, choose_founder};
+use model::cluster::slots::SlotSet;
 use model::command::Command;
 use model::command::growth::SplitGroup;
 use model::command::scale::{AddGroup, OrderMove};
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::{GroupId, NodeId, SlotId};
-use model::placement::{Cluster, holders_for};
-use model::scale::{Order, choose_founder};
-use model::slots::SlotSet;
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 

@@ -2,14 +2,14 @@
 
 use std::sync::Arc;
 
-use model::crossing::Crossing;
-use model::error::Invalid;
-use model::ids::{GroupId, RecordId};
+use model::access::reference::{PortZones, TableName};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId};
+use model::base::time::UnixMillis;
 use model::records::admission::{ClassFault, settle_class};
 use model::records::case::i94::{AdmitUntil, I94};
 use model::records::case::{Case, Day, Details, Step};
-use model::reference::{PortZones, TableName};
-use model::time::UnixMillis;
+use model::records::crossing::Crossing;
 use proto::v1 as message;
 use proto::v1::case_details::Of;
 

@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::GroupId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::cluster::level::Level;
 use model::command::Command;
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::GroupId;
-use model::known_bugs::{KnownBug, planted};
-use model::level::Level;
 use proto::v1 as message;
 use raft::outbox::of_the_cluster;
 use tonic::{Request, Response, Status};

@@ -4,10 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::Term;
-use model::ids::RecordId;
-use model::lookout::Lookout;
-use model::primary::{Cause, VEHICLE, of_hits};
-use model::screen::Hit;
+use model::base::ids::RecordId;
+use model::records::lookout::Lookout;
+use model::screening::primary::{Cause, VEHICLE, of_hits};
+use model::screening::screen::Hit;
 use model::screening::verdict::{Findings, Flag, instructions_of};
 use proto::convert::verdict::verdict_to;
 use proto::v1 as message;

@@ -1,9 +1,9 @@
 //! What this node tells an operator of itself. It waits for no quorum and for no audit log: it is asked when they are gone.
 
 use model::audit::event::EventKind;
-use model::ids::GroupId;
-use model::limits::PAGE_MAX;
-use model::time::UnixMillis;
+use model::base::ids::GroupId;
+use model::base::limits::PAGE_MAX;
+use model::base::time::UnixMillis;
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
 

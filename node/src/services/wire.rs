@@ -6,7 +6,7 @@ use std::marker::PhantomData;
 use bytes::{Buf, BufMut};
 use futures_util::Stream;
 use futures_util::future::BoxFuture;
-use model::limits::MESSAGE_BYTES_MAX;
+use model::base::limits::MESSAGE_BYTES_MAX;
 use prost::Message;
 use proto::rpc::{Bytes, RawCodec};
 use tonic::body::Body;

@@ -5,12 +5,12 @@ use model::access::admit::{Hidden, Visible};
 use model::access::denial::Denial;
 use model::access::labels::{self, Labels};
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, RequestId};
 use model::command::removal::RequestRemoval;
 use model::command::remove::RemoveRecord;
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{RecordId, RequestId};
-use model::record::{AccessLevel, Dataset, RecordKind, StoredRecord};
+use model::records::record::{AccessLevel, Dataset, RecordKind, StoredRecord};
 use proto::v1 as message;
 
 use super::{Api, Call, request_id};

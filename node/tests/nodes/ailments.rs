@@ -1,8 +1,8 @@
 //! A node whose machine ails gives way before it does harm, and the others go on.
 
-use model::ailment::{Ailment, Room, Use};
-use model::ids::NodeId;
-use model::time::UnixMillis;
+use model::base::ids::NodeId;
+use model::base::time::UnixMillis;
+use model::cluster::ailment::{Ailment, Room, Use};
 use proto::peer::peer_client::PeerClient;
 use proto::{peer, v1};
 use tokio::io::AsyncReadExt;
@@ -98,7 +98,7 @@ fn t15_a_snapshot_that_does_not_fit_on_the_disk_is_refused_before_a_byte_of_it_i
             let request = peer::InstallRequest {
                 route: Some(route_to(NodeId(1))),
                 vote: Some(peer::Vote { term: 1, node: 2, committed: true }),
-                meta: model::codec::encode(&position).unwrap().into(),
+                meta: model::base::codec::encode(&position).unwrap().into(),
                 snapshot: "forged".into(),
                 files: lengths.iter().enumerate().map(file).collect(),
                 address: cluster.node(2).address().to_string(),

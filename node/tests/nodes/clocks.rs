@@ -5,12 +5,12 @@ use crate::cluster::people::{Person, call, caller, event, refused};
 use crate::cluster::{Cluster, new_id, until};
 use model::access::function::Function;
 use model::audit::leaf::Leaf;
+use model::base::ids::{GroupId, UserId};
+use model::base::limits::CLOCK_AHEAD_MAX_MS;
+use model::base::time::{Clock, UnixMillis};
+use model::command::envelope::Envelope;
 use model::command::people::user::{Assignment, ChangeUser, UserChange};
 use model::command::{Command, Outcome};
-use model::envelope::Envelope;
-use model::ids::{GroupId, UserId};
-use model::limits::CLOCK_AHEAD_MAX_MS;
-use model::time::{Clock, UnixMillis};
 use portcullis_node::env::SystemClock;
 use proto::v1;
 

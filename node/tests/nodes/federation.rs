@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use model::access::function::Function::*;
 use model::access::principal::Category::General;
-use model::record::Dataset;
+use model::records::record::Dataset;
 use serde_json::{Value, json};
 
 use crate::cluster::{new_id, until};

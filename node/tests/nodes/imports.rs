@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use proto::v1;
 use proto::v1::import_request::Step;
 use proto::v1::imports_client::ImportsClient;

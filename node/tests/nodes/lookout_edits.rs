@@ -2,7 +2,7 @@
 
 use model::access::function::Function::*;
 use model::access::principal::Category::{General, Supervisor};
-use model::record::Dataset;
+use model::records::record::Dataset;
 use serde_json::{Value, json};
 
 use crate::cluster::Cluster;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use model::codec;
-use model::ids::{GroupId, NodeId, RecordId};
-use model::record::Dataset;
+use model::base::codec;
+use model::base::ids::{GroupId, NodeId, RecordId};
+use model::records::record::Dataset;
 use proto::v1::lookouts_client::LookoutsClient;
 use raft::Position;
 use raft::incarnation::{OUTDATED_FILE, is_outdated};

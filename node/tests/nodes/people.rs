@@ -33,7 +33,7 @@ async fn in_standing(channel: &Channel, whom: &str) {
 }
 
 fn today() -> String {
-    use model::time::Clock;
+    use model::base::time::Clock;
     portcullis_node::env::SystemClock.now().before(60_000).rfc3339()
 }
 

@@ -1,8 +1,8 @@
 //! The stream between peers: who may use it, and what a leader answers on it.
 
-use model::certificate::CertificateName;
-use model::ids::{GroupId, NodeId};
-use model::level::Level;
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
+use model::crypto::certificate::CertificateName;
 use proto::peer::pipe_client::PipeClient;
 use proto::peer::{self, call, reply};
 use proto::v1::lookouts_client::LookoutsClient;

@@ -4,8 +4,8 @@
 
 use crate::cluster::{Cluster, asked, until};
 use model::audit::merkle::Frontier;
-use model::codec;
-use model::ids::GroupId;
+use model::base::codec;
+use model::base::ids::GroupId;
 use proto::v1;
 use proto::v1::screening_client::ScreeningClient;
 use raft::machine::State;

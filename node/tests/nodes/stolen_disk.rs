@@ -6,9 +6,9 @@ use std::ops::Range;
 
 use crate::cluster::people::{Person, call};
 use crate::cluster::{Cluster, create, keyring};
-use model::ids::GroupId;
-use model::number::{NumberForm, NumberKey, NumberKind};
-use model::seal::Keyring;
+use model::base::ids::GroupId;
+use model::identity::number::{NumberForm, NumberKey, NumberKind};
+use model::keys::seal::Keyring;
 use proto::v1;
 use sha2::{Digest, Sha256};
 

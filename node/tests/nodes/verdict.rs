@@ -4,8 +4,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use model::access::function::Function::*;
 use model::access::principal::Category::General;
-use model::record::Dataset;
 use model::records::case::Day;
+use model::records::record::Dataset;
 use proptest::prelude::*;
 use proptest::sample::select;
 use proptest::strategy::ValueTree;

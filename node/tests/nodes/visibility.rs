@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 
 use crate::cluster::{Cluster, asked_by, create};
-use model::ids::RequestId;
-use model::time::{Clock, Entropy};
+use model::base::ids::RequestId;
+use model::base::time::{Clock, Entropy};
 use portcullis_node::env::{SystemClock, SystemEntropy};
 use proto::v1;
 use proto::v1::audit_client::AuditClient;

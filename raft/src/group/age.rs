@@ -4,8 +4,8 @@ use std::collections::VecDeque;
 use std::sync::{Arc, PoisonError, Weak};
 use std::time::Duration;
 
-use model::ids::NodeId;
-use model::known_bugs::{KnownBug, planted};
+use model::base::ids::NodeId;
+use model::base::known_bugs::{KnownBug, planted};
 use openraft::Instant as _;
 use openraft::ServerState;
 use openraft::async_runtime::WatchReceiver;
@@ -19,7 +19,8 @@ use crate::types::LogId;
 const HEARD_MAX: usize = 256;
 
 /// The most staleness that is put down to distance. An island must open before its replica is too old to decide on access.
-const DISTANCE_MAX: Duration = Duration::from_millis(model::limits::DECISION_VALID_MS - model::island::ALONE_MS);
+const DISTANCE_MAX: Duration =
+    Duration::from_millis(model::base::limits::DECISION_VALID_MS - model::cluster::island::ALONE_MS);
 
 /// A group that may be gone.
 pub(crate) struct WeakGroup(Weak<Inner>);

@@ -5,9 +5,9 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, PoisonError};
 use std::time::Duration;
 
-use model::ids::{GroupId, NodeId};
-use model::known_bugs::{KnownBug, planted};
-use model::level::Level;
+use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::cluster::level::Level;
 use openraft::ReadPolicy;
 use openraft::errors::{LinearizableReadError, RaftError};
 use proto::peer::{self, call, reply};

@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use model::audit::event::EventDraft;
-use model::codec::{self, CodecError};
+use model::base::codec::{self, CodecError};
+use model::base::limits::{AUDIT_BATCH_MAX, COMMAND_BYTES_MAX};
 use model::command::append::AppendEvents;
 use model::command::{Appended, Command, Outcome};
-use model::limits::{AUDIT_BATCH_MAX, COMMAND_BYTES_MAX};
 use tokio::sync::{mpsc, oneshot};
 
 use super::proposer::Written;
@@ -111,10 +111,10 @@ mod tests {
     use futures_util::FutureExt;
     use futures_util::future::join_all;
     use model::audit::event::{EventHeader, EventKind};
-    use model::envelope::Caller;
-    use model::ids::{AgencyId, ClusterId, GroupId, NodeId, PortId, Purpose, RequestId, Token, UserId};
-    use model::seal::Sealed;
-    use model::time::{Clock, UnixMillis};
+    use model::base::ids::{AgencyId, ClusterId, GroupId, NodeId, PortId, Purpose, RequestId, Token, UserId};
+    use model::base::time::{Clock, UnixMillis};
+    use model::command::envelope::Caller;
+    use model::keys::seal::Sealed;
     use proto::transport::Tcp;
 
     use super::*;

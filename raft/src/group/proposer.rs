@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use futures_util::StreamExt;
+use model::base::ids::{GroupId, NodeId};
 use model::command::Outcome;
-use model::ids::{GroupId, NodeId};
 use openraft::errors::ClientWriteError;
 use openraft::raft::{WriteOption, WriteResult};
 use tokio::sync::{mpsc, oneshot};

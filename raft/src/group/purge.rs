@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering;
 use std::sync::{MutexGuard, PoisonError};
 use std::time::Duration;
 
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use tokio::time::Instant;
 
 use super::Group;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::audit::merkle::Hash;
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use proto::peer;
 
 use super::Group;

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, PoisonError};
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use tokio::sync::mpsc;
 
 use super::{BARRIERS_MAX, Group, PROPOSALS_MAX, barrier, proposer};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use openraft::ServerState;
 
 use crate::types::{Metrics, Position};

@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use model::ids::{GroupId, NodeId};
-use model::level::Level;
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::level::Level;
 use openraft::async_runtime::WatchReceiver;
 use proto::peer;
 use proto::transport::BoxFuture;

@@ -17,10 +17,10 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::Duration;
 
 use futures_util::future::BoxFuture;
+use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
 use model::cluster::layout::Layout;
-use model::ids::{GroupId, NodeId};
-use model::known_bugs::{KnownBug, planted};
-use model::limits::{AUDIT_GROUPS_MAX, RECORDS_GROUPS_MAX};
 use model::storage::tables::LAYOUT;
 use openraft::SnapshotPolicy;
 use openraft::storage::{RaftLogReader, RaftLogStorage};

@@ -3,7 +3,7 @@
 use std::sync::PoisonError;
 use std::sync::atomic::Ordering;
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 
 use super::Groups;
 use crate::storage::{Op, Result, deletion, keys};

@@ -6,13 +6,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use model::audit::merkle::Hash;
-use model::codec::{self, Stored};
-use model::ids::SlotId;
-use model::level::Level;
-use model::scale::{Held, Row};
-use model::slot_move::{Holding, MoveId, Role};
+use model::base::codec::{self, Stored};
+use model::base::ids::SlotId;
+use model::cluster::level::Level;
+use model::cluster::scale::{Held, Row};
+use model::cluster::slot_move::{Holding, MoveId, Role};
 use model::storage::tables::{FENCE, FLOORS, HELD, LEVEL, SLOT_MAP};
-use model::view::Write;
+use model::storage::view::Write;
 
 use super::Groups;
 use crate::error::GroupError;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use model::ids::{GroupId, NodeId};
-use model::known_bugs::{KnownBug, planted};
+use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::{KnownBug, planted};
 use openraft::async_runtime::WatchReceiver;
 use serde::{Deserialize, Serialize};
 

@@ -4,7 +4,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, RwLock};
 
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use model::storage::watch::{Changes, Guarded};
 use tokio::time::Instant;
 

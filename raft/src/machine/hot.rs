@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use model::slots::SlotMap;
+use model::cluster::slots::SlotMap;
 use model::storage::tables::{
     CHANGE_HEADS, CURSORS, FENCE, FLOORS, HELD, HOME_LOGS, LEVEL, POSTED, PUBLISHED, REQUESTS_BY_TIME, SLOT_MAP,
 };
@@ -139,7 +139,7 @@ impl Reader for HotRows {
 
 #[cfg(test)]
 mod tests {
-    use model::ids::GroupId;
+    use model::base::ids::GroupId;
 
     use super::*;
     use crate::storage::Engine;
@@ -169,7 +169,7 @@ mod tests {
             let op = match below(40) {
                 0 => Op::DeleteRange(key, vec![tag, 1]),
                 1 => {
-                    let map = model::codec::encode(&SlotMap::even(below(9).into())).expect("encodes");
+                    let map = model::base::codec::encode(&SlotMap::even(below(9).into())).expect("encodes");
                     Op::Put(SLOT_MAP.tag.to_vec(), map)
                 }
                 2..16 => Op::Put(key, vec![below(9)]),

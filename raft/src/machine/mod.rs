@@ -1,4 +1,4 @@
-//! The state machine of a group replica: `model::decide` on each entry, one batch with the data and the applied index,
+//! The state machine of a group replica: `model::command::decide` on each entry, one batch with the data and the applied index,
 //! and only then the answers.
 
 mod copies;
@@ -17,17 +17,17 @@ use std::sync::atomic::{AtomicU16, AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock, PoisonError};
 
 use futures_util::{Stream, TryStreamExt};
-use model::codec;
+use model::base::codec;
+use model::base::error::RefusalCode;
+use model::base::ids::{GroupId, SlotId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::cluster::level::Level;
+use model::cluster::scale::{Held, Moved};
+use model::command::decide::{Context, decide};
+use model::command::envelope::Envelope;
 use model::command::{Command, Outcome};
-use model::decide::{Context, decide};
-use model::envelope::Envelope;
-use model::error::RefusalCode;
-use model::ids::{GroupId, SlotId};
-use model::known_bugs::{KnownBug, planted};
-use model::level::Level;
-use model::scale::{Held, Moved};
 use model::storage::tables::MIRRORED;
-use model::view::{View, Write};
+use model::storage::view::{View, Write};
 use openraft::storage::{EntryResponder, RaftSnapshotBuilder, RaftStateMachine};
 use openraft::{EntryPayload, OptionalSend};
 use tokio::sync::{Mutex, watch};

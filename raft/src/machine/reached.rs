@@ -2,7 +2,7 @@
 //! majority's clocks do not show, so whoever has applied an entry knows that it is as late as that, and later by what
 //! has passed since.
 
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use tokio::time::Instant;
 
 /// A monotonic clock may run fast by one part in so many.

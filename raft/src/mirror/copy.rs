@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use model::codec;
+use model::base::codec;
 use model::storage::watch::{self, Changes};
 
 use super::Journal;

@@ -7,9 +7,9 @@ use std::time::Duration;
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
+use model::base::ids::{GroupId, NodeId};
 use model::cluster::layout::Layout;
-use model::ids::{GroupId, NodeId};
-use model::level::Level;
+use model::cluster::level::Level;
 use proto::transport::BoxFuture;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, sleep, sleep_until, timeout};

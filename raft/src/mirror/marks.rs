@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
+use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use model::command::{Command, Outcome};
-use model::ids::GroupId;
-use model::level::Level;
 use model::storage::tables::WATCH_MARKS;
 use tokio::sync::{Notify, watch};
 use tokio::time::{sleep_until, timeout_at};

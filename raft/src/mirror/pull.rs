@@ -4,8 +4,8 @@ use std::cell::Cell;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::base::ids::NodeId;
 use model::cluster::layout::Layout;
-use model::ids::NodeId;
 use model::storage::watch::{self, Changes};
 use openraft::storage::RaftLogReader;
 use serde::{Deserialize, Serialize};

@@ -7,10 +7,10 @@ use std::time::Duration;
 
 use futures_util::Stream;
 use futures_util::stream::BoxStream;
-use model::ailment::Ailments;
-use model::ids::{GroupId, NodeId};
-use model::known_bugs::{KnownBug, planted};
-use model::level::Level;
+use model::base::ids::{GroupId, NodeId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::cluster::ailment::Ailments;
+use model::cluster::level::Level;
 use openraft::OptionalSend;
 use openraft::errors::{RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{RPCOption, RaftNetworkFactory, RaftNetworkV2};
@@ -121,7 +121,7 @@ impl GroupNetwork {
         };
         let _kept = self.machine.sending(name);
         let manifest = self.machine.store().manifest(name).await.map_err(|error| failed(&error))?;
-        let meta = model::codec::encode(&Position::of_meta(&snapshot.meta)).map_err(|error| failed(&error))?;
+        let meta = model::base::codec::encode(&Position::of_meta(&snapshot.meta)).map_err(|error| failed(&error))?;
         let request = peer::InstallRequest {
             route: self.route(),
             vote: Some(vote_to(&vote)),
@@ -251,7 +251,7 @@ impl GroupNetwork {
         // A candidate counts its own vote.
         let incarnations = self.router.incarnations();
         incarnations.confirmed_within(option.soft_ttl()).await.map_err(|error| unreachable(&error))?;
-        let recorded = incarnations.recorded().get(&self.target).map(model::codec::encode);
+        let recorded = incarnations.recorded().get(&self.target).map(model::base::codec::encode);
         let request = peer::VoteRequest {
             incarnation: recorded.transpose().map_err(|error| unreachable(&error))?.unwrap_or_default().into(),
             route: self.route(),

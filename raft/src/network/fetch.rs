@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use proto::peer;
 use tokio::sync::OwnedMutexGuard;
 use tonic::Status;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use model::ids::{GroupId, NodeId};
+use model::base::ids::{GroupId, NodeId};
 use tokio::time::Instant;
 
 /// How long the worst delay counts.

@@ -2,11 +2,11 @@
 
 use tokio::time::Instant;
 
-use model::certificate::{Bearer, CertificateName};
-use model::codec;
+use model::base::codec;
+use model::base::ids::{ClusterId, GroupId, NodeId};
 use model::command::Command;
-use model::envelope::Envelope;
-use model::ids::{ClusterId, GroupId, NodeId};
+use model::command::envelope::Envelope;
+use model::crypto::certificate::{Bearer, CertificateName};
 use openraft::async_runtime::WatchReceiver;
 use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest};
 use proto::peer::{self, fault, peer_server::Peer};

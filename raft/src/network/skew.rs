@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use model::ailment::CLOCK_OFF_MS;
-use model::ids::NodeId;
+use model::base::ids::NodeId;
+use model::cluster::ailment::CLOCK_OFF_MS;
 use tokio::time::Instant;
 
 /// An observation older than this says nothing any more.

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use proto::peer;
 use tokio::time::Instant;
 

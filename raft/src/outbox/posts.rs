@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use model::outbox::Lane;
+use model::cluster::outbox::Lane;
 use model::storage::tables::OUTBOX;
 use tokio::sync::Notify;
 

@@ -4,8 +4,8 @@
 use std::collections::BTreeMap;
 use std::ops::Bound::{Excluded, Unbounded};
 
-use model::limits::{COMMAND_BYTES_MAX, OUTBOX_BATCH_MAX};
-use model::outbox::{Lane, Posted};
+use model::base::limits::{COMMAND_BYTES_MAX, OUTBOX_BATCH_MAX};
+use model::cluster::outbox::{Lane, Posted};
 use model::storage::Value;
 use model::storage::tables::OUTBOX;
 
@@ -94,9 +94,9 @@ impl Queue {
 mod tests {
     use std::sync::Arc;
 
-    use model::ids::{GroupId, SlotId, UserId};
-    use model::outbox::{Destination, Message};
-    use model::people::{Floor, Party};
+    use model::access::people::{Floor, Party};
+    use model::base::ids::{GroupId, SlotId, UserId};
+    use model::cluster::outbox::{Destination, Message};
 
     use super::*;
     use crate::outbox::Posts;
@@ -125,7 +125,7 @@ mod tests {
         let row = |(slot, sequence)| {
             let message = Message::Floor(Floor { party: Party::User(UserId::new("ann").expect("code")), epoch: 1 });
             let posted = Posted { lane: lane(slot), sequence, message };
-            Op::Put(keys::outbox(posted.lane, sequence), model::codec::encode(&posted).expect("encodes"))
+            Op::Put(keys::outbox(posted.lane, sequence), model::base::codec::encode(&posted).expect("encodes"))
         };
         messages.into_iter().map(row).collect()
     }

@@ -1,7 +1,7 @@
 //! Queries that reach archived years of an audit log.
 
 use model::audit::archive::Segment;
-use model::slots::SlotSet;
+use model::cluster::slots::SlotSet;
 use model::storage::archive::Archived;
 use proto::transport::BoxFuture;
 use tokio::sync::oneshot;

@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use proto::peer::{self, call, reply};
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout};

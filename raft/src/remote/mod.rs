@@ -12,10 +12,10 @@ use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use model::audit::archive::{Segment, SegmentRows};
-use model::codec;
-use model::ids::{GroupId, NodeId};
-use model::record::StoredRecord;
-use model::slots::SlotSet;
+use model::base::codec;
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::slots::SlotSet;
+use model::records::record::StoredRecord;
 use proto::transport::BoxFuture;
 use serde::Serialize;
 use serde::de::DeserializeOwned;

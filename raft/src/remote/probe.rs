@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures_util::future::join_all;
 use model::audit::archive::Segment;
-use model::ids::NodeId;
+use model::base::ids::NodeId;
 use serde::{Deserialize, Serialize};
 use tokio::sync::oneshot;
 

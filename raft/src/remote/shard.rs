@@ -5,12 +5,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use model::ids::GroupId;
-use model::known_bugs::{KnownBug, planted};
-use model::limits::MESSAGE_BYTES_MAX;
-use model::scale::Moved;
-use model::slot_move::Claim;
-use model::slots::SlotSet;
+use model::base::ids::GroupId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::MESSAGE_BYTES_MAX;
+use model::cluster::scale::Moved;
+use model::cluster::slot_move::Claim;
+use model::cluster::slots::SlotSet;
 use proto::transport::BoxFuture;
 use serde::{Deserialize, Serialize};
 

@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
-use model::backup::Digest;
+use model::base::ids::GroupId;
+use model::cluster::backup::Digest;
+use model::cluster::level::Level;
 use model::command::retention::erase::replay;
-use model::ids::GroupId;
-use model::level::Level;
 use model::storage::ledger::{Fact, LedgerEntry};
-use model::view::Write;
+use model::storage::view::Write;
 use sha2::{Digest as _, Sha256};
 
 use super::{Restoring, Result, encoded, unfit};

@@ -1,15 +1,15 @@
-//! Reads what the restored groups say of slots and lanes, and writes what `model::backup` makes of it.
+//! Reads what the restored groups say of slots and lanes, and writes what `model::cluster::backup` makes of it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use model::audit::groups::FIRST;
-use model::backup::{Mended, mend_lane, mend_slot};
-use model::ids::{GroupId, SlotId};
-use model::known_bugs::{KnownBug, planted};
-use model::outbox::{Destination, Lane, Posted};
-use model::scale::{Held, Holdings};
-use model::slots::SlotSet;
+use model::base::ids::{GroupId, SlotId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::cluster::backup::{Mended, mend_lane, mend_slot};
+use model::cluster::outbox::{Destination, Lane, Posted};
+use model::cluster::scale::{Held, Holdings};
+use model::cluster::slots::SlotSet;
 
 use super::{RestoreError, Restoring, Result, encoded, unfit};
 use crate::storage::{Op, after_prefix, keys};

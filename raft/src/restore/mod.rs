@@ -8,16 +8,16 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use model::audit::event::EventDraft;
-use model::backup::{Chain, Digest, Mark, Tree};
-use model::codec::{self, Stored};
+use model::base::codec::{self, Stored};
+use model::base::ids::{GroupId, NodeId};
+use model::base::limits::OUTBOX_BATCH_MAX;
+use model::base::time::UnixMillis;
+use model::cluster::backup::{Chain, Digest, Mark, Tree};
+use model::cluster::outbox::{Destination, Lane, Posted};
+use model::cluster::slots::SlotSet;
 use model::command::Command;
 use model::command::append::AppendEvents;
-use model::envelope::Envelope;
-use model::ids::{GroupId, NodeId};
-use model::limits::OUTBOX_BATCH_MAX;
-use model::outbox::{Destination, Lane, Posted};
-use model::slots::SlotSet;
-use model::time::UnixMillis;
+use model::command::envelope::Envelope;
 use openraft::EntryPayload;
 use openraft::storage::RaftStateMachine;
 
@@ -151,8 +151,8 @@ impl Restoring {
     }
 
     /// Puts a state in place as a snapshot that was received is, with the same checks of every file and row.
-    async fn install(&self, group: GroupId, state: &model::backup::State, open: &Open<'_>) -> Result<()> {
-        let file = |file: &model::backup::File| SnapshotFile {
+    async fn install(&self, group: GroupId, state: &model::cluster::backup::State, open: &Open<'_>) -> Result<()> {
+        let file = |file: &model::cluster::backup::File| SnapshotFile {
             name: file.name.clone(),
             length: file.length,
             sha256: file.sha256.0,

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 
 use super::{Check, Engine, Manifest, Op, Reader, Result, StateStore, StorageError, Store, after_prefix};
 

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, MutexGuard, RwLock, RwLockReadGuard, RwLockWriteGuard};
 
 use bytes::Bytes;
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use proto::transport::BoxFuture;
 use sha2::{Digest, Sha256};
 

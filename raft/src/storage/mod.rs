@@ -16,7 +16,7 @@ pub mod rocks;
 
 use std::sync::Arc;
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 pub use model::storage::{Batch, Before, Op, REMEDY_DAMAGED, Reader, Result, StorageError, Visit, after_prefix, keys};
 use proto::transport::BoxFuture;
 

@@ -10,7 +10,7 @@ use std::io::{Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError, RwLock};
 
-use model::ids::{GroupId, to_hex};
+use model::base::ids::{GroupId, to_hex};
 use proto::transport::BoxFuture;
 use rocksdb::checkpoint::Checkpoint;
 use rocksdb::{
@@ -161,7 +161,8 @@ pub fn check_logs(root: &Path) -> Result<()> {
     options.set_wal_recovery_mode(rocksdb::DBRecoveryMode::TolerateCorruptedTailRecords);
     let db = DB::open_for_read_only(&options, &path, false).map_err(|error| broken("opening the log", &path, error))?;
     StoppedState { db: Arc::new(db) }.scan(&[0], &[0xff], &mut |key, value| {
-        result = model::codec::check(value).map_err(|error| StorageError::of_codec(format!("key {key:02x?}"), error));
+        result =
+            model::base::codec::check(value).map_err(|error| StorageError::of_codec(format!("key {key:02x?}"), error));
         result.is_ok()
     })?;
     result

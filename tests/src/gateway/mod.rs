@@ -10,7 +10,7 @@ use std::time::Duration;
 pub use broker::Broker;
 use client::{Client, Credentials, ErrorKind, v1};
 use model::access::api_key::{digest_of, generate};
-use model::ids::to_hex;
+use model::base::ids::to_hex;
 pub use partner::{Partner, Request};
 pub use process::Gateway;
 use tokio::runtime::{Builder, Runtime};

@@ -5,8 +5,8 @@ use client::Network;
 use http_body_util::{BodyExt, Full};
 use hyper::body::Bytes;
 use hyper_util::rt::TokioIo;
-use model::ids::to_hex;
-use model::time::Entropy;
+use model::base::ids::to_hex;
+use model::base::time::Entropy;
 use serde_json::Value;
 use tokio::runtime::Handle;
 

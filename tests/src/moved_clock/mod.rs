@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::process::Command;
 use std::sync::Arc;
 
-use model::time::{Clock, UnixMillis};
+use model::base::time::{Clock, UnixMillis};
 use tempfile::TempDir;
 
 use crate::SystemClock;

@@ -2,7 +2,7 @@
 
 use std::time::{Duration, Instant};
 
-use model::time::Clock;
+use model::base::time::Clock;
 use portcullis_tests::{
     Cli, Context, Playground, Ran, SystemClock, client_as, days_from_now, metric, question_named, wait_for,
 };

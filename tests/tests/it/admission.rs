@@ -98,7 +98,7 @@ async fn t07_a_flood_by_one_user_does_not_slow_the_others_nor_lose_an_event_nor_
     println!("in {took:?}, {answered} of the flood answered, {failed:?}; the nodes refused {refused}");
     assert!(answered > 0, "he has his rate");
     assert!(failed.contains_key(client::SLOW_DOWN), "{failed:?}");
-    let rate = model::limits::QUESTION_RATE;
+    let rate = model::base::limits::QUESTION_RATE;
     let allowed = 3 * (u64::from(rate.burst) + u64::from(rate.per_second) * (took.as_secs() + 1));
     assert!((answered as u64) <= allowed && refused > answered as u64, "{answered} answered, {allowed} allowed");
 
@@ -125,7 +125,7 @@ fn refused_at(playground: &Playground, node: u64) -> u64 {
 fn t07_limits_slow_a_batch_and_never_break_it_off() {
     let playground = with_rates();
     // Half as much again as may be asked at once, which takes its time at the rate of rows.
-    let rows = model::limits::BATCH_RATE.burst * 3 / 2;
+    let rows = model::base::limits::BATCH_RATE.burst * 3 / 2;
     let path = playground.text_path("travellers.csv");
     let lines: String = (0..rows).map(|row| format!("Traveller Number {row}\n")).collect();
     std::fs::write(&path, format!("name\n{lines}")).unwrap();

@@ -6,8 +6,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use channel::{Files, Secured, Settings};
-use model::ids::from_hex;
-use model::time::{Clock, UnixMillis};
+use model::base::ids::from_hex;
+use model::base::time::{Clock, UnixMillis};
 use portcullis_tests::{
     Cli, Playground, PlaygroundOptions, Program, SystemClock, copy_dir, files_below, free_port, get, wait_for,
 };
@@ -200,7 +200,7 @@ fn t14_a_cluster_is_restored_by_two_who_sign_goes_on_and_is_not_taken_for_the_ol
     let playground = backed_up();
     let cli = playground.cli();
     import(&playground, "300");
-    let request = model::ids::RequestId::new(SystemClock.now(), [7; 16]).to_string();
+    let request = model::base::ids::RequestId::new(SystemClock.now(), [7; 16]).to_string();
     let once = ["--document", "P7654321", "--request-id", &request];
     let (sought, friend) = (create(&cli, SOUGHT, &once), create(&cli, "Casimir Thwaite", &[]));
     assert!(cli.json(&["backup", "now"])["nodes"].as_array().unwrap().iter().all(|node| node["newest"].is_string()));
@@ -284,7 +284,7 @@ fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_ar
     let of_first = cli.json(&["slots", "status"])["groups"][0]["slots"]
         .as_str()
         .unwrap()
-        .parse::<model::slots::SlotSet>()
+        .parse::<model::cluster::slots::SlotSet>()
         .unwrap();
     wait_for_backup(&playground);
     playground.kill_all();
@@ -299,7 +299,7 @@ fn records_are_turned_back_to_a_time_all_or_one_group_and_rights_and_evidence_ar
         "only records groups can be rolled back",
     );
     fails(offline(&playground, &plan(&format!("--until {until} --group records-2"))), 2, "no group has the slots 0-9");
-    let is_of_first = |id: &&String| of_first.contains(id.parse::<model::ids::RecordId>().unwrap().slot());
+    let is_of_first = |id: &&String| of_first.contains(id.parse::<model::base::ids::RecordId>().unwrap().slot());
     for (name, group, stay) in
         [("all", "", Vec::new()), ("one", "--group records-0", mistakes.iter().filter(|id| !is_of_first(id)).collect())]
     {

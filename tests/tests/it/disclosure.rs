@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use model::time::Clock;
+use model::base::time::Clock;
 use portcullis_tests::{Cli, Context, Playground, SystemClock, wait_for};
 use serde_json::{Value, json};
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use client::v1;
 use futures_util::future::try_join_all;
-use model::time::Clock;
+use model::base::time::Clock;
 use portcullis_tests::{
     Cli, IllMachine, MovedClock, Playground, PlaygroundOptions, SystemClock, binary, copy_dir, files_below, wait_for,
     wanted,

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use model::audit::event::EventPayload;
-use model::codec::{Stored, fixtures};
-use model::envelope::Envelope;
-use model::ids::from_hex;
+use model::base::codec::{Stored, fixtures};
+use model::base::ids::from_hex;
+use model::command::envelope::Envelope;
 use portcullis_tests::{files_below, workspace_root};
 
 fn read(path: &str) -> String {
@@ -43,58 +43,58 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
         model::audit::merkle => Frontier;
         model::audit::published => Published;
         model::audit::shard => Shard;
-        model::budget => BudgetsInForce, Shown;
-        model::calibration => ListSize;
+        model::access::budget => BudgetsInForce, Shown;
+        model::screening::calibration => ListSize;
         model::cluster::layout => Layout, WatchMarks;
         model::command => Outcome, Remembered;
         model::command::cluster => ClusterInfo, NodeInfo;
         model::command::import => ImportState;
-        model::crossing => Crossing;
-        model::data_key => DataKey;
-        model::disclosure::case => DisclosureCase, CaseText;
-        model::disclosure::rule => Accounting;
+        model::records::crossing => Crossing;
+        model::keys::data_key => DataKey;
+        model::audit::disclosure::case => DisclosureCase, CaseText;
+        model::audit::disclosure::rule => Accounting;
         model::audit::archive => Archive, Segment, SegmentRows;
-        model::envelope => Envelope;
-        model::feed => Change;
+        model::command::envelope => Envelope;
+        model::records::feed => Change;
         model::records::change_log => LoggedChange;
-        model::image => Image, StoredImage;
-        model::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged, LaneDecision;
+        model::records::image => Image, StoredImage;
+        model::cluster::island => Authorisation, Drill, SpooledEvent, Chain, Episode, Unjudged, LaneDecision;
         model::records::biometric => Biometric;
-        model::level => Level;
-        model::life => Mailbox, PendingEdit, Proposal;
-        model::link => Link;
-        model::lookout => Lookout;
-        model::outbox => Posted;
-        model::overrides => Override, StoredOverride;
-        model::people => Agency, Agreement, Ceremony, Credential, Memorandum, Personal, Profile, Role, Scores;
-        model::people::signing => Signatures, SigningKey;
-        model::placement => Applied;
-        model::policy => Policies;
-        model::record => StoredRecord;
-        model::reference => Table;
+        model::cluster::level => Level;
+        model::records::life => Mailbox, PendingEdit, Proposal;
+        model::records::link => Link;
+        model::records::lookout => Lookout;
+        model::cluster::outbox => Posted;
+        model::screening::overrides => Override, StoredOverride;
+        model::access::people => Agency, Agreement, Ceremony, Credential, Memorandum, Personal, Profile, Role, Scores;
+        model::access::people::signing => Signatures, SigningKey;
+        model::cluster::placement => Applied;
+        model::screening::policy => Policies;
+        model::records::record => StoredRecord;
+        model::access::reference => Table;
         model::records::retention => AccountRetention, Fence, Holds, ProposedTerm, Purge, Schedule, Tally, Tombstone;
         model::keys::retired => RetiredKey;
         model::storage::ledger => LedgerEntry, LedgerFile;
-        model::root_register => RootRegister;
-        model::scale => Held, RemovedGroups, Scale, Split;
+        model::keys::root_register => RootRegister;
+        model::cluster::scale => Held, RemovedGroups, Scale, Split;
         model::screening::manifest => Flight, Passenger;
-        model::seal => Sealed;
-        model::session => Session;
-        model::slots => SlotMap;
-        model::source => JournalEntry, RunNumber, SourceState;
+        model::keys::seal => Sealed;
+        model::access::session => Session;
+        model::cluster::slots => SlotMap;
+        model::records::source => JournalEntry, RunNumber, SourceState;
         model::storage => HistoryRow, Tallied;
-        model::subject => Discrepancy, SubjectRecord;
-        model::totp => CodeSecret;
-        model::travel_document => TravelDocument;
+        model::records::subject => Discrepancy, SubjectRecord;
+        model::crypto::totp => CodeSecret;
+        model::records::travel_document => TravelDocument;
     }
     // The second layout of a crossing, under the same tag.
     fixtures::<model::records::correction::Corrected>(&lines).unwrap();
     // Second layouts that share the tag of the first.
     fixtures::<model::records::case::CaseFile>(&lines).unwrap();
-    fixtures::<model::island::AnnexedDecision>(&lines).unwrap();
+    fixtures::<model::cluster::island::AnnexedDecision>(&lines).unwrap();
     // What a key file holds is private to `root_key.rs`, and read there.
     tags.insert(72);
-    let sources = files_below(&workspace_root().join("model/src")).into_iter().map(std::fs::read_to_string);
+    let sources = files_below(&workspace_root().join("crates/model/src")).into_iter().map(std::fs::read_to_string);
     let declared = sources.flatten().flat_map(|source| numbers_after(&source, "    const TAG: u16 = "));
     assert_eq!(declared.collect::<BTreeSet<_>>(), tags, "a new stored type belongs into this test");
 }
@@ -102,7 +102,7 @@ fn every_stored_type_of_the_model_has_fixtures_and_reads_them() {
 #[test]
 fn every_command_has_a_fixture() {
     let envelopes = fixtures::<Envelope>(&read("formats/stored.txt")).unwrap();
-    let source = read("model/src/command/mod.rs");
+    let source = read("crates/model/src/command/mod.rs");
     let variants = source.split("pub enum Command {").nth(1).unwrap().split("\n    }").next().unwrap();
     let declared = variants.lines().filter_map(|line| line.trim().split_once(" => ")?.0.parse().ok());
     let read: BTreeSet<u16> = envelopes.iter().map(|envelope| envelope.command.number()).collect();

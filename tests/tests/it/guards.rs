@@ -41,7 +41,7 @@ fn text_cannot_forge_or_hide_lines() {
 fn an_owner_is_told_when_a_look_back_was_cut_short() {
     let (playground, _) = one_node();
     let (officer, traveller) = (playground.cli_as("officer"), ["--name", "Ottilie Vandermolen", "--dob", "1970-01-02"]);
-    for _ in 0..=model::limits::LOOK_BACK_NOTICES_MAX {
+    for _ in 0..=model::base::limits::LOOK_BACK_NOTICES_MAX {
         assert_eq!(inspect(&officer, &traveller)["advice"], json!("go"));
     }
     create(&officer, &traveller);

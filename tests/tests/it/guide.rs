@@ -1,4 +1,4 @@
-//! What the pages of `docs/guide/` lead through: their commands as they stand there, one after the other on a new
+//! What the pages of `docs/start/tutorials/` lead through: their commands as they stand there, one after the other on a new
 //! playground, with what the pages show of the answers.
 
 use std::collections::BTreeMap;
@@ -80,7 +80,7 @@ fn follow(playground: &Playground, page: &str) {
     std::fs::create_dir(&dir).unwrap();
     let programs = binary("portcullis").parent().unwrap().display().to_string();
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap());
-    let text = std::fs::read_to_string(workspace_root().join("docs/guide").join(page)).unwrap();
+    let text = std::fs::read_to_string(workspace_root().join("docs/start/tutorials").join(page)).unwrap();
     let (mut names, mut commands) = (Names::new(), 0);
     for block in blocks(&text) {
         let (patience, succeeds) = match block.info {

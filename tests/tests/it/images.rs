@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use base64::Engine;
-use model::limits::{IMAGE_BYTES_MAX, IMAGES_MAX};
+use model::base::limits::{IMAGE_BYTES_MAX, IMAGES_MAX};
 use portcullis_tests::{Cli, Playground, Rng, files_below, wait_for};
 use serde_json::{Value, json};
 

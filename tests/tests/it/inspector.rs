@@ -1,4 +1,4 @@
-//! Runs the commands of `docs/audit.md` with the script of `docs/audit-script.md`.
+//! Runs the commands of `docs/security/verification.md` with the script of `docs/security/audit-script.md`.
 
 use std::fmt::Write as _;
 use std::path::Path;
@@ -86,7 +86,7 @@ fn the_page_for_a_sceptical_inspector_holds_word_for_word() {
     // Nothing of ours runs while the inspector looks.
     playground.stop();
 
-    let pages = ["docs/audit.md", "docs/audit-script.md"];
+    let pages = ["docs/security/verification.md", "docs/security/audit-script.md"];
     let page = pages.map(|page| std::fs::read_to_string(workspace_root().join(page)).unwrap()).concat();
     let blocks = blocks(&page);
     let scripts: Vec<&Block<'_>> = blocks.iter().filter(|block| block.info == "python").collect();

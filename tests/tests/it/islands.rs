@@ -115,7 +115,7 @@ fn t30_a_port_in_a_drill_answers_primary_alone_and_is_told_on_its_return_whom_it
     assert_eq!(shown["compared"], "same", "{shown}");
     assert_eq!(inland.json(&["audit", "verify"])["ok"], true);
     // Also by the inspector's script, which has nothing of ours.
-    let page = std::fs::read_to_string(workspace_root().join("docs/audit-script.md")).unwrap();
+    let page = std::fs::read_to_string(workspace_root().join("docs/security/audit-script.md")).unwrap();
     let script = blocks(&page).into_iter().find(|block| block.info == "python").unwrap().text;
     inland.json(&["audit", "export", "--out", &playground.text_path("log")]);
     let files = ["log", "data/context-port-2404.json.receipts", "data/audit.policy"].map(|it| playground.path(it));

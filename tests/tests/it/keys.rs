@@ -5,8 +5,8 @@ use std::path::Path;
 use std::time::Duration;
 
 use channel::root_key::{DEADLINE, RootKeyError, in_the_open, kept_by, read};
-use model::ids::to_hex;
-use model::root_key::RootKeys;
+use model::base::ids::to_hex;
+use model::keys::root_key::RootKeys;
 use portcullis_tests::{Cli, Playground, Program, free_port, get, metric, wait_for};
 use proto::key_service::key_management_service_server::{KeyManagementService, KeyManagementServiceServer};
 use proto::key_service::{

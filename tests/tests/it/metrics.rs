@@ -85,13 +85,17 @@ fn missing(samples: &[Sample]) -> Option<String> {
 }
 
 fn reference() -> String {
-    std::fs::read_to_string(workspace_root().join("docs/metrics.md")).unwrap()
+    std::fs::read_to_string(workspace_root().join("docs/reference/metrics.md")).unwrap()
 }
 
 #[test]
 fn the_reference_is_what_the_program_writes() {
     let written = Command::new(binary("portcullis-node")).arg("metrics").output().unwrap().stdout;
-    assert_eq!(reference(), String::from_utf8_lossy(&written), "run: portcullis-node metrics >docs/metrics.md");
+    assert_eq!(
+        reference(),
+        String::from_utf8_lossy(&written),
+        "run: portcullis-node metrics >docs/reference/metrics.md"
+    );
 }
 
 #[tokio::test(flavor = "multi_thread")]

@@ -35,8 +35,8 @@ fn offline_decisions_arrive_once_despite_a_restart_a_slot_move_a_retry_and_a_sus
     let retried = inland.json(&[&late[..], &["--request-id", first["request_id"].as_str().unwrap()]].concat());
     assert_eq!((&retried["crossings"], &retried["pending"]), (&first["crossings"], &json!(false)));
     let id = recorded["crossings"][0].as_str().unwrap();
-    let slot = id.parse::<model::ids::RecordId>().unwrap().slot();
-    let is_in_first = model::slots::SlotMap::even(2).owns(model::ids::GroupId::Records(0), slot);
+    let slot = id.parse::<model::base::ids::RecordId>().unwrap().slot();
+    let is_in_first = model::cluster::slots::SlotMap::even(2).owns(model::base::ids::GroupId::Records(0), slot);
     inland.json(&[
         "slots",
         "move",

@@ -11,7 +11,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use client::{Client, ClientError, ErrorKind, v1};
-use model::ids::to_hex;
+use model::base::ids::to_hex;
 use portcullis_tests::{
     Playground, PlaygroundOptions, Rng, Survives, forgetful_disks, program_with_flags, question_named, seed, wait_for,
     wanted, without_event,

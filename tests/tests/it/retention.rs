@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use portcullis_tests::{Cli, Playground, PlaygroundOptions, copy_dir, files_below, wait_for};
 use serde_json::{Value, json};
 

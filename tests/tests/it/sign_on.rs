@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use model::time::Clock;
-use model::totp::{STEP_MS, step_of};
+use model::base::time::Clock;
+use model::crypto::totp::{STEP_MS, step_of};
 use portcullis_tests::{
     Cli, Context, Playground, PlaygroundOptions, Ran, SystemClock, copy_dir, program_with_flags, wait_for,
 };

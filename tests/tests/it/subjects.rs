@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use client::{ErrorKind, v1};
-use model::limits::{NARRATIVE_CHARS_MAX, VIOLATIONS_MAX};
+use model::base::limits::{NARRATIVE_CHARS_MAX, VIOLATIONS_MAX};
 use portcullis_tests::{Cli, Playground, wait_for};
 use serde_json::{Value, json};
 

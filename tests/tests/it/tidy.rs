@@ -74,11 +74,11 @@ const WITHOUT_STATICS: [&str; 9] = ["model", "access", "raft", "search", "node",
 /// What is declared `static` all the same, with the reason.
 const STATICS: [(&str, &str); 6] = [
     // The same table for everybody, never changed.
-    ("model/src/identity/country.rs", "static COUNTRIES: "),
-    ("model/src/identity/plate_state.rs", "static ROWS: "),
+    ("crates/model/src/identity/country.rs", "static COUNTRIES: "),
+    ("crates/model/src/identity/plate_state.rs", "static ROWS: "),
     ("node/src/services/interfaces/json.rs", "static MESSAGES: "),
     // A bug is planted for the whole process, in programs that can be given one at all.
-    ("model/src/base/known_bugs.rs", "static PLANTED: "),
+    ("crates/model/src/base/known_bugs.rs", "static PLANTED: "),
     // There is one allocator a process.
     ("node/src/main.rs", "static ALLOCATOR: "),
     // The key of a `task_local!`: its value belongs to the tasks of one node.
@@ -86,7 +86,7 @@ const STATICS: [(&str, &str); 6] = [
 ];
 
 /// Files that decide what every replica must decide alike.
-const DECIDES: [&str; 3] = ["model/src/command/", "model/src/storage/", "raft/src/machine/"];
+const DECIDES: [&str; 3] = ["crates/model/src/command/", "crates/model/src/storage/", "raft/src/machine/"];
 
 /// Documents that say by which tests each of their rows is shown, and how many they name at least.
 const SHOWN_BY_TESTS: [(&str, usize); 2] = [("tests/requirements.md", 100), ("tests/security.md", 200)];
@@ -105,7 +105,7 @@ struct Source {
 impl Source {
     /// The crate's directory.
     fn crate_dir(&self) -> &str {
-        self.path.split('/').next().unwrap()
+        self.path.trim_start_matches("crates/").split('/').next().unwrap()
     }
 
     /// Lines with their numbers, comments left out.
@@ -160,6 +160,9 @@ fn sources() -> Vec<Source> {
     for member in members() {
         collect(&member, &mut files);
     }
+    // A member may lie inside another.
+    files.sort();
+    files.dedup();
     assert!(files.len() > 50, "only {} files were found", files.len());
     files
         .into_iter()
@@ -172,7 +175,8 @@ fn sources() -> Vec<Source> {
 
 /// Directories of the workspace with a Cargo.toml, among the members or (as `chaos` may) not.
 fn members() -> Vec<PathBuf> {
-    let entries = std::fs::read_dir(workspace_root()).unwrap().map(|entry| entry.unwrap().path());
+    let parents = ["", "crates", "node", "cli"].map(|dir| workspace_root().join(dir));
+    let entries = parents.iter().flat_map(|dir| std::fs::read_dir(dir).unwrap()).map(|entry| entry.unwrap().path());
     let mut members: Vec<PathBuf> = entries.filter(|path| path.join("Cargo.toml").is_file()).collect();
     members.sort();
     assert!(members.len() >= 10, "{members:?}");
@@ -198,7 +202,7 @@ fn nowhere(found: Vec<String>, what: &str) {
 /// Records are opened without a look at their labels in one place alone, on a node that has no gate.
 #[test]
 fn records_are_opened_without_a_gate_in_one_place() {
-    let may = ["model/src/access/admit.rs", "node/src/gate/cut.rs"];
+    let may = ["crates/model/src/access/admit.rs", "node/src/gate/cut.rs"];
     let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
     let own = |source: &Source| !source.path.ends_with("tidy.rs");
     nowhere(others.filter(own).flat_map(|source| source.names("without_gate")).collect(), "opened in `cut.rs` alone");
@@ -207,7 +211,11 @@ fn records_are_opened_without_a_gate_in_one_place() {
 /// What somebody was denied is opened where the audit is told of it, and that answers nobody.
 #[test]
 fn what_was_denied_is_opened_for_the_audit_in_one_place() {
-    let may = ["model/src/access/admit.rs", "model/src/access/grants_test.rs", "node/src/screening/replica/denied.rs"];
+    let may = [
+        "crates/model/src/access/admit.rs",
+        "crates/model/src/access/grants_test.rs",
+        "node/src/screening/replica/denied.rs",
+    ];
     let others = sources().into_iter().filter(|source| !may.contains(&source.path.as_str()));
     let own = |source: &Source| !source.path.ends_with("tidy.rs");
     let found = others.filter(own).flat_map(|source| source.names("for_the_audit")).collect();
@@ -254,7 +262,7 @@ fn dependencies_between_our_crates_point_down_only() {
 
 /// The folders of a crate, each of which may use only those before it.
 const LAYERS: [(&str, &str); 2] = [
-    ("model/src/", "base crypto identity records screening access audit cluster keys storage command"),
+    ("crates/model/src/", "base crypto identity records screening access audit cluster keys storage command"),
     ("node/src/", "runtime keys audit gate records screening cluster backup services server"),
 ];
 
@@ -307,7 +315,7 @@ fn each_foreign_engine_is_named_in_its_one_place() {
     nowhere(outside("rocksdb::", &|source| source.path == "raft/src/storage/rocks.rs"), "rocksdb");
     nowhere(outside("cedar_policy::", &|source| source.crate_dir() == "access"), "cedar-policy");
     nowhere(outside("tantivy::", &|source| source.crate_dir() == "search"), "tantivy");
-    nowhere(outside("bincode::", &|source| source.path == "model/src/base/codec.rs"), "bincode");
+    nowhere(outside("bincode::", &|source| source.path == "crates/model/src/base/codec.rs"), "bincode");
     // The search finds what it looks for.
     assert!(!outside("rocksdb::", &|_| false).is_empty() && !outside("bincode::", &|_| false).is_empty());
 }
@@ -316,7 +324,7 @@ fn each_foreign_engine_is_named_in_its_one_place() {
 fn the_model_knows_no_clock_no_chance_no_disk_and_no_map_of_varying_order() {
     let sources = sources();
     let mut found = Vec::new();
-    for source in sources.iter().filter(|source| source.path.starts_with("model/src/")) {
+    for source in sources.iter().filter(|source| source.path.starts_with("crates/model/src/")) {
         for (what, reason) in BANNED_IN_MODEL {
             found.extend(source.names(what).into_iter().map(|place| format!("{place}: {what} ({reason})")));
         }
@@ -362,7 +370,7 @@ fn nothing_that_replicas_decide_is_a_float() {
     };
     assert!(decides.clone().count() > 10, "the rules have moved");
     nowhere(decides.by_ref().flat_map(floats).collect(), "floats in what replicas decide");
-    let scores = sources.iter().find(|source| source.path == "model/src/screening/screen.rs").unwrap();
+    let scores = sources.iter().find(|source| source.path == "crates/model/src/screening/screen.rs").unwrap();
     assert!(!floats(scores).is_empty(), "the search finds what it looks for");
 }
 
@@ -436,13 +444,14 @@ fn the_node_is_built_with_storage_and_without_known_bugs() {
 
     let others =
         sources().into_iter().filter(|source| source.crate_dir() != "chaos" && !source.path.ends_with("tidy.rs"));
-    let users =
-        others.filter(|source| source.path != "model/src/base/known_bugs.rs" && source.text.contains("known_bugs"));
+    let users = others
+        .filter(|source| source.path != "crates/model/src/base/known_bugs.rs" && source.text.contains("known_bugs"));
     nowhere(users.flat_map(|source| source.names("plant")).collect(), "only the simulation injects a bug");
 
     // scripts/package relies on this list.
     let run = Command::new(binary("portcullis-node")).args(["--version", "--output", "json"]).output().unwrap();
     let version: Value = serde_json::from_slice(&run.stdout).unwrap();
-    let features: &[&str] = if model::known_bugs::COMPILED_IN { &["rocksdb", "known-bugs"] } else { &["rocksdb"] };
+    let features: &[&str] =
+        if model::base::known_bugs::COMPILED_IN { &["rocksdb", "known-bugs"] } else { &["rocksdb"] };
     assert_eq!(version["features"], serde_json::json!(features), "{version}");
 }

@@ -1,6 +1,6 @@
 //! Travel documents: what issuers report of them, by hand and in bulk, and who hears how one stands that is shown.
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use portcullis_tests::{Cli, Context, CsvList, Playground};
 use serde_json::{Value, json};
 

@@ -4,7 +4,7 @@ use std::time::{Duration, Instant};
 
 use futures_util::TryFutureExt;
 use futures_util::future::try_join_all;
-use model::slots::SlotMap;
+use model::cluster::slots::SlotMap;
 
 use super::GROUPS;
 use super::results::{Limit, Scale};

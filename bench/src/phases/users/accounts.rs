@@ -7,7 +7,7 @@ use client::v1::standing_fact::Fact;
 use client::{Client, v1};
 use futures_util::{StreamExt, TryStreamExt, stream};
 use model::access::function::Function;
-use model::time::Clock;
+use model::base::time::Clock;
 
 use super::{AGENCY, STATION, user_id};
 use crate::clients::{WallClock, client_within};

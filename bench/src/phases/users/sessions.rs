@@ -10,9 +10,9 @@ use std::path::Path;
 use client::{Client, Credentials};
 use futures_util::future::try_join_all;
 use futures_util::{StreamExt, TryStreamExt, stream};
-use model::certificate::CertificateName;
-use model::ids::{ClusterId, UserId, to_hex};
-use model::session::banner_digest;
+use model::access::session::banner_digest;
+use model::base::ids::{ClusterId, UserId, to_hex};
+use model::crypto::certificate::CertificateName;
 use rcgen::{CertificateParams, ExtendedKeyUsagePurpose, Issuer, KeyPair, SanType};
 
 use super::shift::Job;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use client::v1;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 
 use super::holds::Hold;
 use crate::history::{Answer, Call, Operation};

@@ -1,6 +1,6 @@
 //! A record with an acknowledged hold is not purged, before the hold or after it, until two people ask for its release.
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 
 use super::moved_after;
 use crate::history::{Call, Operation};

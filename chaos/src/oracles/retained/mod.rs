@@ -9,7 +9,7 @@ mod timing;
 use std::collections::BTreeSet;
 
 use model::audit::event::EventKind;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 
 use super::{Case, Findings};
 use crate::history::Answer;

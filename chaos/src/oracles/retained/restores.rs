@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use model::backup::Manifest;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
+use model::cluster::backup::Manifest;
 use model::storage::Slotted;
 use model::storage::tables::LEGAL_HOLDS;
 use node::backup::{Archive, Found};

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use model::limits::CLOCK_AHEAD_MAX_MS;
-use model::time::UnixMillis;
+use model::base::limits::CLOCK_AHEAD_MAX_MS;
+use model::base::time::UnixMillis;
 
 use crate::clock::{DAY_MS, EPOCH_MS};
 use crate::fault::{Fault, Kind};

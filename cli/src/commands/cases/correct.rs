@@ -3,7 +3,7 @@
 use clap::{FromArgMatches, Subcommand};
 use client::{ClientError, ErrorKind, v1};
 use model::access::function::Function;
-use model::error::{Invalid, RefusalCode};
+use model::base::error::{Invalid, RefusalCode};
 use model::records::case::StepKind;
 
 use super::read::case_of;

@@ -1,7 +1,7 @@
 //! `moir`, `cmir`, `seizure` and `warning`: the records that follow an inspection.
 
-use model::record::RecordKind;
 use model::records::case::StepKind as K;
+use model::records::record::RecordKind;
 
 use super::flag::{Flag, Shape, may, must, switch, today};
 use super::verb::Action::{Create, Review, Step};
@@ -69,7 +69,8 @@ const INSTRUMENT: &[Flag] = &[
     may("kind", "K", "currency (default), coin, travellers-cheque, money-order, cheque, security or other"),
     may("currency", "C", "ISO 4217 code; USD by default"),
     may("usd", "AMOUNT", "Value in USD; required for other currencies"),
-    may("person", "N", "Who carries it, counted from 1").shape(Shape::Number(model::limits::TRAVELLERS_MAX as u32)),
+    may("person", "N", "Who carries it, counted from 1")
+        .shape(Shape::Number(model::base::limits::TRAVELLERS_MAX as u32)),
     switch("undeclared", "true if it was not declared"),
 ];
 const CMIR_FIELDS: &[Flag] = &[

@@ -13,7 +13,7 @@ mod verb_test;
 mod write;
 
 use clap::ArgMatches;
-use model::record::RecordKind;
+use model::records::record::RecordKind;
 
 use self::enforcement::{CMIR, MOIR, SEIZURE, WARNING};
 use self::secondary::SECONDARY;

@@ -2,9 +2,9 @@
 
 use client::{Client, ClientError, ErrorKind, v1};
 use model::access::function::Function;
-use model::ids::RecordId;
-use model::record::RecordKind;
+use model::base::ids::RecordId;
 use model::records::case::{CaseState, StepKind};
+use model::records::record::RecordKind;
 use serde_json::json;
 
 use super::KINDS;

@@ -1,7 +1,7 @@
 //! `secondary`: from referral to sign-off.
 
-use model::record::RecordKind;
 use model::records::case::StepKind as K;
+use model::records::record::RecordKind;
 
 use super::flag::{Flag, Shape, may, must, switch};
 use super::verb::Action::{DecideHit, Escalate, Escalations, Parties, Queue, Review, Step};

@@ -1,7 +1,7 @@
 //! `i94`, `record-check`, `redress` and `timeline`: records about one traveller.
 
-use model::record::RecordKind;
 use model::records::case::StepKind as K;
+use model::records::record::RecordKind;
 
 use super::flag::{Shape, may, must, today};
 use super::verb::Action::{CorrectRecord, Create, Letter, Overstays, Step, Stops, Timeline};

@@ -2,11 +2,11 @@
 
 use clap::{Arg, ArgMatches};
 use client::ClientError;
-use model::ids::RequestId;
-use model::limits::PAGE_MAX;
-use model::record::RecordKind;
+use model::base::ids::RequestId;
+use model::base::limits::PAGE_MAX;
+use model::base::time::Clock;
 use model::records::case::{Day, StepKind};
-use model::time::Clock;
+use model::records::record::RecordKind;
 use serde_json::Value;
 
 use super::correct;

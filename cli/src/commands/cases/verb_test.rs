@@ -2,7 +2,7 @@
 
 use clap::Subcommand;
 use client::ClientError;
-use model::error::Invalid;
+use model::base::error::Invalid;
 use prost_reflect::DynamicMessage;
 use serde_json::{Value, json};
 

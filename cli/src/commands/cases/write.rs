@@ -2,9 +2,9 @@
 
 use client::{Client, v1};
 use model::access::function::Function;
-use model::ids::RequestId;
-use model::record::RecordKind;
+use model::base::ids::RequestId;
 use model::records::case::{StepKind, number_of};
+use model::records::record::RecordKind;
 use serde_json::{Value, json};
 
 use super::flag::place;

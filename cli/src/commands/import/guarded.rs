@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use client::{Client, ClientError, Entry, ErrorKind, ImportSession, Previewable, v1};
-use model::error::RefusalCode;
+use model::base::error::RefusalCode;
 
 use super::observer::{COMPARE, Observer, Terminal};
 use super::pass::Pass;

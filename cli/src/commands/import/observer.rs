@@ -1,6 +1,6 @@
 //! Who is told about an import while it runs: a terminal, or a page of the portal.
 
-use model::source::ImportChange;
+use model::records::source::ImportChange;
 
 use crate::error::CliError;
 use crate::output::note;

@@ -1,7 +1,7 @@
 //! One pass over a file: reads it, sends its entries to an import or a preview, and counts what is rejected.
 
 use client::{Acknowledged, Batch, ClientError, Entry, ImportSession, Preview, Previewable, v1};
-use model::limits::{IMPORT_BATCH_MAX, REJECTIONS_SHOWN_MAX};
+use model::base::limits::{IMPORT_BATCH_MAX, REJECTIONS_SHOWN_MAX};
 use tokio::sync::mpsc;
 
 use super::observer::{Meter, WARNING};

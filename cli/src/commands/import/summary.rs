@@ -1,7 +1,7 @@
 //! What an import did, or would do.
 
 use client::v1;
-use model::source::ImportChange;
+use model::records::source::ImportChange;
 use serde::Serialize;
 
 use crate::import::{ColumnReport, Rejection};

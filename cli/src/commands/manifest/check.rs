@@ -108,7 +108,7 @@ impl Report {
             required.iter().filter(|(_, absent)| *absent && needs_data).map(|(field, _)| *field).collect();
         let unchecked = !traveller.problems.is_empty();
         let unknown_country =
-            !traveller.nationality.is_empty() && model::country::code_of(&traveller.nationality).is_none();
+            !traveller.nationality.is_empty() && model::identity::country::code_of(&traveller.nationality).is_none();
         if unknown_country {
             self.warnings.push(format!("{unit} {place}: nationality: is not a known country; use an ISO 3166-1 code"));
         }

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use client::v1;
-use model::date::BirthDate;
+use model::base::date::BirthDate;
 use table::fields::*;
 use table::{Field, Input, Kind, ProblemKind, Purpose, Row, RowFault, Schema, Table};
 

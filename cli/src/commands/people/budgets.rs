@@ -3,8 +3,8 @@
 use std::path::PathBuf;
 
 use client::v1;
+use model::access::budget::Budgets;
 use model::access::function::Function;
-use model::budget::Budgets;
 
 use crate::commands::people::Versioned;
 use crate::context::Globals;

@@ -15,8 +15,8 @@ pub mod user;
 pub mod user_change;
 
 use client::{Client, ClientError, ErrorKind, v1};
-use model::ids::RequestId;
-use model::limits::{PAGE_DEFAULT, PAGE_MAX};
+use model::base::ids::RequestId;
+use model::base::limits::{PAGE_DEFAULT, PAGE_MAX};
 
 use crate::context::Globals;
 use crate::error::CliError;

@@ -2,7 +2,7 @@
 
 use client::{convert, v1};
 use model::access::function::Function;
-use model::ssn;
+use model::identity::ssn;
 
 use crate::commands::people::Versioned;
 use crate::context::Globals;

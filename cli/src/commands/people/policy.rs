@@ -1,12 +1,12 @@
 //! `policy`: by which policies access is decided, checked here and put in force by two persons.
 
 use model::access::function::Function;
-use model::printable::check_reviewable;
+use model::base::printable::check_reviewable;
 use std::path::{Path, PathBuf};
 
 use access::{Bundle, BundleError, Corpus, CorpusError};
 use client::{Client, v1};
-use model::ids::to_hex;
+use model::base::ids::to_hex;
 use sha2::{Digest, Sha256};
 
 use crate::commands::lookout_change::Once;

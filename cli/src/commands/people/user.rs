@@ -182,7 +182,7 @@ async fn request(globals: &Globals, args: Request) -> Result<(), CliError> {
     };
     // By the rules before anything is sent, so that a wrong flag is named at once.
     convert::people::personal_from(message.personal.clone())?;
-    convert::people::account_from(&message, model::ids::Token([0; 16]))?;
+    convert::people::account_from(&message, model::base::ids::Token([0; 16]))?;
     let client = globals.client_for(Function::UserRequest)?;
     let versioned = Versioned { expected_version: Some(0), request_id: args.once.request_id };
     let send = async |id| {

@@ -4,7 +4,7 @@ use std::io::IsTerminal;
 use std::time::{Duration, Instant};
 
 use client::{Client, ErrorKind, v1};
-use model::limits::PAGE_MAX;
+use model::base::limits::PAGE_MAX;
 
 use super::Why;
 use crate::context::Globals;

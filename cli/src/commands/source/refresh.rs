@@ -7,9 +7,9 @@ use std::path::{Path, PathBuf};
 use channel::download::{DownloadError, Token, download_with, uses_tls};
 use client::v1;
 use model::access::function::Function;
-use model::ids::SourceList;
-use model::source::{TEXT_BYTES_MAX, Validator};
-use model::travel_document::feed_of;
+use model::base::ids::SourceList;
+use model::records::source::{TEXT_BYTES_MAX, Validator};
+use model::records::travel_document::feed_of;
 use serde::Serialize;
 
 use crate::commands::document;

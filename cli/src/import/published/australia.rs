@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use model::lookout::{CountryRole, NameKind, RegistrationKind};
+use model::records::lookout::{CountryRole, NameKind, RegistrationKind};
 use table::{Field, Input, Kind, ProblemKind, Purpose, Row, Schema, Table};
 
 use super::joined::Joined;

@@ -2,7 +2,7 @@
 //!
 //! Item numbers repeat and change, so an entry's reference is a digest of its regulation, name and birth date.
 
-use model::lookout::{NameKind, RegistrationKind, SubjectKind};
+use model::records::lookout::{NameKind, RegistrationKind, SubjectKind};
 
 use super::joined::Joined;
 use super::list::Parties;

@@ -1,6 +1,6 @@
 //! Dates of birth as published lists write them.
 
-use model::date::{BirthDate, PartialDate};
+use model::base::date::{BirthDate, PartialDate};
 
 use crate::import::prose;
 

@@ -1,8 +1,8 @@
 //! The EU consolidated financial sanctions list. The column `NameAlias_WholeName` of the CSV file is the attribute
 //! `wholeName` of the element `nameAlias` in the XML file, and so on.
 
-use model::country::code_of;
-use model::lookout::*;
+use model::identity::country::code_of;
+use model::records::lookout::*;
 
 use super::dates;
 use super::list::{Parties, from_xml};

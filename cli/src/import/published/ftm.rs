@@ -4,7 +4,7 @@
 use std::io;
 
 use client::source_ids::reference_of;
-use model::lookout::CountryRole;
+use model::records::lookout::CountryRole;
 use serde_json::{Value, json};
 
 use super::ftm_entity::{self, subject};

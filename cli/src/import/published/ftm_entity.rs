@@ -1,6 +1,6 @@
 //! What the properties of a FollowTheMoney entity say about a party.
 
-use model::lookout::*;
+use model::records::lookout::*;
 use serde_json::Value;
 
 use super::json_lines::{elements, text, texts};

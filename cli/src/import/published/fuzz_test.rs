@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use model::ids::check_code;
+use model::base::ids::check_code;
 
 use super::test_support::*;
 use crate::import::Format;

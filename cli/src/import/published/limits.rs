@@ -3,10 +3,10 @@
 use std::mem::take;
 use std::slice::from_ref;
 
-use model::identifiers::Identifiers;
-use model::limits::*;
-use model::lookout::*;
-use model::ssn::{self, Ssn};
+use model::base::limits::*;
+use model::identity::identifiers::Identifiers;
+use model::identity::ssn::{self, Ssn};
+use model::records::lookout::*;
 
 use super::party::Party;
 

@@ -1,6 +1,6 @@
 //! Turns the parties that a parser yields into entries, rejections and warnings.
 
-use model::lookout::Lookout;
+use model::records::lookout::Lookout;
 
 use super::party::{Party, Pending};
 use crate::import::reader::Entries;

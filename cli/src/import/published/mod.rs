@@ -41,7 +41,7 @@ mod test_support;
 
 use std::path::Path;
 
-use model::lookout::Lookout;
+use model::records::lookout::Lookout;
 
 use super::ofac::Ofac;
 use super::reader::Entries;

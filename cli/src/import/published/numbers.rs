@@ -1,7 +1,7 @@
 //! Finds document numbers among words and dates: `(1) A123456 (Kenyan). Issued 3 May 2007 (2) B654321`.
 
-use model::country::code_of;
-use model::lookout::{Document, DocumentKind};
+use model::identity::country::code_of;
+use model::records::lookout::{Document, DocumentKind};
 
 use crate::import::prose::{self, has_digit, is_marker, is_number_part, kind_of};
 

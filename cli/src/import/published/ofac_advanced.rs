@@ -4,8 +4,8 @@ use std::collections::{HashMap, HashSet};
 use std::io;
 use std::path::Path;
 
-use model::date::BirthDate;
-use model::lookout::{CountryRole, DocumentState, NameKind};
+use model::base::date::BirthDate;
+use model::records::lookout::{CountryRole, DocumentState, NameKind};
 use serde::{Deserialize, Serialize};
 
 use super::joined::too_large;

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use model::lookout::{CountryRole, NameKind, RegistrationKind};
+use model::records::lookout::{CountryRole, NameKind, RegistrationKind};
 
 use super::list::Parties;
 use super::ofac_details::{alias_kind, detail};

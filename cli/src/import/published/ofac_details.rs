@@ -1,6 +1,6 @@
 //! OFAC's labelled details, which its two XML formats and the Consolidated Screening List share.
 
-use model::lookout::*;
+use model::records::lookout::*;
 
 use super::party::{self, Party};
 use crate::import::ofac_remarks::Taken;

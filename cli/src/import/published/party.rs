@@ -5,10 +5,10 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use client::source_ids;
-use model::country::code_of;
-use model::date::BirthDate;
-use model::limits::{NAME_CHARS_MAX, NUMBER_CHARS_MAX, REMARKS_CHARS_MAX};
-use model::lookout::*;
+use model::base::date::BirthDate;
+use model::base::limits::{NAME_CHARS_MAX, NUMBER_CHARS_MAX, REMARKS_CHARS_MAX};
+use model::identity::country::code_of;
+use model::records::lookout::*;
 use sha2::{Digest, Sha256};
 
 use super::{dates, limits, numbers, spellings};
@@ -331,7 +331,7 @@ pub struct Pending {
 
 /// 32 hexadecimal digits that stand for a text.
 pub fn digest(text: &str) -> String {
-    model::ids::to_hex(&Sha256::digest(text)[..16])
+    model::base::ids::to_hex(&Sha256::digest(text)[..16])
 }
 
 /// The code of a country, or the text if it is not known; none for a placeholder.

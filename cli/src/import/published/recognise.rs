@@ -4,7 +4,7 @@ use std::fs::File;
 use std::io::{self, BufReader, Read};
 use std::path::Path;
 
-use model::limits::IMPORT_ENTRY_BYTES_MAX;
+use model::base::limits::IMPORT_ENTRY_BYTES_MAX;
 use serde_json::Value;
 use table::Records;
 

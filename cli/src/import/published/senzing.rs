@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use client::source_ids::reference_of;
-use model::lookout::*;
+use model::records::lookout::*;
 use serde_json::Value;
 
 use super::json_lines::{JsonLines, elements, texts};

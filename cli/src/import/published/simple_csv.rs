@@ -1,6 +1,6 @@
 //! OpenSanctions' simplified CSV (`targets.simple.csv`): one row for each party, with several values in a cell.
 
-use model::lookout::{CountryRole, DocumentKind, NameKind, RegistrationKind, SubjectKind};
+use model::records::lookout::{CountryRole, DocumentKind, NameKind, RegistrationKind, SubjectKind};
 use table::Records;
 
 use super::ftm_entity::subject;

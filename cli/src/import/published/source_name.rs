@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::Path;
 
-use model::ids::check_code;
+use model::base::ids::check_code;
 
 use super::further::Further;
 use super::json_lines::{JsonLines, texts};

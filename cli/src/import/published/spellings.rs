@@ -1,6 +1,6 @@
 //! Names inside the text of another name or of a note: `Ilo Varnek (original script: Ило Варнек), born 1960`.
 
-use model::country::code_of;
+use model::identity::country::code_of;
 
 use crate::import::prose::{has_digit, one_line};
 

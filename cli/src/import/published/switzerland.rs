@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::io::BufRead;
 
-use model::date::BirthDate;
-use model::lookout::{CountryRole, DocumentKind, NameKind, SubjectKind};
-use model::time::Clock;
+use model::base::date::BirthDate;
+use model::base::time::Clock;
+use model::records::lookout::{CountryRole, DocumentKind, NameKind, SubjectKind};
 
 use super::dates;
 use super::list::Parties;
@@ -107,7 +107,7 @@ impl Tables {
         for text in body.all("other-information").chain(body.all("justification")).filter_map(Node::line) {
             if subject == SubjectKind::Vessel && text.starts_with("IMO") {
                 let digits = text.split(|c: char| !c.is_ascii_digit()).find(|digits| digits.len() == 7);
-                party.registration(model::lookout::RegistrationKind::Imo, digits.unwrap_or(""));
+                party.registration(model::records::lookout::RegistrationKind::Imo, digits.unwrap_or(""));
             }
             party.prose(&text);
         }

@@ -3,7 +3,7 @@
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
-use model::lookout::Lookout;
+use model::records::lookout::Lookout;
 
 use crate::import::source::Opening;
 use crate::import::{Entry, Format, ImportError, Item, Rejection};

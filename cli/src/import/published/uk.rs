@@ -1,6 +1,6 @@
 //! The UK Sanctions List (XML and CSV) and the OFSI consolidated list (CSV), which share most field names.
 
-use model::lookout::*;
+use model::records::lookout::*;
 
 use super::list::{Parties, from_xml};
 use super::party::Party;

@@ -1,8 +1,8 @@
 //! The US Consolidated Screening List, CSV. A party has one row for each list that it is on.
 
-use model::country::code_of;
-use model::date::PartialDate;
-use model::lookout::*;
+use model::base::date::PartialDate;
+use model::identity::country::code_of;
+use model::records::lookout::*;
 
 use super::party::{Party, digest};
 use super::record::{Record, key};

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use model::audit::archive::{Segment, Year};
 use model::audit::shard::year_of;
+use model::cluster::level::Level;
 use model::command::Command;
 use model::command::archive::ArchiveRows;
-use model::level::Level;
 use model::storage::StorageError;
 use model::storage::archive::{Archived, Export, due, verify};
 use model::storage::tables::SEGMENTS;

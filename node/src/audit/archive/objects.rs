@@ -6,9 +6,9 @@ use std::sync::{Arc, Mutex, PoisonError};
 
 use model::audit::archive::{Segment, SegmentRows};
 use model::audit::merkle::Hash;
-use model::codec;
-use model::ids::{GroupId, to_hex};
-use model::seal::{Keyring, Scope, Sealed};
+use model::base::codec;
+use model::base::ids::{GroupId, to_hex};
+use model::keys::seal::{Keyring, Scope, Sealed};
 use model::storage::{Result, StorageError};
 use sha2::{Digest, Sha256};
 

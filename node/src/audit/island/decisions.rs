@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::EventDraft;
-use model::ids::Token;
-use model::island::carries_decision;
+use model::base::ids::Token;
+use model::cluster::island::carries_decision;
 
 /// A decision is found by this many of its event's last tokens.
 pub const DECISION_TOKENS: usize = 3;

@@ -3,9 +3,9 @@
 
 use std::time::Duration;
 
-use model::ids::GroupId;
-use model::island::Drill;
-use model::limits::DRILL_LEAD_IN_MS;
+use model::base::ids::GroupId;
+use model::base::limits::DRILL_LEAD_IN_MS;
+use model::cluster::island::Drill;
 use raft::group::Group;
 use tokio::time::sleep;
 use tokio_util::sync::CancellationToken;

@@ -1,5 +1,5 @@
 //! The two spools of a node: every event of an island stands in both, synced, before its answer leaves, and stays there until
-//! the audit group has it. The rules are `model::island`'s; here are the devices.
+//! the audit group has it. The rules are `model::cluster::island`'s; here are the devices.
 //!
 //! A device that fails closes the island and never stops the node.
 
@@ -8,12 +8,12 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use futures_util::future::try_join_all;
 use model::audit::event::EventDraft;
-use model::codec::{self, CodecError, Stored};
-use model::ids::{ClusterId, NodeId};
-use model::island::{Closed, Place, Spool, SpoolEntry, SpooledEvent, Start, start};
-use model::known_bugs::{KnownBug, planted};
-use model::limits::{AUDIT_BATCH_MAX, COMMAND_BYTES_MAX};
-use model::time::UnixMillis;
+use model::base::codec::{self, CodecError, Stored};
+use model::base::ids::{ClusterId, NodeId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{AUDIT_BATCH_MAX, COMMAND_BYTES_MAX};
+use model::base::time::UnixMillis;
+use model::cluster::island::{Closed, Place, Spool, SpoolEntry, SpooledEvent, Start, start};
 use raft::storage::{Batch, Op, Result, StorageError, Store, keys};
 use serde::{Deserialize, Serialize};
 

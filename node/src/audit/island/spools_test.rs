@@ -1,8 +1,8 @@
 //! Spools on devices in memory that lose power, rot, and are replaced.
 
 use model::audit::event::{EventHeader, EventKind};
-use model::ids::RequestId;
-use model::seal::Sealed;
+use model::base::ids::RequestId;
+use model::keys::seal::Sealed;
 use raft::storage::Engine;
 use raft::storage::memory::{MemoryEngine, Which};
 

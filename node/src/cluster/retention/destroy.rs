@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use model::audit::event::EventKind;
 use model::command::retention::order::Finished;
-use model::data_key::Bucket;
+use model::keys::data_key::Bucket;
 use model::keys::retired::RetiredKey;
 use model::records::retention::Fence;
 use raft::machine::BodyRow;

@@ -3,8 +3,8 @@
 use model::audit::event::EventKind;
 use model::command::Command;
 use model::command::retention::order::StartManifestPurge;
-use model::record::Dataset;
 use model::records::case::Day;
+use model::records::record::Dataset;
 use model::storage::tables::RECORDS;
 
 use super::{DEADLINE, Result, RetentionWorker, propose};

@@ -8,14 +8,14 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload, Term};
+use model::base::ids::RequestId;
+use model::base::time::Entropy;
+use model::command::envelope::Caller;
 use model::command::retention::order::{FinishRetention, Finished};
 use model::command::{Command, Outcome};
-use model::data_key::Month;
-use model::envelope::Caller;
-use model::ids::RequestId;
+use model::keys::data_key::Month;
 use model::records::case::Day;
 use model::records::retention::Fence;
-use model::time::Entropy;
 use prometheus::{IntCounter, IntGauge};
 use raft::group::Group;
 use raft::groups::Groups;

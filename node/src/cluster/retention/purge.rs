@@ -4,13 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::audit::event::EventKind;
+use model::base::ids::{GroupId, RecordId};
 use model::command::Command;
 use model::command::retention::account::{PurgeAccounts, expired};
 use model::command::retention::order::Finished;
 use model::command::retention::purge::{Candidate, Cause, PurgeRecords};
-use model::data_key::{Bucket, KeySet, Month};
-use model::ids::{GroupId, RecordId};
-use model::record::{Dataset, StoredRecord};
+use model::keys::data_key::{Bucket, KeySet, Month};
+use model::records::record::{Dataset, StoredRecord};
 use model::records::retention::{Class, Fence, Purge, PurgeScope};
 use model::storage::tables::PROFILES;
 use raft::machine::BodyRow;

@@ -1,4 +1,4 @@
-//! Carries slots from group to group: whoever leads the directory looks where they are, does what `model::scale::tasks` says is most
+//! Carries slots from group to group: whoever leads the directory looks where they are, does what `model::cluster::scale::tasks` says is most
 //! urgent, and looks again. It needs no replica of either side.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use futures_util::future::{join_all, try_join};
 use model::audit::merkle::Hash;
+use model::base::ids::{GroupId, SlotId};
+use model::cluster::scale::{Holdings, Order, Task, tasks};
+use model::cluster::slot_move::{MoveId, Role};
+use model::cluster::slots::SlotSet;
 use model::command::move_slots::{MoveSlots, Part, Step};
 use model::command::{Command, Outcome};
-use model::ids::{GroupId, SlotId};
-use model::scale::{Holdings, Order, Task, tasks};
-use model::slot_move::{MoveId, Role};
-use model::slots::SlotSet;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;

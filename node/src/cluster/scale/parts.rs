@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use model::audit::merkle::Hash;
+use model::base::ids::SlotId;
+use model::base::limits::{COMMAND_BYTES_MAX, IMAGE_BYTES_MAX};
+use model::cluster::scale::Row;
+use model::cluster::slot_move::MoveId;
+use model::cluster::slots::SlotSet;
 use model::command::move_slots::{Part, Step};
-use model::ids::SlotId;
-use model::limits::{COMMAND_BYTES_MAX, IMAGE_BYTES_MAX};
-use model::scale::Row;
-use model::slot_move::MoveId;
-use model::slots::SlotSet;
 use raft::machine::{Page, State};
 use raft::storage::Result;
 

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
+use model::base::ids::GroupId;
 use model::command::Command;
-use model::ids::GroupId;
 use model::storage::tables::LAYOUT;
 use raft::error::GroupError;
 use raft::group::{Group, Step};

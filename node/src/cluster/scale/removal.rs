@@ -3,11 +3,11 @@
 use std::time::Duration;
 
 use model::audit::groups::FIRST;
-use model::codec;
+use model::base::codec;
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::GroupId;
 use model::command::Command;
 use model::command::growth::{CarryLedger, RemoveGroup};
-use model::error::{Refusal, RefusalCode};
-use model::ids::GroupId;
 use model::records::retention::Tally;
 use model::storage::ledger::{LedgerEntry, TallyKey};
 use model::storage::tables::{CARRIED, LEDGER, MAILBOXES, PURGE_TALLIES};

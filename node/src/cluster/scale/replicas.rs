@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures_util::FutureExt;
 use futures_util::future::join_all;
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use raft::error::GroupError;
 use raft::group::Group;
 use raft::groups::Groups;

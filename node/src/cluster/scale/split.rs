@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use futures_util::future::join_all;
+use model::base::ids::{GroupId, SlotId};
+use model::cluster::scale::Order;
 use model::command::Command;
 use model::command::move_slots::Step as MoveStep;
-use model::ids::{GroupId, SlotId};
-use model::scale::Order;
 use raft::group::{Group, Step};
 use raft::groups::{Groups, SEED_INDEX, Seed};
 use raft::remote::Probe;

@@ -1,7 +1,7 @@
 //! Changes of entries before they are encrypted.
 
+use model::base::time::UnixMillis;
 use model::records::entry::Collection;
-use model::time::UnixMillis;
 use serde::Serialize;
 
 use crate::runtime::error::ApiError;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use model::base::ids::SlotId;
 use model::command::Command;
-use model::ids::SlotId;
 use raft::outbox::of_the_cluster;
 use raft::routing::Share;
 use tokio_util::sync::CancellationToken;

@@ -1,8 +1,8 @@
 //! Biometric references. They share their crossing's token with its photographs, and are purged with them.
 
-use model::ids::Token;
-use model::record::{RecordHeader, RecordKind};
+use model::base::ids::Token;
 use model::records::biometric::Biometric;
+use model::records::record::{RecordHeader, RecordKind};
 use proto::v1;
 
 use crate::records::{RecordType, Records};

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::Token;
-use model::record::{Draft, RecordHeader, RecordKind};
+use model::base::ids::Token;
 use model::records::case::{Case, CaseFile, CaseKey};
+use model::records::record::{Draft, RecordHeader, RecordKind};
 use proto::convert::cases::person_to;
 use proto::v1;
 

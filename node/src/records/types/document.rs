@@ -1,8 +1,8 @@
 //! Travel documents. One that has expired stays active, so that a lane is told that it has expired.
 
-use model::ids::Token;
-use model::record::{RecordHeader, RecordKind, Source};
-use model::travel_document::{TravelDocument, feed_of};
+use model::base::ids::Token;
+use model::records::record::{RecordHeader, RecordKind, Source};
+use model::records::travel_document::{TravelDocument, feed_of};
 use proto::convert::documents::travel_document_to;
 use proto::v1;
 

@@ -1,8 +1,8 @@
 //! The descriptions of images. Their bytes are in a table of their own.
 
-use model::ids::{Token, to_hex};
-use model::image::Image;
-use model::record::{RecordHeader, RecordKind};
+use model::base::ids::{Token, to_hex};
+use model::records::image::Image;
+use model::records::record::{RecordHeader, RecordKind};
 use proto::v1;
 
 use crate::records::{RecordType, Records};

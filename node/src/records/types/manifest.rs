@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::Token;
-use model::lookout::SubjectKind;
-use model::record::{RecordHeader, RecordKind};
+use model::base::ids::Token;
+use model::records::lookout::SubjectKind;
+use model::records::record::{RecordHeader, RecordKind};
 use model::screening::manifest::{Flight, Passenger, Plan, Transport};
 use proto::convert::manifests::journey_to;
 use proto::v1;

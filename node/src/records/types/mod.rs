@@ -7,17 +7,17 @@ mod image;
 mod manifest;
 mod subject;
 
-use model::codec::Stored;
-use model::crossing::Crossing;
-use model::error::Warning;
-use model::ids::Token;
-use model::image::Image;
-use model::lookout::SubjectKind;
-use model::record::{Draft, RecordHeader, RecordKind, StoredRecord};
+use model::base::codec::Stored;
+use model::base::error::Warning;
+use model::base::ids::Token;
 use model::records::case::Case;
+use model::records::crossing::Crossing;
+use model::records::image::Image;
+use model::records::lookout::SubjectKind;
+use model::records::record::{Draft, RecordHeader, RecordKind, StoredRecord};
+use model::records::subject::{Discrepancy, SubjectRecord};
+use model::records::travel_document::TravelDocument;
 use model::screening::manifest::Passenger;
-use model::subject::{Discrepancy, SubjectRecord};
-use model::travel_document::TravelDocument;
 
 use super::{Heading, Records};
 use crate::runtime::error::ApiError;

@@ -1,10 +1,10 @@
 //! Subject records, and notes on records of any kind.
 
-use model::error::Warning;
-use model::ids::Token;
-use model::lookout::SubjectKind;
-use model::record::{RecordHeader, RecordKind};
-use model::subject::{Discrepancy, SubjectRecord};
+use model::base::error::Warning;
+use model::base::ids::Token;
+use model::records::lookout::SubjectKind;
+use model::records::record::{RecordHeader, RecordKind};
+use model::records::subject::{Discrepancy, SubjectRecord};
 use proto::convert::subjects::{discrepancy_shown, subject_shown};
 use proto::v1;
 

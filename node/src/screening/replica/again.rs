@@ -6,11 +6,11 @@ use std::collections::BTreeMap;
 use model::access::admit::Hidden;
 use model::access::labels::Labels;
 use model::audit::event::ResultRef;
-use model::ids::{RecordId, Token};
-use model::overrides::{OverrideHeader, StoredOverride};
-use model::record::StoredRecord;
-use model::screen::{Hit, Score};
-use model::time::UnixMillis;
+use model::base::ids::{RecordId, Token};
+use model::base::time::UnixMillis;
+use model::records::record::StoredRecord;
+use model::screening::overrides::{OverrideHeader, StoredOverride};
+use model::screening::screen::{Hit, Score};
 use raft::machine::State;
 use raft::routing::Share;
 use raft::storage;
@@ -114,9 +114,9 @@ impl Replica {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use model::ids::{AgencyId, OverrideId, UserId};
-    use model::record::Stamp;
-    use model::seal::Sealed;
+    use model::base::ids::{AgencyId, OverrideId, UserId};
+    use model::keys::seal::Sealed;
+    use model::records::record::Stamp;
 
     #[test]
     fn overrides_are_those_of_the_time_whatever_became_of_them_since() {

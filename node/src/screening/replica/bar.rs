@@ -1,12 +1,12 @@
 //! Tells whether another match could still change an answer, given those confirmed so far. It mirrors
-//! [`model::primary::shorten_both`].
+//! [`model::screening::primary::shorten_both`].
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
 
-use model::known_bugs::{KnownBug, planted};
-use model::primary::{Cause, Priority, priority};
-use model::screen::Hit;
+use model::base::known_bugs::{KnownBug, planted};
+use model::screening::primary::{Cause, Priority, priority};
+use model::screening::screen::Hit;
 use search::Lead;
 use search::grade::as_possible;
 

@@ -6,10 +6,10 @@ use std::time::Duration;
 
 use model::access::admit::Hidden;
 use model::audit::denied::DeniedRecord;
-use model::ids::RecordId;
-use model::limits::DENIED_MAX;
-use model::record::StoredRecord;
-use model::screen::Score;
+use model::base::ids::RecordId;
+use model::base::limits::DENIED_MAX;
+use model::records::record::StoredRecord;
+use model::screening::screen::Score;
 use raft::storage;
 use search::{Best, Candidate, IndexError, Lead, Leads, Views};
 use tokio::time::Instant;

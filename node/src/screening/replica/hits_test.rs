@@ -12,17 +12,17 @@ use model::access::grants::{Grants, visible, why_hidden};
 use model::access::labels::Labels;
 use model::access::principal::{AgreementScope, ClassId, Principal};
 use model::audit::denied::{Denied, DeniedRecord};
-use model::country::code_of;
-use model::ids::{AgencyId, OverrideId, Purpose, SourceList, UserId};
-use model::life::Stage;
-use model::limits::HITS_MAX;
-use model::lookout::{Action, Country, CountryRole, Document, DocumentKind, Name, NameKind, SubjectKind};
-use model::overrides::{Override, OverrideHeader};
-use model::policy::{Policies, Policy, Weighing};
-use model::record::{AccessLevel, Dataset, Stamp};
-use model::screen::Query;
-use model::seal::Keyring;
-use model::time::UnixMillis;
+use model::base::ids::{AgencyId, OverrideId, Purpose, SourceList, UserId};
+use model::base::limits::HITS_MAX;
+use model::base::time::UnixMillis;
+use model::identity::country::code_of;
+use model::keys::seal::Keyring;
+use model::records::life::Stage;
+use model::records::lookout::{Action, Country, CountryRole, Document, DocumentKind, Name, NameKind, SubjectKind};
+use model::records::record::{AccessLevel, Dataset, Stamp};
+use model::screening::overrides::{Override, OverrideHeader};
+use model::screening::policy::{Policies, Policy, Weighing};
+use model::screening::screen::Query;
 use proptest::prelude::*;
 use proptest::sample::{select, subsequence};
 use proptest::test_runner::{TestCaseError, TestRunner};
@@ -252,7 +252,7 @@ impl Ask {
         let question = self.question(cut.clone());
         let (views, sources) = self.sources(judge, world, index, queued);
         let (mut hits, _) = select_from(&question, &sources, &views);
-        model::primary::shorten(&mut hits, self.limit);
+        model::screening::primary::shorten(&mut hits, self.limit);
         hits
     }
 
@@ -316,7 +316,7 @@ fn stored(judge: &Judge, n: u8, content: &Content, marked: &Marked) -> StoredRec
     let mut lookout = Lookout::new(SubjectKind::Person, Action::Refer, format!("the reason of {n}"));
     let full = content.name.clone();
     lookout.names.push(Name { kind: NameKind::Primary, full, family: None, given: None, original: None });
-    lookout.birth_dates.extend(content.born.map(|date| date.parse::<model::date::BirthDate>().expect("a date")));
+    lookout.birth_dates.extend(content.born.map(|date| date.parse::<model::base::date::BirthDate>().expect("a date")));
     if content.country {
         lookout.countries.push(Country { role: CountryRole::Nationality, code: "RUS".into() });
     }
@@ -327,7 +327,7 @@ fn stored(judge: &Judge, n: u8, content: &Content, marked: &Marked) -> StoredRec
         state: None,
     }));
     let list = SourceList::new("list").expect("a code");
-    let source = content.listed.then(|| model::record::Source { list, reference: n.to_string() });
+    let source = content.listed.then(|| model::records::record::Source { list, reference: n.to_string() });
     let by = (marked.level, marked.labels.clone());
     let draft = judge.records.draft(id(n), &lookout, agency(marked.owner), by, source).expect("seals");
     StoredRecord::created(&draft, Stamp { by: user(marked.creator), at: NOW })
@@ -473,8 +473,9 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Ask, Grants, Function)>) -> Result<(
         let answer = ask.hits(&judge, &world, &cut(Function::PrimaryQuery), Some(&index), &queued);
         for hit in answer.iter().filter(|hit| hit.minimal) {
             let told = hit.overridden.as_ref().is_some_and(|mark| mark.told.is_some());
-            let number_beside =
-                |part: &model::screen::Evidence| part.agreement == Score::default() && part.field == "document";
+            let number_beside = |part: &model::screening::screen::Evidence| {
+                part.agreement == Score::default() && part.field == "document"
+            };
             prop_assert!(hit.reason.is_empty() && hit.source.is_none() && hit.source_ref.is_none() && !told);
             prop_assert!(!hit.evidence.iter().any(|part| part.field == "nationality" || number_beside(part)));
         }

@@ -6,10 +6,10 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use model::access::labels::Labels;
-use model::feed::Change;
-use model::ids::RecordId;
-use model::known_bugs::{KnownBug, planted};
-use model::record::{RecordKind, RecordState, StoredRecord};
+use model::base::ids::RecordId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::records::feed::Change;
+use model::records::record::{RecordKind, RecordState, StoredRecord};
 use model::storage::tables::FENCE;
 use raft::machine::{Fed, State};
 use raft::storage;

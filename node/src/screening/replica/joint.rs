@@ -1,9 +1,9 @@
 //! Answers queries from several replicas in one pass: words are expanded once, and one selection spans all groups.
 
 use model::audit::denied::DeniedRecord;
-use model::ids::{GroupId, RecordId};
-use model::known_bugs::{KnownBug, planted};
-use model::screen::Hit;
+use model::base::ids::{GroupId, RecordId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::screening::screen::Hit;
 use raft::error::GroupError;
 use raft::machine::State;
 use raft::routing::Share;

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use model::feed::Change;
-use model::ids::RecordId;
-use model::record::RecordState;
-use model::screen::Hit;
+use model::base::ids::RecordId;
+use model::records::feed::Change;
+use model::records::record::RecordState;
+use model::screening::screen::Hit;
 use raft::routing::{Routing, Share};
 use tokio::time::Instant;
 

@@ -1,10 +1,10 @@
 //! Marks the hits that an override is about (FEATURES.md 4.1).
 
 use model::access::admit::Seen;
-use model::known_bugs::{KnownBug, planted};
-use model::lookout::Lookout;
-use model::overrides::{Mark, MarkTold, Override, OverrideHeader, StoredOverride, may_be_told_apart};
-use model::screen::{Hit, Query};
+use model::base::known_bugs::{KnownBug, planted};
+use model::records::lookout::Lookout;
+use model::screening::overrides::{Mark, MarkTold, Override, OverrideHeader, StoredOverride, may_be_told_apart};
+use model::screening::screen::{Hit, Query};
 use raft::storage;
 use tokio::time::Instant;
 

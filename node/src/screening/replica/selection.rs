@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use model::access::admit::Seen;
 use model::access::grants::visible;
-use model::ids::RecordId;
-use model::known_bugs::{KnownBug, planted};
-use model::primary::{narrow, priority};
-use model::record::StoredRecord;
-use model::screen::Hit;
+use model::base::ids::RecordId;
+use model::base::known_bugs::{KnownBug, planted};
+use model::records::record::StoredRecord;
+use model::screening::primary::{narrow, priority};
+use model::screening::screen::Hit;
 use raft::storage::{self, StorageError};
 use search::{Candidate, Lead, Leads, WordTeller, sentence};
 use tokio::time::Instant;
@@ -178,7 +178,7 @@ impl<'a> Selection<'a> {
         }
     }
 
-    /// Every match that [`model::primary::shorten_both`] may need, which can be more than the limit, with its explanation.
+    /// Every match that [`model::screening::primary::shorten_both`] may need, which can be more than the limit, with its explanation.
     pub fn finish(mut self) -> Result<(Vec<Hit>, Effort), ApiError> {
         let (question, mut hits) = (self.question, std::mem::take(&mut self.hits));
         narrow(&mut hits, question.limit);

@@ -1,8 +1,8 @@
 //! A search of several groups from memory gives the answer of an exhaustive scan, and reads few records.
 
-use model::calibration::ListSize;
-use model::lookout::DocumentState;
-use model::primary::shorten_both;
+use model::records::lookout::DocumentState;
+use model::screening::calibration::ListSize;
+use model::screening::primary::shorten_both;
 use search::presented::Probe;
 use search::{PreparedQuery, RowChange, Vocabularies};
 

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use model::audit::event::Term;
-use model::ssn;
+use model::identity::ssn;
 use proto::convert::cases::step_name;
 use proto::v1;
 

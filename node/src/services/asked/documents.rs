@@ -1,7 +1,7 @@
 //! What is asked about travel documents.
 
 use model::audit::event::Term;
-use model::ssn;
+use model::identity::ssn;
 use proto::v1;
 
 use super::{Asked, number, stated};

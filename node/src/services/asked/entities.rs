@@ -1,7 +1,7 @@
 //! What the audit log keeps of the requests of `entities.proto`.
 
 use model::audit::event::{TRAVELLER, Term};
-use model::ssn;
+use model::identity::ssn;
 use proto::v1;
 use search::entity::{BYTES_MAX, VALUES_MAX, numbers_in};
 
@@ -87,8 +87,8 @@ pub(in crate::services) fn entity_of(terms: &[Term]) -> Result<Option<v1::Screen
 mod tests {
     use model::audit::event::EventPayload;
     use model::audit::misuse;
-    use model::limits::COMMAND_BYTES_MAX;
-    use model::time::UnixMillis;
+    use model::base::limits::COMMAND_BYTES_MAX;
+    use model::base::time::UnixMillis;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! What the audit log keeps of federated queries. Of a partner's records it keeps only the references.
 
 use model::audit::event::Term;
-use model::ssn;
+use model::identity::ssn;
 use proto::federation::HITS_MAX;
 use proto::v1;
 

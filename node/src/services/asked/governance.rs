@@ -1,7 +1,7 @@
 //! What the audit log keeps of the requests of `governance.proto`.
 
 use model::audit::event::Term;
-use model::signed::Act;
+use model::command::signed::Act;
 use proto::convert::governance::Governing;
 use proto::v1;
 

@@ -1,7 +1,7 @@
 //! The terms of requests about manifests. Travellers stay out of the audit log, which is kept far longer.
 
 use model::audit::event::Term;
-use model::ssn;
+use model::identity::ssn;
 use proto::v1;
 
 use super::{Asked, number, stated};

@@ -1,7 +1,7 @@
 //! What is asked about people and powers. Whatever is personal of an account's holder stays out of events.
 
 use model::audit::event::Term;
-use model::ids::to_hex;
+use model::base::ids::to_hex;
 use proto::v1;
 use proto::v1::{change_user_request::Change, grant::What, memorandum_terms::Subject, standing_fact::Fact};
 use sha2::{Digest, Sha256};

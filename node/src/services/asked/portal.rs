@@ -1,8 +1,8 @@
 //! What the audit log keeps of the requests of `portal.proto`.
 
+use model::access::session::LogOnPath;
 use model::audit::event::Term;
-use model::session::LogOnPath;
-use model::ssn;
+use model::identity::ssn;
 use proto::v1;
 
 use super::{Asked, stated};

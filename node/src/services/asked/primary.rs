@@ -2,8 +2,8 @@
 //! says which.
 
 use model::audit::event::{TRAVELLER, Term};
-use model::limits::{COMMAND_BYTES_MAX, TRAVELLERS_MAX};
-use model::ssn;
+use model::base::limits::{COMMAND_BYTES_MAX, TRAVELLERS_MAX};
+use model::identity::ssn;
 use proto::v1;
 
 use super::{Asked, number, redress_number, stated};
@@ -136,7 +136,7 @@ asked! {
 #[cfg(test)]
 mod tests {
     use model::audit::event::EventPayload;
-    use model::limits::{COMMENT_CHARS_MAX, MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
+    use model::base::limits::{COMMENT_CHARS_MAX, MRZ_CHARS_MAX, NAME_CHARS_MAX, NUMBER_CHARS_MAX};
 
     use super::*;
 

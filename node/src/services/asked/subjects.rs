@@ -1,7 +1,7 @@
 //! What is asked about subject records, and about notes and images of any record.
 
 use model::audit::event::Term;
-use model::ssn;
+use model::identity::ssn;
 use proto::v1;
 
 use super::{Asked, first_name, number, stated};

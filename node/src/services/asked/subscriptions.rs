@@ -1,8 +1,8 @@
 //! What the audit log keeps of the requests of `subscriptions.proto`.
 
 use model::audit::event::{TRAVELLER, Term};
+use model::identity::ssn;
 use model::screening::subscription::PART_QUERIES_MAX;
-use model::ssn;
 use proto::v1;
 
 use super::primary::kept;

@@ -6,10 +6,10 @@ use access::{Act, Object};
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::access::principal::Category;
-use model::error::Invalid;
-use model::record::{RecordKind, Stamp};
+use model::access::reference::TableName;
+use model::base::error::Invalid;
 use model::records::case::{Actor, CaseFile, CaseState, HitId, Step};
-use model::reference::TableName;
+use model::records::record::{RecordKind, Stamp};
 use proto::convert::cases::{person_to, step_from};
 use proto::v1 as message;
 

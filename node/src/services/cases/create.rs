@@ -1,11 +1,11 @@
 //! Creates cases that a user enters.
 
 use model::access::function::Function;
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::record::{AccessLevel, RecordKind, Stamp};
+use model::access::reference::TableName;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
 use model::records::case::{Case, Details};
-use model::reference::TableName;
+use model::records::record::{AccessLevel, RecordKind, Stamp};
 use proto::convert::cases::{details_from, people_from};
 use proto::v1 as message;
 

@@ -3,12 +3,12 @@
 
 use std::time::Duration;
 
-use model::crossing::Crossing;
-use model::ids::RecordId;
-use model::limits::LIST_LOOKED_AT_MAX;
-use model::record::{AccessLevel, RecordKind, RecordState, Stamp};
+use model::base::ids::RecordId;
+use model::base::limits::LIST_LOOKED_AT_MAX;
+use model::base::time::UnixMillis;
 use model::records::case::{Case, CaseState, Day, Details, LogEntry, Person, StepKind};
-use model::time::UnixMillis;
+use model::records::crossing::Crossing;
+use model::records::record::{AccessLevel, RecordKind, RecordState, Stamp};
 
 use super::SeenCase;
 use crate::gate::Admitted;

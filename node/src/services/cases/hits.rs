@@ -1,11 +1,11 @@
 //! The hits of an inspection that not everyone may see: who sees them, escalates them and decides them.
 
 use model::access::function::Function;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::{RecordId, RequestId, Token};
 use model::cluster::level::Level;
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::{RecordId, RequestId, Token};
-use model::record::{RecordKind, RecordState};
 use model::records::case::{Annex, CaseFile, HitId, Match, MatchVerdict};
+use model::records::record::{RecordKind, RecordState};
 use model::screening::verdict::instructions_of;
 use proto::convert::cases::reason;
 use proto::v1 as message;

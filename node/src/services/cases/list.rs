@@ -1,10 +1,10 @@
 //! Lists cases by kind, port, state, number or parent, among them the overstays.
 
-use model::error::Invalid;
-use model::ids::PortId;
-use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::record::{RecordHeader, RecordKind};
+use model::base::error::Invalid;
+use model::base::ids::PortId;
+use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
 use model::records::case::{CaseKey, CaseState, Day};
+use model::records::record::{RecordHeader, RecordKind};
 use proto::v1 as message;
 
 use super::sight::SeenCase;

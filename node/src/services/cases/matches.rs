@@ -2,14 +2,14 @@
 
 use access::{Act, Object};
 use model::access::denial::Denial;
+use model::base::error::Invalid;
+use model::base::ids::{OverrideId, RecordId, RequestId};
 use model::command::notices::{Met, TellOwners};
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{OverrideId, RecordId, RequestId};
-use model::life::NoticeKind;
-use model::overrides::check_expiry;
-use model::record::{RecordHeader, RecordKind, RecordState};
 use model::records::case::{Case, Match, MatchVerdict, Step};
+use model::records::life::NoticeKind;
+use model::records::record::{RecordHeader, RecordKind, RecordState};
+use model::screening::overrides::check_expiry;
 use proto::convert::cases::reason;
 use proto::convert::override_from;
 use proto::v1 as message;

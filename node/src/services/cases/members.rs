@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 
 use model::access::function::Function;
-use model::error::Invalid;
-use model::ids::{RequestId, Token};
-use model::limits::TRAVELLERS_MAX;
-use model::record::Draft;
+use model::base::error::Invalid;
+use model::base::ids::{RequestId, Token};
+use model::base::limits::TRAVELLERS_MAX;
 use model::records::case::{CaseFile, CaseState, MatchVerdict};
+use model::records::record::Draft;
 use proto::v1 as message;
 use proto::v1::case_step::Step as Asked;
 

@@ -4,13 +4,13 @@ use std::collections::BTreeSet;
 
 use access::{Act, Object};
 use model::access::function::Function;
-use model::ids::RecordId;
-use model::limits::TRAVELLERS_MAX;
-use model::record::{RecordHeader, RecordKind};
+use model::base::ids::RecordId;
+use model::base::limits::TRAVELLERS_MAX;
+use model::base::time::UnixMillis;
 use model::records::case::party::{plain_warning, warn_of_companion};
 use model::records::case::secondary::Secondary;
 use model::records::case::{CaseKey, Details, MatchVerdict};
-use model::time::UnixMillis;
+use model::records::record::{RecordHeader, RecordKind};
 use proto::v1 as message;
 use proto::v1::case_details::Of;
 

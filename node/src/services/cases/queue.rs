@@ -2,9 +2,9 @@
 
 use std::collections::VecDeque;
 
-use model::limits::LIST_LOOKED_AT_MAX;
-use model::record::RecordKind;
+use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::records::case::CaseKey;
+use model::records::record::RecordKind;
 use proto::v1 as message;
 
 use super::list::Page;

@@ -2,13 +2,13 @@
 
 use model::access::denial::Denial;
 use model::access::function::Function;
-use model::error::Invalid;
-use model::record::{AccessLevel, RecordKind};
+use model::base::error::Invalid;
 use model::records::admission::passes;
 use model::records::case::letter::letter;
 use model::records::case::redress::RedressRequest;
 use model::records::case::secondary::LANE;
 use model::records::case::{Case, CaseKey, CaseState, Day, Details, Match, Person, StepKind};
+use model::records::record::{AccessLevel, RecordKind};
 use proto::v1 as message;
 
 use super::SeenCase;

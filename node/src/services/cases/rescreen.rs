@@ -1,7 +1,7 @@
 //! Screens an inspection again, with its party, while it is being changed.
 
-use model::ids::RecordId;
-use model::limits::TRAVELLERS_MAX;
+use model::base::ids::RecordId;
+use model::base::limits::TRAVELLERS_MAX;
 use model::records::case::partner::PARTNER_HITS_MAX;
 use model::records::case::{Annex, Case, CaseFile, Details};
 use proto::convert::cases::person_to;

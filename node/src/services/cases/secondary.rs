@@ -1,12 +1,12 @@
 //! Reading an inspection at its port, and the records that a sign-off writes.
 
-use model::crossing::{Crossing, Way};
-use model::error::Invalid;
-use model::ids::{RecordId, RequestId};
-use model::island::decides_referral;
-use model::record::{Draft, RecordHeader, RecordKind};
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, RequestId};
+use model::cluster::island::decides_referral;
 use model::records::case::secondary::Secondary;
 use model::records::case::{Case, Details, Person, StepKind};
+use model::records::crossing::{Crossing, Way};
+use model::records::record::{Draft, RecordHeader, RecordKind};
 use proto::v1 as message;
 
 use super::view::is_at_hand;

@@ -5,10 +5,10 @@ use std::sync::OnceLock;
 use model::access::admit::Hidden;
 use model::access::denial::Denial;
 use model::access::function::Function;
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::record::{RecordHeader, RecordKind, StoredRecord};
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
 use model::records::case::{Annex, Case, CaseFile, CaseKey, CaseState, Day, Person};
+use model::records::record::{RecordHeader, RecordKind, StoredRecord};
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;

@@ -1,10 +1,10 @@
 //! A traveller's manifest entries, crossings and cases in one order, each under the access rule of its own dataset (F1).
 
 use model::access::function::Function;
-use model::error::Invalid;
-use model::limits::LIST_LOOKED_AT_MAX;
-use model::record::Dataset;
+use model::base::error::Invalid;
+use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::records::case::{CaseKey, Person};
+use model::records::record::Dataset;
 use model::screening::manifest::Passenger;
 use prost::Message;
 use proto::convert::cases::document_from;

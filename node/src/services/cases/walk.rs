@@ -2,13 +2,13 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use model::error::Invalid;
-use model::ids::{RecordId, Token};
-use model::record::{Dataset, StoredRecord};
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, Token};
+use model::base::time::UnixMillis;
+use model::cluster::slots::SlotSet;
 use model::records::case::CaseKey;
-use model::slots::SlotSet;
-use model::time::UnixMillis;
-use model::view::Timed;
+use model::records::record::{Dataset, StoredRecord};
+use model::storage::view::Timed;
 
 use super::sight::{Rights, SeenCase};
 use crate::gate::Admitted;

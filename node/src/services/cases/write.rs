@@ -3,13 +3,13 @@
 use std::str::FromStr;
 
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, RequestId, Token};
+use model::base::limits::COMMAND_BYTES_MAX;
 use model::command::write_records::WriteRecords;
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{RecordId, RequestId, Token};
-use model::limits::COMMAND_BYTES_MAX;
-use model::record::{Draft, RecordKind};
 use model::records::case::{Annex, Case, CaseFile};
+use model::records::record::{Draft, RecordKind};
 
 use crate::gate::Admitted;
 use crate::records::Heading;

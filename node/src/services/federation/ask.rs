@@ -3,11 +3,11 @@
 use model::access::function::Function;
 use model::access::interface::QueryService;
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId, RequestId};
+use model::base::time::UnixMillis;
 use model::command::Changed;
-use model::error::Invalid;
-use model::ids::{GroupId, RecordId, RequestId};
-use model::lookout::text;
-use model::time::UnixMillis;
+use model::records::lookout::text;
 use prost::Message;
 use proto::federation::{kind, status};
 use proto::v1 as message;

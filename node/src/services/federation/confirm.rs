@@ -1,8 +1,8 @@
 //! Asks the agency that holds a record to confirm a hit.
 
+use model::base::error::Invalid;
+use model::base::time::UnixMillis;
 use model::command::Changed;
-use model::error::Invalid;
-use model::time::UnixMillis;
 use prost::Message;
 use proto::federation::kind;
 use proto::v1 as message;

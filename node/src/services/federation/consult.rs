@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use model::access::interface::QueryService;
 use model::audit::event::EventKind;
-use model::ids::{RecordId, RequestId};
-use model::primary::VEHICLE;
+use model::base::ids::{RecordId, RequestId};
+use model::screening::primary::VEHICLE;
 use model::screening::verdict::Flag;
 use proto::federation::status;
 use proto::v1 as message;
@@ -105,7 +105,7 @@ impl Api {
             return Ok(false);
         }
         // Nothing is sent to a partner that has just been disabled.
-        self.0.groups.get(model::ids::GroupId::Directory)?.linearize(asker.left()?).await?;
+        self.0.groups.get(model::base::ids::GroupId::Directory)?.linearize(asker.left()?).await?;
         let partners = self.partners_due(asker, wanted, earlier.as_ref()).await?;
         let mut query = match &earlier {
             Some(earlier) => earlier.query.clone(),

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use model::ids::RequestId;
+use model::base::ids::RequestId;
 use proto::federation::status;
 use proto::v1 as message;
 use tokio::time::{Instant, timeout};

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use model::audit::event::EventKind;
-use model::ids::RequestId;
+use model::base::ids::RequestId;
 use model::screening::verdict::{Findings, Flag};
 use prost::Message;
 use proto::convert::verdict::findings_from;

@@ -19,7 +19,7 @@ use std::time::Duration;
 
 use model::access::function::Function::{self, InterfaceExchange, NcicQuery, StandingRecord};
 use model::audit::event::{EventKind, Term};
-use model::error::{Refusal, RefusalCode};
+use model::base::error::{Refusal, RefusalCode};
 use proto::federation::WAIT_MS_MAX;
 use proto::v1 as message;
 use tokio::sync::Semaphore;

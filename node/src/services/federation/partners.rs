@@ -4,7 +4,7 @@ use std::sync::PoisonError;
 
 use model::access::function::Function;
 use model::access::interface::{Declaration, QueryService};
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use proto::federation::status;
 use proto::v1 as message;
 

@@ -2,13 +2,13 @@
 
 use model::access::governance::{Fact, Verification};
 use model::access::interface::QueryService;
+use model::access::people::profile::{Background, Profile};
 use model::access::principal::BackgroundKind;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
 use model::command::Command;
 use model::command::governance::{Change, Govern};
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::GroupId;
-use model::people::profile::{Background, Profile};
-use model::time::UnixMillis;
 use prost::Message;
 use proto::convert::governance_to::summary;
 use proto::convert::people::user;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::RecordId;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::RecordId;
 use proto::transport::Remote;
 use proto::v1 as message;
 use tonic::Request;

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use model::error::Invalid;
-use model::lookout::{bounded, text};
-use model::time::UnixMillis;
+use model::base::error::Invalid;
+use model::base::time::UnixMillis;
+use model::records::lookout::{bounded, text};
 use prost::Message;
 use proto::federation::{FIELD_BYTES_MAX, HITS_MAX, TASKS_MAX, TEXT_BYTES_MAX, kind, status};
 use proto::v1 as message;

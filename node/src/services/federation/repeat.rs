@@ -4,8 +4,8 @@
 use std::collections::VecDeque;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use model::ids::{RecordId, Token};
-use model::time::UnixMillis;
+use model::base::ids::{RecordId, Token};
+use model::base::time::UnixMillis;
 use prost::Message;
 
 use super::consult::Consultation;

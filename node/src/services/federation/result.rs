@@ -1,7 +1,7 @@
 //! Combines the stored answers to a query. Only a complete answer from every partner is clear.
 
-use model::ids::RecordId;
-use model::time::UnixMillis;
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
 use proto::federation::status;
 use proto::v1 as message;
 

@@ -1,6 +1,6 @@
 //! Queries, answers and tasks in the entry store. They are protobuf messages: never reuse a tag.
 
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use proto::federation::kind;
 use proto::v1 as message;
 

@@ -1,12 +1,12 @@
 //! What partners are told about a party. Scans, social security numbers and enhanced documents (F55) never leave.
 
-use model::crossing::is_enhanced;
-use model::error::Invalid;
+use model::base::error::Invalid;
+use model::base::limits::TRAVELLERS_MAX;
 use model::identity::birth_date::is_impossible;
-use model::limits::TRAVELLERS_MAX;
-use model::lookout::bounded;
-use model::number::normalise_number;
-use model::ssn;
+use model::identity::number::normalise_number;
+use model::identity::ssn;
+use model::records::crossing::is_enhanced;
+use model::records::lookout::bounded;
 use proto::v1 as message;
 use search::presented::{Input, Presented, Probe};
 

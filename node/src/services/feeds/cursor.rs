@@ -1,10 +1,10 @@
 //! The cursor of a feed. It is encrypted, because it can point at hidden records and decides what is withdrawn.
 
-use model::codec::{self, Stored};
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::record::Dataset;
-use model::time::UnixMillis;
+use model::base::codec::{self, Stored};
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
+use model::records::record::Dataset;
 use serde::{Deserialize, Serialize};
 
 use super::scope::Scope;

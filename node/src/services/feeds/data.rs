@@ -1,10 +1,10 @@
 //! The data of an item: a record in the shape of the public API, without enhanced licences and tribal cards (F55).
 
 use model::access::interface::ItemKind;
-use model::crossing::{Crossing, DocumentUsed, is_enhanced};
-use model::record::StoredRecord;
+use model::identity::ssn;
 use model::records::case::{Case, CaseState, Details, StepKind};
-use model::ssn;
+use model::records::crossing::{Crossing, DocumentUsed, is_enhanced};
+use model::records::record::StoredRecord;
 use proto::convert::documents::travel_document_to;
 use proto::convert::lookout_shown;
 use proto::convert::subjects::subject_shown;

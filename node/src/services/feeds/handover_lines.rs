@@ -1,12 +1,12 @@
 //! What a handover contains of each kind of record, and what it leaves out.
 
-use model::ids::{PortId, RecordId};
-use model::image::Image;
-use model::link::Link;
-use model::record::{RecordKind, StoredRecord};
+use model::base::ids::{PortId, RecordId};
+use model::keys::seal::Scope;
 use model::records::biometric::Biometric;
-use model::seal::Scope;
-use model::subject::Discrepancy;
+use model::records::image::Image;
+use model::records::link::Link;
+use model::records::record::{RecordKind, StoredRecord};
+use model::records::subject::Discrepancy;
 use proto::convert::documents::travel_document_to;
 use proto::convert::links::link_to;
 use proto::convert::lookout_shown;

@@ -3,12 +3,12 @@
 use model::access::function::Function;
 use model::access::interface::{DataType, ItemKind};
 use model::audit::event::ResultRef;
-use model::error::{Refusal, RefusalCode};
-use model::ids::{AgencyId, RecordId};
-use model::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::{AgencyId, RecordId};
+use model::base::time::UnixMillis;
 use model::records::case::{Case, CaseState, StepKind};
 use model::records::change_log::LoggedChange;
-use model::time::UnixMillis;
+use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
 use proto::v1;
 
 use super::fields;

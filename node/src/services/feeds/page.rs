@@ -2,14 +2,14 @@
 
 use std::time::Duration;
 
+use model::access::people::Agreement;
+use model::audit::disclosure::entry::GIVEN_BY_SYSTEM;
+use model::audit::disclosure::rule::{accounted, is_of_a_person, nature};
+use model::audit::disclosure::{Basis, Condition, DisclosedRecord, Disclosure, Inquiry, Origin, Recipient};
 use model::audit::event::{EventKind, EventPayload, ResultRef};
-use model::disclosure::entry::GIVEN_BY_SYSTEM;
-use model::disclosure::rule::{accounted, is_of_a_person, nature};
-use model::disclosure::{Basis, Condition, DisclosedRecord, Disclosure, Inquiry, Origin, Recipient};
-use model::ids::{GroupId, RecordId};
-use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::people::Agreement;
-use model::record::StoredRecord;
+use model::base::ids::{GroupId, RecordId};
+use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
+use model::records::record::StoredRecord;
 use tokio::time::Instant;
 
 use crate::audit::{Answer, Released, Unreleased};

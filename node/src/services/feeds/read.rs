@@ -1,7 +1,7 @@
 //! Feeds.Read: one page of changes and existing records, and the cursor after it.
 
 use model::audit::event::EventKind;
-use model::error::Invalid;
+use model::base::error::Invalid;
 use proto::v1;
 
 use super::cursor::{self, FeedCursor};

@@ -2,14 +2,14 @@
 
 use model::access::interface::{DataType, Direction};
 use model::audit::event::EventKind;
+use model::base::error::{Invalid, RefusalCode};
+use model::base::ids::RecordId;
 use model::base::text::text;
+use model::command::envelope::{Caller, Envelope};
 use model::command::write_records::WriteRecords;
 use model::command::{Changed, Command, Outcome};
-use model::envelope::{Caller, Envelope};
-use model::error::{Invalid, RefusalCode};
-use model::ids::RecordId;
-use model::record::{RecordKind, Stamp};
 use model::records::case::{Actor, Case, CaseState, Step};
+use model::records::record::{RecordKind, Stamp};
 use proto::v1;
 use raft::error::GroupError;
 use raft::outbox::of_the_cluster;

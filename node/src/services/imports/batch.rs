@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 
 use futures_util::future::join_all;
+use model::base::error::RefusalCode;
+use model::base::ids::{GroupId, RecordId};
 use model::command::import::{ImportBatch, Seen};
 use model::command::{Command, Imported, Outcome};
-use model::error::RefusalCode;
-use model::ids::{GroupId, RecordId};
-use model::record::{Dataset, Draft, Source};
+use model::records::record::{Dataset, Draft, Source};
 use proto::v1 as message;
 
 use super::{Brings, Entry, LEVEL, Running, add, fitting, unexpected};

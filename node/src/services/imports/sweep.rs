@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId};
+use model::base::limits::DEADLINE_MAX_MS;
+use model::cluster::slots::SlotSet;
 use model::command::import::ImportSweep;
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{GroupId, RecordId};
-use model::limits::DEADLINE_MAX_MS;
-use model::slots::SlotSet;
 use proto::v1 as message;
 
 use super::{Running, add, unexpected};

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use model::audit::event::Term;
+use model::base::ids::RecordId;
 use model::command::source::ImportStep;
-use model::ids::RecordId;
-use model::source::ImportChange;
+use model::records::source::ImportChange;
 use proto::v1::ImportProgress;
 
 use super::Running;

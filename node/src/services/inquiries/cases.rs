@@ -2,12 +2,12 @@
 
 use std::collections::BTreeSet;
 
-use model::crossing::Way;
-use model::limits::PASSAGES_MAX;
-use model::lookout::Lookout;
+use model::base::limits::PASSAGES_MAX;
+use model::base::time::UnixMillis;
 use model::records::case::{CaseKey, CaseState, Person};
-use model::screen::Query;
-use model::time::UnixMillis;
+use model::records::crossing::Way;
+use model::records::lookout::Lookout;
+use model::screening::screen::Query;
 use search::PreparedQuery;
 
 use super::{Alike, Findings, Kind, Row};
@@ -68,7 +68,8 @@ pub(super) fn likeness(Person { name, birth_date, nationality, document, .. }: P
 
 pub(super) fn keys(query: &Query) -> Vec<CaseKey> {
     let (name, born) = (query.name.as_deref(), query.birth_date);
-    let mut ways = Vec::from_iter(query.document.iter().flat_map(|it| Way::document(model::written::number_in(it))));
+    let mut ways =
+        Vec::from_iter(query.document.iter().flat_map(|it| Way::document(model::identity::written::number_in(it))));
     ways.extend(name.zip(born).and_then(|(name, born)| Way::person(name, born)));
     ways.extend(born.map(|date| Way::Born(date.to_string())));
     ways.iter().map(CaseKey::traveller).chain(name.and_then(CaseKey::name)).collect()

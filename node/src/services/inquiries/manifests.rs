@@ -3,10 +3,10 @@
 use std::collections::BTreeSet;
 
 use model::access::function::Function;
-use model::ids::PortId;
-use model::limits::PASSAGES_MAX;
+use model::base::ids::PortId;
+use model::base::limits::PASSAGES_MAX;
+use model::base::time::UnixMillis;
 use model::screening::manifest::{Listing, Passenger};
-use model::time::UnixMillis;
 use search::PreparedQuery;
 
 use super::cases::{keys, likeness};

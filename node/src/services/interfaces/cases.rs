@@ -1,15 +1,15 @@
 //! Reads a partner's currency reports, I-94s and results of secondary inspections.
 
 use model::access::interface::ItemKind;
+use model::access::reference::TableName;
+use model::base::error::Invalid;
+use model::base::ids::{PortId, RecordId};
 use model::base::text::bounded;
-use model::error::Invalid;
-use model::ids::{PortId, RecordId};
-use model::record::Stamp;
+use model::base::time::UnixMillis;
 use model::records::case::i94::{DepartureSource, I94};
 use model::records::case::secondary::{REFERRED, Secondary};
 use model::records::case::{Case, CaseState, Day, Details, LogEntry, Step, StepKind};
-use model::reference::TableName;
-use model::time::UnixMillis;
+use model::records::record::Stamp;
 use proto::convert::cases::{details_from, people_from, reason, step_from};
 use proto::v1;
 use proto::v1::case_details::Of;

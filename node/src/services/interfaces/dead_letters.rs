@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 
 use model::access::interface::{BODY_BYTES_MAX, DEAD_LETTERS_MAX, Direction, ITEMS_MAX};
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::check_code;
 use model::base::text::bounded;
-use model::error::Invalid;
-use model::ids::check_code;
 use prost::Message;
 use proto::v1;
 use serde::{Deserialize, Serialize};

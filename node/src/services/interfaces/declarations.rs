@@ -2,10 +2,10 @@
 
 use model::access::interface::{Declaration, Interface, ItemKind, check_name};
 use model::audit::event::EventKind;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::GroupId;
 use model::command::Command;
 use model::command::interface::declare::{DisableInterface, PutInterface};
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::GroupId;
 use model::storage::tables::INTERFACE_VERSIONS;
 use proto::convert::interfaces::{declaration_put, declaration_to};
 use proto::v1;

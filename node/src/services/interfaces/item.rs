@@ -1,16 +1,16 @@
 //! Reads an inbound item: which record it is about, and that record's new body.
 
 use model::access::interface::{DataType, Direction, ItemKind, Received};
-use model::crossing::Crossing;
-use model::error::Invalid;
-use model::ids::{RecordId, Token, check_code};
-use model::lookout::Lookout;
-use model::record::Source;
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, Token, check_code};
+use model::base::time::UnixMillis;
+use model::identity::ssn;
 use model::records::case::Case;
-use model::ssn;
-use model::subject::SubjectRecord;
-use model::time::UnixMillis;
-use model::travel_document::{TravelDocument, TravelDocumentKind};
+use model::records::crossing::Crossing;
+use model::records::lookout::Lookout;
+use model::records::record::Source;
+use model::records::subject::SubjectRecord;
+use model::records::travel_document::{TravelDocument, TravelDocumentKind};
 use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
 use proto::convert::subjects::subject_from;

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use model::error::Invalid;
+use model::base::error::Invalid;
 use prost::Message;
 use prost_reflect::{DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use serde_json::{Map, Value};

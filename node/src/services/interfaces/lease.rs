@@ -1,9 +1,9 @@
 //! The lease of an interface, and its cursors. Clocks decide only when a gateway may take over; the epoch fences the
 //! former holder whatever the clocks say.
 
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::check_code;
-use model::time::UnixMillis;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::check_code;
+use model::base::time::UnixMillis;
 use proto::convert::interfaces::declaration_to;
 use proto::v1;
 use serde::{Deserialize, Serialize};

@@ -5,9 +5,9 @@ use model::access::function::Function;
 use model::access::interface::{DataType, Declaration, Direction, ItemKind};
 use model::access::labels::Labels;
 use model::audit::event::EventKind;
-use model::record::{AccessLevel, Dataset};
-use model::ssn;
-use model::travel_document::TravelDocumentKind;
+use model::identity::ssn;
+use model::records::record::{AccessLevel, Dataset};
+use model::records::travel_document::TravelDocumentKind;
 use proto::v1;
 use serde_json::Value;
 

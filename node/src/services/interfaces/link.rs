@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use model::access::function::Function;
 use model::access::interface::{DataType, Declaration, Direction, INTERFACES_MAX, Interface, check_name};
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::ids::GroupId;
-use model::level::Level;
-use model::people::Agreement;
-use model::people::principal::grants_by;
+use model::access::people::Agreement;
+use model::access::people::principal::grants_by;
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::ids::GroupId;
+use model::base::time::UnixMillis;
+use model::cluster::level::Level;
 use model::storage::tables::INTERFACES;
-use model::time::UnixMillis;
 
 use super::Result;
 use crate::gate::Admitted;

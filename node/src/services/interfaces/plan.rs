@@ -2,12 +2,12 @@
 
 use model::access::interface::ItemKind;
 use model::audit::event::ChangeKind;
+use model::base::error::Invalid;
 use model::command::interface::receive::Incoming;
-use model::error::Invalid;
-use model::record::{Draft, RecordState, StoredRecord};
 use model::records::case::{Case, CaseFile, CaseState};
+use model::records::record::{Draft, RecordState, StoredRecord};
 use model::records::retention::Basis;
-use model::source::Harm;
+use model::records::source::Harm;
 
 use super::item::{Body, Item};
 use super::{Link, Result};

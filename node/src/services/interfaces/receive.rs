@@ -6,11 +6,11 @@ use access::Act;
 use futures_util::future::join_all;
 use model::access::interface::{BODY_BYTES_MAX, Direction, ITEMS_MAX, ItemKind};
 use model::audit::event::{ChangeKind, EventKind};
+use model::base::error::{Invalid, RefusalCode};
+use model::base::ids::{GroupId, RecordId, to_hex};
 use model::base::text::bounded;
 use model::command::interface::receive::ReceiveRecords;
 use model::command::{Command, Outcome};
-use model::error::{Invalid, RefusalCode};
-use model::ids::{GroupId, RecordId, to_hex};
 use prost::Message;
 use proto::v1;
 

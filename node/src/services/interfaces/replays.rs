@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 
 use model::access::interface::{BODY_BYTES_MAX, DEAD_LETTERS_MAX, Direction};
 use model::audit::event::{EventKind, EventPayload};
+use model::base::error::Invalid;
+use model::base::ids::check_code;
+use model::base::limits::COMMENT_CHARS_MAX;
 use model::base::text::{bounded, text};
-use model::error::Invalid;
-use model::ids::check_code;
-use model::limits::COMMENT_CHARS_MAX;
 use prost::Message;
 use proto::v1;
 

@@ -1,7 +1,7 @@
 //! The status of an interface: lag, freshness and the last error.
 
 use model::access::interface::Interface;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use proto::v1;
 
 use super::dead_letters::Letters;

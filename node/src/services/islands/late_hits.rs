@@ -4,10 +4,10 @@ use futures_util::future::try_join_all;
 use model::access::function::Function;
 use model::audit::event::{EventHeader, EventKind, EventPayload, ResultRef};
 use model::audit::found_by::FoundBy;
-use model::error::Invalid;
-use model::ids::{PortId, RecordId, Token, to_hex};
-use model::screen::Score;
-use model::time::UnixMillis;
+use model::base::error::Invalid;
+use model::base::ids::{PortId, RecordId, Token, to_hex};
+use model::base::time::UnixMillis;
+use model::screening::screen::Score;
 use proto::v1 as message;
 
 use super::judge::REVOKED;

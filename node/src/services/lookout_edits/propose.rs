@@ -3,18 +3,18 @@
 use model::access::function::Function;
 use model::access::principal::Category;
 use model::audit::event::{ChangeKind, EventDraft};
+use model::base::error::{Invalid, Refusal, RefusalCode};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::{PAGE_MAX, REASON_CHARS_MAX};
+use model::cluster::level::Level;
 use model::command::advance::{AdvanceLookout, request_of};
 use model::command::edit_lookout::ProposeEdit;
 use model::command::update::UpdateRecord;
 use model::command::{Command, Outcome};
-use model::error::{Invalid, Refusal, RefusalCode};
-use model::known_bugs::{KnownBug, planted};
-use model::level::Level;
-use model::life::weakening::{combine, split};
-use model::life::{Proposal, Stage, Step};
-use model::limits::{PAGE_MAX, REASON_CHARS_MAX};
-use model::lookout::{Lookout, text};
-use model::record::{RecordHeader, StoredRecord};
+use model::records::life::weakening::{combine, split};
+use model::records::life::{Proposal, Stage, Step};
+use model::records::lookout::{Lookout, text};
+use model::records::record::{RecordHeader, StoredRecord};
 use proto::v1 as message;
 
 use crate::gate::Admitted;

@@ -7,13 +7,13 @@ use std::time::Duration;
 
 use futures_util::future::BoxFuture;
 use model::audit::event::{EventKind, EventPayload};
+use model::base::error::{Invalid, RefusalCode};
+use model::base::ids::{AgencyId, RecordId};
 use model::command::write_manifest::{ENTRIES_MAX, WriteManifest};
 use model::command::{Command, Outcome};
-use model::error::{Invalid, RefusalCode};
-use model::ids::{AgencyId, RecordId};
-use model::record::Draft;
-use model::screen::Hit;
+use model::records::record::Draft;
 use model::screening::manifest::{Count, FLIGHT_ENTRIES_MAX, Flight, Passenger};
+use model::screening::screen::Hit;
 use tokio::time::Instant;
 
 use super::read::Opened;
@@ -236,7 +236,7 @@ impl Api {
             }
             let mut after = edit.after.clone();
             after.settle(flight, &plan, admitted.at);
-            if self.0.groups.router().epoch() != model::ids::Epoch::FOUNDED {
+            if self.0.groups.router().epoch() != model::base::ids::Epoch::FOUNDED {
                 let departure = after.journey.first_day().start();
                 super::restored::renumber(&mut after.vetting, before.map(|it| &it.vetting), departure, admitted.at);
             }

@@ -1,9 +1,9 @@
 //! Writes what a carrier is sent in EDIFACT: CUSRES for a PAXLST and its later results, ACKRES for a PNRGOV.
 
 use edifact::{Envelope, Leg, MessageType, Parties, Received, Response, ResponseKind, TravellerResult};
-use model::ids::{AgencyId, RecordId, RequestId, to_hex};
+use model::base::ids::{AgencyId, RecordId, RequestId, to_hex};
+use model::base::time::UnixMillis;
 use model::screening::manifest::{Boarding, Passenger, ReturnAddress};
-use model::time::UnixMillis;
 use proto::v1;
 
 /// The sender of a response to a message that names no recipient.

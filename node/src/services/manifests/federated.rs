@@ -5,8 +5,8 @@ use std::time::Duration;
 
 use futures_util::future::{Either, select};
 use futures_util::{StreamExt, stream};
-use model::primary::Cause;
 use model::screening::manifest::{Document, Finding, Screening, Traveller};
+use model::screening::primary::Cause;
 use model::screening::verdict::Flag;
 use proto::federation::status;
 use proto::v1;
@@ -60,7 +60,7 @@ impl Api {
     pub(super) async fn partner_answers(
         &self,
         admitted: &Admitted,
-        travellers: Vec<(model::ids::RecordId, Traveller)>,
+        travellers: Vec<(model::base::ids::RecordId, Traveller)>,
         until: Instant,
     ) -> Vec<Option<v1::FederatedResult>> {
         if self.partner_names().is_empty() {
@@ -86,7 +86,7 @@ impl Api {
         }
     }
 
-    fn identity_token(&self, traveller: &Traveller) -> model::ids::Token {
+    fn identity_token(&self, traveller: &Traveller) -> model::base::ids::Token {
         self.0.records.keys().ring().content(&traveller.identity().to_be_bytes())
     }
 

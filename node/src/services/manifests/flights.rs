@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use access::Act;
 use model::audit::event::EventKind;
-use model::error::Invalid;
-use model::ids::AgencyId;
-use model::limits::LIST_LOOKED_AT_MAX;
+use model::base::error::Invalid;
+use model::base::ids::AgencyId;
+use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::records::case::Day;
 use model::screening::manifest::{Boarding, Count, Counts, Flight, Journey, Listing};
 use prost::Message;

@@ -1,9 +1,9 @@
 //! Takes an EDIFACT input message by message, and assembles its answer.
 
 use edifact::{Input, MessageType, Received};
-use model::error::Invalid;
-use model::ids::GroupId;
-use model::level::Level;
+use model::base::error::Invalid;
+use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use model::screening::manifest::{Boarding, Flight, Message, Passenger};
 use proto::v1;
 

@@ -1,11 +1,11 @@
 //! Finds the manifest entry of a traveller at a lane, or of a crossing (F57).
 
 use model::access::function::Function;
-use model::crossing::{Crossing, DocumentUsed, Mode};
-use model::record::StoredRecord;
+use model::base::time::UnixMillis;
 use model::records::case::{CaseKey, Day, Person};
+use model::records::crossing::{Crossing, DocumentUsed, Mode};
+use model::records::record::StoredRecord;
 use model::screening::manifest::{Boarding, Listing, Passenger, Status};
-use model::time::UnixMillis;
 use proto::v1;
 use search::presented::Presented;
 

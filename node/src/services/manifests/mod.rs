@@ -25,7 +25,7 @@ use std::sync::Arc;
 
 use model::access::function::Function::{self, ManifestSubmit, ManifestView};
 use model::audit::event::EventKind;
-use model::record::Dataset;
+use model::records::record::Dataset;
 use prometheus::{IntCounter, IntGauge};
 use raft::metrics::Registry;
 use tokio::sync::Mutex;
@@ -37,7 +37,7 @@ use crate::runtime::error::ApiError;
 
 const APIS: Dataset = Dataset::Apis;
 /// One for each slot, so that a writer that waits for a lost group holds up no flight of another.
-const TURNS: usize = model::limits::SLOTS as usize;
+const TURNS: usize = model::base::limits::SLOTS as usize;
 
 type Result<T> = std::result::Result<T, ApiError>;
 

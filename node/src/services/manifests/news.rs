@@ -8,11 +8,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::join_all;
-use model::ids::{GroupId, SlotId};
-use model::known_bugs::{KnownBug, planted};
-use model::limits::PAGE_MAX;
-use model::record::{RecordKind, StoredRecord};
-use model::slots::SlotSet;
+use model::base::ids::{GroupId, SlotId};
+use model::base::known_bugs::{KnownBug, planted};
+use model::base::limits::PAGE_MAX;
+use model::cluster::slots::SlotSet;
+use model::records::record::{RecordKind, StoredRecord};
 use model::storage::tables::WATCH_HEAD;
 use raft::groups::Groups;
 use raft::routing::{Routing, Share};

@@ -2,8 +2,8 @@
 
 use access::Act;
 use model::access::interface::{DataType, Declaration, Format};
-use model::error::Invalid;
-use model::record::{RecordKind, StoredRecord};
+use model::base::error::Invalid;
+use model::records::record::{RecordKind, StoredRecord};
 use model::screening::manifest::{Action, Passenger};
 use proto::convert::manifests::{journey_to, message_from, traveller_to};
 use proto::v1;

@@ -6,13 +6,13 @@ use access::Act;
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, RecordId};
+use model::base::limits::REASON_CHARS_MAX;
 use model::base::text::text;
-use model::error::Invalid;
-use model::ids::{AgencyId, RecordId};
-use model::limits::REASON_CHARS_MAX;
+use model::base::time::UnixMillis;
 use model::records::case::Day;
 use model::records::retention::Class;
-use model::time::UnixMillis;
 use prost::Message;
 use proto::v1;
 

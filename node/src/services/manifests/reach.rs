@@ -6,9 +6,9 @@ use std::pin::pin;
 use std::time::Duration;
 
 use futures_util::future::{Either, join_all, select};
-use model::ids::{GroupId, RecordId};
-use model::slot_move::Claim;
-use model::slots::SlotSet;
+use model::base::ids::{GroupId, RecordId};
+use model::cluster::slot_move::Claim;
+use model::cluster::slots::SlotSet;
 use raft::error::GroupError;
 use raft::group::Group;
 use tokio::time::{Instant, sleep, timeout};

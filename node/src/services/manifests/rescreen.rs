@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::base::ids::{AgencyId, RecordId};
+use model::base::limits::DEADLINE_MAX_MS;
+use model::command::envelope::Caller;
 use model::command::write_manifest::ENTRIES_MAX;
-use model::envelope::Caller;
-use model::ids::{AgencyId, RecordId};
-use model::limits::DEADLINE_MAX_MS;
-use model::record::{RecordKind, StoredRecord};
+use model::records::record::{RecordKind, StoredRecord};
 use model::screening::manifest::{Count, Flight, Passenger, Traveller};
 use proto::metadata;
 use tokio::time::Instant;

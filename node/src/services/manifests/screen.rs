@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use model::access::function::Function;
 use model::access::grants::Grants;
-use model::date::PartialDate;
-use model::ids::Purpose;
-use model::limits::HITS_MAX;
-use model::primary::{Cause, of_document, of_hits};
-use model::screen::Hit;
+use model::base::date::PartialDate;
+use model::base::ids::Purpose;
+use model::base::limits::HITS_MAX;
+use model::base::time::UnixMillis;
+use model::records::travel_document::ShownDocument;
 use model::screening::manifest::{Document, Finding, Passenger, Screening, Traveller};
-use model::time::UnixMillis;
-use model::travel_document::ShownDocument;
+use model::screening::primary::{Cause, of_document, of_hits};
+use model::screening::screen::Hit;
 use search::presented::{Input, Presented};
 use tokio::time::Instant;
 

@@ -1,11 +1,11 @@
 //! Turns PAXLST and PNRGOV into messages.
 
 use edifact::{Leg, ListKind, Manifest, MessageType, Received};
+use model::base::error::Invalid;
 use model::base::text::text;
-use model::error::Invalid;
+use model::base::time::UnixMillis;
 use model::records::case::Day;
 use model::screening::manifest::{Action, Document, Flight, Journey, Message, Part, Role, Sent, Transport, Traveller};
-use model::time::UnixMillis;
 
 fn written(value: Option<impl ToString>) -> String {
     value.map(|value| value.to_string()).unwrap_or_default()
@@ -148,7 +148,7 @@ fn traveller_of(it: edifact::Traveller) -> Traveller {
 mod tests {
     use super::*;
 
-    const WHOLE: &str = include_str!("../../../../edifact/tests/messages/paxlst.edi");
+    const WHOLE: &str = include_str!("../../../../crates/edifact/tests/messages/paxlst.edi");
 
     fn lacks_parts(inputs: &[&str]) -> bool {
         let (mut flight, now) = (Flight::default(), UnixMillis(1_800_000_000_000));

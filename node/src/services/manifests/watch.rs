@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures_util::future::{Either, select};
-use model::envelope::Caller;
-use model::ids::{GroupId, RecordId};
-use model::level::Level;
+use model::base::ids::{GroupId, RecordId};
+use model::cluster::level::Level;
+use model::command::envelope::Caller;
 use model::screening::manifest::Listing;
 use raft::group::Group;
 use raft::routing::{Routing, Share};

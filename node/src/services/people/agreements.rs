@@ -1,10 +1,10 @@
 //! Agreements with agencies: draft, advance, read, list. Seen by the agency that they are with, and by the operator.
 
+use model::access::people::Agreement;
 use model::audit::event::ResultRef;
+use model::base::ids::RecordId;
 use model::command::Command;
 use model::command::people::agreement::{AdvanceAgreement, DraftAgreement};
-use model::ids::RecordId;
-use model::people::Agreement;
 use proto::convert::people::{agency, agreement, agreement_step, agreement_terms_from, agreement_to};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};

@@ -1,10 +1,10 @@
 //! Budgets of distinct records (T02): read, and put as a whole.
 
-use model::budget::Budgets;
+use model::access::budget::Budgets;
+use model::base::error::Invalid;
+use model::base::limits::BUDGETS_BYTES_MAX;
 use model::command::Command;
 use model::command::people::budgets::PutBudgets;
-use model::error::Invalid;
-use model::limits::BUDGETS_BYTES_MAX;
 use proto::v1 as message;
 
 use super::{calls, result_of};

@@ -4,11 +4,11 @@ use std::collections::BTreeSet;
 
 use model::access::governance::{Control, UserNotice, adds_records};
 use model::access::labels::{Labels, Visibility};
-use model::error::Invalid;
-use model::ids::{AgencyId, GroupId};
-use model::limits::PAGE_MAX;
-use model::people::Profile;
-use model::record::RecordHeader;
+use model::access::people::Profile;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, GroupId};
+use model::base::limits::PAGE_MAX;
+use model::records::record::RecordHeader;
 
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;

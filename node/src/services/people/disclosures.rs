@@ -3,20 +3,20 @@
 
 use access::{Act, Object};
 use model::access::admit::Hidden;
+use model::audit::disclosure::case::CaseDecision;
+use model::audit::disclosure::rule::nature;
+use model::audit::disclosure::{Basis, CaseText, DisclosedRecord, Disclosure, DisclosureCase, Origin};
 use model::audit::event::{EventDraft, EventPayload, ResultRef, Term};
-use model::codec;
+use model::base::codec;
+use model::base::ids::{GroupId, RecordId, RequestId};
 use model::command::disclosure::decide_case::DecideDisclosure;
 use model::command::disclosure::record::RecordDisclosure;
 use model::command::disclosure::request_case::RequestDisclosure;
 use model::command::disclosure::scope::SetAccounting;
 use model::command::disclosure::use_case::UseDisclosure;
 use model::command::{Command, Outcome};
-use model::disclosure::case::CaseDecision;
-use model::disclosure::rule::nature;
-use model::disclosure::{Basis, CaseText, DisclosedRecord, Disclosure, DisclosureCase, Origin};
-use model::ids::{GroupId, RecordId, RequestId};
-use model::record::{RecordKind, StoredRecord};
-use model::seal::Scope;
+use model::keys::seal::Scope;
+use model::records::record::{RecordKind, StoredRecord};
 use prost::Message;
 use proto::convert::disclosure::{basis_from, case_text_from, case_to, disclosure_from, id, told_to};
 use proto::v1 as message;

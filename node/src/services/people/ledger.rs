@@ -5,17 +5,17 @@ use std::ops::Range;
 
 use futures_util::future::try_join_all;
 use model::audit::beside::Beside;
+use model::audit::disclosure::ledger::{self, Way};
+use model::audit::disclosure::subject::told;
+use model::audit::disclosure::{DisclosedRecord, Disclosure};
 use model::audit::event::EventPayload;
 use model::audit::found_by::FoundBy;
 use model::audit::groups;
 use model::audit::leaf::Leaf;
-use model::disclosure::ledger::{self, Way};
-use model::disclosure::subject::told;
-use model::disclosure::{DisclosedRecord, Disclosure};
-use model::error::Invalid;
-use model::ids::{AgencyId, RecordId};
-use model::limits::PAGE_MAX;
-use model::time::UnixMillis;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, RecordId};
+use model::base::limits::PAGE_MAX;
+use model::base::time::UnixMillis;
 use proto::convert::disclosure::{entry_to, id};
 use proto::v1 as message;
 

@@ -1,10 +1,10 @@
 //! Memoranda of owners: draft, advance, read, list.
 
+use model::access::people::Memorandum;
 use model::audit::event::ResultRef;
+use model::base::ids::{MemorandumId, RecordId};
 use model::command::Command;
 use model::command::people::memorandum::{AdvanceMemorandum, DraftMemorandum};
-use model::ids::{MemorandumId, RecordId};
-use model::people::Memorandum;
 use proto::convert::people::{memorandum, memorandum_step, memorandum_terms_from, memorandum_to};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};

@@ -1,6 +1,6 @@
 //! People and powers: accounts, agencies, roles, agreements, memoranda, access policies, budgets. All of it stands in the directory;
-//! who may change what is decided when a change is applied (`model/src/command/people/`). Here are the reads: who reads must
-//! be in standing and hold the function of his call, and sees what `model/src/access/people/sight.rs` lets him.
+//! who may change what is decided when a change is applied (`crates/model/src/command/people/`). Here are the reads: who reads must
+//! be in standing and hold the function of his call, and sees what `crates/model/src/access/people/sight.rs` lets him.
 
 mod agreements;
 mod budgets;
@@ -17,14 +17,14 @@ mod training;
 mod users;
 
 use model::access::denial::Denial;
+use model::access::people::{Agency, Viewer};
 use model::access::principal::Principal;
 use model::access::standing;
 use model::audit::event::{EventDraft, EventPayload, ResultRef};
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId, RequestId};
+use model::base::limits::PAGE_MAX;
 use model::command::Command;
-use model::error::Invalid;
-use model::ids::{GroupId, RecordId, RequestId};
-use model::limits::PAGE_MAX;
-use model::people::{Agency, Viewer};
 use proto::v1 as message;
 use raft::machine::{Facts, Page, State};
 

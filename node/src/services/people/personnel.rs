@@ -2,10 +2,10 @@
 
 use model::access::function::Function;
 use model::access::governance::{Control, CourseKind, Fact, FileEntry, Section};
+use model::access::people::{Party, Profile};
 use model::audit::event::EventKind;
+use model::base::limits::PAGE_DEFAULT;
 use model::command::governance::{Change, recorder};
-use model::limits::PAGE_DEFAULT;
-use model::people::{Party, Profile};
 use model::storage::tables::PERSONNEL_HISTORY;
 use proto::convert::governance::Governing;
 use proto::convert::governance_to::{file_to, history_to};

@@ -3,13 +3,13 @@
 
 use access::{BundleError, Library};
 use model::access::policy_bundle::PolicyBundle;
+use model::base::error::Invalid;
+use model::base::ids::to_hex;
+use model::base::limits::ACCESS_POLICIES_BYTES_MAX;
 use model::command::Command;
 use model::command::people::policy_bundle::{
     PolicyApproval, PolicyStep, PutPolicyBundle, TextApproval, object, proposed_object,
 };
-use model::error::Invalid;
-use model::ids::to_hex;
-use model::limits::ACCESS_POLICIES_BYTES_MAX;
 use proto::convert::people::{draft_to, policies_to, text_digest};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};
@@ -84,7 +84,7 @@ impl Api {
             let reason = format!("has {} bytes, at most {ACCESS_POLICIES_BYTES_MAX} are allowed", text.len());
             return Err(Invalid::new("text", reason).into());
         }
-        model::printable::check_reviewable("text", &text)?;
+        model::base::printable::check_reviewable("text", &text)?;
         // Looking at a text takes time: only for who may propose one.
         self.reader(calls::ACCESS_POLICIES_PROPOSE, admitted).await?;
         let (version, library) = (expected_version.saturating_add(1), self.0.policies.clone());
@@ -116,7 +116,7 @@ impl Api {
             (None, None) => [0; 32],
         };
         // This program must be able to decide by them. Who proposed them is refused in the log.
-        let author = |by: &model::ids::UserId| *by != admitted.caller.user;
+        let author = |by: &model::base::ids::UserId| *by != admitted.caller.user;
         if let Some(proposed) = proposed.filter(|one| put.is_none() && author(&one.proposed.by)) {
             let bundle: PolicyBundle = proposed.draft.approved(proposed.proposed.by, admitted.caller.user.clone());
             let library = self.0.policies.clone();

@@ -1,12 +1,12 @@
 //! Agencies and roles: put, read, list. Whoever may read at all sees every one of them: they name no holder of an account but
 //! the national control officers.
 
+use model::access::people::{Agency, Party, Role};
 use model::audit::event::ResultRef;
+use model::base::ids::{AgencyId, RecordId, RoleId};
 use model::command::Command;
 use model::command::people::agency::PutAgency;
 use model::command::people::role::PutRole;
-use model::ids::{AgencyId, RecordId, RoleId};
-use model::people::{Agency, Party, Role};
 use proto::convert::people::{agency, agency_from, agency_to, functions, role, role_to};
 use proto::v1 as message;
 

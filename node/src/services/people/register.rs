@@ -2,9 +2,9 @@
 
 use model::access::governance::{Control, Entry, Item, Section};
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
 use model::command::Command;
 use model::command::governance::{Change, Govern};
-use model::error::Invalid;
 use model::storage::tables::REGISTER;
 use proto::convert::governance::{Governing, section};
 use proto::convert::governance_to::entry_to;

@@ -2,9 +2,9 @@
 
 use model::access::denial::Denial;
 use model::access::governance::{CourseKind, Entry, Fact, Item, Section};
+use model::access::people::Profile;
 use model::audit::event::EventKind;
-use model::people::Profile;
-use model::time::UnixMillis;
+use model::base::time::UnixMillis;
 use proto::convert::governance::Governing;
 use proto::convert::governance_to::course_to;
 use proto::v1 as message;

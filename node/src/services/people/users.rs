@@ -1,12 +1,12 @@
 //! Accounts: request, change, read, list.
 
+use model::access::people::{Party, Profile};
 use model::access::standing::standing_denials;
+use model::base::ids::{AgencyId, GroupId, UserId};
 use model::command::Command;
 use model::command::people::request::RequestUser;
 use model::command::people::user::{ChangeUser, SealedPersonal, UserChange};
-use model::ids::{AgencyId, GroupId, UserId};
-use model::people::{Party, Profile};
-use model::ssn::{self, Ssn};
+use model::identity::ssn::{self, Ssn};
 use proto::convert::people::{account_from, change_from, personal_changed, personal_from, user, user_to};
 use proto::v1 as message;
 use tonic::{Request, Response, Status};

@@ -2,9 +2,9 @@
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::base::limits::PAGE_MAX;
 use model::command::Command;
 use model::command::people::api_key::{IssueApiKey, RevokeApiKey};
-use model::limits::PAGE_MAX;
 use model::storage::tables::API_KEYS;
 use proto::convert::api_keys::{digest_from, key_to, terms_from};
 use proto::v1 as message;

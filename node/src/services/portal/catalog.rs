@@ -3,9 +3,9 @@
 use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::audit::event::EventKind;
-use model::ids::GroupId;
-use model::limits::LIST_LOOKED_AT_MAX;
-use model::record::RecordKind;
+use model::base::ids::GroupId;
+use model::base::limits::LIST_LOOKED_AT_MAX;
+use model::records::record::RecordKind;
 use model::storage::tables::IMPORTS;
 use proto::v1 as message;
 
@@ -21,7 +21,7 @@ impl Api {
         for share in routing.shares() {
             let imports = share
                 .read(|state| IMPORTS.scan(state.0).rows(LIST_LOOKED_AT_MAX + 1, |source, import| (source, import)))?;
-            model::lookout::bounded("sources", imports.len(), LIST_LOOKED_AT_MAX)?;
+            model::records::lookout::bounded("sources", imports.len(), LIST_LOOKED_AT_MAX)?;
             for (source, import) in imports {
                 // All entries of a source have the same kind, owner and level.
                 let Some(first) = share.read(|state| state.source_records(&source, None, 1))?.pop() else { continue };

@@ -3,14 +3,14 @@
 use model::access::admit::Hidden;
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::{RecordId, check_code};
+use model::base::limits::PAGE_MAX;
 use model::command::Command;
 use model::command::job::{DeleteJob, PutJobPart};
 use model::command::reseal::Body;
-use model::error::Invalid;
-use model::ids::{RecordId, check_code};
-use model::limits::PAGE_MAX;
-use model::lookout::bounded;
 use model::records::job::{JobPart, PART_BYTES_MAX, PartId, SUMMARY, SUMMARY_BYTES_MAX, owner_of};
+use model::records::lookout::bounded;
 use prost::Message;
 use proto::v1 as message;
 

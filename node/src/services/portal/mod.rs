@@ -6,10 +6,10 @@ mod copies;
 mod jobs;
 mod single_sign_on;
 
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::limits::PAGE_MAX;
-use model::lookout::bounded;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::limits::PAGE_MAX;
+use model::records::lookout::bounded;
 
 /// Reads the `records` field of a request.
 fn record_ids(texts: &[String]) -> Result<Vec<RecordId>, Invalid> {

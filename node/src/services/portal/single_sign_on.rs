@@ -1,13 +1,13 @@
 //! Sessions by OpenID Connect. The portal runs the code flow; the node trusts only the token.
 
 use model::access::id_token::TokenError;
+use model::access::session::{LogOnPath, digest_of};
 use model::audit::event::EventKind;
 use model::audit::merkle::Hash;
+use model::base::error::Invalid;
+use model::base::time::UnixMillis;
 use model::command::Command;
 use model::command::people::single_sign_on::{BeginSingleSignOn, ProveSingleSignOn};
-use model::error::Invalid;
-use model::session::{LogOnPath, digest_of};
-use model::time::UnixMillis;
 use proto::convert::api_keys::digest_from;
 use proto::v1 as message;
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use model::ids::RequestId;
-use model::primary::Advice;
+use model::base::ids::RequestId;
+use model::screening::primary::Advice;
 use model::screening::verdict::Flag;
 use proto::v1 as message;
 

@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use model::audit::beside::Inspected;
 use model::audit::event::{EventPayload, ResultRef};
-use model::ids::{Purpose, RequestId};
-use model::screen::Hit;
-use model::time::UnixMillis;
+use model::base::ids::{Purpose, RequestId};
+use model::base::time::UnixMillis;
+use model::screening::screen::Hit;
 use prost::Message;
 use proto::v1 as message;
 
@@ -163,7 +163,7 @@ impl Api {
             (record_of(header, payload), UnixMillis(header.at_ms));
         let term = |field| payload.terms.iter().find(|term| term.field == field).map(|term| term.value.clone());
         let [rfid, conveyance] = ["rfid", "conveyance"].map(|field| term(field).unwrap_or_default());
-        let is_masked = travellers.iter().any(|one| model::ssn::is_masked(&one.document));
+        let is_masked = travellers.iter().any(|one| model::identity::ssn::is_masked(&one.document));
         let request = message::InspectRequest { travellers, plate, rfid, conveyance, ..Default::default() };
         Party::read(&request, at, &self.0.tables).ok().filter(|_| !is_masked)
     }

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 
 use model::audit::event::{EventPayload, GROUND, Term, UNCHECKED};
-use model::ids::{RecordId, RequestId};
-use model::primary::{Advice, Cause, Ground, VEHICLE, advise, of_document, of_hits};
-use model::screen::Hit;
+use model::base::ids::{RecordId, RequestId};
+use model::screening::primary::{Advice, Cause, Ground, VEHICLE, advise, of_document, of_hits};
+use model::screening::screen::Hit;
 use model::screening::verdict::Findings;
 use proto::convert::warnings_to;
 use proto::v1 as message;
@@ -197,7 +197,7 @@ impl Notes {
 
 #[cfg(test)]
 mod tests {
-    use model::time::UnixMillis;
+    use model::base::time::UnixMillis;
 
     use super::*;
 

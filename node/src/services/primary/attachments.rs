@@ -4,12 +4,12 @@ use access::Act;
 use model::access::function::Function;
 use model::audit::beside::Beside;
 use model::audit::event::{EventKind, EventPayload};
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::image::Image;
-use model::record::RecordKind;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::identity::ssn;
 use model::records::biometric::{BIOMETRICS_MAX, Biometric};
-use model::ssn;
+use model::records::image::Image;
+use model::records::record::RecordKind;
 use proto::v1 as message;
 
 use super::crossings::crossing_message;

@@ -1,12 +1,12 @@
 //! Applies the fields of a correction to a crossing.
 
-use model::crossing::{Crossing, DocumentUsed};
-use model::error::Invalid;
+use model::access::reference::TableName;
+use model::base::error::Invalid;
+use model::base::time::UnixMillis;
 use model::records::admission::{ClassFault, class_of_nationality, is_entry, settle_class};
 use model::records::case::secondary::REFERRED;
 use model::records::correction::is_same_admission;
-use model::reference::TableName;
-use model::time::UnixMillis;
+use model::records::crossing::{Crossing, DocumentUsed};
 use proto::v1 as message;
 
 use super::crossings::given;

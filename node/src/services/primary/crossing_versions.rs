@@ -2,10 +2,10 @@
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
-use model::ids::RecordId;
-use model::record::{RecordKind, RecordState, StoredRecord};
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
 use model::records::correction::{Corrected, Right, VERSIONS_MAX};
-use model::time::UnixMillis;
+use model::records::record::{RecordKind, RecordState, StoredRecord};
 use proto::v1 as message;
 
 use super::crossings::{Seen, crossing_message};

@@ -5,15 +5,15 @@ use std::sync::LazyLock;
 
 use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload};
-use model::crossing::{Crossing, Wanted, Way};
-use model::date::BirthDate;
-use model::error::Invalid;
-use model::ids::{PortId, RecordId, RequestId, Token};
-use model::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
-use model::record::{RecordHeader, RecordKind, RecordState, Stamp, StoredRecord};
-use model::ssn;
-use model::time::UnixMillis;
-use model::view::Timed;
+use model::base::date::BirthDate;
+use model::base::error::Invalid;
+use model::base::ids::{PortId, RecordId, RequestId, Token};
+use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_BYTES_MAX};
+use model::base::time::UnixMillis;
+use model::identity::ssn;
+use model::records::crossing::{Crossing, Wanted, Way};
+use model::records::record::{RecordHeader, RecordKind, RecordState, Stamp, StoredRecord};
+use model::storage::view::Timed;
 use proto::convert::date_from;
 use proto::v1 as message;
 

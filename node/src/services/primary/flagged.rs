@@ -8,8 +8,8 @@ use model::access::function::Function;
 use model::audit::event::{EventKind, EventPayload, Verdict};
 use model::audit::found_by::FoundBy;
 use model::audit::review::ReviewMark;
-use model::error::Invalid;
-use model::limits::LIST_LOOKED_AT_MAX;
+use model::base::error::Invalid;
+use model::base::limits::LIST_LOOKED_AT_MAX;
 use proto::v1 as message;
 
 use super::queries::{bytes_of, places_of};

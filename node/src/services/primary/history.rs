@@ -5,12 +5,12 @@ use std::collections::BTreeSet;
 use std::sync::LazyLock;
 
 use futures_util::future::join_all;
-use model::crossing::Wanted;
-use model::ids::Token;
-use model::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::base::ids::Token;
+use model::base::limits::CROSSINGS_AT_THE_LANE_MAX;
+use model::base::time::UnixMillis;
+use model::records::crossing::Wanted;
 use model::screening::verdict::history_flags;
 use model::storage::Recent;
-use model::time::UnixMillis;
 use search::presented::Presented;
 
 use super::crossings::Seen;
@@ -43,7 +43,7 @@ pub(super) fn wanted(presented: &Presented) -> Wanted {
     let query = &presented.main.query;
     match presented.documents.first() {
         Some(shown) => {
-            let issuer = shown.country.as_deref().and_then(model::country::code_of).unwrap_or_default();
+            let issuer = shown.country.as_deref().and_then(model::identity::country::code_of).unwrap_or_default();
             Wanted { document: Some(format!("{}:{issuer}", shown.number)), ..Wanted::default() }
         }
         None => {

@@ -1,11 +1,11 @@
 //! Who and what stands at a lane, read from a request: a question about each, and the document that he showed.
 
-use model::crossing::{Direction, Mode};
-use model::error::Invalid;
-use model::ids::check_code;
-use model::limits::{NUMBER_CHARS_MAX, TRAVELLERS_MAX};
-use model::lookout::{number, text};
-use model::time::UnixMillis;
+use model::base::error::Invalid;
+use model::base::ids::check_code;
+use model::base::limits::{NUMBER_CHARS_MAX, TRAVELLERS_MAX};
+use model::base::time::UnixMillis;
+use model::records::crossing::{Direction, Mode};
+use model::records::lookout::{number, text};
 use proto::v1 as message;
 use search::Tables;
 use search::presented::{Input, Presented};
@@ -129,7 +129,7 @@ impl Party {
 
     /// Whom the grounds of a query, counted from 0, are about.
     pub fn whom(&self, query: usize) -> u16 {
-        if query < self.travellers.len() { query as u16 + 1 } else { model::primary::VEHICLE }
+        if query < self.travellers.len() { query as u16 + 1 } else { model::screening::primary::VEHICLE }
     }
 
     /// What was presented for each traveller, then for the vehicle.

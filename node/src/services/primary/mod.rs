@@ -24,7 +24,7 @@ mod referral;
 
 use access::Object;
 use model::access::labels::Labels;
-use model::record::AccessLevel;
+use model::records::record::AccessLevel;
 
 use super::Api;
 use crate::gate::Admitted;

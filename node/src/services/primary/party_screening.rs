@@ -5,10 +5,10 @@ use std::sync::Arc;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::audit::event::EventPayload;
-use model::crossing::Mode;
-use model::ids::{Purpose, RequestId};
-use model::primary::{VEHICLE, of_hits};
-use model::screen::Hit;
+use model::base::ids::{Purpose, RequestId};
+use model::records::crossing::Mode;
+use model::screening::primary::{VEHICLE, of_hits};
+use model::screening::screen::Hit;
 use proto::v1 as message;
 
 use super::answer::{LookedUp, answer_of};

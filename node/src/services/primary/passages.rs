@@ -6,13 +6,13 @@ use std::ops::Range;
 
 use model::audit::found_by::FoundBy;
 use model::audit::subject::Subject;
-use model::crossing::{Crossing, Way};
-use model::ids::{PortId, RecordId, RequestId};
-use model::limits::PASSAGES_MAX;
-use model::lookout::Lookout;
-use model::number::plate_with_state;
-use model::screen::Query;
-use model::time::UnixMillis;
+use model::base::ids::{PortId, RecordId, RequestId};
+use model::base::limits::PASSAGES_MAX;
+use model::base::time::UnixMillis;
+use model::identity::number::plate_with_state;
+use model::records::crossing::{Crossing, Way};
+use model::records::lookout::Lookout;
+use model::screening::screen::Query;
 use proto::v1 as message;
 
 use super::crossings::{Seen, given};

@@ -10,13 +10,13 @@ use model::audit::event::{EventHeader, EventKind, EventPayload, GROUND, TRAVELLE
 use model::audit::found_by::FoundBy;
 use model::audit::leaf::StoredLeaf;
 use model::audit::subject::{Subject, subjects};
-use model::crossing::{self, is_same_plate};
-use model::error::Invalid;
-use model::ids::{PortId, RequestId, UserId, check_code, to_hex};
-use model::limits::{PAGE_BYTES_MAX, QUERIES_LOOKED_AT_MAX, TRAVELLERS_MAX};
-use model::primary::{Advice, Ground};
+use model::base::error::Invalid;
+use model::base::ids::{PortId, RequestId, UserId, check_code, to_hex};
+use model::base::limits::{PAGE_BYTES_MAX, QUERIES_LOOKED_AT_MAX, TRAVELLERS_MAX};
+use model::base::time::UnixMillis;
+use model::records::crossing::{self, is_same_plate};
+use model::screening::primary::{Advice, Ground};
 use model::screening::verdict::{Findings, Flag};
-use model::time::UnixMillis;
 use proto::v1 as message;
 
 use super::crossings::{given, time};
@@ -320,8 +320,8 @@ mod tests {
     use super::*;
     use crate::services::asked::Asked;
     use model::audit::event::ResultRef;
-    use model::envelope::Caller;
-    use model::ids::{AgencyId, NodeId, Purpose};
+    use model::base::ids::{AgencyId, NodeId, Purpose};
+    use model::command::envelope::Caller;
 
     fn header() -> EventHeader {
         let caller = Caller {
@@ -358,7 +358,7 @@ mod tests {
         assert_eq!((nothing.travellers, nothing.plate.as_str()), (asked().travellers, "TX:ABC1234"));
         assert_eq!((nothing.lane.as_str(), nothing.port.as_str(), nothing.referred), ("4", "2404", false));
 
-        let record = model::ids::RecordId([3; 16]);
+        let record = model::base::ids::RecordId([3; 16]);
         payload.results.push(ResultRef { id: record.0, version: 1, score: 900_000, overridden: false, minimal: false });
         payload.terms.push(Term { field: GROUND.into(), value: format!("lookout 2 {record}") });
         let referred = of(&payload);

@@ -1,13 +1,13 @@
 //! Screens a referred party again, so that its inspections have hits and safety warnings that no client chose.
 
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RequestId};
+use model::cluster::island::{AnnexedDecision, LaneDecision};
 use model::cluster::level::Level;
-use model::error::Invalid;
-use model::ids::{GroupId, RequestId};
-use model::island::{AnnexedDecision, LaneDecision};
-use model::primary::{Advice, Cause};
 use model::records::case::partner::{PARTNER_HITS_MAX, PartnerHit};
 use model::records::case::party::{Concern, DISCRETION};
 use model::records::case::{Annex, CaseFile, Details, Match};
+use model::screening::primary::{Advice, Cause};
 use proto::v1 as message;
 
 use super::party_screening::{PartnerFindings, ScreenedMember};

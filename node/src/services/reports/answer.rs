@@ -1,10 +1,10 @@
 //! A counted report as its message and its audit event.
 
+use model::access::reference::{TableName, built_in};
 use model::audit::event::EventPayload;
-use model::ids::{GroupId, RecordId};
-use model::record::RecordHeader;
+use model::base::ids::{GroupId, RecordId};
+use model::records::record::RecordHeader;
 use model::records::report::{Counts, Figure, Grouping, Query};
-use model::reference::{TableName, built_in};
 use proto::v1 as message;
 
 use super::Run;

@@ -1,9 +1,9 @@
 //! Counts the cases that the caller may see.
 
 use model::access::function::Function;
-use model::record::{RecordHeader, RecordKind};
 use model::records::case::i94::AdmitUntil;
 use model::records::case::{Case, CaseKey, Day, Details};
+use model::records::record::{RecordHeader, RecordKind};
 use model::records::report::{Query, ReportKind};
 use search::script::{Role, Script, role};
 

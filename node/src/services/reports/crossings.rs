@@ -1,10 +1,10 @@
 //! Counts crossings: by their tally tokens, and one by one in slots that may have crossings without a token.
 
-use model::crossing::Crossing;
-use model::ids::{SlotId, Token};
-use model::record::{RecordHeader, StoredRecord};
+use model::base::ids::{SlotId, Token};
+use model::cluster::slots::SlotSet;
 use model::records::case::Day;
-use model::slots::SlotSet;
+use model::records::crossing::Crossing;
+use model::records::record::{RecordHeader, StoredRecord};
 
 use super::{PAGE, Run};
 use crate::records::CROSSINGS;

@@ -2,13 +2,13 @@
 
 use std::collections::BTreeMap;
 
+use model::access::people::{Party, Profile};
 use model::audit::event::ResultRef;
+use model::base::error::Invalid;
+use model::base::ids::MatterId;
+use model::base::ids::UserId;
+use model::base::limits::PAGE_MAX;
 use model::command::retention::account::expired;
-use model::error::Invalid;
-use model::ids::MatterId;
-use model::ids::UserId;
-use model::limits::PAGE_MAX;
-use model::people::{Party, Profile};
 use model::records::case::Day;
 use model::records::retention::Class;
 use model::storage::tables::{ACCOUNT_RETENTION, PROFILES};

@@ -2,13 +2,13 @@
 
 use std::ops::Range;
 
+use model::audit::disclosure::ledger::Way;
 use model::audit::found_by::FoundBy;
 use model::audit::subject::Subject;
-use model::data_key::{KeySet, Month};
-use model::disclosure::ledger::Way;
-use model::error::Invalid;
-use model::ids::{GroupId, RecordId};
-use model::limits::PAGE_MAX;
+use model::base::error::Invalid;
+use model::base::ids::{GroupId, RecordId};
+use model::base::limits::PAGE_MAX;
+use model::keys::data_key::{KeySet, Month};
 use model::records::case::Day;
 use model::storage::tables::DATA_KEYS;
 

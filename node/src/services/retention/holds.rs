@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 
 use model::audit::event::ResultRef;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, MatterId, RecordId};
+use model::base::limits::LIST_LOOKED_AT_MAX;
 use model::command::Command;
 use model::command::retention::hold::{ChangeAccountHold, ChangeLegalHold};
-use model::error::Invalid;
-use model::ids::{AgencyId, MatterId, RecordId};
-use model::limits::LIST_LOOKED_AT_MAX;
-use model::record::{RecordHeader, RecordKind};
 use model::records::case::Day;
+use model::records::record::{RecordHeader, RecordKind};
 use model::records::retention::LegalHold;
 use proto::v1 as message;
 

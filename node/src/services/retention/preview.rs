@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use model::audit::event::ResultRef;
-use model::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
+use model::base::limits::{LIST_LOOKED_AT_MAX, PAGE_MAX};
 use model::records::case::Day;
 use model::records::retention::{Class, PurgeScope};
 use proto::v1 as message;

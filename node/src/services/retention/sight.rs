@@ -3,8 +3,8 @@
 use model::access::admit::{Hidden, Labelled};
 use model::access::function::Function;
 use model::access::labels::Labels;
-use model::ids::{AgencyId, UserId};
-use model::record::{RecordHeader, RecordKind};
+use model::base::ids::{AgencyId, UserId};
+use model::records::record::{RecordHeader, RecordKind};
 use model::records::retention::{Audience, Class, Tally};
 
 use crate::gate::Admitted;

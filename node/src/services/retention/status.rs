@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use model::data_key::Bucket;
-use model::error::Invalid;
-use model::ids::{AgencyId, GroupId, Token};
-use model::limits::PAGE_MAX;
+use model::base::error::Invalid;
+use model::base::ids::{AgencyId, GroupId, Token};
+use model::base::limits::PAGE_MAX;
+use model::keys::data_key::Bucket;
 use model::records::retention::{Class, Purge, Schedule, Tally, Term};
 use model::storage::Page;
 use model::storage::ledger::TallyKey;

@@ -2,16 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use model::codec;
+use model::base::codec;
+use model::base::error::Invalid;
+use model::base::ids::{ImportId, RecordId, SourceList, Token, check_code};
+use model::base::limits::IMPORT_BATCH_MAX;
 use model::command::import::list_of_another;
-use model::error::Invalid;
-use model::ids::{ImportId, RecordId, SourceList, Token, check_code};
-use model::limits::IMPORT_BATCH_MAX;
-use model::lookout::Lookout;
-use model::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
-use model::source::{Harm, ImportChange};
+use model::records::lookout::Lookout;
+use model::records::record::{RecordHeader, RecordKind, RecordState, StoredRecord};
+use model::records::source::{Harm, ImportChange};
+use model::records::travel_document::TravelDocument;
 use model::storage::tables::SOURCE_MARKS;
-use model::travel_document::TravelDocument;
 use proto::convert::documents::travel_document_from;
 use proto::convert::lookout_from;
 use proto::v1 as message;

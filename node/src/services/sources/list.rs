@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use model::access::denial::Denial;
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::base::ids::{GroupId, ImportId};
+use model::base::time::UnixMillis;
 use model::command::import::ImportState;
-use model::ids::{GroupId, ImportId};
-use model::record::Stamp;
-use model::source::{ImportChange, SourceState};
-use model::time::UnixMillis;
+use model::records::record::Stamp;
+use model::records::source::{ImportChange, SourceState};
 use proto::v1 as message;
 
 use super::compare::COUNT_MAX;
@@ -25,7 +25,11 @@ const PAGE: usize = 50;
 
 impl Api {
     /// A missing group is an error, and not a sign of another agency's source.
-    async fn is_own_source(&self, admitted: &Admitted, source: &model::ids::SourceList) -> Result<bool, ApiError> {
+    async fn is_own_source(
+        &self,
+        admitted: &Admitted,
+        source: &model::base::ids::SourceList,
+    ) -> Result<bool, ApiError> {
         match self.check_source_owner(admitted, source).await {
             Err(error @ ApiError::Group(_)) => Err(error),
             checked => Ok(checked.is_ok()),

@@ -8,12 +8,12 @@ mod undo;
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
+use model::base::error::Invalid;
+use model::base::ids::SourceList;
 use model::command::Command;
 use model::command::source::{ChangeSource, SourceChange};
-use model::error::Invalid;
-use model::ids::SourceList;
-use model::source::{TEXT_BYTES_MAX, URLS_MAX, Validator, check_urls};
-use model::travel_document::feed_of;
+use model::records::source::{TEXT_BYTES_MAX, URLS_MAX, Validator, check_urls};
+use model::records::travel_document::feed_of;
 use proto::v1 as message;
 use tonic::{Request, Response, Status, Streaming};
 

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use model::base::error::{Refusal, RefusalCode};
+use model::base::ids::{GroupId, SourceList};
+use model::cluster::level::Level;
 use model::command::import::ImportBegin;
 use model::command::source::{ImportStep, TrackImport, held};
 use model::command::undo_import::BeginRun;
 use model::command::{Command, Outcome};
-use model::error::{Refusal, RefusalCode};
-use model::ids::{GroupId, SourceList};
-use model::level::Level;
-use model::source::{ImportChange, RunNumber, SourceState};
+use model::records::source::{ImportChange, RunNumber, SourceState};
 use tokio::sync::Mutex;
 
 use super::compare::{COUNT_MAX, Tally};

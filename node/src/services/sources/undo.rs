@@ -4,13 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use model::audit::event::Verdict;
+use model::base::error::Invalid;
+use model::base::ids::{ImportId, RecordId, SourceList};
+use model::base::limits::IMPORT_BATCH_MAX;
 use model::command::source::ImportStep;
 use model::command::undo_import::{Reversal, UndoImport};
 use model::command::{Command, Outcome};
-use model::error::Invalid;
-use model::ids::{ImportId, RecordId, SourceList};
-use model::limits::IMPORT_BATCH_MAX;
-use model::source::{ImportChange, JournalEntry};
+use model::records::source::{ImportChange, JournalEntry};
 use proto::v1 as message;
 use tokio::time::Instant;
 

@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use model::error::Invalid;
-use model::travel_document::ShownDocument;
+use model::base::error::Invalid;
+use model::records::travel_document::ShownDocument;
 use prost::Message;
 use proto::v1::{AddSubscriptionRowsRequest, KnownMatch, ScreenRequest, SubscriptionHit, SubscriptionRow};
 

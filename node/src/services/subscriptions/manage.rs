@@ -1,13 +1,13 @@
 //! Creates, fills, lists, extends and cancels subscriptions.
 
 use model::audit::event::ChangeKind;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
 use model::command::Changed;
-use model::error::Invalid;
-use model::ids::RecordId;
-use model::lookout::{bounded, text};
 use model::records::case::Day;
+use model::records::lookout::{bounded, text};
 use model::screening::subscription::{NAME_CHARS_MAX, PART_BYTES_MAX, PART_QUERIES_MAX, PARTS_MAX, ROWS_MAX};
-use model::time::UnixMillis;
 use prost::Message;
 use proto::v1 as message;
 

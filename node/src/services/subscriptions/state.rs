@@ -1,11 +1,11 @@
 //! A subscription in the entry store: its head, the parts with its rows, and its results.
 
 use model::audit::event::EventDraft;
-use model::error::Invalid;
-use model::ids::RecordId;
+use model::base::error::Invalid;
+use model::base::ids::RecordId;
+use model::base::time::UnixMillis;
 use model::records::case::Day;
 use model::screening::subscription::PARTS_MAX;
-use model::time::UnixMillis;
 use proto::v1 as message;
 use serde::{Deserialize, Serialize};
 

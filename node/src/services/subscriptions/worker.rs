@@ -10,8 +10,8 @@ use std::time::Duration;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::audit::event::{EventKind, EventPayload, Term};
+use model::base::time::UnixMillis;
 use model::records::case::Day;
-use model::time::UnixMillis;
 use tokio::time::Instant;
 
 use super::state::{Address, Edit, Head, SHARDS, heads, part_key};

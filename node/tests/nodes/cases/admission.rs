@@ -1,6 +1,6 @@
 //! Classes of admission, I-94 exemptions and ports' time zones.
 
-use model::time::{Clock, UnixMillis};
+use model::base::time::{Clock, UnixMillis};
 
 use super::*;
 

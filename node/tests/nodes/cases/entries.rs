@@ -1,6 +1,6 @@
 //! The store for working state, while its slot moves and its key is replaced.
 
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 use model::records::entry::StoredEntry;
 use model::storage::tables::ENTRIES;
 use portcullis_node::entries::{Batch, Collection, Expect, is_conflict, is_full};

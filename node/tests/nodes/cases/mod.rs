@@ -16,8 +16,8 @@ mod subscriptions;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{General, Supervisor};
-use model::record::Dataset;
 use model::records::case::Day;
+use model::records::record::Dataset;
 use serde_json::{Value, json};
 
 use crate::cluster::people::Person;

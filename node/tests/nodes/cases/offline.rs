@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use model::ids::{GroupId, RecordId};
-use model::time::Clock;
+use model::base::ids::{GroupId, RecordId};
+use model::base::time::Clock;
 use raft::storage::memory::MemoryEngine;
 
 use super::*;
@@ -165,7 +165,7 @@ fn a_decision_keeps_its_time_and_officer_through_a_power_cut_of_three_days() {
         let header =
             routing.holder(id.slot()).unwrap().read(|state| state.record(dataset, id)).unwrap().unwrap().header;
         assert!(decided.contains(&header.created.at) && header.created.by.as_str() == "ann", "{header:?}");
-        assert!(header.updated.at.since(before) > model::limits::REQUEST_ID_MEMORY_MS, "{header:?}");
+        assert!(header.updated.at.since(before) > model::base::limits::REQUEST_ID_MEMORY_MS, "{header:?}");
     }
 }
 

@@ -154,7 +154,7 @@ fn an_older_table_of_dispositions_gains_the_special_outcomes_unless_it_retires_t
 
 #[test]
 fn below_level_12_a_party_stays_together_and_nothing_is_escalated() {
-    let cluster = Cluster::at_level(model::level::Level::SHARDS);
+    let cluster = Cluster::at_level(model::cluster::level::Level::SHARDS);
     let ann = User::of(&cluster, "ann", "CBP");
     let lookout = ann.lookout("Casimiro Dolgorukov", "armed-and-dangerous", "1");
     let family = [traveller("Ines Quintanilla", "G2000002"), traveller("Casimiro Dolgorukov", "G1000001")];

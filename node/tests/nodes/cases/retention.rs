@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
+use model::base::time::{Clock, UnixMillis};
 use model::storage::tables;
-use model::time::{Clock, UnixMillis};
 use proto::v1::{self, load_request::Step};
 
 use super::*;

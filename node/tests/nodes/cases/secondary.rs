@@ -104,6 +104,6 @@ fn a_partner_sees_only_the_disposition_and_comment() {
 fn a_new_cluster_is_not_ready_before_it_can_open_cases() {
     let cluster = Cluster::start();
     for group in (1..=3).flat_map(|node| cluster.node(node).groups().records()) {
-        assert_eq!(group.read(|state| state.level()).unwrap(), model::level::Level::NEWEST);
+        assert_eq!(group.read(|state| state.level()).unwrap(), model::cluster::level::Level::NEWEST);
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use model::time::Clock;
+use model::base::time::Clock;
 use portcullis_node::env::{BoxFuture, Certificate, Listener, Network, Remote, Stream, SystemClock, Tcp};
 use tokio::net::TcpSocket;
 use tonic::transport::Channel;

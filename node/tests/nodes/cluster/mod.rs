@@ -10,12 +10,12 @@ use futures_util::Stream;
 use model::access::function::Function;
 use model::access::grants::Grants;
 use model::access::principal::{ClassId, Principal};
-use model::ailment::Room;
-use model::envelope::Caller;
-use model::ids::{ClusterId, GroupId, NodeId, RequestId};
-use model::record::Dataset;
-use model::seal::Keyring;
-use model::time::{Clock, Entropy, UnixMillis};
+use model::base::ids::{ClusterId, GroupId, NodeId, RequestId};
+use model::base::time::{Clock, Entropy, UnixMillis};
+use model::cluster::ailment::Room;
+use model::command::envelope::Caller;
+use model::keys::seal::Keyring;
+use model::records::record::Dataset;
 use portcullis_node::Node;
 use portcullis_node::config::{Capacity, Config, INDEX_LINGER, Start};
 use portcullis_node::cut::{Cut, Cuts};
@@ -212,7 +212,7 @@ pub struct Cluster {
     /// Whether who asks must have an account and a session.
     gated: bool,
     /// The highest feature level that nodes offer, from their next start on.
-    pub level: model::level::Level,
+    pub level: model::cluster::level::Level,
     /// Where clients run.
     runtime: Runtime,
 }
@@ -338,15 +338,15 @@ impl Cluster {
     }
 
     /// Starts a new cluster that has not been upgraded beyond a feature level.
-    pub fn at_level(level: model::level::Level) -> Self {
+    pub fn at_level(level: model::cluster::level::Level) -> Self {
         Self::of_three_at(Cuts::default(), false, level)
     }
 
     fn of_three(cuts: Cuts, gated: bool) -> Self {
-        Self::of_three_at(cuts, gated, model::level::Level::NEWEST)
+        Self::of_three_at(cuts, gated, model::cluster::level::Level::NEWEST)
     }
 
-    fn of_three_at(cuts: Cuts, gated: bool, level: model::level::Level) -> Self {
+    fn of_three_at(cuts: Cuts, gated: bool, level: model::cluster::level::Level) -> Self {
         let members = (1..=NODES).map(|id| (NodeId(id), free_address())).collect();
         let disks = (0..NODES).map(|_| Disk::new()).collect();
         let clocks = (0..NODES).map(|_| Arc::default()).collect();

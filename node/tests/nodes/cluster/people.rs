@@ -6,21 +6,21 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use model::access::function::Function;
+use model::access::people::founding::proof;
+use model::access::people::profile::{AccountState, AssignRight, Background, Profile, Standing};
+use model::access::people::{Agency, Ceremony, Party, Personal};
 use model::access::principal::{BackgroundKind, Category};
+use model::access::session::{Handle, LogOnPath, banner_digest, digest_of};
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
-use model::codec;
+use model::base::codec;
+use model::base::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, RequestId, UserId, to_hex};
+use model::base::time::{Clock, Entropy, UnixMillis};
+use model::command::envelope::{Caller, Envelope};
 use model::command::people::founding::Bootstrap;
 use model::command::people::session::BeginSession;
 use model::command::{Command, Outcome};
-use model::envelope::{Caller, Envelope};
-use model::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, RequestId, UserId, to_hex};
-use model::people::founding::proof;
-use model::people::profile::{AccountState, AssignRight, Background, Profile, Standing};
-use model::people::{Agency, Ceremony, Party, Personal};
-use model::record::{Dataset, Stamp};
-use model::seal::{Scope, Sealed};
-use model::session::{Handle, LogOnPath, banner_digest, digest_of};
-use model::time::{Clock, Entropy, UnixMillis};
+use model::keys::seal::{Scope, Sealed};
+use model::records::record::{Dataset, Stamp};
 use portcullis_node::env::{SystemClock, SystemEntropy};
 use proto::peer;
 use proto::peer::peer_client::PeerClient;
@@ -184,7 +184,7 @@ impl Cluster {
             ..founder(id, *category, functions, now)
         });
         // The last of the usual founders make room for a large staff.
-        let room = model::limits::FOUNDERS_MAX - staff.len();
+        let room = model::base::limits::FOUNDERS_MAX - staff.len();
         cluster.found(founders(now).into_iter().take(room).chain(staff).collect());
         cluster
     }

@@ -49,7 +49,7 @@ fn f9_an_owner_gets_every_version_and_is_told_what_is_left_out() {
     let (summary, one) = (&page["summary"], |name: &str| json!({"name": name, "count": 1}));
     assert_eq!(summary["records"], json!([one("image"), one("lookout"), one("moir")]));
     assert_eq!(summary["left_out"], json!([one("enhanced-document"), one("restricted")]));
-    assert_eq!(json!([summary["versions"], summary["digest"]]), json!([5, model::ids::to_hex(&digest)]));
+    assert_eq!(json!([summary["versions"], summary["digest"]]), json!([5, model::base::ids::to_hex(&digest)]));
 
     // Another agency gets only its own record, and that is a disclosure.
     hub.declare(json!({"name": "in", "partner": "FBI", "inbound": ["lookout"]}));

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 
 use model::access::function::Function::*;
 use model::access::principal::Category::{General, Supervisor};
-use model::record::Dataset;
+use model::records::record::Dataset;
 use proto::v1::{self, feed_request::Step};
 use serde_json::{Value, json};
 

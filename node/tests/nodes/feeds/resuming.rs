@@ -1,12 +1,12 @@
 //! A cursor across slot moves, a failover and an overflow of the change log.
 
+use model::base::ids::{GroupId, RecordId, Token};
+use model::command::envelope::Envelope;
 use model::command::write_records::WriteRecords;
 use model::command::{Command, Outcome};
-use model::envelope::Envelope;
-use model::ids::{GroupId, RecordId, Token};
-use model::lookout::SubjectKind;
-use model::record::{AccessLevel, Draft, RecordKind};
 use model::records::change_log::KEPT;
+use model::records::lookout::SubjectKind;
+use model::records::record::{AccessLevel, Draft, RecordKind};
 
 use super::*;
 use crate::cluster::people::{caller, event};

@@ -1,11 +1,11 @@
 //! A feed follows its records, its declaration and its agreement.
 
+use model::base::ids::GroupId;
+use model::base::limits::DEADLINE_MAX_MS;
+use model::cluster::level::Level;
 use model::command::Command;
-use model::ids::GroupId;
-use model::level::Level;
-use model::limits::DEADLINE_MAX_MS;
+use model::storage::view::Write;
 use model::storage::{MemoryRows, Overlay};
-use model::view::Write;
 use raft::storage::Engine;
 
 use super::*;

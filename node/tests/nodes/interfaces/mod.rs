@@ -10,9 +10,9 @@ use std::time::Duration;
 
 use model::access::function::Function::{self, *};
 use model::access::principal::Category::{self, General};
-use model::ids::GroupId;
-use model::record::Dataset;
-use model::time::{Clock, UnixMillis};
+use model::base::ids::GroupId;
+use model::base::time::{Clock, UnixMillis};
+use model::records::record::Dataset;
 use serde_json::{Value, json};
 
 use crate::cluster::certified::certificate_of;

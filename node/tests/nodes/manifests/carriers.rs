@@ -3,7 +3,7 @@
 use edifact::Boarding;
 use model::access::function::Function::*;
 use model::access::principal::Category::General;
-use model::record::Dataset;
+use model::records::record::Dataset;
 use proto::v1;
 use serde_json::{Value, json};
 

@@ -1,16 +1,16 @@
 //! Concurrent writers, races, failover, size and retention.
 
 use futures_util::future::join_all;
-use model::codec::{self, Stored};
+use model::base::codec::{self, Stored};
+use model::base::ids::{GroupId, RecordId};
+use model::command::envelope::Envelope;
 use model::command::write_manifest::WriteManifest;
 use model::command::{Command, Outcome};
-use model::envelope::Envelope;
-use model::ids::{GroupId, RecordId};
-use model::lookout::SubjectKind;
-use model::record::{AccessLevel, Dataset, Draft, RecordKind};
+use model::keys::seal::Scope;
 use model::records::case::CaseKey;
+use model::records::lookout::SubjectKind;
+use model::records::record::{AccessLevel, Dataset, Draft, RecordKind};
 use model::screening::manifest::{Flight, Passenger};
-use model::seal::Scope;
 use proto::convert::manifests::message_from;
 use proto::v1;
 use serde_json::{Value, json};

@@ -1,7 +1,7 @@
 //! The travellers of a flight share Raft entries and audit events.
 
-use model::ids::RecordId;
-use model::record::Dataset;
+use model::base::ids::RecordId;
+use model::records::record::Dataset;
 use proto::v1;
 use serde_json::json;
 

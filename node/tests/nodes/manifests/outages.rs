@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use model::base::ids::{GroupId, NodeId, RecordId};
+use model::cluster::level::Level;
 use model::command::Command;
-use model::ids::{GroupId, NodeId, RecordId};
-use model::level::Level;
 use model::records::case::Day;
 use raft::group::Step;
 use raft::outbox::of_the_cluster;

@@ -1,17 +1,17 @@
 //! Writes many records through a node's Raft log, without the API.
 
 use model::audit::event::{EventDraft, EventHeader, EventKind, EventPayload};
-use model::codec::{Stored, encode};
+use model::base::codec::{Stored, encode};
+use model::base::ids::{AgencyId, NodeId, PortId, Purpose, RecordId, RequestId, Token, UserId};
+use model::base::time::UnixMillis;
+use model::command::envelope::{Caller, Envelope};
 use model::command::load::{LoadRecords, Loaded};
 use model::command::write_records::WriteRecords;
 use model::command::{Command, Outcome};
-use model::crossing::{Crossing, Direction, DocumentUsed, Mode};
-use model::envelope::{Caller, Envelope};
-use model::ids::{AgencyId, NodeId, PortId, Purpose, RecordId, RequestId, Token, UserId};
-use model::lookout::SubjectKind;
-use model::record::{AccessLevel, Draft, RecordKind};
-use model::seal::{Keyring, Scope};
-use model::time::UnixMillis;
+use model::keys::seal::{Keyring, Scope};
+use model::records::crossing::{Crossing, Direction, DocumentUsed, Mode};
+use model::records::lookout::SubjectKind;
+use model::records::record::{AccessLevel, Draft, RecordKind};
 
 use super::site::{BORN, Site};
 use crate::cluster::{DEADLINE, keyring};

@@ -1,6 +1,6 @@
 //! The history that a lane shows equals the start of the crossing list.
 
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 use model::storage::tables::HISTORY;
 use proto::v1;
 use proto::v1::primary_client::PrimaryClient;

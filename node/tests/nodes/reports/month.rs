@@ -4,11 +4,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
-use model::crossing::{Crossing, Mode};
-use model::level::Level;
-use model::record::{Draft, RecordKind};
+use model::cluster::level::Level;
 use model::records::case::secondary::Secondary;
 use model::records::case::{Case, Details, Person};
+use model::records::crossing::{Crossing, Mode};
+use model::records::record::{Draft, RecordKind};
 use portcullis_node::env::{Env, Tcp};
 use raft::storage::MEMORY_DEFAULT_MIB;
 

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use model::ids::GroupId;
-use model::level::Level;
+use model::base::ids::GroupId;
+use model::cluster::level::Level;
 use portcullis_node::env::Env;
 use proto::v1;
 use proto::v1::audit_client::AuditClient;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::{Arc, Mutex};
 
-use model::ids::GroupId;
+use model::base::ids::GroupId;
 use portcullis_node::backup::Vault;
 use serde_json::{Value, json};
 

@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use model::base::ids::{GroupId, NodeId};
+use model::cluster::scale::Order;
+use model::cluster::slots::SlotSet;
 use model::command::Command;
 use model::command::growth::SplitGroup;
 use model::command::scale::OrderMove;
-use model::ids::{GroupId, NodeId};
-use model::scale::Order;
-use model::slots::SlotSet;
 use model::storage::tables::{RECORDS, TOKENS};
 use proto::v1;
 use raft::group::Step;
@@ -73,7 +73,7 @@ fn assert_lookouts(cluster: &Cluster, expected: usize) {
         for node in cluster.running() {
             let routing = cluster.node(node).groups().linearize(WAIT).await.unwrap();
             let count = |state: raft::machine::State<'_>| {
-                RECORDS.under(state.0, &(model::record::Dataset::Tecs,)).count(usize::MAX)
+                RECORDS.under(state.0, &(model::records::record::Dataset::Tecs,)).count(usize::MAX)
             };
             let (mut routed, mut stored, mut indexed) = (0, 0, 0);
             for share in routing.shares() {

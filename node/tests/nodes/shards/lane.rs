@@ -1,6 +1,6 @@
 //! A port's lanes while a records group is down.
 
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 use proto::v1;
 use serde_json::{Value, json};
 
@@ -120,7 +120,9 @@ fn a_final_decision_is_stored_while_its_referral_waits_and_concludes_it_later() 
     let last = decide(false, "secondary", "admitted");
     let id: RecordId = last["crossings"][0].as_str().unwrap().parse().unwrap();
     let is_stored = |node| {
-        let read = cluster.group(node, GroupId::Records(0)).read(|state| state.record(model::record::Dataset::Bci, id));
+        let read = cluster
+            .group(node, GroupId::Records(0))
+            .read(|state| state.record(model::records::record::Dataset::Bci, id));
         matches!(read, Ok(Some(_)))
     };
     crate::cases::retention::eventually(|| cluster.running().into_iter().find(|node| is_stored(*node)));

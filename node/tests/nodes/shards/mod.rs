@@ -9,7 +9,7 @@ mod records;
 mod retention;
 
 use model::access::function::Function;
-use model::ids::{GroupId, NodeId};
+use model::base::ids::{GroupId, NodeId};
 use proto::v1;
 use raft::group::Group;
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use model::ids::{GroupId, NodeId};
+use model::base::ids::{GroupId, NodeId};
 use proto::v1;
 
 use super::{OPERATOR, PORT};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use model::ids::{GroupId, RecordId};
+use model::base::ids::{GroupId, RecordId};
 use model::records::case::Day;
 use portcullis_node::entries::{Batch, Collection, Expect};
 use serde_json::{Value, json};
@@ -147,7 +147,7 @@ fn searches_lists_reports_and_look_backs_report_a_lost_group() {
     }
 
     desk.lookout_in(kept);
-    let (replica, ann) = (cluster.group(cluster.holders(kept)[0], kept), model::ids::UserId::new("ann").unwrap());
+    let (replica, ann) = (cluster.group(cluster.holders(kept)[0], kept), model::base::ids::UserId::new("ann").unwrap());
     let notice = eventually(|| replica.read(|state| state.mailbox(&ann)).unwrap().notices.into_iter().next());
-    assert_eq!(notice.kind, model::life::NoticeKind::LookBackIncomplete);
+    assert_eq!(notice.kind, model::records::life::NoticeKind::LookBackIncomplete);
 }

@@ -1,8 +1,8 @@
 //! Retention and change events where a node only mirrors some groups, or all.
 
 use model::audit::found_by::FoundBy;
-use model::ids::{GroupId, RecordId};
-use model::limits::SLOTS;
+use model::base::ids::{GroupId, RecordId};
+use model::base::limits::SLOTS;
 use model::storage::tables::HOME_LOGS;
 use serde_json::{Value, json};
 

@@ -1,4 +1,4 @@
-//! A simulated partner. It writes its messages from `docs/adapters.md`, without the gateway's code.
+//! A simulated partner. It writes its messages from `docs/integrate/adapters.md`, without the gateway's code.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,7 +1,7 @@
 //! Boarding updates while a records group is down.
 
 use model::access::interface::Interface;
-use model::ids::RecordId;
+use model::base::ids::RecordId;
 use portcullis_tests::{Playground, PlaygroundOptions};
 
 use super::*;

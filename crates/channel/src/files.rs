@@ -1,0 +1,248 @@
+//! The files of a side: its certificate and key, the authorities it believes, and their revocation lists. Read as a whole and
+//! checked as a whole: what is wrong in one of them leaves what was good before in force.
+
+use std::io::Read;
+use std::ops::Range;
+use std::path::{Path, PathBuf};
+use std::sync::{Arc, Mutex, PoisonError};
+
+use model::base::time::UnixMillis;
+use rustls::client::WebPkiServerVerifier;
+use rustls::client::danger::ServerCertVerifier;
+use rustls::crypto::CryptoProvider;
+use rustls::crypto::aws_lc_rs;
+use rustls::pki_types::pem::PemObject;
+use rustls::pki_types::{CertificateDer, CertificateRevocationListDer, PrivateKeyDer, ServerName, UnixTime};
+use rustls::server::WebPkiClientVerifier;
+use rustls::server::danger::ClientCertVerifier;
+use rustls::version::TLS13;
+use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use sha2::{Digest, Sha256};
+
+use crate::names::certificate_of;
+
+/// Bytes of one file: a revocation list of a large authority has some megabytes.
+const FILE_BYTES_MAX: u64 = 64 << 20;
+/// The protocol that is spoken inside.
+const PROTOCOL: &[u8] = b"h2";
+/// What a server takes as well, from those who ask in JSON.
+const OLDER_PROTOCOL: &[u8] = b"http/1.1";
+
+/// Where the files are, all PEM.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Files {
+    /// The own certificate, with those between it and its authority.
+    pub certificate: PathBuf,
+    pub key: PathBuf,
+    /// The authorities whose certificates are believed.
+    pub authorities: PathBuf,
+    /// Their revocation lists. None: nothing is ever revoked.
+    pub revoked: Vec<PathBuf>,
+}
+
+/// What is wrong with the files.
+#[derive(Debug, thiserror::Error)]
+pub enum FileError {
+    #[error("{}: {reason}", path.display())]
+    File { path: PathBuf, reason: String },
+    #[error("the key {} does not belong to the certificate {}", key.display(), certificate.display())]
+    OtherKey { key: PathBuf, certificate: PathBuf },
+    #[error("{}: expired at {}; have a new one issued", path.display(), at.rfc3339_seconds())]
+    Expired { path: PathBuf, at: UnixMillis },
+    #[error("TLS cannot be set up: {0}")]
+    Setup(String),
+}
+
+/// What connections are made with.
+pub(crate) struct Material {
+    pub server: Arc<ServerConfig>,
+    pub client: Arc<ClientConfig>,
+    /// Judge connections that are open anew.
+    of_clients: Arc<dyn ClientCertVerifier>,
+    of_servers: Arc<dyn ServerCertVerifier>,
+    /// Names of the own certificate.
+    pub names: Vec<String>,
+    /// It, and those of its authorities.
+    pub own: Shown,
+    /// When it ends.
+    pub ends: UnixMillis,
+    /// Tells these files from others.
+    pub digest: [u8; 32],
+}
+
+/// The certificates that a side has shown.
+pub(crate) struct Shown {
+    chain: Vec<CertificateDer<'static>>,
+    /// How the server was addressed; None: it is the client.
+    server: Option<ServerName<'static>>,
+    /// By which files they were found good, and for which time that holds.
+    good: Mutex<Option<([u8; 32], Range<UnixMillis>)>>,
+}
+
+impl Shown {
+    pub fn new(chain: Vec<CertificateDer<'static>>, server: Option<ServerName<'static>>) -> Self {
+        Self { chain, server, good: Mutex::default() }
+    }
+}
+
+impl Material {
+    /// Judges certificates as a handshake would now. Their signatures are checked again only where the verdict may have changed: by
+    /// other files, or because one of them has ended.
+    pub fn judge(&self, shown: &Shown, now: UnixMillis) -> Result<(), rustls::Error> {
+        let mut good = shown.good.lock().unwrap_or_else(PoisonError::into_inner);
+        if good.as_ref().is_some_and(|(digest, time)| *digest == self.digest && time.contains(&now)) {
+            return Ok(());
+        }
+        let (own, rest) = shown.chain.split_first().ok_or(rustls::Error::NoCertificatesPresented)?;
+        match &shown.server {
+            None => self.of_clients.verify_client_cert(own, rest, unix_time(now)).map(|_| ())?,
+            Some(name) => self.of_servers.verify_server_cert(own, rest, name, &[], unix_time(now)).map(|_| ())?,
+        }
+        let ends = shown.chain.iter().map(|der| certificate_of(der).map_or(now, |certificate| certificate.not_after));
+        *good = Some((self.digest, now..ends.min().unwrap_or(now)));
+        Ok(())
+    }
+}
+
+/// What the files held at one time.
+struct Contents {
+    certificate: Vec<u8>,
+    authorities: Vec<u8>,
+    key: Vec<u8>,
+    revoked: Vec<Vec<u8>>,
+}
+
+impl Contents {
+    fn digest(&self) -> [u8; 32] {
+        let mut hash = Sha256::new();
+        for bytes in [&self.certificate, &self.authorities, &self.key].into_iter().chain(&self.revoked) {
+            hash.update((bytes.len() as u64).to_be_bytes());
+            hash.update(bytes);
+        }
+        hash.finalize().into()
+    }
+}
+
+impl Files {
+    fn contents(&self) -> Result<Contents, FileError> {
+        Ok(Contents {
+            certificate: read(&self.certificate)?,
+            authorities: read(&self.authorities)?,
+            key: read(&self.key)?,
+            revoked: self.revoked.iter().map(|path| read(path)).collect::<Result<_, _>>()?,
+        })
+    }
+
+    /// Whether [`Files::read`] would make the same again. Blocks on the disk.
+    pub(crate) fn still_make(&self, material: &Material, now: UnixMillis) -> bool {
+        now < material.ends && self.contents().is_ok_and(|contents| contents.digest() == material.digest)
+    }
+
+    /// Reads and checks everything. Blocks on the disk.
+    pub(crate) fn read(&self, now: UnixMillis) -> Result<Material, FileError> {
+        let contents = self.contents()?;
+        let chain: Vec<CertificateDer<'static>> = pem(&self.certificate, &contents.certificate)?;
+        let authorities: Vec<CertificateDer<'static>> = pem(&self.authorities, &contents.authorities)?;
+        let key = PrivateKeyDer::from_pem_slice(&contents.key);
+        let key = key.map_err(|error| bad(&self.key, format!("holds no private key: {error}")))?;
+        let mut revoked: Vec<CertificateRevocationListDer<'static>> = Vec::new();
+        for (path, bytes) in self.revoked.iter().zip(&contents.revoked) {
+            revoked.extend(pem::<CertificateRevocationListDer<'static>>(path, bytes)?);
+        }
+
+        if let Some(path) = self.revoked.first() {
+            revoked = crate::revocation::newest_first(&revoked, &authorities).map_err(|reason| bad(path, reason))?;
+        }
+        let own = certificate_of(&chain[0]).ok_or_else(|| bad(&self.certificate, "is no certificate".into()))?;
+        if own.not_after <= now {
+            return Err(FileError::Expired { path: self.certificate.clone(), at: own.not_after });
+        }
+        let mut roots = RootCertStore::empty();
+        for authority in authorities {
+            let added = roots.add(authority);
+            added.map_err(|error| bad(&self.authorities, format!("is not a CA certificate: {error}")))?;
+        }
+        let (roots, provider) = (Arc::new(roots), Arc::new(aws_lc_rs::default_provider()));
+        let setup = |error: &dyn std::fmt::Display| FileError::Setup(error.to_string());
+        let of_clients = WebPkiClientVerifier::builder_with_provider(roots.clone(), provider.clone())
+            .with_crls(revoked.clone())
+            .build()
+            .map_err(|error| setup(&error))?;
+        let of_servers = WebPkiServerVerifier::builder_with_provider(roots, provider.clone())
+            .with_crls(revoked)
+            .build()
+            .map_err(|error| setup(&error))?;
+        let (server, client) =
+            self.configurations(provider, (chain.clone(), key), of_clients.clone(), of_servers.clone())?;
+        let (names, ends, digest) = (own.names, own.not_after, contents.digest());
+        Ok(Material { server, client, of_clients, of_servers, names, own: Shown::new(chain, None), ends, digest })
+    }
+
+    fn configurations(
+        &self,
+        provider: Arc<CryptoProvider>,
+        (chain, key): (Vec<CertificateDer<'static>>, PrivateKeyDer<'static>),
+        of_clients: Arc<dyn ClientCertVerifier>,
+        of_servers: Arc<WebPkiServerVerifier>,
+    ) -> Result<(Arc<ServerConfig>, Arc<ClientConfig>), FileError> {
+        let setup = |error: rustls::Error| FileError::Setup(error.to_string());
+        let own = |error: rustls::Error| match error {
+            rustls::Error::InconsistentKeys(_) => {
+                FileError::OtherKey { key: self.key.clone(), certificate: self.certificate.clone() }
+            }
+            other => FileError::Setup(other.to_string()),
+        };
+        let mut server = ServerConfig::builder_with_provider(provider.clone())
+            .with_protocol_versions(&[&TLS13])
+            .map_err(setup)?
+            .with_client_cert_verifier(of_clients)
+            .with_single_cert(chain.clone(), key.clone_key())
+            .map_err(own)?;
+        server.alpn_protocols = vec![PROTOCOL.to_vec(), OLDER_PROTOCOL.to_vec()];
+        // Each connection shows its certificate anew: a ticket would outlive a revocation.
+        server.send_tls13_tickets = 0;
+        let mut client = ClientConfig::builder_with_provider(provider)
+            .with_protocol_versions(&[&TLS13])
+            .map_err(setup)?
+            .with_webpki_verifier(of_servers)
+            .with_client_auth_cert(chain, key)
+            .map_err(own)?;
+        client.alpn_protocols = vec![PROTOCOL.to_vec()];
+        client.resumption = rustls::client::Resumption::disabled();
+        Ok((Arc::new(server), Arc::new(client)))
+    }
+}
+
+fn bad(path: &Path, reason: String) -> FileError {
+    FileError::File { path: path.to_path_buf(), reason }
+}
+
+pub(crate) fn read(path: &Path) -> Result<Vec<u8>, FileError> {
+    let failed = |error: std::io::Error| bad(path, error.to_string());
+    let length = std::fs::metadata(path).map_err(failed)?.len();
+    if length > FILE_BYTES_MAX {
+        return Err(bad(path, format!("has {length} bytes, at most {FILE_BYTES_MAX} are read")));
+    }
+    // A device or pipe has no length.
+    let mut bytes = Vec::with_capacity(length as usize + 1);
+    std::fs::File::open(path).and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes)).map_err(failed)?;
+    if bytes.len() as u64 > FILE_BYTES_MAX {
+        return Err(bad(path, format!("is larger than {FILE_BYTES_MAX} bytes")));
+    }
+    Ok(bytes)
+}
+
+/// All PEM sections of a kind; an error where there is none or one does not read.
+pub(crate) fn pem<T: PemObject>(path: &Path, bytes: &[u8]) -> Result<Vec<T>, FileError> {
+    let all: Result<Vec<T>, _> = T::pem_slice_iter(bytes).collect();
+    match all {
+        Ok(all) if all.is_empty() => Err(bad(path, "has no PEM section of the expected type".into())),
+        Ok(all) => Ok(all),
+        Err(error) => Err(bad(path, format!("is not valid PEM: {error}"))),
+    }
+}
+
+/// The time as rustls takes it.
+fn unix_time(now: UnixMillis) -> UnixTime {
+    UnixTime::since_unix_epoch(std::time::Duration::from_millis(now.0))
+}

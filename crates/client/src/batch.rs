@@ -1,0 +1,138 @@
+//! Many questions over one stream, as when a file is vetted: each is answered, and recorded, by itself, in the order of
+//! the questions.
+//!
+//! When the stream breaks it is begun again at the next endpoint with the questions that have no answer yet. One whose
+//! answer was lost on its way is then asked, and recorded, a second time.
+
+use std::collections::VecDeque;
+use std::time::Duration;
+
+use model::base::error::RefusalCode;
+use model::base::limits::DEADLINE_MAX_MS;
+use proto::v1;
+use proto::v1::screening_client::ScreeningClient;
+use tokio::time::Instant;
+use tonic::Streaming;
+
+use crate::call::{ANSWER_BYTES_MAX, Backoff};
+use crate::error::Failure;
+use crate::session::SESSION_NEEDED;
+use crate::stream::broken_off;
+use crate::{Client, ClientError, ErrorKind};
+
+/// Without an answer for so many times the deadline of a call a batch ends: nodes may hang one after the other.
+const GIVEN_UP_AFTER: u32 = 4;
+
+/// An endpoint and what it answers.
+type Answers = (usize, Streaming<v1::BatchResponse>);
+
+impl Client {
+    /// Asks these questions, and tells of each, in their order and as it comes, what was answered or why it was
+    /// refused. The rest fails when for long no answer comes from anywhere.
+    pub async fn batch(
+        &self,
+        questions: Vec<v1::ScreenRequest>,
+        mut told: impl FnMut(Result<v1::ScreenResponse, ClientError>),
+    ) -> Result<(), ClientError> {
+        let rows = (1..).zip(questions).map(|(row, question)| v1::BatchRequest { row, question: Some(question) });
+        let mut waiting: VecDeque<v1::BatchRequest> = rows.collect();
+        let patience = self.shared.config.deadline;
+        let mut until = Instant::now() + patience * GIVEN_UP_AFTER;
+        let mut backoff = Backoff::new(self.shared.config.backoff);
+        while !waiting.is_empty() {
+            let rows = &waiting;
+            let (at, mut answers) = self.opened(until, |at| self.ask(at, rows)).await?;
+            let (address, _) = self.shared.endpoints.get(at);
+            let failure = loop {
+                let Some(row) = waiting.front().map(|waiting| waiting.row) else { return Ok(()) };
+                let left = until.saturating_duration_since(Instant::now());
+                match next(&mut answers, row, patience.min(left), address).await {
+                    Ok(answer) => told(answer.inspect(|answer| self.keep_receipt(answer))),
+                    Err(failure) => break failure,
+                }
+                waiting.pop_front();
+                until = Instant::now() + patience * GIVEN_UP_AFTER;
+            };
+            self.shared.endpoints.after_failure_of(at, &[]);
+            let pause = backoff.pause(self.shared.entropy.sixteen()[0]);
+            if !failure.retry || Instant::now() + pause >= until {
+                return Err(failure.error);
+            }
+            tokio::time::sleep(pause).await;
+        }
+        Ok(())
+    }
+
+    /// Sends rows to an endpoint over a stream of their own.
+    async fn ask(&self, at: usize, rows: &VecDeque<v1::BatchRequest>) -> Result<Answers, Failure> {
+        let (address, channel) = self.shared.endpoints.get(at);
+        let attempt = self.shared.config.attempt_write;
+        let rows = tokio_stream::iter(rows.iter().cloned().collect::<Vec<_>>());
+        let request = self.request(rows, Duration::from_millis(DEADLINE_MAX_MS));
+        let mut stub = ScreeningClient::new(channel).max_decoding_message_size(ANSWER_BYTES_MAX);
+        match tokio::time::timeout(attempt, stub.batch(request)).await {
+            Ok(Ok(answers)) => Ok((at, answers.into_inner())),
+            Ok(Err(status)) => Err(Failure::of(&status, address)),
+            Err(_) => Err(Failure::timed_out(address, attempt)),
+        }
+    }
+}
+
+/// What a stream says of its next row.
+async fn next(
+    answers: &mut Streaming<v1::BatchResponse>,
+    row: u64,
+    within: Duration,
+    address: &str,
+) -> Result<Result<v1::ScreenResponse, ClientError>, Failure> {
+    match tokio::time::timeout(within, answers.message()).await {
+        // A session that has ended is begun again with the stream.
+        Ok(Ok(Some(answer))) if answer.row == row && answer.code != SESSION_NEEDED => Ok(answer_of(answer)),
+        Ok(Ok(_)) => Err(broken_off()),
+        Ok(Err(status)) => Err(Failure::of(&status, address)),
+        Err(_) => Err(Failure::timed_out(address, within)),
+    }
+}
+
+fn answer_of(row: v1::BatchResponse) -> Result<v1::ScreenResponse, ClientError> {
+    let v1::BatchResponse { answer, error, code, field, .. } = row;
+    let refused = || ClientError {
+        kind: if code == RefusalCode::Invalid.code() { ErrorKind::Invalid } else { ErrorKind::Refused },
+        code,
+        field: Some(field).filter(|field| !field.is_empty()),
+        text: error,
+        outcome_unknown: false,
+        request_id: None,
+    };
+    answer.ok_or_else(refused)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fake::Behaviour::{BreakAfter, Down, Work};
+    use crate::fake::{Fake, client};
+
+    #[tokio::test]
+    async fn a_batch_that_breaks_off_goes_on_elsewhere_with_the_rows_that_have_no_answer() {
+        let fake = Fake::new([&[BreakAfter(2)], &[Down], &[Work]]);
+        let questions = vec![v1::ScreenRequest::default(); 5];
+        let (client, mut answered) = (client(&fake, Duration::from_secs(5)), 0);
+        let batch = client.batch(questions, |answer| answered += usize::from(answer.is_ok()));
+        batch.await.expect("all are answered");
+        assert_eq!(answered, 5);
+        assert_eq!((fake.calls("n1:1"), fake.calls("n3:1")), (vec!["row 1".to_string()], vec!["row 3".to_string()]));
+    }
+
+    #[test]
+    fn a_refused_row_says_which_field_is_wrong() {
+        let row = v1::BatchResponse {
+            code: "invalid".into(),
+            field: "name".into(),
+            error: "is missing".into(),
+            ..Default::default()
+        };
+        let refused = answer_of(row).expect_err("refused");
+        assert_eq!((refused.kind, refused.to_string().as_str()), (ErrorKind::Invalid, "name: is missing"));
+    }
+}

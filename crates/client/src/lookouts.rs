@@ -1,0 +1,104 @@
+//! Calls about lookouts.
+
+use model::base::ids::RequestId;
+use proto::{rpc, v1};
+
+use crate::{Client, ClientError};
+
+/// The request id of a message: the caller's, or a new one that is put in.
+pub(crate) fn settle(client: &Client, request_id: &mut String) -> Result<RequestId, ClientError> {
+    if request_id.is_empty() {
+        let id = client.new_request_id();
+        *request_id = id.to_string();
+        return Ok(id);
+    }
+    request_id.parse().map_err(|error: model::base::error::Invalid| ClientError::invalid(&error.field, error.reason))
+}
+
+impl Client {
+    /// Creates a lookout; an empty request id is filled in.
+    pub async fn create_lookout(
+        &self,
+        mut message: v1::CreateLookoutRequest,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::lookouts::CREATE).await
+    }
+
+    /// Replaces a lookout's content if it still has the expected version. A change that weakens an approved lookout is
+    /// answered with `submitted` and waits for [`Self::decide_lookout_edit`].
+    pub async fn update_lookout(
+        &self,
+        mut message: v1::UpdateLookoutRequest,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::lookouts::UPDATE).await
+    }
+
+    /// Takes a lookout out of force, or asks for it where that takes two persons; its versions stay readable.
+    pub async fn remove_lookout(
+        &self,
+        mut message: v1::RemoveLookoutRequest,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::lookouts::REMOVE).await
+    }
+
+    /// Takes a lookout a step of its life further.
+    pub async fn advance_lookout(
+        &self,
+        mut message: v1::AdvanceLookoutRequest,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::lookouts::ADVANCE).await
+    }
+
+    /// Reads the pending edit of a lookout, if it has one.
+    pub async fn get_lookout_edit(
+        &self,
+        message: v1::GetLookoutEditRequest,
+    ) -> Result<v1::GetLookoutEditResponse, ClientError> {
+        self.unary(self.read(), message, rpc::lookout_edits::GET).await
+    }
+
+    /// One page of the pending edits of the caller's agency.
+    pub async fn list_lookout_edits(
+        &self,
+        message: v1::ListLookoutEditsRequest,
+    ) -> Result<v1::ListLookoutEditsResponse, ClientError> {
+        self.unary(self.read(), message, rpc::lookout_edits::LIST).await
+    }
+
+    /// Approves, rejects or withdraws a pending edit.
+    pub async fn decide_lookout_edit(
+        &self,
+        mut message: v1::DecideLookoutEditRequest,
+    ) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::lookout_edits::DECIDE).await
+    }
+
+    /// Keeps a lookout for a matter, or lets it go.
+    pub async fn hold_lookout(&self, mut message: v1::HoldLookoutRequest) -> Result<v1::ChangeResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        self.unary(self.write(id), message, rpc::lookouts::HOLD).await
+    }
+
+    /// Reads a lookout, the newest version or a given one.
+    pub async fn get_lookout(&self, message: v1::GetLookoutRequest) -> Result<v1::LookoutRecord, ClientError> {
+        self.unary(self.read(), message, rpc::lookouts::GET).await
+    }
+
+    /// One page of the lookouts of a source.
+    pub async fn list_lookouts(
+        &self,
+        message: v1::ListLookoutsRequest,
+    ) -> Result<v1::ListLookoutsResponse, ClientError> {
+        self.unary(self.read(), message, rpc::lookouts::LIST).await
+    }
+
+    /// One page of a lookout's versions, newest first.
+    pub async fn history(&self, message: v1::HistoryRequest) -> Result<v1::HistoryResponse, ClientError> {
+        self.unary(self.read(), message, rpc::lookouts::HISTORY).await
+    }
+}

@@ -1,0 +1,72 @@
+//! Calls about passenger manifests. Those under `reads` that change something are safe to repeat.
+
+use std::time::Duration;
+
+use proto::{rpc, v1};
+
+use crate::call::Plan;
+use crate::lookouts::settle;
+use crate::people::calls;
+use crate::{Client, ClientError};
+
+/// A larger submission is a whole list, and gets a long attempt.
+const INTERACTIVE_BYTES_MAX: usize = 4 << 10;
+const LONG: Duration = Duration::from_millis(model::base::limits::DEADLINE_MAX_MS);
+
+calls! { manifests:
+    reads {
+        /// The changed boarding results that the caller's agency has not acknowledged.
+        boarding_updates = UPDATES(BoardingUpdatesRequest) -> BoardingUpdatesResponse;
+        /// Confirms their delivery.
+        acknowledge_boarding = ACKNOWLEDGE(AcknowledgeBoardingRequest) -> AcknowledgeBoardingResponse;
+    }
+    writes {}
+}
+
+calls! { flights:
+    reads {
+        /// A page of flights.
+        list_flights = LIST(ListFlightsRequest) -> ListFlightsResponse;
+        /// A flight with a page of its travellers.
+        get_flight = GET(GetFlightRequest) -> GetFlightResponse;
+        /// A traveller with hits and earlier results.
+        get_passenger = GET_PASSENGER(GetPassengerRequest) -> GetPassengerResponse;
+        /// A page of the hit queue.
+        flight_hits = HITS(FlightHitsRequest) -> FlightHitsResponse;
+        /// Data quality by carrier.
+        carrier_quality = QUALITY(CarrierQualityRequest) -> CarrierQualityResponse;
+        /// A page of the unreadable messages.
+        list_quarantine = QUARANTINE(ListQuarantineRequest) -> ListQuarantineResponse;
+        /// One of them with its content.
+        get_quarantined = GET_QUARANTINED(GetQuarantinedRequest) -> GetQuarantinedResponse;
+        /// Deletes one.
+        dismiss_quarantined = DISMISS(DismissQuarantinedRequest) -> DismissQuarantinedResponse;
+    }
+    writes {
+        /// Decides whether a traveller may board.
+        decide_boarding = DECIDE(DecideBoardingRequest);
+    }
+}
+
+impl Client {
+    /// Submits a quarantined message for its sender.
+    pub async fn resubmit_quarantined(
+        &self,
+        message: v1::ResubmitQuarantinedRequest,
+    ) -> Result<v1::SubmitManifestResponse, ClientError> {
+        self.unary(Plan { attempt: LONG, deadline: LONG, ..self.read() }, message, rpc::flights::RESUBMIT).await
+    }
+
+    /// Stores and screens a manifest. An empty request id is filled in.
+    pub async fn submit_manifest(
+        &self,
+        mut message: v1::SubmitManifestRequest,
+    ) -> Result<v1::SubmitManifestResponse, ClientError> {
+        let id = settle(self, &mut message.request_id)?;
+        let mut plan = self.write(id);
+        if prost::Message::encoded_len(&message) > INTERACTIVE_BYTES_MAX {
+            (plan.attempt, plan.deadline) = (plan.attempt.max(LONG), plan.deadline.max(LONG * 2));
+        }
+        self.unary(plan, message, rpc::manifests::SUBMIT).await
+    }
+}

@@ -1,0 +1,80 @@
+//! Receipts: each answer that holds record data comes with the hash of its event's leaf. Whoever keeps it can show later that
+//! the event stands in the audit log, or that it does not. The library hands receipts on as answers come, and keeps none.
+
+use std::sync::Arc;
+
+use model::base::time::UnixMillis;
+use proto::Answer;
+
+use crate::Client;
+
+/// Calls by which the log is read to verify it: nobody needs to hold the log to that, and there are many.
+const TO_VERIFY: [&str; 3] = ["Audit.Export", "Audit.Prove", "Audit.ProveAll"];
+
+/// The receipt of an answer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Receipt<'a> {
+    /// When the answer came, by the client's clock.
+    pub at: UnixMillis,
+    /// What was called, as `Service.Method`.
+    pub call: &'a str,
+    /// The hash of the event's leaf, 64 hexadecimal digits.
+    pub receipt: &'a str,
+    /// The audit group whose log has it; empty: `audit-0`.
+    pub group: &'a str,
+}
+
+/// Where receipts are kept. The answer waits for it and does not depend on it: whoever cannot keep one has to say so himself.
+pub trait Receipts: Send + Sync {
+    /// Keeps a receipt.
+    fn keep(&self, receipt: &Receipt<'_>);
+}
+
+impl Client {
+    /// The same client, whose receipts are kept.
+    pub fn keeping(self, receipts: Arc<dyn Receipts>) -> Self {
+        Self { receipts: Some(receipts), ..self }
+    }
+
+    /// Hands on the receipt of an answer, if it has one that is kept.
+    pub(crate) fn keep_receipt(&self, answer: &impl Answer) {
+        let Some((receipts, (call, audit))) = self.receipts.as_ref().zip(answer.evidence()) else { return };
+        if !TO_VERIFY.contains(&call) {
+            receipts.keep(&Receipt { at: self.shared.clock.now(), call, receipt: &audit.receipt, group: &audit.group });
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::sync::Mutex;
+    use std::time::Duration;
+
+    use proto::v1;
+
+    use super::*;
+    use crate::fake::Behaviour::Work;
+    use crate::fake::{Fake, client};
+
+    #[derive(Default)]
+    struct Kept(Mutex<Vec<String>>);
+
+    impl Receipts for Kept {
+        fn keep(&self, receipt: &Receipt<'_>) {
+            assert!(receipt.at > UnixMillis(0));
+            self.0.lock().expect("lock").push(format!("{} {}", receipt.call, receipt.receipt));
+        }
+    }
+
+    #[tokio::test]
+    async fn receipts_are_handed_on_as_answers_come_but_for_those_of_verifying() {
+        let (fake, kept) = (Fake::new([&[Work]]), Arc::new(Kept::default()));
+        let client = client(&fake, Duration::from_secs(5)).keeping(kept.clone());
+        client.giving_way().screen(v1::ScreenRequest::default()).await.expect("answered");
+        client.create_lookout(v1::CreateLookoutRequest::default()).await.expect("done");
+        let audit = Some(v1::AuditRef { receipt: "ab".into(), released_by: "quorum".into(), group: String::new() });
+        client.keep_receipt(&v1::LookoutRecord { audit: audit.clone(), ..Default::default() });
+        client.keep_receipt(&v1::ExportAuditResponse { audit, ..Default::default() });
+        assert_eq!(*kept.0.lock().expect("lock"), ["Screening.Screen cd", "Lookouts.Get ab"]);
+    }
+}

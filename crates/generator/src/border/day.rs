@@ -1,0 +1,218 @@
+//! The calls of all lanes, one day after the other, in the order of time.
+//!
+//! Cars, lorries and people on foot come one by one. Of a flight or ship all passengers are made when it lands, and
+//! wait until each party is at a lane; nothing else is held.
+
+use std::collections::BTreeMap;
+
+use model::base::time::UnixMillis;
+
+use super::Border;
+use super::call::{Crossing, Truth};
+use super::number::{Id, Of, Plate};
+use super::party::{Party, shown};
+use super::port::{self, Port, choose};
+use super::volume::{self, Hours, Trip, Volume, car_size, second, there_and_back, trip};
+use crate::month::FIRST_DAY;
+use crate::name::invented;
+use crate::rng::Rng;
+
+/// Of where somebody crosses, and of how.
+const PLACE_DOMAIN: u64 = 8;
+const LANE_DOMAIN: u64 = 9;
+const DAY_SECONDS: u64 = 24 * 60 * 60;
+/// How many cross together who come on foot, by air or by sea.
+const PARTY_SIZES: [u64; 10] = [1, 2, 1, 1, 4, 1, 2, 1, 3, 1];
+/// Of so many parties one has passports that no reader reads.
+const TYPED_EVERY: usize = 12;
+/// A special party comes after so many others: of a day of few people so often that some do, of a large one seldom.
+const SPECIAL_A_DAY: u64 = 60;
+const SPECIAL_EVERY: (u64, u64) = (8, 100);
+
+const ABOARD_A_FLIGHT: (usize, usize) = (80, 320);
+const ABOARD_A_SHIP: (usize, usize) = (1_500, 3_500);
+/// Seconds from the landing to the first passenger at a lane, and from him to the last.
+const WALK: u64 = 15 * 60;
+const FLIGHT_WITHIN: u64 = 40 * 60;
+const SHIP_WITHIN: u64 = 4 * 60 * 60;
+
+/// One call, and the truth about those of whom there is something to say.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub struct Call {
+    pub crossing: Crossing,
+    /// The number of the crossing is for whoever counts them to fill in.
+    pub truth: Vec<Truth>,
+}
+
+/// All calls, one after the other.
+pub struct Calls {
+    border: Border,
+    /// Days that have begun.
+    days: u64,
+    arrivals: Vec<Arrivals>,
+    /// By their second of the day; of one second the first that was made comes first.
+    waiting: BTreeMap<(u64, u64), Call>,
+    parties: u64,
+}
+
+/// What comes on a day in one way.
+#[derive(Debug, Clone, Copy)]
+struct Arrivals {
+    of: Of,
+    /// Cars or lorries; of other ways people.
+    all: u64,
+    done: u64,
+    hours: &'static Hours,
+    ports: &'static [Port],
+}
+
+/// Where and how somebody crosses.
+#[derive(Debug, Clone)]
+struct Way {
+    port: Port,
+    is_return: bool,
+    conveyance: String,
+}
+
+impl Border {
+    /// Every call of every lane, in the order of time.
+    pub fn calls(self) -> Calls {
+        Calls { border: self, days: 0, arrivals: Vec::new(), waiting: BTreeMap::new(), parties: 0 }
+    }
+}
+
+impl Arrivals {
+    fn new(of: Of, all: u64, hours: &'static Hours, ports: &'static [Port]) -> Self {
+        Self { of, all, done: 0, hours, ports }
+    }
+
+    /// When the next one comes.
+    fn due(&self) -> Option<u64> {
+        (self.done < self.all).then(|| second(self.hours, self.done, self.all))
+    }
+}
+
+impl Iterator for Calls {
+    type Item = Call;
+
+    fn next(&mut self) -> Option<Call> {
+        loop {
+            let due = (0..).zip(&self.arrivals).filter_map(|(at, arrivals)| Some((arrivals.due()?, at))).min();
+            let waits = self.waiting.first_key_value().map(|((second, _), _)| *second);
+            match due {
+                Some((second, at)) if waits.is_none_or(|waits| second <= waits) => self.arrive(at, second),
+                _ if waits.is_some() => return self.waiting.pop_first().map(|(_, call)| call),
+                _ => self.begin_day()?,
+            }
+        }
+    }
+}
+
+impl Calls {
+    /// The next day; none after the last.
+    fn begin_day(&mut self) -> Option<()> {
+        if self.days >= self.border.config.days as u64 {
+            return None;
+        }
+        let Volume { cars, lorries, on_foot, by_air, by_sea } = self.border.volume(self.days);
+        self.arrivals = vec![
+            Arrivals::new(Of::Cars, cars, &volume::LAND, &port::LAND),
+            Arrivals::new(Of::Lorries, lorries, &volume::FREIGHT, &port::LAND),
+            Arrivals::new(Of::OnFoot, on_foot, &volume::LAND, &port::LAND),
+            Arrivals::new(Of::Flights, by_air, &volume::FLIGHTS, &port::AIR),
+            Arrivals::new(Of::Ships, by_sea, &volume::SHIPS, &port::SEA),
+        ];
+        self.days += 1;
+        Some(())
+    }
+
+    /// The day that goes on, from 0.
+    fn day(&self) -> u64 {
+        self.days.saturating_sub(1)
+    }
+
+    /// The number of the nth of those who come once.
+    fn once(&self, nth: u64) -> u64 {
+        self.day() * self.border.config.people as u64 + nth
+    }
+
+    /// Takes in what comes next in a way.
+    fn arrive(&mut self, at: usize, second: u64) {
+        let Arrivals { of, all, done, ports, .. } = self.arrivals[at];
+        let (trip, size, came) = match of {
+            Of::Flights | Of::Ships => return self.land(at, second),
+            Of::Cars => {
+                let trip = trip(done, all, self.day());
+                (trip, car_size(trip.number), 1)
+            }
+            Of::Lorries => (there_and_back(done, all.div_ceil(2)), 1, 1),
+            _ => {
+                let size = party_size(done).min(all - done);
+                (Trip { number: self.once(done), is_return: false }, size, size)
+            }
+        };
+        let id = Id { of, number: trip.number };
+        let port = choose(ports, &mut Rng::new(self.border.config.seed, PLACE_DOMAIN, id.at(0)));
+        self.call(second, id, size, &Way { port, is_return: trip.is_return, conveyance: String::new() });
+        self.arrivals[at].done += came;
+    }
+
+    /// A flight or ship, whose passengers come to the lanes one party after the other.
+    fn land(&mut self, at: usize, second: u64) {
+        let Arrivals { of, all, done, ports, .. } = self.arrivals[at];
+        let first = self.once(done);
+        let mut rng = Rng::new(self.border.config.seed, PLACE_DOMAIN, Id { of, number: first }.at(0));
+        let (conveyance, (least, most), within) = match of {
+            Of::Ships => (format!("MV {}", invented(&mut rng).to_uppercase()), ABOARD_A_SHIP, SHIP_WITHIN),
+            _ => (flight(&mut rng), ABOARD_A_FLIGHT, FLIGHT_WITHIN),
+        };
+        let aboard = (rng.between(least, most) as u64).min(all - done);
+        let way = Way { port: choose(ports, &mut rng), is_return: false, conveyance };
+        let mut off = 0;
+        while off < aboard {
+            let size = party_size(off).min(aboard - off);
+            self.call(second + WALK + off * within / aboard, Id { of, number: first + off }, size, &way);
+            off += size;
+        }
+        self.arrivals[at].done += aboard;
+    }
+
+    /// Puts the call of a party in its order.
+    fn call(&mut self, second: u64, id: Id, size: u64, way: &Way) {
+        let Border { config } = self.border;
+        let every = (config.people as u64 / SPECIAL_A_DAY).clamp(SPECIAL_EVERY.0, SPECIAL_EVERY.1);
+        let turn = (self.parties % every == every / 2).then_some(self.parties / every);
+        let Party { people, plate, truth } = self.border.party(id, size, turn);
+        let mut rng = Rng::new(config.seed, LANE_DOMAIN, id.at(0));
+        let is_typed = rng.below(TYPED_EVERY) == 0;
+        let (mode, lanes) = match id.of {
+            Of::Flights => ("air", 'A'),
+            Of::Ships => ("sea", 'S'),
+            Of::Lorries => ("land", 'L'),
+            Of::OnFoot => ("land", 'W'),
+            _ => ("land", 'C'),
+        };
+        let at = UnixMillis(((FIRST_DAY + self.day()) * DAY_SECONDS + second) * 1_000);
+        let crossing = Crossing {
+            at: at.rfc3339_seconds(),
+            port: way.port.code.to_string(),
+            lane: format!("{lanes}{:02}", rng.between(1, way.port.lanes)),
+            direction: if way.is_return { "outbound" } else { "inbound" }.to_string(),
+            mode: mode.to_string(),
+            travellers: people.iter().map(|person| shown(person, is_typed)).collect(),
+            plate: plate.as_ref().map(Plate::at_the_lane).unwrap_or_default(),
+            conveyance: way.conveyance.clone(),
+        };
+        self.waiting.insert((second, self.parties), Call { crossing, truth });
+        self.parties += 1;
+    }
+}
+
+fn party_size(nth: u64) -> u64 {
+    PARTY_SIZES[nth as usize % PARTY_SIZES.len()]
+}
+
+fn flight(rng: &mut Rng) -> String {
+    let letters = [rng.below(26), rng.below(26)].map(|letter| char::from(b'A' + letter as u8));
+    format!("{}{}{}", letters[0], letters[1], rng.between(10, 9_999))
+}

@@ -1,0 +1,121 @@
+//! Numbers that exist once: of everybody and every vehicle, and by them of passports and plates.
+
+use model::base::limits::BORDER_PEOPLE_MAX;
+
+/// What is numbered; first what has a plate, as there are fewer plates than passports.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) enum Of {
+    Cars,
+    Lorries,
+    ListedVehicles,
+    OnFoot,
+    Flights,
+    Ships,
+    Listed,
+    Reported,
+}
+
+/// Somebody, with those who travel with him, or something.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub(super) struct Id {
+    pub of: Of,
+    pub number: u64,
+}
+
+/// A plate and the state that issued it.
+#[derive(Debug, Clone, PartialEq, Eq)]
+pub(super) struct Plate {
+    pub state: &'static str,
+    pub number: String,
+}
+
+/// Numbers of each kind.
+const ROOM: u64 = 1 << 25;
+/// People, or passports, of one number.
+pub(super) const PLACES: u64 = 8;
+/// A prime: no two numbers become one when they are multiplied by it and the remainder is taken.
+const STEP: u64 = 1_500_450_271;
+const PASSPORTS: u64 = 26 * 100_000_000;
+/// Without letters that read like others or like digits that may stand beside them.
+const PLATE_LETTERS: &[u8; 22] = b"ABCDEFGHJKMNPRSTUVWXYZ";
+const PLATES: u64 = 22 * 22 * 22 * 10_000;
+const STATES: [&str; 7] = ["CA", "TX", "AZ", "NM", "NY", "MI", "WA"];
+
+const _: () = assert!((BORDER_PEOPLE_MAX as u64) < ROOM, "everybody has a number of his own");
+const _: () = assert!((Of::Reported as u64 + 1) * ROOM * PLACES <= PASSPORTS, "and a passport");
+const _: () = assert!((Of::ListedVehicles as u64 + 1) * ROOM <= PLATES, "every vehicle has a plate of its own");
+
+impl Id {
+    /// The number among all kinds, of a place among those who travel together.
+    pub fn at(self, place: u64) -> u64 {
+        (self.of as u64 * ROOM + self.number) * PLACES + place
+    }
+
+    /// Whether it comes in a vehicle with a plate.
+    pub fn drives(self) -> bool {
+        matches!(self.of, Of::Cars | Of::Lorries | Of::ListedVehicles)
+    }
+
+    /// The number of the passport at a place.
+    pub fn passport(self, place: u64, seed: u64) -> String {
+        let number = (self.at(place) * STEP + seed % PASSPORTS) % PASSPORTS;
+        let letter = char::from(b'A' + (number / 100_000_000) as u8);
+        format!("{letter}{:08}", number % 100_000_000)
+    }
+
+    /// The plate.
+    pub fn plate(self, seed: u64) -> Plate {
+        let number = (self.at(0) / PLACES * STEP + seed % PLATES) % PLATES;
+        let letter = |at: u32| char::from(PLATE_LETTERS[(number / 10_000 / 22_u64.pow(at) % 22) as usize]);
+        let state = STATES[self.number as usize % STATES.len()];
+        Plate { state, number: format!("{}{}{}{:04}", letter(2), letter(1), letter(0), number % 10_000) }
+    }
+}
+
+impl Plate {
+    /// The same number of another state.
+    pub fn elsewhere(self) -> Self {
+        let at = STATES.iter().position(|state| *state == self.state).map_or(0, |at| at + 1);
+        Self { state: STATES[at % STATES.len()], ..self }
+    }
+
+    /// As the lane sends it.
+    pub fn at_the_lane(&self) -> String {
+        format!("{}:{}", self.state, self.number)
+    }
+
+    /// As lists have it.
+    pub fn on_a_list(&self) -> String {
+        format!("{}:{}", self.number, self.state)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeSet;
+
+    use super::*;
+
+    #[test]
+    fn no_two_have_one_number() {
+        let (mut passports, mut plates) = (BTreeSet::new(), BTreeSet::new());
+        use Of::{Cars, Flights, Listed, ListedVehicles, Lorries, OnFoot, Reported, Ships};
+        for of in [Cars, Lorries, ListedVehicles, OnFoot, Flights, Ships, Listed, Reported] {
+            for number in (0..1_000).chain(ROOM - 1_000..ROOM) {
+                let id = Id { of, number };
+                assert!((0..PLACES).all(|place| passports.insert(id.passport(place, u64::MAX))), "{id:?}");
+                assert!(!id.drives() || plates.insert(id.plate(u64::MAX).number), "{id:?}");
+            }
+        }
+        assert_eq!((passports.len(), plates.len()), (8 * 2_000 * 8, 3 * 2_000));
+    }
+
+    #[test]
+    fn a_plate_elsewhere_is_of_another_state() {
+        for number in 0..20 {
+            let plate = Id { of: Of::Cars, number }.plate(1);
+            let other = plate.clone().elsewhere();
+            assert!(plate.number == other.number && plate.state != other.state);
+        }
+    }
+}

@@ -1,0 +1,103 @@
+//! Screens the requests of one query and merges their answers, keeping track of what the nodes left out.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use axum::http::StatusCode;
+use client::Client;
+use client::v1::{Hit, ScreenEntityRequest, ScreenResponse, Verdict};
+use model::base::limits::HITS_MAX;
+
+use crate::gateway::problem::Problem;
+
+/// Plain scores that replace the matching policy.
+#[derive(Clone, Copy)]
+pub struct Scores {
+    /// The lowest score of a match.
+    pub threshold: f64,
+    /// The lowest score of a result.
+    pub cutoff: f64,
+}
+
+pub struct Candidate {
+    pub hit: Hit,
+    pub is_match: bool,
+    pub shares_number: bool,
+}
+
+#[derive(Default)]
+pub struct Candidates {
+    by_id: BTreeMap<String, Candidate>,
+    /// What issuers report about the query's documents.
+    pub document_states: BTreeSet<String>,
+    pub more_matches: bool,
+    pub more_weak: bool,
+    /// The node's verdict on the last request, whatever the filters.
+    pub verdict: Option<Verdict>,
+}
+
+impl Candidates {
+    pub async fn screen(
+        client: &Client,
+        requests: Vec<ScreenEntityRequest>,
+        scores: Option<Scores>,
+    ) -> Result<Self, Problem> {
+        let (mut all, threshold, cutoff) = (Self::default(), scores.map(|it| it.threshold), scores.map(|it| it.cutoff));
+        for request in &requests {
+            let from = |threshold| ScreenEntityRequest { threshold, limit: HITS_MAX as u32, ..request.clone() };
+            let mut answer = client.screen_entity(from(cutoff)).await?;
+            // Nodes keep the most severe hits, so weak ones may have displaced a match.
+            if answer.more_hits && cutoff < threshold {
+                all.add(ScreenResponse { more_hits: false, more_possible: true, ..answer }, threshold)?;
+                answer = client.screen_entity(from(threshold)).await?;
+            }
+            all.verdict = answer.verdict.take();
+            all.add(answer, threshold)?;
+        }
+        Ok(all)
+    }
+
+    pub fn add(&mut self, answer: ScreenResponse, threshold: Option<f64>) -> Result<(), Problem> {
+        if answer.partial {
+            let detail = "not fully checked: some records were unavailable; try again";
+            return Err(Problem::new(StatusCode::SERVICE_UNAVAILABLE, "partial", detail));
+        }
+        // The node refuses an entity that it cannot screen. Odd values among good ones are in its verdict.
+        self.more_matches |= answer.more_hits;
+        self.more_weak |= answer.more_possible;
+        self.document_states.extend(Some(answer.document_state).filter(|state| !state.is_empty()));
+        for hit in answer.hits {
+            self.keep(hit.overridden.is_none() && threshold.is_none_or(|least| hit.score >= least), hit);
+        }
+        answer.possible.into_iter().for_each(|hit| self.keep(false, hit));
+        Ok(())
+    }
+
+    /// Keeps the strongest hit on each lookout.
+    fn keep(&mut self, is_match: bool, hit: Hit) {
+        let is_number = |field: &str| ["document", "plate", "registration"].contains(&field);
+        let shares_number = hit.explanation.iter().any(|it| is_number(&it.field) && it.agreement > 0.0);
+        let kept = self.by_id.entry(hit.id.clone());
+        let kept = kept.or_insert_with(|| Candidate { hit: hit.clone(), is_match, shares_number });
+        kept.shares_number |= shares_number;
+        if (is_match, hit.score) > (kept.is_match, kept.hit.score) {
+            (kept.is_match, kept.hit) = (is_match, hit);
+        }
+    }
+
+    /// Matches first, each group by score.
+    pub fn ranked(&self) -> Vec<&Candidate> {
+        let mut ranked: Vec<_> = self.by_id.values().collect();
+        ranked.sort_by(|one, other| other.is_match.cmp(&one.is_match).then(other.hit.score.total_cmp(&one.hit.score)));
+        ranked
+    }
+
+    /// Fails if a page with so many results and matches would look complete although the nodes left lookouts out.
+    pub fn check_page(&self, results: usize, matches: usize, limit: usize) -> Result<(), Problem> {
+        if (self.more_matches && matches < limit) || (self.more_weak && results == 0) {
+            let detail =
+                format!("not fully checked: over {HITS_MAX} lookouts are similar; give more details or ask for less");
+            return Err(Problem::new(StatusCode::UNPROCESSABLE_ENTITY, "too-broad", detail));
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,133 @@
+//! Which lookouts a request wants. Nodes search everything visible, so filters apply to their answers.
+
+use std::collections::BTreeSet;
+
+use axum::http::StatusCode;
+use client::source_ids::reference_of;
+use client::v1::{CatalogRequest, Hit, Lookout, LookoutRecord};
+use model::base::time::UnixMillis;
+
+use super::catalog::{self, DEFAULT, dataset_of};
+use super::entity::schema_of;
+use super::example::country_code;
+use super::parameters::Parameters;
+use super::source;
+use super::system::System;
+use crate::gateway::problem::Problem;
+
+/// Lookouts have nothing that these could be applied to.
+const UNSUPPORTED: [&str; 2] = ["filter", "target"];
+
+/// Kinds of lookout subjects.
+pub type Subjects = &'static [&'static str];
+
+pub fn subjects_of(schema: &str) -> Result<Subjects, Problem> {
+    Ok(match schema {
+        "Person" => &["person"],
+        "Company" | "Organization" | "PublicBody" => &["business"],
+        "LegalEntity" => &["person", "business"],
+        "Vessel" => &["vessel"],
+        "Airplane" => &["aircraft"],
+        "Vehicle" => &["vehicle", "vessel", "aircraft"],
+        "Thing" => &["person", "business", "vehicle", "vessel", "aircraft", "cargo"],
+        _ => {
+            let known = "Person, Company, Organization, PublicBody, LegalEntity, Vessel, Airplane, Vehicle or Thing";
+            return Err(Problem::invalid(format!("schema: expected {known}")));
+        }
+    })
+}
+
+/// Lists store a party of unknown kind as a person, so one without personal details may be of any kind.
+pub fn may_be(lookout: &Lookout, subjects: Subjects) -> bool {
+    let has_details = !lookout.birth_dates.is_empty() || ["female", "male"].contains(&lookout.sex.as_str());
+    subjects.contains(&lookout.subject.as_str()) || (lookout.subject == "person" && !has_details)
+}
+
+pub struct Filter<'a> {
+    /// Empty: all.
+    pub datasets: BTreeSet<&'a str>,
+    excluded_datasets: BTreeSet<&'a str>,
+    excluded_schemas: BTreeSet<&'a str>,
+    excluded_ids: BTreeSet<&'a str>,
+    excluded_references: BTreeSet<String>,
+    topics: BTreeSet<&'a str>,
+    countries: Vec<&'static str>,
+    changed_since: Option<String>,
+}
+
+impl<'a> Filter<'a> {
+    /// Reads the filter, and checks that the caller can see the datasets that it names.
+    pub async fn checked(system: &'a System, dataset: &'a str) -> Result<Self, Problem> {
+        let filter = Self::read(&system.parameters, dataset)?;
+        if !filter.datasets.is_empty() {
+            let sources = system.client.catalog(CatalogRequest {}).await?.sources;
+            if let Some(name) = filter.datasets.difference(&catalog::names(&sources)).next() {
+                let detail = format!("there is no dataset `{name}` that you may see: see /catalog");
+                return Err(Problem::new(StatusCode::NOT_FOUND, "unknown-dataset", detail));
+            }
+        }
+        Ok(filter)
+    }
+
+    pub fn read(parameters: &'a Parameters, dataset: &'a str) -> Result<Self, Problem> {
+        if let Some(name) = UNSUPPORTED.iter().find(|name| !parameters.all(name).is_empty()) {
+            return Err(Problem::unsupported(name));
+        }
+        let mut datasets = &parameters.all("include_dataset") | &parameters.all("datasets");
+        // yente-client puts the first of several datasets into the path, and the others into `include_dataset`.
+        datasets.extend((dataset != DEFAULT).then_some(dataset));
+        if datasets.contains(DEFAULT) {
+            datasets.clear();
+        }
+        let excluded_datasets = parameters.all("exclude_dataset");
+        if excluded_datasets.contains(DEFAULT) || (!datasets.is_empty() && datasets.is_subset(&excluded_datasets)) {
+            return Err(Problem::invalid("exclude_dataset: leaves nothing to search"));
+        }
+        let is_and = parameters.one("filter_op")?.is_some_and(|it| it.eq_ignore_ascii_case("and"));
+        if is_and && ["countries", "datasets", "topics"].iter().any(|name| parameters.all(name).len() > 1) {
+            return Err(Problem::unsupported("filter_op=AND with several values"));
+        }
+        let time = |text: &str| UnixMillis::read("changed_since", text);
+        let since = parameters.one("changed_since")?.map(|text| time(text).or_else(|_| time(&format!("{text}Z"))));
+        Ok(Self {
+            datasets,
+            excluded_datasets,
+            excluded_schemas: parameters.all("exclude_schema"),
+            excluded_ids: parameters.all("exclude_entity_ids"),
+            excluded_references: parameters.all("exclude_entity_ids").into_iter().map(reference_of).collect(),
+            topics: parameters.all("topics"),
+            countries: parameters.all("countries").into_iter().map(country_code).collect::<Result<_, _>>()?,
+            changed_since: since.transpose()?.map(|at| at.rfc3339_seconds().trim_end_matches('Z').to_owned()),
+        })
+    }
+
+    /// What can be decided without reading the record.
+    pub fn admits_hit(&self, hit: &Hit) -> bool {
+        let dataset = dataset_of(&hit.source);
+        (self.datasets.is_empty() || self.datasets.contains(dataset))
+            && !self.excluded_datasets.contains(dataset)
+            && !self.excluded_ids.contains(hit.id.as_str())
+            && !self.excluded_ids.contains(format!("{}:{}", hit.source, hit.source_ref).as_str())
+    }
+
+    /// Whether the caller excludes the source's id of a hit. Another list may use the same id.
+    pub fn excludes_reference(&self, hit: &Hit) -> bool {
+        self.excluded_references.contains(&hit.source_ref)
+    }
+
+    /// Whether [`Self::admits_record`] can reject anything.
+    pub fn needs_records(&self) -> bool {
+        !(self.excluded_schemas.is_empty() && self.topics.is_empty() && self.countries.is_empty())
+            || self.changed_since.is_some()
+    }
+
+    pub fn admits_record(&self, record: &LookoutRecord, lookout: &Lookout) -> bool {
+        let topics = source::topics(record, lookout);
+        !self.excluded_schemas.contains(schema_of(lookout))
+            // Unknown topics rule nobody out.
+            && (self.topics.is_empty() || topics.is_empty() || topics.iter().any(|it| self.topics.contains(it)))
+            && self.changed_since.as_ref().is_none_or(|since| record.updated_at >= *since)
+            && (self.countries.is_empty()
+                || lookout.countries.iter().any(|it| self.countries.contains(&it.code.as_str())))
+    }
+}

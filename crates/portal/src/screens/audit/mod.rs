@@ -1,0 +1,34 @@
+//! The audit log and the accounting of disclosures.
+
+mod disclosures;
+mod event;
+mod events;
+mod findings;
+mod proof;
+mod search;
+mod verification;
+
+use client::rpc::audit;
+use model::access::function::Function::{AuditRead, DisclosureRead, FindingsRead, Print};
+use model::base::limits::AUDIT_GROUPS_MAX;
+use serde_json::json;
+
+use crate::web::{Cx, Error, Routes};
+
+pub fn routes(routes: Routes) -> Routes {
+    routes
+        .get("/audit", &[AuditRead, DisclosureRead], search::show)
+        .post("/audit", &[AuditRead], search::submit)
+        .get("/audit/users/{user}", &[AuditRead], search::activity)
+        .get("/audit/events/{receipt}", &[AuditRead], event::show)
+        .get("/audit/findings", &[FindingsRead], findings::show)
+        .get("/audit/verification", &[AuditRead], verification::show)
+        .get("/audit/disclosures", &[DisclosureRead], disclosures::list)
+        .post("/audit/disclosures/print", &[Print], disclosures::print)
+}
+
+/// The names of the audit groups. Each keeps its own log.
+async fn groups(cx: &Cx) -> Result<Vec<String>, Error> {
+    let count = cx.call(audit::CHECKPOINT, json!({})).await?["groups"].as_u64().unwrap_or_default();
+    Ok((0..count.clamp(1, AUDIT_GROUPS_MAX.into())).map(|number| format!("audit-{number}")).collect())
+}

@@ -1,0 +1,95 @@
+//! Standing vetting: subscribes a finished job, and shows, extends and cancels a subscription.
+
+use std::collections::BTreeMap;
+
+use base64::Engine;
+use base64::engine::general_purpose::STANDARD;
+use client::rpc::subscriptions;
+use client::{known_matches, v1};
+use model::base::ids::RecordId;
+use model::screening::subscription::NAME_CHARS_MAX;
+use prost::Message;
+use serde_json::{Value, json};
+
+use super::job::Job;
+use super::results::Filter;
+use super::{reading, review};
+use crate::files::Traveller;
+use crate::web::{Cx, Error, Reply};
+
+const PAGE_HITS: u32 = 20;
+
+fn id(cx: &Cx) -> Result<RecordId, Error> {
+    cx.param("id").parse().map_err(|_| Error::not_found())
+}
+
+pub async fn create(cx: Cx) -> Reply {
+    match subscribe(&cx).await {
+        Ok(id) => cx.done(&format!("/batch/subscriptions/{id}"), "The file is subscribed. New hits will appear here."),
+        Err(error) if error.interrupts() => Err(error),
+        Err(error) => review::page(&cx, Some(error)).await,
+    }
+}
+
+/// The job's matches are known. Any other is new, even if its lookout arrived before this request.
+async fn subscribe(cx: &Cx) -> Result<String, Error> {
+    let (job, mut known, mut rows) = (Job::open(cx).await?, BTreeMap::new(), Vec::new());
+    for (name, counts) in &job.summary.results {
+        if counts.get(Filter::Clear) < counts.get(Filter::All)
+            && let Some((part, _)) = job.results(name).await?
+        {
+            known.extend(part.iter().map(|row| (row.screened.number, known_matches(&row.screened.answer))));
+        }
+    }
+    for (name, _) in &job.summary.queue {
+        for traveller in job.read::<Vec<Traveller>>(name).await? {
+            rows.push(v1::SubscriptionRow {
+                row: u32::try_from(traveller.file_row).map_err(Error::internal)?,
+                queries: traveller.queries.iter().map(|text| query(text)).collect::<Result<_, _>>()?,
+                known: known.remove(&traveller.number).unwrap_or_default(),
+                incomplete: !traveller.gaps.is_empty(),
+            });
+        }
+    }
+    let name = job.summary.name.chars().filter(|c| !c.is_control()).take(NAME_CHARS_MAX).collect();
+    let [request_id, until] = ["request_id", "until"].map(|field| cx.form().get(field).to_owned());
+    Ok(cx.client()?.subscribe(v1::CreateSubscriptionRequest { request_id, name, until, rows: 0 }, rows).await?.id)
+}
+
+fn query(text: &str) -> Result<v1::ScreenRequest, Error> {
+    v1::ScreenRequest::decode(&*STANDARD.decode(text).map_err(Error::internal)?).map_err(Error::internal)
+}
+
+pub async fn show(cx: Cx, error: Option<Error>) -> Reply {
+    let mut request = json!({ "subscription": id(&cx)?, "page_size": PAGE_HITS });
+    if !cx.form().get("after").is_empty() {
+        request["after"] = cx.form().number("after")?.into();
+    }
+    let values = cx.call(subscriptions::HITS, request).await?;
+    reading::page(&cx, "batch/subscription.html", values, error)
+}
+
+pub async fn acknowledge(cx: Cx) -> Reply {
+    let request = json!({ "subscription": id(&cx)?, "last": cx.form().number("last")? });
+    let outcome = cx.call(subscriptions::ACKNOWLEDGE, request).await;
+    back(cx, outcome, "The hits were marked as read.").await
+}
+
+pub async fn extend(cx: Cx) -> Reply {
+    let request = json!({ "subscription": id(&cx)?, "until": cx.form().get("until") });
+    let outcome = cx.call(subscriptions::EXTEND, request).await;
+    back(cx, outcome, "The subscription was extended.").await
+}
+
+pub async fn cancel(cx: Cx) -> Reply {
+    cx.call(subscriptions::CANCEL, json!({ "subscription": id(&cx)? })).await?;
+    cx.done("/batch", "The subscription was cancelled, and its rows and hits were deleted.")
+}
+
+async fn back(cx: Cx, outcome: Result<Value, Error>, message: &str) -> Reply {
+    match outcome {
+        Ok(_) => cx.done(&format!("/batch/subscriptions/{}", id(&cx)?), message),
+        Err(error) if error.interrupts() => Err(error),
+        Err(error) => show(cx, Some(error)).await,
+    }
+}

@@ -1,0 +1,32 @@
+//! The cluster's status, as one node reports it.
+
+mod health;
+
+use client::rpc::{islands, upgrades, watch};
+use model::access::function::Function;
+use model::base::time::UnixMillis;
+use serde_json::json;
+
+use super::accounts::input::section;
+use crate::web::{Cx, Reply, Routes};
+
+pub fn routes(routes: Routes) -> Routes {
+    routes.get("/cluster", &[Function::ClusterStatus], show)
+}
+
+async fn show(cx: Cx) -> Reply {
+    let (report, islands, upgrade) = tokio::join!(
+        cx.call(watch::REPORT, json!({})),
+        cx.call(islands::STATUS, json!({})),
+        cx.call(upgrades::STATUS, json!({})),
+    );
+    let mut report = report?;
+    report["islands"] = section(islands)?;
+    report["upgrade"] = section(upgrade)?;
+    report["health"] = json!(health::of(&report));
+    for name in ["complete", "oldest", "failed"] {
+        let at = report["backups"][format!("{name}_ms")].as_u64().filter(|at| *at > 0);
+        report["backups"][name] = at.map(|at| UnixMillis(at).rfc3339_seconds()).into();
+    }
+    cx.page("cluster/status.html", report)
+}

@@ -1,0 +1,109 @@
+//! Checks, previews and imports a list. The browser keeps the file and sends it with each step, so nothing is stored.
+
+use axum::body::Body;
+use axum::response::{Html, IntoResponse, Response};
+use bytes::Bytes;
+use futures_util::{StreamExt, stream};
+use model::base::ids::{check_code, to_hex};
+use model::records::source::ImportChange;
+use model::records::travel_document::source_of;
+use serde_json::{Value, json};
+use sha2::{Digest, Sha256};
+use tokio::sync::watch;
+
+use super::check_function;
+use crate::files::{ImportMode, List};
+use crate::screens::batch::reading::{self, with_files};
+use crate::web::{Cx, Error, Reply};
+
+const PAGE: &str = "lists/import.html";
+
+pub async fn form(cx: Cx) -> Reply {
+    check_function(&cx, cx.form().get("kind") == "feed")?;
+    cx.page(PAGE, json!({}))
+}
+
+pub async fn submit(cx: Cx) -> Reply {
+    let mut values = json!({});
+    advance(&cx, &mut values).await.or_else(|error| cx.page_with_error(PAGE, values, error))
+}
+
+fn uploaded(cx: &Cx) -> Result<List, Error> {
+    let form = cx.form();
+    let (is_feed, is_set) = (form.get("kind") == "feed", |name: &str| !form.get(name).is_empty());
+    check_function(cx, is_feed)?;
+    if form.files.is_empty() {
+        return Err(Error::invalid("file", "choose the file"));
+    }
+    Ok(List {
+        files: form.files.iter().map(|file| (file.name.clone(), file.content.clone())).collect(),
+        is_feed,
+        source: form.get("source").into(),
+        format: form.get("format").into(),
+        layout: reading::layout(form),
+        derive_refs: is_set("derive_refs"),
+        remove_missing: is_set("remove_missing"),
+        assume_complete: is_set("assume_complete"),
+        partial: is_feed && is_set("partial"),
+    })
+}
+
+/// Binds a preview to its files and settings.
+fn purpose(list: &List) -> String {
+    let files: Vec<_> = list.files.iter().map(|(name, content)| (name, to_hex(&Sha256::digest(content)))).collect();
+    format!("import {}", json!([list, files]))
+}
+
+/// Goes as far as the user asked, and adds what it learns to the values of the page.
+async fn advance(cx: &Cx, values: &mut Value) -> Reply {
+    let (list, step) = (uploaded(cx)?, cx.form().get("step"));
+    let (described, purpose, list) =
+        with_files(cx, move |files| Ok((files.describe_list(&list)?, purpose(&list), list))).await?;
+    *values = json!({ "list": described, "layout": list.layout });
+    if described.problem.is_some() || !matches!(step, "preview" | "import") || !reading::shows_chosen_sheet(cx.form()) {
+        return cx.page(PAGE, values.take());
+    }
+    check_code("source", &list.source)?;
+    if list.is_feed {
+        source_of(&list.source)?;
+    }
+    if step == "import"
+        && let Ok(harm) = cx.unseal(&purpose, cx.form().get("previewed"))
+    {
+        return Ok(run(cx.clone(), list, harm, values.take()));
+    }
+    let client = cx.client()?;
+    let preview = with_files(cx, move |files| files.import(client, &list, ImportMode::Preview, &|_| {})).await?;
+    if preview.failure.is_none() {
+        values["previewed"] = cx.seal(&purpose, &preview.harm)?.into();
+    }
+    values["preview"] = json!(preview);
+    cx.page(PAGE, values.take())
+}
+
+/// Imports in a task that outlives the connection. The response is a comment for each percentage, and then the page.
+fn run(cx: Cx, list: List, harm: ImportChange, mut values: Value) -> Response {
+    let (sender, receiver) = watch::channel(0);
+    let task = tokio::spawn(async move {
+        // The request's permit ends when the response begins.
+        let _permit = cx.portal.uploads.acquire().await.map_err(Error::internal)?;
+        let (client, progress) = (cx.client()?, move |percent| sender.send_modify(|shown| *shown = percent));
+        match with_files(&cx, move |files| files.import(client, &list, ImportMode::Apply(harm), &progress)).await {
+            Ok(imported) => values["imported"] = json!(imported),
+            Err(error) => values["stopped"] = error.view(),
+        }
+        cx.page(PAGE, values)
+    });
+    let progress = stream::unfold(receiver, |mut receiver| async move {
+        receiver.changed().await.ok()?;
+        let comment = format!("<!--{}%-->", *receiver.borrow_and_update());
+        Some((Ok(Bytes::from(comment)), receiver))
+    });
+    let page = stream::once(task).flat_map(|ended| {
+        let page = ended.ok().and_then(Result::ok).map(Response::into_body);
+        page.unwrap_or_else(|| "The result of the import is not known. Check the list of sources.".into())
+            .into_data_stream()
+    });
+    // The header keeps nginx from holding the progress back.
+    ([("x-accel-buffering", "no")], Html(Body::from_stream(progress.chain(page)))).into_response()
+}

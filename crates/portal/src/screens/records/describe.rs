@@ -1,0 +1,66 @@
+//! The content of a record in words, and the differences between two versions.
+
+use model::identity::country;
+use serde_json::{Value, json};
+
+use super::fields::{Column, Field, Input, Section};
+use super::record::Kind;
+use super::schema;
+
+/// The labels and texts of one row.
+type Parts = Vec<(&'static str, String)>;
+
+fn in_words(column: &Column, row: &Value) -> String {
+    let text = column.text(row);
+    let words = match &column.input {
+        Input::Country => country::name_of(&text).map(|name| format!("{name} ({text})")),
+        Input::Choice(options) | Input::Optional(options) => {
+            options.iter().find(|(code, _)| *code == text).map(|(_, label)| label.clone())
+        }
+        _ => None,
+    };
+    words.unwrap_or(text)
+}
+
+/// The rows of a field that hold anything.
+pub fn filled(field: &Field, body: &Value) -> Vec<Parts> {
+    let parts = |row| -> Parts {
+        field
+            .columns
+            .iter()
+            .map(|column| (column.label, in_words(column, row)))
+            .filter(|(_, text)| !text.is_empty())
+            .collect()
+    };
+    field.rows(body).iter().map(parts).filter(|parts| !parts.is_empty()).collect()
+}
+
+/// The sections and fields that hold anything.
+pub fn sections(schema: &[Section], body: &Value) -> Value {
+    let section = |(title, fields): &Section| {
+        let fields: Vec<_> = fields
+            .iter()
+            .map(|field| (field.label, filled(field, body)))
+            .filter(|(_, rows)| !rows.is_empty())
+            .collect();
+        (!fields.is_empty()).then(|| json!({ "title": title, "fields": fields }))
+    };
+    schema.iter().filter_map(section).collect()
+}
+
+fn change(field: &Field, before: &Value, after: &Value) -> Option<Value> {
+    let (before, after) = (filled(field, before), filled(field, after));
+    let removed: Vec<_> = before.iter().filter(|row| !after.contains(row)).collect();
+    let added: Vec<_> = after.iter().filter(|row| !before.contains(row)).collect();
+    if removed.is_empty() && added.is_empty() {
+        return (before != after).then(|| json!({ "label": field.label, "before": before, "after": after }));
+    }
+    Some(json!({ "label": field.label, "before": removed, "after": added }))
+}
+
+/// The fields that differ between two versions of a record.
+pub fn changes(kind: Kind, before: &Value, after: &Value) -> Value {
+    let content = schema::of(kind).into_iter().flat_map(|(_, fields)| fields);
+    let content = content.filter_map(|field| change(&field, &before[kind.body()], &after[kind.body()]));
+    content.chain(schema::beside_content().iter().filter_map(|field| change(field, before, after))).collect()
+}

@@ -1,0 +1,156 @@
+//! The form that creates or edits a record.
+
+use axum::http::StatusCode;
+use client::rpc;
+use model::identity::country;
+use model::records::lookout::SubjectKind;
+use serde_json::{Value, json};
+
+use super::input::Posted;
+use super::merge::merge;
+use super::record::Kind;
+use super::{Record, describe, items, life, rename_field, require, schema, text};
+use crate::screens::cases::Correction;
+use crate::web::{Cx, Error, Form, Reply};
+
+const PAGE: &str = "records/editor.html";
+
+struct Editor {
+    kind: Kind,
+    /// None for a new record.
+    record: Option<Record>,
+    /// The version that the user started from.
+    base: Value,
+    correction: Option<Correction>,
+}
+
+pub async fn show(cx: Cx) -> Reply {
+    let mut editor = Editor::of(&cx)?;
+    editor.load(&cx, 0).await?;
+    let mut values = editor.values(&cx);
+    // A link must not be able to fill in the form.
+    values["form"] = json!({});
+    values["form_lists"] = json!({});
+    cx.page(PAGE, values)
+}
+
+pub async fn submit(cx: Cx) -> Reply {
+    let (mut editor, version) = (Editor::of(&cx)?, cx.form().number("version")?);
+    if let Err(error) = editor.load(&cx, version).await {
+        return cx.page_with_error(PAGE, editor.values(&cx), error);
+    }
+    if !cx.form().get("add").is_empty() {
+        return cx.page(PAGE, editor.values(&cx));
+    }
+    let answer = match editor.save(&cx, version).await {
+        Ok(answer) => answer,
+        Err(error) => return editor.refused(&cx, error).await,
+    };
+    if let Some(correction) = &editor.correction {
+        return correction.finish(&cx, &answer).await;
+    }
+    let url = Record { kind: editor.kind, id: text(&answer["id"]).into() }.url();
+    match items(&answer["warnings"]) {
+        [] => cx.done(&url, life::confirmation(&answer)),
+        // The only warning is that the edit waits, which the record's page shows.
+        [_] if answer["change"] == "submitted" => cx.done(&url, life::confirmation(&answer)),
+        warnings => cx.page("records/warnings.html", json!({ "here": url, "warnings": warnings })),
+    }
+}
+
+/// The access labels that the inputs `level` and `shared_with` stand for.
+pub fn labels(form: &Form) -> Result<Vec<String>, Error> {
+    let label = |name: &str| match form.get("level") {
+        "3" => Ok(format!("C:{}", name.trim_start_matches("C:"))),
+        "4" => Ok(format!("U:{}", name.trim_start_matches("U:"))),
+        "" => Err(Error::invalid("shared_with", "choose level 3 or 4, or leave this empty")),
+        _ => Err(Error::invalid("shared_with", "all users see level 1; choose level 3 or 4, or leave this empty")),
+    };
+    form.get("shared_with").split([',', ' ']).filter(|name| !name.is_empty()).map(label).collect()
+}
+
+impl Editor {
+    fn of(cx: &Cx) -> Result<Self, Error> {
+        let kind = Kind::of(cx)?;
+        let record = (!cx.param("id").is_empty()).then(|| Record::of(cx)).transpose()?;
+        if record.is_none() && kind == Kind::Document {
+            return Err(Error::not_found());
+        }
+        require(cx, if record.is_some() { kind.to_update() } else { kind.to_create() })?;
+        let class = SubjectKind::from_code(cx.form().get("class")).unwrap_or(SubjectKind::Person);
+        Ok(Self {
+            kind,
+            record,
+            correction: Correction::of(cx)?,
+            base: json!({ kind.body(): { "subject": class.code() } }),
+        })
+    }
+
+    async fn load(&mut self, cx: &Cx, version: u64) -> Result<(), Error> {
+        let Some(record) = &self.record else { return Ok(()) };
+        self.base = record.get(cx, version).await?;
+        if self.base["owner"] != cx.session()?.agency || self.base["state"] != "active" {
+            return Err(Error::Http(
+                StatusCode::FORBIDDEN,
+                "Only an active record of your own agency can be edited.".into(),
+            ));
+        }
+        Ok(())
+    }
+
+    fn stored(&self) -> &Value {
+        &self.base[self.kind.body()]
+    }
+
+    fn values(&self, cx: &Cx) -> Value {
+        json!({
+            "kind": self.kind.code(), "class": self.stored()["subject"], "record": self.base,
+            "here": self.record.as_ref().map(Record::url), "countries": country::all().collect::<Vec<_>>(),
+            "case_id": self.correction.as_ref().map(Correction::case_id),
+            "sections": Posted::of(cx.form()).view(&schema::of(self.kind), self.stored()),
+        })
+    }
+
+    async fn save(&self, cx: &Cx, version: u64) -> Result<Value, Error> {
+        let edited = Posted::of(cx.form()).apply(&schema::of(self.kind), self.stored())?;
+        let saved = match (&self.record, cx.form().number("merge_with")?) {
+            (None, _) => self.create(cx, &edited.body).await,
+            (Some(record), 0) => record.update(cx, version, edited.body.clone()).await,
+            (Some(record), newer) => {
+                let theirs = record.body(cx, newer).await?;
+                record.update(cx, newer, merge(self.stored(), &edited.body, &theirs)).await
+            }
+        };
+        let input = |field: &str| match field.strip_prefix(&format!("{}.", self.kind.body())) {
+            Some(field) => edited.input_for(field),
+            None if field.starts_with("labels") => "shared_with".into(),
+            None => field.into(),
+        };
+        saved.map_err(|error| rename_field(error, input))
+    }
+
+    async fn create(&self, cx: &Cx, body: &Value) -> Result<Value, Error> {
+        let (form, level) = (cx.form(), cx.form().get("level"));
+        let mut request = json!({ self.kind.body(): body, "level": level, "labels": labels(form)? });
+        if self.kind == Kind::Subject {
+            return cx.call(rpc::subjects::CREATE, request).await;
+        }
+        request["draft"] = json!(!form.get("draft").is_empty());
+        cx.call(rpc::lookouts::CREATE, request).await
+    }
+
+    /// The form again. After a version conflict it also shows what the other user changed.
+    async fn refused(&self, cx: &Cx, error: Error) -> Reply {
+        let mut values = self.values(cx);
+        if let Some(record) = self.record.as_ref().filter(|_| error.status() == StatusCode::CONFLICT) {
+            match record.get(cx, 0).await {
+                Ok(newest) => {
+                    values["conflict"] =
+                        json!({ "changes": describe::changes(self.kind, &self.base, &newest), "record": newest })
+                }
+                Err(error) => return cx.page_with_error(PAGE, values, error),
+            }
+        }
+        cx.page_with_error(PAGE, values, error)
+    }
+}

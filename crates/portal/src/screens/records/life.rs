@@ -1,0 +1,97 @@
+//! Life-cycle steps: which ones a user is offered, and taking one.
+
+use client::rpc;
+use model::access::function::Function;
+use model::records::life::{Stage, Step};
+use serde_json::{Value, json};
+
+use super::record::Kind;
+use super::{Record, items, page, pending, require, text};
+use crate::web::{Cx, Error, Reply};
+
+/// Each step of a kind of record, with the function that it needs.
+fn steps(kind: Kind) -> &'static [(&'static str, Function)] {
+    match kind {
+        Kind::Lookout => &[
+            ("submit", Function::LookoutUpdate),
+            ("approve", Function::LookoutApprove),
+            ("recertify", Function::LookoutApprove),
+            ("off-primary", Function::LookoutUpdate),
+            ("satisfy", Function::LookoutUpdate),
+            ("hold", Function::LookoutUpdate),
+            ("release", Function::LookoutUpdate),
+            ("refuse-removal", Function::LookoutRemove),
+            ("remove", Function::LookoutRemove),
+        ],
+        Kind::Subject => &[("remove", Function::RecordRemove)],
+        Kind::Document => &[],
+    }
+}
+
+/// The steps that a node is expected to allow.
+pub fn offered(cx: &Cx, kind: Kind, record: &Value) -> Result<Vec<&'static str>, Error> {
+    let (me, life) = (cx.session()?, &record["life"]);
+    let stage = Stage::from_code(text(&life["stage"])).unwrap_or(Stage::Approved);
+    let is_held = !items(&life["holds"]).is_empty();
+    let applies = |step: &str| match step {
+        _ if record["state"] != "active" => false,
+        _ if Step::from_code(step).is_some_and(|step| stage.after(step).is_none()) => false,
+        _ if record["owner"] != me.agency => step == "off-primary" && cx.may(Function::LookoutApprove),
+        "approve" | "recertify" => record["created_by"] != me.user && life["written_by"] != me.user,
+        "satisfy" => text(&life["satisfied_by"]).is_empty(),
+        "release" => is_held,
+        "refuse-removal" => !text(&life["removal_requested_by"]).is_empty(),
+        "remove" => !is_held && life["removal_requested_by"] != me.user,
+        _ => true,
+    };
+    Ok(steps(kind).iter().filter(|(step, needs)| cx.may(*needs) && applies(step)).map(|(step, _)| *step).collect())
+}
+
+pub async fn take_step(cx: Cx) -> Reply {
+    let (record, form) = (Record::of(&cx)?, cx.form());
+    if record.kind == Kind::Lookout && pending::is_decision(&cx) {
+        return match pending::decide(&cx, &record.id).await {
+            Ok(message) => cx.done(&record.url(), message),
+            Err(error) => page::failed(&cx, page::OVERVIEW, page::overview(&cx, &record, 0), error).await,
+        };
+    }
+    let &(step, needs) =
+        steps(record.kind).iter().find(|(step, _)| *step == form.get("step")).ok_or_else(Error::not_found)?;
+    require(&cx, needs)?;
+    let (id, version, reason) = (&record.id, form.number("version")?, form.get("reason"));
+    let call = match step {
+        "hold" | "release" => cx
+            .call(rpc::lookouts::HOLD, json!({ "id": id, "matter": form.get("matter"), "release": step == "release" })),
+        "remove" if record.kind == Kind::Subject => {
+            cx.call(rpc::subjects::REMOVE, json!({ "id": id, "expected_version": version }))
+        }
+        "remove" => cx.call(rpc::lookouts::REMOVE, json!({ "id": id, "expected_version": version, "reason": reason })),
+        _ => cx.call(
+            rpc::lookouts::ADVANCE,
+            json!({ "id": id, "step": step, "expected_version": version, "reason": reason }),
+        ),
+    };
+    match call.await {
+        Ok(answer) => cx.done(&record.url(), confirmation(&answer)),
+        Err(error) => page::failed(&cx, page::OVERVIEW, page::overview(&cx, &record, 0), error).await,
+    }
+}
+
+/// A `ChangeResponse` in words.
+pub fn confirmation(answer: &Value) -> String {
+    match text(&answer["change"]) {
+        "unchanged" => "Nothing was changed.".into(),
+        "off-primary" => "The lookout was taken off primary.".into(),
+        "submitted" if !items(&answer["warnings"]).is_empty() => {
+            "Saved as a pending edit. The approved lookout stays in force until a second person approves it.".into()
+        }
+        "satisfied" => "The lookout was marked as satisfied.".into(),
+        "removal-requested" => {
+            "Removal was requested. The record stays in force until a second person removes it.".into()
+        }
+        "removal-refused" => "The removal was refused.".into(),
+        "held" => "The legal hold was placed.".into(),
+        "released" => "The legal hold was released.".into(),
+        change => format!("The record was {change}."),
+    }
+}

@@ -1,0 +1,68 @@
+//! The links of a record or case. The other end of a new link is chosen from search results.
+
+use client::rpc;
+use model::base::limits::{LINK_DEPTH_MAX, LINKS_SHOWN_MAX};
+use serde_json::{Value, json};
+
+use super::{Target, graph, items, page};
+use crate::screens::search;
+use crate::web::{Cx, Error, Reply};
+
+const PAGE: &str = "records/links.html";
+const DEPTH: u64 = 2;
+const LINKS_SHOWN: usize = 40;
+
+async fn load(cx: &Cx, record: &Target) -> Result<Value, Error> {
+    let mut values = record.frame(cx).await?;
+    let depth = match cx.form().number("depth")? {
+        0 => DEPTH,
+        depth => depth.min(LINK_DEPTH_MAX.into()),
+    };
+    let limit = if cx.form().get("all").is_empty() { LINKS_SHOWN } else { LINKS_SHOWN_MAX };
+    let links = cx.call(rpc::links::SHOW, json!({ "id": record.id(), "depth": depth, "limit": limit })).await?;
+    values["graph"] = graph::lay_out(items(&links["nodes"]), items(&links["edges"]));
+    values["more"] = links["more"].clone();
+    values["depth"] = json!(depth);
+    Ok(values)
+}
+
+async fn load_with_results(cx: &Cx, record: &Target) -> Result<Value, Error> {
+    let results = search::run(cx, &search::posted_terms(cx)?).await?;
+    let mut values = load(cx, record).await?;
+    values["results"] = results;
+    Ok(values)
+}
+
+pub async fn show(cx: Cx) -> Reply {
+    cx.page(PAGE, load(&cx, &Target::of(&cx)?).await?)
+}
+
+pub async fn find(cx: Cx) -> Reply {
+    let record = Target::of(&cx)?;
+    match load_with_results(&cx, &record).await {
+        Ok(values) => cx.page(PAGE, values),
+        Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
+    }
+}
+
+pub async fn create(cx: Cx) -> Reply {
+    let (record, form) = (Target::of(&cx)?, cx.form());
+    let (kind, from, to) = match form.get("relation").strip_prefix("reverse-") {
+        Some(kind) => (kind, form.get("to"), record.id()),
+        None => (form.get("relation"), record.id(), form.get("to")),
+    };
+    let request =
+        json!({ "from": from, "to": to, "kind": kind, "since": form.get("since"), "evidence": form.get("evidence") });
+    match cx.call(rpc::links::CREATE, request).await {
+        Ok(_) => cx.done(&format!("{}/links", record.url()), "The link was created. It can take a moment to appear."),
+        Err(error) => page::failed(&cx, PAGE, load_with_results(&cx, &record), error).await,
+    }
+}
+
+pub async fn end(cx: Cx) -> Reply {
+    let record = Target::of(&cx)?;
+    match cx.call(rpc::links::END, json!({ "id": cx.param("link") })).await {
+        Ok(_) => cx.done(&format!("{}/links", record.url()), "The link was ended."),
+        Err(error) => page::failed(&cx, PAGE, load(&cx, &record), error).await,
+    }
+}

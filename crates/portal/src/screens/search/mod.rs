@@ -1,0 +1,105 @@
+//! Search across all kinds of record. The terms travel encrypted in the URL.
+
+mod dates;
+mod reading;
+
+use client::rpc;
+use model::access::function::Function;
+use model::identity::ssn;
+use serde_json::{Value, json};
+
+use super::records::require;
+use crate::web::{Cx, Error, Form, Reply, Routes};
+use reading::{BOX, FIELDS, Reading};
+
+const PAGE: &str = "search/search.html";
+const PAGE_SIZE: u32 = 25;
+/// Of all terms together, which must fit into a URL.
+const TERMS_BYTES_MAX: usize = 2_000;
+const BROAD: f64 = 0.05;
+const CLOSE: f64 = 0.9;
+
+pub fn routes(routes: Routes) -> Routes {
+    routes.get("/search", &[Function::SubjectQuery], show).post("/search", &[Function::SubjectQuery], submit)
+}
+
+/// The fields of the request that describe a search.
+pub fn posted_terms(cx: &Cx) -> Result<Form, Error> {
+    let is_term = |name: &str| FIELDS.contains(&name) || [BOX, "read_as", "kinds", "from", "matching"].contains(&name);
+    let fields: Vec<_> =
+        cx.form().fields.iter().filter(|(name, value)| is_term(name) && !value.is_empty()).cloned().collect();
+    if json!(fields).to_string().len() > TERMS_BYTES_MAX {
+        return Err(Error::invalid(BOX, "is too long; to check many travellers, use Batch"));
+    }
+    Ok(Form { fields, ..Form::default() })
+}
+
+/// The search that the request's `q` stands for.
+pub fn sealed_terms(cx: &Cx) -> Result<Form, Error> {
+    cx.unseal("search", cx.form().get("q"))
+}
+
+async fn submit(cx: Cx) -> Reply {
+    match posted_terms(&cx) {
+        Ok(terms) => cx.redirect(&format!("/search?q={}", cx.seal("search", &terms)?)),
+        Err(error) => cx.page_with_error(PAGE, json!({}), error),
+    }
+}
+
+async fn show(cx: Cx) -> Reply {
+    if cx.form().get("q").is_empty() {
+        return cx.page(PAGE, json!({}));
+    }
+    let terms = sealed_terms(&cx)?;
+    let form: Value = terms.fields.iter().cloned().collect();
+    let mut values = json!({ "form": form, "form_lists": { "kinds": terms.all("kinds") }, "q": cx.form().get("q") });
+    match run(&cx, &terms).await {
+        Ok(results) => {
+            values["results"] = results;
+            cx.page(PAGE, values)
+        }
+        Err(mut error) => {
+            if let Error::Api(refusal) = &mut error {
+                refusal
+                    .field
+                    .iter_mut()
+                    .filter(|field| terms.get(field).is_empty())
+                    .for_each(|field| *field = BOX.into());
+            }
+            cx.page_with_error(PAGE, values, error)
+        }
+    }
+}
+
+/// One page of results: a `FindResponse`, with how the search was understood.
+pub async fn run(cx: &Cx, terms: &Form) -> Result<Value, Error> {
+    require(cx, Function::SubjectQuery)?;
+    let mut reading = Reading::of(terms, cx.now())?;
+    if let Some(id) = &reading.record {
+        require(cx, Function::RecordView)?;
+        // The only call that takes the ID of any kind of record.
+        let links = cx.call(rpc::links::SHOW, json!({ "id": id, "limit": 1 })).await?;
+        return Ok(json!({ "found": [links["nodes"][0]], "reading": reading }));
+    }
+    let (matching, threshold) = match terms.get("matching") {
+        "close" => ("close", Some(CLOSE)),
+        asked if asked == "broad" || reading.is_one_word() => ("broad", Some(BROAD)),
+        _ => ("", None),
+    };
+    let mut question = json!(reading.terms);
+    question["freshness"] = json!("linearizable");
+    if let Some(threshold) = threshold {
+        question["threshold"] = json!(threshold);
+    }
+    let (kinds, from, page) = (terms.all("kinds"), terms.get("from"), cx.form().get("page"));
+    let request =
+        json!({ "question": question, "kinds": kinds, "from": from, "page_size": PAGE_SIZE, "page_token": page });
+    let mut results = cx.call(rpc::inquiries::FIND, request).await?;
+    if page.is_empty() {
+        results["partner_panel"] = super::partners::beside_search(cx, &results["partners"], &json!(reading.terms))?;
+    }
+    reading.terms.values_mut().for_each(|term| *term = ssn::guarded(term));
+    results["reading"] = json!(reading);
+    results["scope"] = json!({ "kinds": kinds, "from": from, "matching": matching, "page": page });
+    Ok(results)
+}

@@ -1,0 +1,123 @@
+//! Calls the public API as the signed-in user, with the same JSON as the REST API except that integers are numbers.
+
+use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
+
+use client::rpc::Rpc;
+use client::{Client, Credentials};
+use futures_util::future::BoxFuture;
+use model::base::ids::{AgencyId, RequestId, UserId};
+use model::command::signed::{Act, Signature, Statement};
+use prost::Message;
+use prost_reflect::{DescriptorError, DescriptorPool, DynamicMessage, MethodDescriptor, SerializeOptions};
+use serde_json::{Value, json};
+
+use super::{Cx, Error, Method, Session};
+use crate::server::Peer;
+
+const WRITTEN: SerializeOptions =
+    SerializeOptions::new().use_proto_field_name(true).skip_default_fields(false).stringify_64_bit_integers(false);
+
+/// The calls of the API, by gRPC path.
+pub struct Methods(pub BTreeMap<String, MethodDescriptor>);
+
+impl Methods {
+    pub fn new() -> Result<Self, DescriptorError> {
+        let mut all = BTreeMap::new();
+        for service in DescriptorPool::decode(proto::v1::DESCRIPTORS)?.services() {
+            all.extend(service.methods().map(|method| (format!("/{}/{}", service.full_name(), method.name()), method)));
+        }
+        Ok(Self(all))
+    }
+}
+
+impl Cx {
+    /// A typed client for the signed-in user. Use [`Self::call`] for anything that is signed.
+    pub fn client(&self) -> Result<Client, Error> {
+        self.client_of(&self.session()?)
+    }
+
+    fn client_of(&self, Session { user, agency, station, handle, method, .. }: &Session) -> Result<Client, Error> {
+        let settings = &self.portal.settings;
+        let base = match method {
+            Method::Sample => settings
+                .samples
+                .iter()
+                .map(|it| &it.client)
+                .find(|it| it.config().user == *user)
+                .ok_or(Error::SignIn)?,
+            Method::Password | Method::Provider(_) => &settings.client,
+        };
+        let purpose = match self.area() {
+            "lane" => "primary",
+            "secondary" => "secondary",
+            "search" | "records" | "print" | "cases" | "redress" | "timeline" | "crossings" => "investigation",
+            "batch" => "vetting",
+            "audit" => "audit",
+            _ => "administration",
+        };
+        let session = Some(handle.as_str()).filter(|handle| !handle.is_empty());
+        let Peer(from) =
+            self.head.extensions.get().ok_or_else(|| Error::internal("the client's address is unknown"))?;
+        Ok(base
+            .acting_for(Credentials::User { user, agency, port: station, purpose, session }, *from)?
+            .following_partners())
+    }
+
+    /// Makes a call. The first write takes the form's request id, so a form that is sent twice is applied once. If the call
+    /// needs a signature, the user is asked for it and the handler runs again; it must then build the same request.
+    pub fn call<M, R>(&self, rpc: Rpc<M, R>, request: Value) -> BoxFuture<'_, Result<Value, Error>> {
+        self.call_as(self.session(), rpc.path, request)
+    }
+
+    /// Lets the next write take the form's request id again, after a call that the node did not know.
+    pub fn reuse_request_id(&self) {
+        self.has_written.store(false, Ordering::Relaxed);
+    }
+
+    /// As [`Self::call`], for a user who is not signed in yet.
+    pub fn call_as(
+        &self,
+        session: Result<Session, Error>,
+        path: &'static str,
+        mut request: Value,
+    ) -> BoxFuture<'_, Result<Value, Error>> {
+        Box::pin(async move {
+            let client = self.client_of(&session?)?;
+            let method =
+                self.portal.methods.0.get(path).ok_or_else(|| Error::internal(format!("unknown call {path}")))?;
+            let id = method.input().get_field_by_name("request_id").map(|_| {
+                let of_form = self
+                    .form()
+                    .get("request_id")
+                    .parse()
+                    .ok()
+                    .filter(|_| !self.has_written.swap(true, Ordering::Relaxed));
+                let id: RequestId = of_form.unwrap_or_else(|| client.new_request_id());
+                request["request_id"] = json!(id);
+                id
+            });
+            let message = DynamicMessage::deserialize(method.input(), request);
+            let message = message.map_err(|error| Error::invalid("request", error.to_string()))?.encode_to_vec();
+            let signature = match id.zip(client::act_of(method.input().name(), &message)?) {
+                Some((id, act)) => self.signature(&client, id, &act)?,
+                None => None,
+            };
+            let answer = client.call_encoded(path, message.into(), id, signature).await?;
+            let answer = DynamicMessage::decode(method.output(), &*answer).map_err(Error::internal)?;
+            answer.serialize_with_options(serde_json::value::Serializer, &WRITTEN).map_err(Error::internal)
+        })
+    }
+
+    /// The browser signs; the portal has keys only for sample users.
+    fn signature(&self, client: &Client, request: RequestId, act: &Act) -> Result<Option<Signature>, Error> {
+        let (config, at) = (client.config(), self.now());
+        let (user, agency) = (&UserId::new(&config.user)?, &AgencyId::new(&config.agency)?);
+        let statement = Statement { cluster: Some(self.portal.settings.cluster), request, user, agency, act };
+        match (self.form().get("reviewed"), self.form().get("signature")) {
+            ("", _) => Err(Error::Sign { statement: statement.text(at), request, at }),
+            (_, "") => Ok(config.signing_key.as_ref().map(|key| Signature::new(key, &statement, at))),
+            (_, signature) => Ok(Some(signature.parse()?)),
+        }
+    }
+}

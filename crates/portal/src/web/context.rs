@@ -1,0 +1,163 @@
+//! [`Cx`]: one request for a page, and the ways to answer it.
+
+use std::collections::BTreeMap;
+use std::ops::Deref;
+use std::sync::atomic::AtomicBool;
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+
+use axum::http::StatusCode;
+use axum::http::request::Parts;
+use axum::response::{Html, IntoResponse, Redirect};
+use client::ClientError;
+use model::access::function::Function;
+use model::base::time::UnixMillis;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+use serde_json::{Value, json};
+
+use super::visitor::Visitor;
+use super::{Error, Form, Reply, Session};
+use crate::Portal;
+
+#[derive(Clone)]
+pub struct Cx(Arc<Request>);
+
+pub struct Request {
+    pub portal: Arc<Portal>,
+    pub head: Parts,
+    params: BTreeMap<String, String>,
+    form: OnceLock<Form>,
+    visitor: Mutex<Visitor>,
+    /// Whether a write has used the form's request id.
+    pub(super) has_written: AtomicBool,
+}
+
+impl Deref for Cx {
+    type Target = Request;
+
+    fn deref(&self) -> &Request {
+        &self.0
+    }
+}
+
+impl Cx {
+    pub(super) fn new(portal: Arc<Portal>, head: Parts, params: BTreeMap<String, String>, visitor: Visitor) -> Self {
+        Self(Arc::new(Request {
+            portal,
+            head,
+            params,
+            form: OnceLock::new(),
+            visitor: visitor.into(),
+            has_written: false.into(),
+        }))
+    }
+
+    pub(super) fn set_form(&self, form: Form) {
+        self.form.get_or_init(|| form);
+    }
+
+    pub fn form(&self) -> &Form {
+        self.form.get_or_init(Form::default)
+    }
+
+    /// A `{name}` of the route's path.
+    pub fn param(&self, name: &str) -> &str {
+        self.params.get(name).map_or("", String::as_str)
+    }
+
+    pub fn header(&self, name: &str) -> &str {
+        self.head.headers.get(name).and_then(|value| value.to_str().ok()).unwrap_or_default()
+    }
+
+    /// The request's path and query.
+    pub fn url(&self) -> &str {
+        self.head.uri.path_and_query().map_or("/", |it| it.as_str())
+    }
+
+    /// The first segment of the path.
+    pub fn area(&self) -> &str {
+        self.head.uri.path().split('/').nth(1).unwrap_or_default()
+    }
+
+    pub fn now(&self) -> UnixMillis {
+        self.portal.settings.clock.now()
+    }
+
+    /// Changes to it are sent back in the cookie.
+    pub fn visitor(&self) -> MutexGuard<'_, Visitor> {
+        self.visitor.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub fn session(&self) -> Result<Session, Error> {
+        self.visitor().session.clone().ok_or(Error::SignIn)
+    }
+
+    /// Whether the user has a function. Check it before an optional call: denials count towards a suspension.
+    pub fn may(&self, function: Function) -> bool {
+        self.visitor().session.iter().flat_map(|session| &session.functions).any(|code| code == function.code())
+    }
+
+    /// Encrypts a value for a URL or a hidden field, so that URLs hold no names. Only this user can send it back.
+    pub fn seal(&self, purpose: &str, value: &impl Serialize) -> Result<String, Error> {
+        self.portal.sealer.seal(&format!("{purpose} {}", self.session()?.user), value)
+    }
+
+    pub fn unseal<T: DeserializeOwned>(&self, purpose: &str, text: &str) -> Result<T, Error> {
+        let value = self.portal.sealer.open(&format!("{purpose} {}", self.session()?.user), text);
+        value.ok_or_else(|| {
+            Error::Http(StatusCode::BAD_REQUEST, "This link is damaged, or belongs to another user.".into())
+        })
+    }
+
+    /// Renders a template. The fields of `values` replace the shared ones, such as `form`.
+    pub fn page(&self, template: &str, values: Value) -> Reply {
+        let mut lists = BTreeMap::<&str, Vec<&str>>::new();
+        self.form().fields.iter().for_each(|(name, value)| lists.entry(name).or_default().push(value));
+        let form: BTreeMap<_, _> = lists.iter().map(|(name, values)| (name, values.first())).collect();
+        let user = self.session().ok().map(|Session { user, agency, station, method, functions, locked, .. }| {
+            json!({ "name": user, "agency": agency, "station": station, "method": method, "functions": functions, "locked": locked })
+        });
+        let (csrf, flash) = {
+            let mut visitor = self.visitor();
+            (visitor.csrf.clone(), visitor.flash.take())
+        };
+        let settings = &self.portal.settings;
+        let mut all = json!({
+            "me": user, "csrf": csrf, "flash": flash, "form": form, "form_lists": lists,
+            "path": self.head.uri.path(), "url": self.url(), "area": self.area(), "now": self.now().rfc3339_seconds(),
+            "request_id": settings.client.new_request_id(), "idle_seconds": settings.idle_lock.as_secs(),
+            "back": if self.head.method.is_safe() { self.url() } else { "/" },
+            "playground": !settings.samples.is_empty(),
+        });
+        if let (Value::Object(all), Value::Object(values)) = (&mut all, values) {
+            all.extend(values);
+        }
+        Ok(Html(self.portal.templates.render(template, &all)?).into_response())
+    }
+
+    /// Renders a form again, with the user's input and the error.
+    pub fn page_with_error(&self, template: &str, mut values: Value, error: Error) -> Reply {
+        if error.interrupts() {
+            return Err(error);
+        }
+        values["error"] = error.view();
+        // With the same id, sending the form again cannot apply it twice.
+        if let Error::Api(ClientError { outcome_unknown: true, request_id: Some(id), .. }) = &error {
+            values["request_id"] = json!(id);
+        }
+        Ok((error.status(), self.page(template, values)?).into_response())
+    }
+
+    pub fn redirect(&self, to: &str) -> Reply {
+        Ok(Redirect::to(crate::sign_in::local(to)).into_response())
+    }
+
+    /// Redirects after a change, with a short confirmation.
+    pub fn done(&self, to: &str, message: impl AsRef<str>) -> Reply {
+        let message = message.as_ref();
+        // A cookie holds 4 kB.
+        let end = message.char_indices().map(|(at, _)| at).find(|at| *at > 800);
+        self.visitor().flash = Some(end.map_or_else(|| message.into(), |end| format!("{}…", &message[..end])));
+        self.redirect(to)
+    }
+}

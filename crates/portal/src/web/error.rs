@@ -1,0 +1,103 @@
+//! Why a handler does not return its page.
+
+use axum::http::StatusCode;
+use axum::response::Response;
+use client::{ClientError, ConfigError, ErrorKind};
+use model::base::error::Invalid;
+use model::base::ids::RequestId;
+use model::base::time::UnixMillis;
+use serde_json::{Value, json};
+
+/// The result of a handler.
+pub type Reply = Result<Response, Error>;
+
+#[derive(Debug, thiserror::Error)]
+pub enum Error {
+    #[error("{}", .0.text)]
+    Api(ClientError),
+    /// A refusal by the portal itself.
+    #[error("{1}")]
+    Http(StatusCode, String),
+    #[error("sign in first")]
+    SignIn,
+    #[error("the session is locked")]
+    Locked,
+    #[error("confirm your identity first")]
+    StepUp,
+    /// The user must read and sign a statement, after which the same form is posted again.
+    #[error("sign the statement first")]
+    Sign { statement: String, request: RequestId, at: UnixMillis },
+}
+
+impl From<ClientError> for Error {
+    fn from(error: ClientError) -> Self {
+        match error.code.as_str() {
+            "session-needed" => Self::SignIn,
+            "session-locked" => Self::Locked,
+            "step-up-needed" => Self::StepUp,
+            _ => Self::Api(error),
+        }
+    }
+}
+
+impl From<Invalid> for Error {
+    fn from(error: Invalid) -> Self {
+        Self::Api(error.into())
+    }
+}
+
+impl From<ConfigError> for Error {
+    fn from(error: ConfigError) -> Self {
+        match error {
+            ConfigError::Invalid(invalid) => invalid.into(),
+            other => Self::internal(other),
+        }
+    }
+}
+
+impl Error {
+    /// Bad input in a form field.
+    pub fn invalid(field: &str, reason: impl Into<String>) -> Self {
+        Invalid::new(field, reason.into()).into()
+    }
+
+    /// A fault of the portal.
+    pub fn internal(reason: impl ToString) -> Self {
+        Self::Http(StatusCode::INTERNAL_SERVER_ERROR, reason.to_string())
+    }
+
+    pub fn not_found() -> Self {
+        Self::Http(StatusCode::NOT_FOUND, "There is no such page.".into())
+    }
+
+    /// Whether it leads to a page of its own, so that a handler must pass it on.
+    pub fn interrupts(&self) -> bool {
+        !matches!(self, Self::Api(_) | Self::Http(..))
+    }
+
+    pub fn status(&self) -> StatusCode {
+        match self {
+            Self::Api(error) => match error.kind {
+                ErrorKind::Invalid => StatusCode::UNPROCESSABLE_ENTITY,
+                ErrorKind::NotFound => StatusCode::NOT_FOUND,
+                ErrorKind::Refused if error.code == "stale-version" => StatusCode::CONFLICT,
+                ErrorKind::Refused => StatusCode::FORBIDDEN,
+                ErrorKind::Unavailable => StatusCode::SERVICE_UNAVAILABLE,
+                ErrorKind::Internal => StatusCode::BAD_GATEWAY,
+            },
+            Self::Http(status, _) => *status,
+            Self::SignIn | Self::Locked | Self::StepUp => StatusCode::UNAUTHORIZED,
+            Self::Sign { .. } => StatusCode::OK,
+        }
+    }
+
+    /// The error as templates see it. `text` does not repeat the field.
+    pub fn view(&self) -> Value {
+        let (status, text) = (self.status().as_u16(), self.to_string());
+        let Self::Api(ClientError { field, code, outcome_unknown, .. }) = self else {
+            return json!({ "status": status, "text": text });
+        };
+        let text = field.as_ref().and_then(|field| text.strip_prefix(&format!("{field}: "))).unwrap_or(&text);
+        json!({ "status": status, "text": text, "field": field, "code": code, "outcome_unknown": outcome_unknown })
+    }
+}

@@ -1,0 +1,22 @@
+//! Retention requests as orders. Clients sign, and nodes carry out, the same reading.
+
+use model::base::error::Invalid;
+use model::command::retention::order::Order;
+use model::records::retention::{PurgeScope, Rule};
+
+use crate::v1;
+
+/// The order to change a term.
+pub fn term_order(it: &v1::SetTermRequest) -> Result<Order, Invalid> {
+    Ok(Order::SetTerm((it.expected_version, Rule::read(&it.class, &it.owner, it.years, it.days)?)))
+}
+
+/// The order to purge.
+pub fn purge_order(it: &v1::StartPurgeRequest) -> Result<Order, Invalid> {
+    Ok(Order::StartPurge((it.schedule_version, PurgeScope::read(&it.on, &it.classes)?)))
+}
+
+/// The order to destroy a key, or to keep it after all.
+pub fn key_order(it: &v1::DestroyKeyRequest) -> Order {
+    if it.withdraw { Order::KeepKey(it.key) } else { Order::DestroyKey(it.key) }
+}

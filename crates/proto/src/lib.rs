@@ -1,0 +1,83 @@
+//! The public API (`v1`), the peer protocol (`peer`) and how both are carried (`transport`). Generated code and
+//! conversions; no rules.
+
+pub mod convert;
+pub mod entities;
+pub mod federation;
+pub mod rpc;
+mod secret;
+pub mod transport;
+
+/// Every call and field of the public API and between nodes, one a line: what must stay as it is (`formats/README.md`).
+pub const PROTOCOL: &str = include_str!(concat!(env!("OUT_DIR"), "/protocol.txt"));
+
+/// The public API: messages and clients. Its server is generated in `node/`.
+#[allow(clippy::all, clippy::unwrap_used, missing_docs)]
+pub mod v1 {
+    tonic::include_proto!("portcullis.v1");
+    /// Descriptors of the public API, for reflection.
+    pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/portcullis.bin"));
+}
+
+/// The answer to a call of the public API.
+pub trait Answer {
+    /// What was called, as `Service.Method`, and where the evidence is. None of answers that hold no record data, and of changes, whose
+    /// event follows them.
+    fn evidence(&self) -> Option<(&'static str, &v1::AuditRef)>;
+}
+
+include!(concat!(env!("OUT_DIR"), "/answers.rs"));
+
+/// What nodes of one cluster say to each other.
+#[allow(clippy::all, clippy::unwrap_used, missing_docs)]
+pub mod peer {
+    tonic::include_proto!("portcullis.peer.v1");
+}
+
+/// What the plugin of a key service speaks.
+#[allow(clippy::all, clippy::unwrap_used, missing_docs)]
+pub mod key_service {
+    tonic::include_proto!("v2");
+}
+
+/// Names of request and error metadata.
+pub mod metadata {
+    /// Who asks.
+    pub const USER: &str = "portcullis-user";
+    /// For which agency.
+    pub const AGENCY: &str = "portcullis-agency";
+    /// From which port or station.
+    pub const PORT: &str = "portcullis-port";
+    /// Why, as a code.
+    pub const PURPOSE: &str = "portcullis-purpose";
+    /// The handle of a session, 64 hexadecimal digits.
+    pub const SESSION: &str = "portcullis-session";
+    /// An API key, which a portal sends instead of user, agency and session.
+    pub const API_KEY: &str = "portcullis-api-key";
+    /// The IP address of the browser or program that a portal acts for.
+    pub const CLIENT: &str = "portcullis-client";
+    /// The caller's signature under a statement of what he asks for, where it gives rights (`model::command::signed`).
+    pub const SIGNATURE: &str = "portcullis-signature";
+    /// Present on an import stream that omits the batches acknowledged on an earlier one.
+    pub const RESUME: &str = "portcullis-resume";
+    /// Stable code of an error.
+    pub const CODE: &str = "portcullis-code";
+    /// The field at fault.
+    pub const FIELD: &str = "portcullis-field";
+    /// `unknown` where a write may or may not have taken place.
+    pub const OUTCOME: &str = "portcullis-outcome";
+    /// [`CONNECTED`] where whoever asks has an island's answer already, and wants no other.
+    pub const MODE: &str = "portcullis-mode";
+    /// The mode of an answer whose event a quorum holds.
+    pub const CONNECTED: &str = "connected";
+    /// The mode of an answer whose event stands in the spools of a node.
+    pub const ISLAND: &str = "island";
+    /// `batch` where whoever asks can wait: the request comes after all others.
+    pub const PRIORITY: &str = "portcullis-priority";
+    pub const BATCH: &str = "batch";
+    /// [`FOLLOW`] if the caller wants the local result at once, and gets partners' answers with `Federation.Follow`.
+    pub const PARTNERS: &str = "portcullis-partners";
+    pub const FOLLOW: &str = "follow";
+    /// Milliseconds after which a refused request is worth repeating.
+    pub const RETRY_MS: &str = "portcullis-retry-ms";
+}

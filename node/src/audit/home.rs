@@ -1,4 +1,5 @@
-//! Which audit group takes a node's events: one that it holds or its region's, and another while that one is lost (decision 64).
+//! Chooses the audit group for a node's events: a local or regional one, or another while that is unreachable (decision
+//! 64).
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
@@ -21,21 +22,21 @@ use super::AuditError;
 use crate::audit::island::ALONE;
 use crate::runtime::cached::Cached;
 
-/// How long an entry of events may take; the answers wait no longer.
+/// The deadline for committing a batch of events, and so for the answers that wait on it.
 const DEADLINE: Duration = Duration::from_secs(8);
-/// Between two looks at a group that has not answered yet.
+/// The polling interval for a group that has not answered yet.
 const LOOK: Duration = Duration::from_millis(50);
 
-/// Whether a quorum of a group was heard so lately that a node is no island for it.
+/// Whether a group's quorum was heard recently enough that the node is not an island.
 pub fn is_in_reach(group: &Group) -> bool {
     group.silence().is_some_and(|age| age < ALONE)
 }
 
-/// A node's way into the audit groups.
+/// Routes a node's events to the audit groups.
 pub(super) struct Home {
     pub groups: Groups,
     pub region: String,
-    /// Events that another group took than the node's own.
+    /// Events written to a group other than the preferred one.
     pub diverted: IntCounter,
     /// The audit groups, by this node's preference, and how many of the first take turns.
     pub order: Cached<(Vec<GroupId>, usize)>,
@@ -48,8 +49,8 @@ fn unavailable(error: GroupError) -> AuditError {
 }
 
 impl Home {
-    /// Appends events, and says where. An attempt that was repeated or given up may write an event twice, under the same id and also in
-    /// two logs; it is never lost.
+    /// Appends events and returns their group and hashes. A retried or abandoned attempt may write an event twice under
+    /// the same id, even in two logs, but never loses it.
     pub async fn append(&self, events: Vec<EventDraft>) -> Result<(GroupId, Vec<Hash>), AuditError> {
         let (envelope, end) =
             (of_the_cluster(Command::AppendEvents(AppendEvents { events })), Instant::now() + DEADLINE);
@@ -62,7 +63,7 @@ impl Home {
         loop {
             let group = left.remove(left.iter().position(|group| is_in_reach(group)).unwrap_or(0));
             let another = || Instant::now() < end && left.iter().any(|other| is_in_reach(other));
-            // One that is heard is waited for however slow it is: under overload a second attempt would be twice the load.
+            // Wait for a reachable group however slow it is: under overload a retry would double the load.
             let is_lost = async {
                 while is_in_reach(group) || !another() {
                     tokio::time::sleep(LOOK).await;
@@ -83,7 +84,7 @@ impl Home {
         }
     }
 
-    /// Without one that is just being started here.
+    /// Omits a group that is still starting on this node.
     fn preferred(&self) -> Result<Vec<&Group>, GroupError> {
         let (directory, me) = (self.groups.get(GroupId::Directory)?, self.groups.router().me());
         let layout = self.groups.layout()?;

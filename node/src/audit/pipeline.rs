@@ -33,10 +33,10 @@ use crate::runtime::steps::{Step, Steps};
 
 /// The longest wait of a busy node for company.
 const LINGER_MAX: Duration = Duration::from_millis(15);
-/// An entry that takes longer holds up no other one: it may hang at a leader that is gone.
+/// After this long an entry no longer blocks the next one: it may be stuck at a lost leader.
 const ALONE_MAX: Duration = Duration::from_millis(500);
 
-/// Where an event stands: its leaf's hash, or its place in the chain of an island; opaque and of fixed length.
+/// Identifies a stored event by its leaf hash or its position in an island's chain. Opaque and of fixed length.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Receipt(pub Hash);
 
@@ -46,12 +46,12 @@ impl std::fmt::Display for Receipt {
     }
 }
 
-/// That an event is durable.
+/// Proof that an event is durable.
 #[derive(Debug, Clone, Copy)]
 pub(crate) struct Kept {
     pub receipt: Receipt,
     pub by: ReleasedBy,
-    /// Whose log has it, or is handed it by the spools.
+    /// The group whose log has it, or will get it from the spools.
     pub group: GroupId,
 }
 
@@ -61,13 +61,13 @@ impl Kept {
     }
 }
 
-/// What is to make an event durable.
+/// Where an event is made durable.
 #[derive(Clone, Copy)]
 pub(crate) enum Keeping<'a> {
     Quorum,
     Spools(&'a Island),
-    /// The quorum; and the spools as well where it takes longer than this and the port's island may open. So the questions that are
-    /// under way when a line is cut are answered, and those over a line that carries one way alone.
+    /// The quorum, and also the spools if it takes longer than this and the port's island may open. This covers queries
+    /// in flight when a link fails, and links that work in one direction only.
     Either(&'a Island, &'a PortId, Duration),
 }
 
@@ -81,7 +81,6 @@ pub struct AuditMetrics {
 }
 
 impl AuditMetrics {
-    /// Registers the metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let options = HistogramOpts::new(
             "portcullis_audit_release_seconds",
@@ -107,12 +106,12 @@ impl AuditMetrics {
 struct Waiting {
     draft: EventDraft,
     bytes: usize,
-    /// How long it may wait for company.
+    /// Its maximum batching delay.
     patience: Duration,
     done: oneshot::Sender<Result<Kept, AuditError>>,
 }
 
-/// The way of every event and answer.
+/// Makes audit events durable and releases their answers.
 #[derive(Clone)]
 pub struct Pipeline {
     queue: mpsc::Sender<Waiting>,
@@ -123,7 +122,7 @@ pub struct Pipeline {
 }
 
 impl Pipeline {
-    /// Starts the worker of a node that stands in a region. It ends when the last pipeline is dropped.
+    /// Starts the worker. It ends when the last pipeline is dropped.
     pub fn start(
         (groups, region): (Groups, String),
         keys: Keys,
@@ -142,7 +141,7 @@ impl Pipeline {
         Self { queue, keys, entropy, steps, metrics }
     }
 
-    /// Seals a payload into an event.
+    /// Encrypts a payload into an event.
     pub fn draft(&self, header: EventHeader, payload: &EventPayload) -> Result<EventDraft, AuditError> {
         let sealed = self.keys.seal_event(header.id, &payload.to_cbor());
         let ring = self.keys.ring();
@@ -160,7 +159,7 @@ impl Pipeline {
         Ok(self.by_quorum(self.draft(header, payload)?).await?.receipt)
     }
 
-    /// Makes an event durable, and says by what.
+    /// Makes an event durable, and returns where it is stored.
     pub(crate) async fn keep(
         &self,
         keeping: Keeping<'_>,
@@ -174,7 +173,7 @@ impl Pipeline {
                 island.record(self.draft(header, payload)?).await.map(Kept::spooled)
             }
             Keeping::Either(island, port, patience) => {
-                // The very same event both ways: should it come to stand in two leaves, it is one.
+                // Use the same event on both paths, so that two leaves are recognised as one event.
                 let draft = self.draft(header, payload)?;
                 let mut by_quorum = std::pin::pin!(self.by_quorum(draft.clone()));
                 match tokio::time::timeout(patience, &mut by_quorum).await {
@@ -211,7 +210,7 @@ impl Pipeline {
         let nonce = self.entropy.sixteen();
         let body = answer.body.encode_to_vec();
         let digest = digest_of(nonce, &body);
-        // How long an answer about misuse is would tell every reader of the log that there is some.
+        // The size of an answer about misuse would reveal to every reader of the log that there is some.
         if let Some(circumstances) = &mut answer.header.circumstances
             && answer.header.kind != EventKind::FindingsRead.number()
         {
@@ -230,28 +229,28 @@ impl Pipeline {
     }
 }
 
-/// What an event says of an answer's bytes.
+/// The digest of an answer that its event records.
 pub fn digest_of(nonce: [u8; 16], body: &[u8]) -> Hash {
     Sha256::new().chain_update(nonce).chain_update(body).finalize().into()
 }
 
-/// How long the event of an answer that took so long may wait for company: nothing that its asker would notice.
+/// The batching delay for an answer that took this long: too small for the caller to notice.
 fn patience(micros: u64) -> Duration {
     let tenth = Duration::from_micros(micros / 10);
-    // Timers tick in milliseconds: less than this is no wait, and would be one.
+    // Timers tick in milliseconds, so a shorter delay would be rounded up.
     if tenth < Duration::from_millis(AUDIT_LINGER_MS) { Duration::ZERO } else { tenth.min(LINGER_MAX) }
 }
 
-/// Waits for the entry before, or for as long as it may hold up others; whether it was still under way.
+/// Waits for the previous entry, up to its time limit. Returns whether it was still in flight.
 async fn after(entry: Option<JoinHandle<()>>) -> bool {
     let Some(entry) = entry.filter(|entry| !entry.is_finished()) else { return false };
-    // What became of it, those who wait for it are told.
+    // Its own waiters get its result.
     drop(tokio::time::timeout(ALONE_MAX, entry).await);
     true
 }
 
-/// The next one that comes until then. Who waits for none takes those that are there: the shortest timer would be a
-/// wait.
+/// The next item that arrives by `until`. With no time left it takes only what is queued, since even the shortest timer
+/// would add delay.
 async fn next<T>(waiting: &mut mpsc::Receiver<T>, until: Instant) -> Option<T> {
     if until <= Instant::now() {
         return waiting.try_recv().ok();
@@ -260,7 +259,7 @@ async fn next<T>(waiting: &mut mpsc::Receiver<T>, until: Instant) -> Option<T> {
 }
 
 async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, metrics: AuditMetrics) {
-    // One entry of a node is under way at a time: what comes meanwhile goes together.
+    // One entry is in flight at a time; events that arrive meanwhile form the next batch.
     let mut under_way: Option<JoinHandle<()>> = None;
     let mut held: Option<Waiting> = None;
     loop {
@@ -305,7 +304,7 @@ async fn worker(home: Arc<Home>, mut waiting: mpsc::Receiver<Waiting>, metrics: 
                     Err(error) => Err(error.clone()),
                 };
                 metrics.events.inc_by(u64::from(receipt.is_ok()));
-                // Whoever asked may have gone; the event stands.
+                // The caller may be gone; the event is kept anyway.
                 drop(done.send(receipt));
             }
         }));

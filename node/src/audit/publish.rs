@@ -1,8 +1,10 @@
-//! Publishes the audit log while this node leads its group: compares the replicas' roots, signs the one that they have in common, and
-//! has witnesses cosign it (SECURITY.md 3.4). Nothing is published that a witness has gainsaid: before the first signature after a start
-//! the witnesses are asked for the size that they saw last, a smaller log is not signed, and the checkpoint is shown to them alone until
-//! as many as the policy asks for have cosigned it (T14). The same holds for the first checkpoint of a year, and nothing of a year is signed
-//! before they have cosigned the final checkpoint of the one before.
+//! Publishes the audit log while this node leads its group: compares the replicas' roots, signs the common one, and has
+//! witnesses cosign it.
+//!
+//! Nothing that a witness contradicts is published. After a start, the witnesses are first asked for the last size they
+//! saw, and a smaller log is not signed. The first checkpoint is shown only to them until as many as the policy
+//! requires have cosigned it. The same holds for each year's first checkpoint, and nothing of a year is signed until
+//! they have cosigned the previous year's final checkpoint.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,12 +31,11 @@ use super::archive::ArchiveMetrics;
 use super::witness::{Answer, Place, WitnessError};
 use crate::runtime::env::Network;
 
-/// Between two checkpoints of a log that grows.
+/// The interval between checkpoints of a growing log.
 const EVERY: Duration = Duration::from_secs(1);
 /// How long a checkpoint may take to be committed.
 const DEADLINE: Duration = Duration::from_secs(5);
 
-/// What is published, and why not.
 #[derive(Clone)]
 pub struct PublishMetrics {
     pub(crate) archive: ArchiveMetrics,
@@ -46,7 +47,7 @@ pub struct PublishMetrics {
     away: IntGaugeVec,
 }
 
-/// Those of one group.
+/// The metrics of one group.
 struct GroupMetrics {
     group: String,
     published: IntGauge,
@@ -58,7 +59,6 @@ struct GroupMetrics {
 }
 
 impl PublishMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = |name: &str, help: &str, labels: &[&str]| {
             let gauge = IntGaugeVec::new(Opts::new(name, help), labels)?;
@@ -112,12 +112,12 @@ pub struct Witnesses {
     /// Says how many of them must have cosigned before the first checkpoint after a start is published.
     trust: Trust,
     asked: Vec<(Witness, Place)>,
-    /// How often they are asked.
+    /// How often they are contacted.
     pub every: Duration,
 }
 
 impl Witnesses {
-    /// Those of a policy, each with where it is asked.
+    /// The witnesses of a policy, with their endpoints.
     pub fn new(trust: &Trust, every: Duration) -> Result<Self, String> {
         let place = |witness: &Witness| {
             let url = witness.url.as_ref().ok_or_else(|| format!("witness {} has no URL", witness.name))?;
@@ -168,12 +168,12 @@ impl Unpublished {
     }
 }
 
-/// What came of asking all witnesses.
+/// The result of contacting all witnesses.
 struct Asked {
-    /// With the cosignatures of those who gave one.
+    /// The note with the cosignatures received.
     note: Note,
     away: Vec<String>,
-    /// One who does not believe it.
+    /// A witness's objection, if any.
     against: Option<Unpublished>,
 }
 
@@ -184,7 +184,7 @@ struct Watching {
     seen: u64,
 }
 
-/// How the log stands, and which year of it is published.
+/// The state of the log, and the year being published.
 struct Stand {
     published: Published,
     shards: Shards,
@@ -192,7 +192,7 @@ struct Stand {
 }
 
 impl Stand {
-    /// Events of that year, of so many of the log.
+    /// How many of the log's first `size` events belong to that year.
     fn of_year(&self, size: u64) -> u64 {
         size.saturating_sub(self.shard.first)
     }
@@ -216,7 +216,8 @@ pub struct Publisher {
     /// The year that is published, and the one whose end enough witnesses have cosigned since this node started.
     year: Option<u16>,
     ended: Option<u16>,
-    /// Whether enough witnesses have cosigned of that year since this node started; without witnesses nobody is asked.
+    /// Whether enough witnesses have cosigned a checkpoint of that year since this node started. Without witnesses none
+    /// is needed.
     cleared: bool,
     asked: Option<Instant>,
 }
@@ -263,7 +264,7 @@ impl Publisher {
             self.metrics.holds_up(reason);
             if let Err(error) = round {
                 self.metrics.failed.with_label_values(&[error.reason()]).inc();
-                // Said once, and counted each time.
+                // Log once, but count every time.
                 if said != reason {
                     tracing::error!(group = %self.group.id(), %error, reason = error.reason(), "no checkpoint of the audit log is published");
                 }
@@ -275,7 +276,7 @@ impl Publisher {
     async fn round(&mut self) -> Result<(), Unpublished> {
         let mut stand = self.stand()?;
         if !self.cleared {
-            // The log as it is committed, and not as far as this replica happens to be.
+            // Read the committed log, not this replica's possibly stale view.
             self.group.linearize(DEADLINE).await?;
             stand = self.stand()?;
         }
@@ -296,10 +297,10 @@ impl Publisher {
         Ok(())
     }
 
-    /// Has the final checkpoint of a year cosigned: the next one waits for it, so that no year is signed that follows another end than the
-    /// witnesses saw. Cosignatures of before a start are not enough, since the log may have been turned back to them.
+    /// Has a year's final checkpoint cosigned. The next year waits for this, so that it follows the end that the
+    /// witnesses saw. Cosignatures from before a restart do not count, since the log may have been rolled back to them.
     async fn end_year(&mut self, stand: &Stand, size: u64) -> Result<(), Unpublished> {
-        // The replicas are compared all the while.
+        // Keep comparing the replicas meanwhile.
         let (_, entry) = self.compare(stand.shards.size()).await?;
         self.propose(entry).await?;
         self.ask_what_they_saw(stand, size).await?;
@@ -311,7 +312,7 @@ impl Publisher {
         Ok(())
     }
 
-    /// Reads how the log stands, and turns to the next year once the one before has ended.
+    /// Reads the log's state, and moves to the next year once the previous one has ended.
     fn stand(&mut self) -> Result<Stand, GroupError> {
         let (published, shards) = self.group.read(|state| Ok((state.published()?, state.shards()?)))?;
         let latest = published.latest.as_ref().map_or(0, |latest| latest.size);
@@ -371,7 +372,7 @@ impl Publisher {
     }
 
     async fn propose(&self, publish: Publish) -> Result<(), GroupError> {
-        // Here alone: whoever else leads now compares and signs for himself.
+        // Do not forward: a new leader compares and signs for itself.
         let proposed = self.group.propose_here(of_the_cluster(Command::Publish(publish)));
         let late = GroupError::Unavailable {
             group: self.group.id(),
@@ -380,8 +381,8 @@ impl Publisher {
         tokio::time::timeout(DEADLINE, proposed).await.unwrap_or(Err(late)).map(drop)
     }
 
-    /// Learns what the witnesses saw last of a year. They are shown a checkpoint that was signed before, or that of the empty log, which
-    /// every log grows out of: nothing new is signed to ask.
+    /// Learns the last size that each witness saw of a year. It sends an already signed checkpoint, or that of the
+    /// empty log, so nothing new is signed.
     async fn ask_what_they_saw(&mut self, stand: &Stand, size: u64) -> Result<(), Unpublished> {
         let size = stand.of_year(size);
         let latest = stand.latest();
@@ -417,7 +418,7 @@ impl Publisher {
         if heard == 0 { Err(Unpublished::Unwitnessed(away.join("; "))) } else { Ok(()) }
     }
 
-    /// The note with the cosignatures of those who answer: as many as the policy asks for, at least one, and nobody against it.
+    /// The cosigned note. It needs as many witnesses as the policy requires, at least one, and no objection.
     async fn cosigned(&mut self, note: Note, stand: &Stand, size: u64) -> Result<Note, Unpublished> {
         let Asked { note, away, against } = self.ask_all(note, stand, size).await?;
         if let Some(against) = against {
@@ -430,14 +431,15 @@ impl Publisher {
         Ok(note)
     }
 
-    /// Asks every witness, all at once: who does not answer is passed over, and who has seen another log is told of.
+    /// Contacts all witnesses concurrently. Skips those that do not answer, and reports one that has seen a different
+    /// log.
     async fn ask_all(&mut self, note: Note, stand: &Stand, size: u64) -> Result<Asked, Unpublished> {
         let (shard, size) = (stand.shard, stand.of_year(size));
         let plain = Note { text: note.text.clone(), signatures: note.signatures[..1].to_vec() };
         let (group, network) = (&self.group, &*self.network);
         let answers = join_all(self.watching.iter().map(async |watching| {
             let mut seen = watching.seen;
-            // Twice: what it saw last may be another size than is known here.
+            // Try twice, because the witness's last size may differ from the one known here.
             for _ in 0..2 {
                 if seen > size {
                     break;
@@ -450,7 +452,7 @@ impl Publisher {
                     Err(error) => return Ok((seen, Err(error))),
                 }
             }
-            // Next time it is asked anew what it saw: it may have been wrong about it.
+            // Ask for its size again next time: it may have been wrong.
             let reason = format!("it says that it has seen {seen} leaves of {size}");
             Ok::<_, GroupError>((0, Err(WitnessError::Nonsense(reason))))
         }));

@@ -1,4 +1,4 @@
-//! The two states of an answer. `Released` has no public constructor: this folder alone makes it.
+//! Answers before and after their audit event is durable. Only this module's parent can construct a `Released`.
 
 use model::audit::disclosure::Disclosure;
 use model::audit::event::{ChangeKind, EventHeader, EventPayload, ReleasedBy};
@@ -59,17 +59,17 @@ pub struct Unreleased<T> {
 }
 
 impl<T: Answer> Unreleased<T> {
-    /// An answer with what its event says of it.
+    /// Pairs an answer with its audit event.
     pub fn new(body: T, as_of: Option<v1::AsOf>, header: EventHeader, payload: EventPayload) -> Self {
         Self { body, as_of, header, payload }
     }
 
-    /// What its event says of it, so that the disclosures that it is can be accounted for.
+    /// The audit event, for disclosure accounting.
     pub fn told(&self) -> (&EventHeader, &EventPayload) {
         (&self.header, &self.payload)
     }
 
-    /// The same answer, whose event is these entries of the accounting as well (R25).
+    /// Adds disclosure accounting entries to the answer's event (R25).
     pub fn accounted(mut self, disclosure: Option<Disclosure>) -> Self {
         self.payload.disclosure = disclosure;
         self
@@ -143,8 +143,8 @@ impl<T> Released<T> {
 }
 
 impl Released<v1::ChangeResponse> {
-    /// The answer to a change: its event stands in the outbox of the committed entry that made it. The warnings are about
-    /// what the caller sent and what became of it, and hold no value of any record.
+    /// The answer to a change, whose event is in the outbox of the committed entry. The warnings concern only the
+    /// caller's input and its outcome, and hold no record data.
     pub(crate) fn by_outbox(changed: &Changed, warnings: Vec<v1::Warning>) -> Self {
         Self(v1::ChangeResponse {
             id: changed.id.to_string(),
@@ -154,7 +154,7 @@ impl Released<v1::ChangeResponse> {
         })
     }
 
-    /// That a session has ended on an island: its event stands in the spools.
+    /// An island log-off, whose event is in the spools.
     pub(crate) fn logged_off_alone(_: &Receipt) -> Self {
         Self(v1::ChangeResponse { change: ChangeKind::Removed.to_string(), ..Default::default() })
     }
@@ -168,33 +168,33 @@ impl Released<v1::PartnerTasks> {
 }
 
 impl Released<v1::LogOnResponse> {
-    /// A session that has begun: its event stands in the outbox of the committed entry that began it.
+    /// A log-on, whose event is in the outbox of the committed entry.
     pub(crate) fn session(_: &Changed, body: v1::LogOnResponse) -> Self {
         Self(body)
     }
 
-    /// One that has begun on an island: its event stands in the spools.
+    /// An island log-on, whose event is in the spools.
     pub(crate) fn session_alone(_: &Receipt, body: v1::LogOnResponse) -> Self {
         Self(v1::LogOnResponse { island: true, ..body })
     }
 }
 
 impl Released<v1::SetPasswordResponse> {
-    /// A password that was set: its event stands in the outbox of the committed entry that set it.
+    /// A password change, whose event is in the outbox of the committed entry.
     pub(crate) fn password(_: &Changed, body: v1::SetPasswordResponse) -> Self {
         Self(body)
     }
 }
 
 impl Released<v1::DisclosedRecord> {
-    /// A record that was disclosed by a case: event and entry stand in the outbox of the committed entry that used the case.
+    /// A record disclosed under a case. Its event and accounting entry are in the outbox of the committed entry.
     pub(crate) fn disclosed(_: &Changed, body: v1::DisclosedRecord) -> Self {
         Self(body)
     }
 }
 
 impl Released<v1::DisposeResponse> {
-    /// The crossings of an encounter: their event stands in the outbox of the committed entry that recorded them.
+    /// The crossings of an encounter, whose event is in the outbox of the committed entry.
     pub(crate) fn crossings(_: &Changed, body: v1::DisposeResponse) -> Self {
         Self(body)
     }

@@ -1,5 +1,5 @@
-//! That a node started is an event (SECURITY.md 3.3): whoever reads the log sees since when it runs, by which settings,
-//! and which keys of data it has unwrapped. The start waits for none of it.
+//! Audits a node's start, with its settings and the data encryption keys that it unwrapped. Startup does not wait for
+//! it.
 
 use std::time::Duration;
 
@@ -13,14 +13,14 @@ use crate::audit::Pipeline;
 use crate::keys::Keys;
 use crate::runtime::error::ApiError;
 
-/// Between two attempts, while the audit log takes nothing.
+/// The pause between retries while the audit log is unavailable.
 const PAUSE: Duration = Duration::from_secs(1);
 
 /// A start that is to be recorded.
 pub struct Started {
     pub pipeline: Pipeline,
     pub keys: Keys,
-    /// On whose behalf: this node.
+    /// This node.
     pub caller: Caller,
     /// The event's own id, which carries the time of the start.
     pub id: RequestId,
@@ -57,7 +57,7 @@ impl Started {
     }
 }
 
-/// Numbers in their order, those that follow each other told by the first and the last.
+/// Formats sorted numbers, with consecutive ones as ranges.
 fn runs(numbers: &[u32]) -> String {
     let run = |run: &[u32]| match run {
         [first, .., last] => format!("{first}-{last}"),

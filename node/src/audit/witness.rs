@@ -16,15 +16,15 @@ use crate::runtime::env::Network;
 
 /// A witness answers within this time.
 const ANSWER_MAX: Duration = Duration::from_secs(3);
-/// How the media type of a size is called.
+/// The media type of a tree size.
 const SIZE: &str = "text/x.tlog.size";
 
-/// Where a witness is asked.
+/// A witness's endpoint.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Place {
     /// `HOST:PORT`.
     address: String,
-    /// What stands before `/add-checkpoint`.
+    /// The path before `/add-checkpoint`.
     prefix: String,
     https: bool,
 }
@@ -32,7 +32,7 @@ pub struct Place {
 /// What a witness answered.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Answer {
-    /// Signatures that are by its key, each on this checkpoint.
+    /// Signatures of this checkpoint by the witness's key.
     Cosigned(Vec<Signature>),
     /// The checkpoint that it cosigned last is of another size.
     LastIs(u64),
@@ -45,7 +45,7 @@ pub enum WitnessError {
     Away(String),
     #[error("it returned an invalid cosignature: {0}")]
     Nonsense(String),
-    /// The log is another one than it saw before, or it does not know it.
+    /// The witness has seen a different log, or does not know this one.
     #[error("it refuses with status {status}: {text}")]
     Refused { status: u16, text: String },
 }
@@ -117,7 +117,7 @@ impl Place {
         tokio::pin!(exchange);
         tokio::select! {
             answered = &mut exchange => answered,
-            // The connection drives the exchange; when it ends first, what was read of the answer is in there.
+            // The connection drives the exchange. If it ends first, the response read so far is still available.
             ended = connection => match ended {
                 Ok(()) => exchange.await,
                 Err(error) => Err(away(&error)),
@@ -126,7 +126,7 @@ impl Place {
     }
 }
 
-/// What an answer without a cosignature says.
+/// Interprets a response without a cosignature.
 fn declined(status: u16, media: &str, text: &str) -> Result<Answer, WitnessError> {
     // A proxy may add a character set.
     if status == 409 && media.split(';').next() == Some(SIZE) {
@@ -138,7 +138,7 @@ fn declined(status: u16, media: &str, text: &str) -> Result<Answer, WitnessError
     Err(WitnessError::Refused { status, text: text.chars().filter(|c| !c.is_control()).take(200).collect() })
 }
 
-/// The cosignatures in an answer that are by this witness's key on this checkpoint; others are none of ours.
+/// The response's cosignatures of this checkpoint by this witness's key. Others are ignored.
 fn cosigned(witness: &trust::Witness, note: &Note, text: &str) -> Result<Answer, WitnessError> {
     let nonsense = |error: &dyn std::fmt::Display| WitnessError::Nonsense(error.to_string());
     let lines = text.lines().map(Signature::parse).collect::<Result<Vec<_>, _>>().map_err(|error| nonsense(&error))?;

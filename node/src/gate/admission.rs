@@ -1,6 +1,6 @@
-//! Admission: a request beyond its user's rate ends before anything is decided, searched or recorded; every other one gets a
-//! place by its priority, or is told at once when to come again. Nothing here is an event but the summaries: a flood of
-//! requests must not become a flood of the audit log (threat T07).
+//! Admission control. A request over its user's rate limit is refused before any decision, search or audit event. Any
+//! other gets a permit by priority, or an immediate retry-after. Only summaries are audited, so that a flood of
+//! requests cannot flood the audit log.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -31,24 +31,24 @@ use super::permits::{PermitMetrics, Permits, Place};
 use crate::audit::Pipeline;
 use crate::runtime::error::ApiError;
 
-/// Calls about people, sessions and the cluster that are served at a time.
+/// Concurrent calls about users, sessions and the cluster.
 const CONTROL_PLACES: usize = 64;
-/// Changes that work at a time. As many again may be parked.
+/// Concurrent writes. As many again may be parked.
 const WRITE_PLACES: usize = 256;
-/// Calls of gateways at a time. Most only wait, so they take no place from queries; heavy work also takes a turn.
+/// Concurrent gateway calls. Most only wait, so they take no query permit; heavy work also takes a turn.
 const EXCHANGE_PLACES: usize = 1_024;
-/// Between two attempts of a row at a queue that is full.
+/// The pause before a batch row retries a full queue.
 const FULL_PAUSE: Duration = Duration::from_millis(100);
 const SUMMARY_DEADLINE: Duration = Duration::from_secs(5);
 
-/// How much a node takes on.
+/// A node's load limits.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Capacity {
-    /// Questions in service at a time: at least, at first, at most.
+    /// Concurrent queries: minimum, initial, maximum.
     pub questions: (usize, usize, usize),
-    /// Times the usual rates of users and agencies. None: no rates, since nobody can say who asks.
+    /// Multiplies the default user and agency rates. None disables them, for nodes that cannot identify callers.
     pub rate_factor: Option<u32>,
-    /// Times the budgets of distinct records.
+    /// Multiplies the daily record quotas.
     pub budget_factor: u32,
 }
 
@@ -60,7 +60,6 @@ impl Capacity {
     }
 }
 
-/// What is counted of it.
 #[derive(Clone)]
 pub struct AdmissionMetrics {
     permits: PermitMetrics,
@@ -71,7 +70,6 @@ pub struct AdmissionMetrics {
 }
 
 impl AdmissionMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let refused = Opts::new(
             "portcullis_admission_refused_total",
@@ -100,7 +98,7 @@ impl AdmissionMetrics {
     }
 }
 
-/// Lets requests to work; clones share it.
+/// Admits requests. Clones share state.
 #[derive(Clone)]
 pub struct Admission(Arc<Inner>);
 
@@ -116,11 +114,11 @@ struct Inner {
     metrics: AdmissionMetrics,
 }
 
-/// Whose rate it is, as far as the channel proves it.
+/// The key of a rate limit: the identity that the connection proves.
 #[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord)]
 enum Who {
     Person(UserId),
-    /// At a terminal the name is a claim, which anybody there could make in another's name; and one works there at a time.
+    /// A terminal is limited as a whole: the user name is unproven there, and it has one user at a time.
     Terminal(Option<[u8; 32]>),
     System(AgencyId, UserId),
 }
@@ -146,18 +144,18 @@ struct Rates {
     rows: Buckets<Who>,
     systems: Buckets<Who>,
     agencies: Buckets<AgencyId>,
-    /// By the certificate that they are tried on.
+    /// Password attempts by certificate.
     passwords: Buckets<Option<[u8; 32]>>,
     excess: BTreeMap<Who, Excess>,
-    /// Of those who found no room in it.
+    /// The count for callers that did not fit in the map.
     others: u64,
     unidentified: Unidentified,
 }
 
-/// Requests that named nobody since the last summary, by the code of their refusal and where they came from.
+/// Unidentified requests since the last summary, by refusal code and origin.
 type Unidentified = BTreeMap<(&'static str, String), u64>;
 
-/// What somebody asked beyond his rate since the last summary.
+/// A caller's requests over the rate limit since the last summary.
 struct Excess {
     caller: Caller,
     count: u64,
@@ -170,7 +168,6 @@ pub struct OpenStream {
 }
 
 impl Admission {
-    /// Nobody is served yet.
     pub fn new(capacity: Capacity, metrics: AdmissionMetrics) -> Self {
         let (least, start, most) = capacity.questions;
         let line = |limit| Permits::new(limit, metrics.permits.clone());
@@ -203,15 +200,15 @@ impl Admission {
         admission
     }
 
-    /// What connections are read through.
+    /// The throttles for connections.
     pub fn brakes(&self) -> Brakes {
         self.0.brakes.clone()
     }
 
-    /// Lets a request to work, as soon as there is a place for it within its time.
+    /// Admits a request if a permit becomes free before its deadline.
     pub async fn enter(&self, need: Need, admitted: &Admitted) -> Result<Place, ApiError> {
         let priority = admitted.priority(need);
-        // The rate first, whatever is left of his time: that it was over is an event.
+        // Check the rate before the deadline, because an expired deadline is audited.
         self.within_rate(priority, admitted, admitted.left().unwrap_or_default()).await?;
         let left = admitted.left()?;
         // Low-priority work is not begun with too little time to finish.
@@ -232,9 +229,9 @@ impl Admission {
         }
     }
 
-    /// Lets a row of a stream to work, however long that takes: a batch that has begun is slowed and never broken off.
+    /// Admits a row of a stream, however long that takes: a started batch is slowed, never aborted.
     pub async fn turn(&self, admitted: &Admitted) -> Place {
-        // Who waits as long as it takes is not refused.
+        // An unlimited wait cannot be refused.
         let _ = self.within_rate(Priority::Batch, admitted, Duration::MAX).await;
         loop {
             if let Some(place) = self.0.work.acquire(Priority::Batch, None).await {
@@ -260,10 +257,10 @@ impl Admission {
         Ok(OpenStream { admission: self.clone(), who })
     }
 
-    /// Takes a request from the rate of its agency: after the gate, since before it nobody has proved to be of one.
+    /// Charges the agency's rate limit. Call it after authorisation, which proves the agency.
     pub fn within_agency_rate(&self, need: Need, admitted: &Admitted) -> Result<(), ApiError> {
         let priority = admitted.priority(need);
-        // Rows wait by the rate of who asks them; a revocation must not wait for what an agency's lanes ask.
+        // Batch rows are paced by their user's rate. A revocation must not wait behind the agency's lane queries.
         if matches!(priority, Priority::Batch | Priority::Control) {
             return Ok(());
         }
@@ -277,8 +274,7 @@ impl Admission {
         })
     }
 
-    /// Takes a password from what may be tried where it comes from: each account is locked by itself, and who tries a
-    /// few at each must be slowed as well (T12).
+    /// Limits password attempts by origin. Account lockout alone would not slow password spraying.
     pub fn try_password(&self, admitted: &Admitted) -> Result<(), ApiError> {
         let Some(rates) = &self.0.rates else { return Ok(()) };
         let mut rates = lock(rates);
@@ -289,7 +285,7 @@ impl Admission {
         Err(ApiError::SlowDown { text, again: Duration::from_nanos(wait) })
     }
 
-    /// Counts a request that was refused before anybody knew whose it is: it has no event of its own.
+    /// Counts a request that was refused before its caller was identified. It has no audit event of its own.
     pub fn unidentified(&self, remote: Option<&Remote>, refused: &ApiError) {
         self.count_unidentified(remote, refused);
         self.0.brakes.refused(remote.filter(|_| self.0.rates.is_some()));
@@ -302,8 +298,8 @@ impl Admission {
         }
     }
 
-    /// Takes a request from the rate of who asks. What can wait does; the rest is counted for the summary, held back a moment
-    /// and refused.
+    /// Charges the caller's rate limit. A request that can wait does; others are counted for the summary, briefly
+    /// delayed and refused.
     async fn within_rate(&self, priority: Priority, admitted: &Admitted, left: Duration) -> Result<(), ApiError> {
         let Some(rates) = &self.0.rates else { return Ok(()) };
         let within = if priority == Priority::Batch { nanos(left) } else { 0 };
@@ -348,8 +344,7 @@ impl Admission {
         nanos(self.0.began.elapsed())
     }
 
-    /// Writes down, once in a while and when the node has served its last call, who asked how much beyond his rate, and
-    /// where requests came from that named nobody.
+    /// Audits rate limit excesses and the origins of unidentified requests, periodically and at shutdown.
     pub async fn summarise(self, by: Summaries, served: CancellationToken) {
         let Some(rates) = &self.0.rates else { return };
         loop {
@@ -366,7 +361,7 @@ impl Admission {
             let others = others.map(|others| (Who::Person(others.caller.user.clone()), others));
             for (who, excess) in excess.into_iter().chain(others) {
                 if !by.write(&who, &excess).await {
-                    // It stands in the next one.
+                    // Carry it over to the next summary.
                     lock(rates).exceeded(&who, &excess.caller, excess.count);
                 }
             }
@@ -381,7 +376,7 @@ impl Admission {
     }
 }
 
-/// What may be tried from each certificate, so many times as usual.
+/// The password attempt limits per certificate, multiplied by `factor`.
 fn passwords(factor: u32) -> Buckets<Option<[u8; 32]>> {
     let interval = Duration::from_millis(PASSWORD_TRY_MS) / factor.max(1);
     Buckets::each(nanos(interval), PASSWORD_TRIES.saturating_mul(factor), RATES_MAX)
@@ -419,8 +414,7 @@ impl Rates {
     }
 }
 
-/// Where a connection comes from: its address, without the port, which is another one each time, and its certificate,
-/// whoever issued it.
+/// A connection's origin: its address without the ephemeral port, and its certificate, whoever issued it.
 fn whence(remote: Option<&Remote>) -> String {
     let Some(remote) = remote else { return "elsewhere".to_string() };
     let host = remote.address.rsplit_once(':').map_or(remote.address.as_str(), |(host, _)| host);
@@ -430,18 +424,18 @@ fn whence(remote: Option<&Remote>) -> String {
     }
 }
 
-/// How summaries become events.
+/// What is needed to audit summaries.
 pub struct Summaries {
     pub pipeline: Pipeline,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
-    /// On whose behalf those are summed up who are too many to be named: this node.
+    /// This node: the caller in the summary of users who are too many to list.
     pub node: Caller,
 }
 
 impl Summaries {
     async fn write(&self, who: &Who, excess: &Excess) -> bool {
-        // The last one before a stop is of less.
+        // The last summary before shutdown covers less time.
         let seconds = EXCESS_SUMMARY_MS / 1_000;
         let claimed = if matches!(who, Who::Terminal(_)) { " at a terminal, the first by this name" } else { "" };
         let text = format!("{} requests beyond the rate within {seconds} s{claimed}", excess.count);

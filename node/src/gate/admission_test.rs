@@ -1,4 +1,4 @@
-//! Who gets a place and who is told to come later, and that no place stays held.
+//! Tests of which requests are admitted or refused, and that no permit leaks.
 
 use model::base::ids::{ClusterId, NodeId};
 use proto::metadata;
@@ -51,7 +51,7 @@ async fn t07_who_asks_beyond_his_rate_is_refused_and_counted_and_nobody_else_is(
     for _ in 0..QUESTION_RATE.burst {
         question(&admission, "officer", "primary").await.expect("within the burst");
     }
-    // By whatever purpose he asks, it is one rate.
+    // All purposes share one rate limit.
     let mut refused = 0;
     for purpose in ["primary", "secondary", "other"] {
         let error = loop {
@@ -64,7 +64,7 @@ async fn t07_who_asks_beyond_his_rate_is_refused_and_counted_and_nobody_else_is(
         refused += 1;
     }
     question(&admission, "another", "primary").await.expect("has a rate of his own");
-    // His account can still be looked after, and he can log off.
+    // The user can still log off, and the account can still be managed.
     admission.enter(Need::Session, &asks("officer", "primary")).await.expect("of another rate");
     let rates = lock(admission.0.rates.as_ref().expect("rates"));
     let excess: Vec<_> = rates.excess.values().map(|it| (it.caller.user.as_str().to_string(), it.count)).collect();
@@ -87,7 +87,7 @@ async fn t12_who_tries_a_password_at_many_accounts_from_one_terminal_is_slowed()
     tries(2, 0).expect("another terminal is as it was");
 }
 
-/// Who sends none of his time is recorded each time, and so must keep to his rate like everybody else.
+/// A request with an expired deadline is audited, so it must count against the rate limit too.
 #[tokio::test]
 async fn t07_a_rate_is_taken_before_anybody_is_told_that_his_time_is_over() {
     let admission = admission(4, Some(1));
@@ -142,7 +142,7 @@ async fn where_all_places_are_held_the_desk_is_refused_before_its_deadline_and_r
     let held = question(&admission, "first", "primary").await.expect("free");
     let (code, hint) = again(admission.enter(Need::Question, &asks("clerk", "other").prolonged(2 * A_WHILE)).await);
     assert_eq!((code, hint), ("busy", Duration::from_secs(2)));
-    // Revocations and changes have places of their own.
+    // Revocations and writes have their own permits.
     let suspend = Need::Function(model::access::function::Function::UserSuspend);
     drop(admission.enter(suspend, &asks("supervisor", "other")).await.expect("a lane of its own"));
     let mut waits = tokio::spawn({
@@ -163,7 +163,7 @@ async fn a_row_that_waits_for_a_pause_is_called_when_it_ends_though_nobody_comes
         tokio::time::sleep(Duration::from_millis(5)).await;
     }
     let row = asks("vetting", "batch");
-    // Each holds its place until all have asked for one, and says what pause there was.
+    // Each row holds its permit until all have requested one, and reports its pause.
     let rows = (0..30).map(|_| async {
         let _place = admission.turn(&row).await;
         tokio::time::sleep(Duration::from_millis(1)).await;
@@ -188,7 +188,7 @@ async fn who_goes_away_while_he_waits_or_is_called_leaves_no_place_held() {
         assert_eq!(at_primary(&admission), [1, 5, 0]);
         waits[0].abort();
         tokio::task::yield_now().await;
-        // Called in the very moment before it is gone.
+        // The permit is granted just before the waiter is dropped.
         drop(held);
         waits[1].abort();
         for waits in waits {

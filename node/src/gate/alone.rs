@@ -1,5 +1,5 @@
-//! Sessions on an island: the directory hears of no log-on, sign of life or log-off there, so the node keeps them itself, in memory.
-//! They count while it is alone, and never beyond this node.
+//! In-memory sessions of an island, whose log-ons, activity and log-offs cannot reach the directory. They are valid
+//! only on this node, and only while it is offline.
 
 use std::collections::BTreeMap;
 use std::sync::Mutex;
@@ -12,21 +12,21 @@ use model::base::time::UnixMillis;
 
 use super::admission::lock;
 
-/// What became of a session here.
+/// The local state of a session.
 enum Kept {
     Begun(Session),
-    /// One of the directory's was used at this time.
+    /// A directory session was last used at this time.
     Seen(UnixMillis),
-    /// One of the directory's was ended at this time.
+    /// A directory session was ended at this time.
     Ended(UnixMillis),
 }
 
-/// By the digests of their handles.
+/// Sessions by the digest of their handle.
 #[derive(Default)]
 pub struct Alone(Mutex<BTreeMap<Hash, Kept>>);
 
 impl Alone {
-    /// A session as the island knows it; `copied` is what its copy of the directory has of it.
+    /// The island's view of a session. `copied` is the version in the directory replica.
     pub fn session(&self, handle: &Hash, copied: Option<Session>) -> Option<Session> {
         match lock(&self.0).get(handle) {
             None => copied,
@@ -36,30 +36,30 @@ impl Alone {
         }
     }
 
-    /// Whether one of the directory's was ended here: that holds when the node is connected again.
+    /// Whether a directory session was ended here. It stays ended after reconnection.
     pub fn was_ended(&self, handle: &Hash) -> bool {
         matches!(lock(&self.0).get(handle), Some(Kept::Ended(_)))
     }
 
-    /// The directory is in reach again. It cannot end the sessions that began here, so they end now.
+    /// Ends the sessions that began here once the directory is reachable, because it could not revoke them.
     pub fn rejoined(&self) {
         lock(&self.0).retain(|_, kept| !matches!(kept, Kept::Begun(_)));
     }
 
-    /// A request came in a session that is good.
+    /// Records activity in a valid session.
     pub fn seen(&self, handle: Hash, now: UnixMillis) {
         let mut all = lock(&self.0);
         let has_room = has_room(&mut all, now);
         match all.get_mut(&handle) {
             Some(Kept::Begun(Session { seen, .. }) | Kept::Seen(seen)) => *seen = now.max(*seen),
             Some(Kept::Ended(_)) => {}
-            // Without room it ends when the copy says so, and its user logs on again.
+            // If the map is full, the session expires as the replica says, and the user logs on again.
             None if has_room => drop(all.insert(handle, Kept::Seen(now))),
             None => {}
         }
     }
 
-    /// Begins a session, which ends the oldest of its user's here beyond his number; false where there is no room.
+    /// Begins a session and ends the user's oldest local ones over the limit. Returns false if the map is full.
     pub fn begin(&self, session: Session, category: Category) -> bool {
         let (mut all, now) = (lock(&self.0), session.begun);
         let own = all.values().filter_map(|kept| match kept {
@@ -72,7 +72,7 @@ impl Alone {
         has_room(&mut all, now) && all.insert(session.handle, Kept::Begun(session)).is_none()
     }
 
-    /// Ends a session that is good. There is always room for that: each was seen or begun here, or is one of the copy's.
+    /// Ends a valid session, even if the map is full: it is either in the map already or in the replica.
     pub fn end(&self, handle: Hash, now: UnixMillis) {
         let mut all = lock(&self.0);
         if !matches!(all.remove(&handle), Some(Kept::Begun(_))) {
@@ -81,7 +81,7 @@ impl Alone {
     }
 }
 
-/// Whether one more fits, once what is over is forgotten.
+/// Drops expired entries, and returns whether another fits.
 fn has_room(all: &mut BTreeMap<Hash, Kept>, now: UnixMillis) -> bool {
     if all.len() >= ISLAND_SESSIONS_MAX {
         all.retain(|_, kept| match kept {

@@ -1,6 +1,5 @@
-//! The decision of the gate: standing, function, station, transaction, object, by the policies in force, on what this node's
-//! directory replica knows of the caller (SECURITY.md 1.3). It is made once for each request, and anew for each attempt at a
-//! write.
+//! Authorisation: checks account status, function, station, temporary assignment and object against the current
+//! policies, using this node's directory replica. It runs once per request, and again for each write attempt.
 
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -36,15 +35,15 @@ use super::second::{Second, SecondLooks};
 use super::seen::Seen;
 use crate::runtime::error::ApiError;
 
-/// A replica of the directory that has heard nothing for longer decides nothing: what was taken away since is not known to it.
+/// A staler directory replica makes no decisions, because it may have missed revocations.
 const FRESH: Duration = Duration::from_millis(DECISION_VALID_MS);
 
-/// Who asks, as the channel proved it.
+/// The caller's identity as proven by the connection.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Proof {
     /// A person, on a connection with this certificate.
     Person { certificate: Option<[u8; 32]> },
-    /// Whoever works at a machine of a station, on a connection with its certificate; only a session says who he is.
+    /// A station's terminal, by its certificate. Only a session identifies the user.
     Terminal { certificate: Option<[u8; 32]>, station: PortId },
     /// A system, by the name in its certificate (R29) or by the digest of an API key.
     System { name: String, key: Option<Hash> },
@@ -53,11 +52,11 @@ pub enum Proof {
     Portal { certificate: Option<Hash> },
 }
 
-/// What a request was let in on.
+/// The basis on which a request was authorised.
 #[derive(Debug, Clone)]
 pub struct Authorised {
     pub known: Arc<Known>,
-    /// None: what needs a session alone.
+    /// None if the call needs only a session.
     pub function: Option<Function>,
     pub session: Option<Session>,
     policies: (u64, Arc<Bundle>),
@@ -67,7 +66,6 @@ pub struct Authorised {
     delegated: bool,
 }
 
-/// What is counted of decisions.
 #[derive(Clone)]
 pub struct AccessMetrics {
     denied: IntCounterVec,
@@ -76,7 +74,6 @@ pub struct AccessMetrics {
 }
 
 impl AccessMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let denied = Opts::new("portcullis_denied_total", "Requests denied by access control, by rule code.");
         let errors = "Requests denied because policy evaluation failed; indicates a policy or software bug.";
@@ -91,14 +88,14 @@ impl AccessMetrics {
     }
 }
 
-/// The policies in force, as of a number of the directory's changes of powers.
+/// The current policies, as of a count of the directory's privilege changes.
 struct InForce {
     powers: Option<u64>,
     version: u64,
     bundle: Option<Arc<Bundle>>,
 }
 
-/// Decides.
+/// Makes access decisions.
 pub struct Authority {
     directory: Group,
     callers: Callers,
@@ -111,7 +108,7 @@ pub struct Authority {
 }
 
 impl Authority {
-    /// Decides by the policies of the directory, and by those of this program as long as there are none.
+    /// Uses the directory's policies, or the built-in ones while it has none.
     pub fn new(
         directory: Group,
         library: Arc<Library>,
@@ -132,8 +129,8 @@ impl Authority {
         })
     }
 
-    /// The policies in force. A node that cannot read them, since they were written for another version of the program,
-    /// decides nothing: what they refuse is not known to it.
+    /// The current policies. A node that cannot parse them, because they are for another software version, refuses
+    /// everything: it cannot know what they forbid.
     fn policies(&self) -> Result<(u64, Arc<Bundle>), ApiError> {
         let powers = self.directory.machine().progress().borrow().powers;
         let mut in_force = self.in_force.lock().unwrap_or_else(PoisonError::into_inner);
@@ -164,7 +161,7 @@ impl Authority {
         }
     }
 
-    /// Refuses where this replica of the directory may not know what was taken away.
+    /// Fails if the directory replica may have missed a revocation.
     fn fresh(&self) -> Result<(), ApiError> {
         let decides = planted(KnownBug::StaleDirectoryDecides);
         if decides || self.directory.staleness().is_some_and(|age| age <= FRESH) {
@@ -177,14 +174,14 @@ impl Authority {
         Err(GroupError::Unavailable { group: self.directory.id(), reason }.into())
     }
 
-    /// The time by which dates are compared: the clock's, unless the directory's log proves that it is later. A clock
-    /// that was set back opens nothing again that is over (T26).
+    /// The time for expiry checks: the clock's, unless the directory's log proves a later one. Setting the clock back
+    /// must not revive expired access.
     pub fn time(&self, clock: UnixMillis) -> UnixMillis {
         latest(clock, self.directory.machine().progress().borrow().reached.least(Instant::now()))
     }
 
-    /// Lets a request in, or says which rule refuses it. `circumstances` are those of its event, be it let in or not, as soon as it is
-    /// known who asks. An island decides by its copy, however old, and by the sessions that it keeps itself.
+    /// Authorises a request, or returns the rule that refuses it. Fills `circumstances` for the audit event in both
+    /// cases, once the caller is known. An island uses its replica, however stale, and its local sessions.
     pub async fn authorise(
         &self,
         caller: &Caller,
@@ -204,8 +201,7 @@ impl Authority {
             Proof::System { name, key } => {
                 (self.system((&caller.agency, &caller.user, name), key.as_ref(), now)?, None)
             }
-            // How the cluster stands must be seen when nothing else is answered, and a session could not begin; and before
-            // there is any account.
+            // Cluster status must be available when no session can begin, and before any account exists.
             Proof::Person { .. } if need == Need::Status && self.is_unfounded()? => return Ok(None),
             Proof::Person { .. } if need == Need::Status => (self.person((&caller.agency, &caller.user), now)?, None),
             Proof::Person { certificate } | Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => {
@@ -262,8 +258,8 @@ impl Authority {
         Ok((authorised, circumstances))
     }
 
-    /// Decides again for a write that is about to be proposed: on what is known now. When that was says the clock
-    /// alone: a decision must not last longer for being made by a wrong one.
+    /// Authorises a write again just before it is proposed. The decision carries the raw clock time, so that a wrong
+    /// clock cannot extend its validity.
     pub fn again(&self, before: &Authorised, caller: &Caller, clock: UnixMillis) -> Result<Authorised, ApiError> {
         let now = self.time(clock);
         self.fresh()?;
@@ -321,20 +317,20 @@ impl Authority {
             purpose: caller.purpose.clone(),
             now,
             object,
-            // The one call that exports does it by a case, which names its recipient (R28): somebody outside the system.
-            // A printout goes to the caller's own agency.
+            // An export needs a case, which names an outside recipient (R28). A printout goes to the caller's own
+            // agency.
             recipient: match act {
                 Act::Export => Some(Recipient::Other),
                 Act::Print => Some(Recipient::Member),
                 _ => None,
             },
             system: matches!(on.proof, Proof::System { .. }),
-            // A session begins with the banner in force and with nothing else (R08).
+            // A session begins only with consent to the current banner (R08).
             consent: on.session.is_some() || on.delegated || on.function == Some(Function::ClusterStatus),
         }
     }
 
-    /// Who looks again at records that the caller's labels decide about.
+    /// The sampler that checks this caller's label decisions against the policies.
     pub fn second(&self, on: &Authorised, caller: &Caller, function: Function, at: UnixMillis) -> Second {
         let asked = self.request(on, caller, (Act::Read, function), None, at);
         Second { bundle: on.policies.1.clone(), known: on.known.clone(), asked, looks: self.metrics.looks.clone() }
@@ -371,7 +367,7 @@ impl Authority {
         }
     }
 
-    /// Whose account holds the name of a certificate.
+    /// The account that a certificate name is bound to.
     pub fn holder(&self, name: &str) -> Result<Option<UserId>, ApiError> {
         Ok(self.directory.read(|state| state.user_of_certificate(name))?)
     }
@@ -406,7 +402,7 @@ impl Authority {
         })
     }
 
-    /// The session of a handle. One that this replica does not know may have begun a moment ago on another node.
+    /// The session of a handle. One that this replica lacks may have just begun on another node.
     async fn session(
         &self,
         caller: &Caller,
@@ -423,12 +419,12 @@ impl Authority {
             self.directory.linearize(left).await?;
             found = self.directory.read(|state| state.session(&digest))?;
         }
-        // Somebody else's is as good as none.
+        // Another user's session is treated as absent.
         let own = found.filter(|session| session.user == caller.user && session.agency == caller.agency);
         own.ok_or(ApiError::NoSession)
     }
 
-    /// A session that may begin on an island, by the rules of the directory and on what its copy knows.
+    /// Builds an island session, applying the directory's rules to the local replica.
     pub fn session_alone(
         &self,
         caller: &Caller,
@@ -477,7 +473,7 @@ impl Authority {
             Ok(()) => return Ok(()),
             Err(fault) => fault,
         };
-        // Whose account was suspended is told so, and not to log on again.
+        // Report a suspended account rather than asking the user to log on again.
         let shut = standing(&known.principal, now).err().filter(|denial| *denial == Denial::Suspended);
         match (shut, fault) {
             (Some(denial), _) => Err(self.denied(vec![denial])),
@@ -487,12 +483,13 @@ impl Authority {
     }
 }
 
-/// The clock's time, unless it is behind what is proven by more than clocks differ.
+/// The clock's time, unless it lags the proven time by more than the allowed skew.
 fn latest(clock: UnixMillis, proven: UnixMillis) -> UnixMillis {
     if proven.since(clock) > CLOCK_BEHIND_MAX_MS { proven } else { clock }
 }
 
-/// Refuses what gives powers where who asks has not proved himself lately. Told last: who may not do it at all is told that.
+/// Refuses a privileged function without recent re-authentication. Check it last, so that a caller who lacks the
+/// function gets that error instead.
 fn stepped_up(function: Option<Function>, session: Option<&Session>, now: UnixMillis) -> Result<(), ApiError> {
     let asked = function.is_some_and(|function| STEP_UP_FUNCTIONS.contains(&function));
     match session {
@@ -502,7 +499,7 @@ fn stepped_up(function: Option<Function>, session: Option<&Session>, now: UnixMi
 }
 
 impl Authorised {
-    /// In which session and by which powers.
+    /// The session and privileges, for the audit event.
     fn circumstances(&self) -> Circumstances {
         let principal = &self.known.principal;
         Circumstances {

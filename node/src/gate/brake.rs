@@ -1,5 +1,5 @@
-//! A refusal is work too, so whoever keeps to no hint could fill a node's processors with refusals
-//! (T07). The connections of his certificate are read more slowly instead: what he sends waits in his own buffers.
+//! Throttles the connections of a certificate that ignores retry-after, since refusals also cost CPU. They are read
+//! more slowly, so the backlog stays in the client's buffers.
 
 use std::future::Future;
 use std::io;
@@ -16,10 +16,10 @@ use tokio::time::{Instant, Sleep};
 
 use super::admission::{lock, nanos};
 
-/// Bytes that are read between two pauses: a request or two, so that what has piled up never comes at once.
+/// Bytes read between pauses: a request or two, so that a backlog never arrives at once.
 const SIP: usize = 128;
 
-/// The brakes of all certificates; clones share them.
+/// The throttles of all certificates. Clones share state.
 #[derive(Clone)]
 pub struct Brakes {
     began: Instant,
@@ -28,19 +28,18 @@ pub struct Brakes {
 }
 
 impl Brakes {
-    /// None is on.
     pub(super) fn new(pauses: IntCounter) -> Self {
         Self { began: Instant::now(), debts: Arc::default(), pauses }
     }
 
-    /// Counts a request that ended before anything was decided.
+    /// Counts a request that was refused before authorisation.
     pub(super) fn refused(&self, remote: Option<&Remote>) {
         if let Some(certificate) = remote.and_then(|remote| remote.certificate.as_ref()) {
             lock(&self.debts).refused(&certificate.fingerprint, nanos(self.began.elapsed()));
         }
     }
 
-    /// A connection under the brake of its certificate, if it has one.
+    /// Wraps a connection in the throttle of its certificate, if it has one.
     pub fn on(&self, stream: Box<dyn Stream>, remote: &Remote) -> Box<dyn Stream> {
         let Some(certificate) = &remote.certificate else { return stream };
         let (stream, written) = tokio::io::split(stream);

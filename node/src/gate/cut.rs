@@ -1,5 +1,5 @@
-//! What of the records a caller sees. Every path that reads or changes records opens them here and nowhere else: lists and
-//! searches, one record by its id, and what a screening shows of a lookout on primary.
+//! The visibility filter. Every read or change of records goes through it: lists, searches, reads by id, and what a
+//! screening shows of a lookout on primary.
 
 use std::fmt;
 use std::sync::Arc;
@@ -13,12 +13,12 @@ use search::Sought;
 
 use crate::gate::Second;
 
-/// What a caller sees, of one moment of the directory.
+/// What a caller may see, from one snapshot of the directory.
 #[derive(Debug, Clone)]
 pub enum Cut {
-    /// Everything: on a node without a gate, which is plain text on loopback, comparisons and simulated worlds without one.
+    /// Everything. For nodes without authentication: plain text on loopback, benchmarks and some simulations.
     Ungated,
-    /// What his grants open, and by the function that he asks with what is on primary.
+    /// What the caller's grants allow, and lookouts on primary if the function shows them.
     Gated { grants: Arc<Grants>, function: Function, second: Option<Arc<Second>> },
 }
 

@@ -267,13 +267,14 @@ impl Gate {
         self.cluster
     }
 
-    /// Whether a card was issued under a policy that is believed: one authority issues for many purposes, and neither
-    /// TLS nor its library looks at them.
+    /// Whether a card was issued under a trusted certificate policy. A CA issues for many purposes, and TLS does not
+    /// check policies.
     fn takes_card(&self, card: &Certificate) -> bool {
         self.card_policies.is_empty() || card.policies.iter().any(|policy| self.card_policies.contains(policy))
     }
 
-    /// Whose account holds a name of the certificate, among those that are not of this cluster: these say themselves whose they are.
+    /// The account bound to one of the certificate's external names. Names of this cluster identify their holder
+    /// directly.
     fn holder(&self, remote: Option<&Remote>) -> Result<Option<UserId>, ApiError> {
         let shown = remote.and_then(|remote| remote.certificate.as_ref()).filter(|card| self.takes_card(card));
         let Some((authority, shown)) = self.authority.as_ref().zip(shown) else { return Ok(None) };
@@ -286,18 +287,17 @@ impl Gate {
         Ok(None)
     }
 
-    /// The time now.
     pub fn now(&self) -> UnixMillis {
         let clock = self.clock.now();
         self.authority.as_ref().map_or(clock, |authority| authority.time(clock))
     }
 
-    /// What decides, on a node that has a gate.
+    /// None if authentication is disabled.
     pub fn authority(&self) -> Option<&Authority> {
         self.authority.as_deref()
     }
 
-    /// Lets a request in by its rules, or says which one refuses it.
+    /// Authorises a request, or returns the rule that refuses it.
     pub async fn authorise(&self, admitted: &mut Admitted, need: Need) -> Result<(), ApiError> {
         if let Proof::Terminal { station, .. } = &admitted.proof
             && *station != admitted.caller.port
@@ -315,8 +315,8 @@ impl Gate {
         Ok(())
     }
 
-    /// The same request as one of another function, with what that opens, if its caller may use it: for a call that
-    /// reads what two functions guard.
+    /// The same request under another function and its visibility, if the caller may use it. For calls that read data
+    /// guarded by two functions.
     pub fn also_as(&self, admitted: &Admitted, function: Function) -> Option<Admitted> {
         let mut also = admitted.clone();
         let Some(authority) = &self.authority else { return Some(also) };
@@ -325,7 +325,7 @@ impl Gate {
         Some(also)
     }
 
-    /// A fresh decision on a write that is about to be proposed; None for what was let in without one.
+    /// A fresh decision for a write that is about to be proposed. None if the request was admitted without one.
     pub fn decide(&self, admitted: &Admitted) -> Result<Option<Decision>, ApiError> {
         match (&self.authority, &admitted.authorised) {
             (Some(authority), Some(before)) => {
@@ -335,24 +335,24 @@ impl Gate {
         }
     }
 
-    /// Whether the caller may use a function now, for what is told to himself.
+    /// Whether the caller may use a function now. For display to the caller only.
     pub fn may_use(&self, admitted: &Admitted, function: Function) -> bool {
         let Some((authority, on)) = self.authority.as_ref().zip(admitted.authorised.as_ref()) else { return false };
         authority.would_allow(on, &admitted.caller, function, admitted.at)
     }
 
-    /// What shuts the caller's account now.
+    /// The reasons why the caller's account is unusable now.
     pub fn lacks(&self, admitted: &Admitted) -> Vec<Denial> {
         let Some(on) = &admitted.authorised else { return Vec::new() };
         if on.session.is_none() { Vec::new() } else { standing_denials(&on.known.principal, admitted.at) }
     }
 
-    /// Fills with randomness.
+    /// Fills `bytes` with random data.
     pub fn fill(&self, bytes: &mut [u8]) {
         self.entropy.fill(bytes);
     }
 
-    /// Whether the caller may do something to a record, on a node that has a gate.
+    /// Checks that the caller may act on a record, if authentication is enabled.
     pub fn may(&self, admitted: &Admitted, act: access::Act, object: access::Object) -> Result<(), ApiError> {
         match (&self.authority, &admitted.authorised) {
             (Some(authority), Some(on)) => authority.may(on, &admitted.caller, act, Some(object), admitted.at),
@@ -360,8 +360,7 @@ impl Gate {
         }
     }
 
-    /// Whether a record would be opened to the caller by the function that he asks with, for what he is shown of
-    /// others.
+    /// Whether the request's function would let the caller open a record. For filtering related records.
     pub fn would_open(&self, admitted: &Admitted, object: access::Object) -> bool {
         match (&self.authority, &admitted.authorised) {
             (Some(authority), Some(on)) => authority.would_open(on, &admitted.caller, object, admitted.at),
@@ -376,13 +375,13 @@ impl Gate {
 }
 
 impl Admitted {
-    /// Narrows its sight to what its function opens to its caller.
+    /// Sets the visibility filter from the request's function and caller.
     fn cut_by(&mut self, authority: &Authority) {
         if let Some(on) = &self.authorised
             && let Some(function) = on.function
         {
             if self.on_island && !planted(KnownBug::IslandShowsWhole) {
-                // It cannot know what was taken from him, so it shows what is shown to every lane (SECURITY.md 3.7).
+                // An island may have missed revocations, so it shows only what every lane sees.
                 let grants = Arc::new(Grants::none(self.caller.user.clone(), self.caller.agency.clone()));
                 self.cut = Cut::Gated { grants, function, second: None };
                 return;
@@ -393,7 +392,7 @@ impl Admitted {
         }
     }
 
-    /// Whether an island may answer: it does a port's own officers, who have not said otherwise.
+    /// Whether an island may answer: only for a port's own officers who have not opted out.
     pub fn takes_an_island(&self) -> bool {
         !self.connected_only && !matches!(self.proof, Proof::System { .. })
     }
@@ -411,7 +410,7 @@ impl Admitted {
         }
     }
 
-    /// SHA-256 of the certificate of a connection that people work on: a person's own, or a terminal's.
+    /// SHA-256 of the certificate of a person's or a terminal's connection.
     pub fn connection(&self) -> Option<[u8; 32]> {
         match &self.proof {
             Proof::Terminal { certificate, .. } | Proof::Portal { certificate } => *certificate,
@@ -424,7 +423,7 @@ impl Admitted {
         matches!(self.proof, Proof::Terminal { .. } | Proof::Portal { .. })
     }
 
-    /// The handle that the request shows, be it good or not.
+    /// The session handle in the request, valid or not.
     pub fn handle(&self) -> Option<&Handle> {
         self.handle.as_ref()
     }
@@ -434,7 +433,6 @@ impl Admitted {
         self.authorised.as_ref().and_then(|on| on.session.as_ref())
     }
 
-    /// What the request comes before, and after.
     fn priority(&self, need: Need) -> Priority {
         let purpose = &self.caller.purpose;
         Priority::of(need.function(purpose), purpose, self.gives_way && need.is_question())
@@ -446,22 +444,22 @@ impl Admitted {
         if left.is_zero() { Err(ApiError::Deadline) } else { Ok(left) }
     }
 
-    /// Ends the request's time later.
+    /// The same request with a later deadline.
     pub fn prolonged(&self, deadline: Duration) -> Self {
         Self { end: Instant::now() + deadline, ..self.clone() }
     }
 
-    /// A step of a stream, which has a time and an event of its own and arrives when it has its turn.
+    /// A step of a stream, with its own deadline and audit event. Its time starts when it is admitted.
     pub fn renewed(&self, deadline: Duration) -> Self {
         Self { arrived: Instant::now(), told: Arc::default(), ..self.prolonged(deadline) }
     }
 
-    /// Notes that an event tells of the request, whatever becomes of the call from now on.
+    /// Marks the request as audited, whatever happens to the call from now on.
     pub fn tell(&self) {
         self.told.store(true, Ordering::Relaxed);
     }
 
-    /// Whether one does.
+    /// Whether the request has been audited.
     pub fn is_told(&self) -> bool {
         self.told.load(Ordering::Relaxed)
     }
@@ -483,7 +481,7 @@ impl Admitted {
         }
     }
 
-    /// The temporary assignment that alone lets him use the function that he was let in for.
+    /// The temporary assignment, if the caller has the request's function only through one.
     fn transaction(&self) -> Option<Window> {
         let on = self.authorised.as_ref()?;
         let (function, principal) = (on.function?, &on.known.principal);

@@ -1,4 +1,4 @@
-//! What each call needs of its caller before anything is looked at.
+//! The authorisation that each call requires.
 
 use model::access::function::Function;
 use model::base::ids::Purpose;
@@ -6,24 +6,24 @@ use model::base::ids::Purpose;
 /// What a call needs.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Need {
-    /// A certificate, or a network without any: for who is about to sign on, and for the founding ceremony.
+    /// A certificate, unless TLS is off. For log-on and cluster bootstrap.
     Identity,
-    /// A session, whatever the account may do: to ask who one is, and to log off.
+    /// A session with any privileges. For identity lookups and log-off.
     Session,
-    /// How the cluster stands: the function for it, by what this replica knows, be it old, and without a session;
-    /// a certificate is enough as long as there is no account.
+    /// The status function, checked against a possibly stale replica and without a session. A certificate is enough
+    /// until the first account exists.
     Status,
     /// A service function (R11).
     Function(Function),
-    /// A question: at the lane or at the desk, by its purpose.
+    /// A primary or subject query, depending on its purpose.
     Question,
 }
 
-/// The purpose of questions at the lane.
+/// The purpose of lane queries.
 pub const PRIMARY: &str = "primary";
 
 impl Need {
-    /// The function that is asked for, with this purpose.
+    /// The function required for this purpose.
     pub fn function(self, purpose: &Purpose) -> Option<Function> {
         match self {
             Self::Identity | Self::Session => None,
@@ -34,7 +34,7 @@ impl Need {
         }
     }
 
-    /// Whether somebody is asked about. Such calls may give way to others, and at a lane they say how busy a node is.
+    /// Whether the call is a query. Queries can be shed, and lane queries measure the node's load.
     pub fn is_question(self) -> bool {
         matches!(self, Self::Question | Self::Function(Function::PrimaryQuery))
     }

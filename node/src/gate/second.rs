@@ -1,6 +1,5 @@
-//! A second look: of one record in so many that the labels were asked about, the policies in force are asked as well. Lists and
-//! searches are cut by labels alone, since policies would take too long; that both say the same is proven by tests of the policies
-//! that the program ships, and watched here for those that somebody put in their place.
+//! Checks a sample of label decisions against the current policies. Lists and searches filter by labels alone, because
+//! policies are too slow. Tests prove that the two agree for the built-in policies; this monitors custom ones.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -13,20 +12,19 @@ use raft::metrics::Registry;
 
 use super::known::Known;
 
-/// One look in so many is taken twice.
+/// One decision in this many is checked.
 const EVERY: u64 = 256;
 
-/// What is counted of it; clones share it.
+/// Metrics of the checks. Clones share state.
 #[derive(Debug, Clone)]
 pub struct SecondLooks {
-    /// Looks at records by labels, whether or not a second one followed.
+    /// All label decisions, sampled or not.
     looks: Arc<AtomicU64>,
     taken: IntCounter,
     differ: IntCounter,
 }
 
 impl SecondLooks {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let taken = "Records checked against both labels and access policies.";
         let differ = "Records on which labels and access policies disagreed; must stay 0.";
@@ -60,19 +58,19 @@ impl SecondLooks {
     }
 }
 
-/// By whom and by what a caller's records are looked at again.
+/// The caller and policies that sampled decisions are checked against.
 #[derive(Debug, Clone)]
 pub struct Second {
     pub(super) bundle: Arc<Bundle>,
     pub(super) known: Arc<Known>,
-    /// To read a record, but for which.
+    /// A read request, complete except for its record.
     pub(super) asked: Request,
     pub(super) looks: SecondLooks,
 }
 
 impl Second {
-    /// A record is looked at. Where it is its turn, labels and policies are both asked, and a difference is an alarm; the answer is the
-    /// labels' in any case, or the same question would have another answer now and then.
+    /// Counts a decision. If it is sampled, compares labels and policies and raises an alarm on a difference. The
+    /// labels always decide, so that answers stay deterministic.
     pub fn look(&self, labels: impl FnOnce() -> Labels, visible: impl FnOnce(&Labels) -> bool) {
         if !self.looks.is_due() {
             return;

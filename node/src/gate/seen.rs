@@ -1,4 +1,4 @@
-//! Signs of life of sessions, gathered and written down together, so that a question costs no write (SECURITY.md 2.2).
+//! Batches session activity, so that a query costs no write.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,11 +15,11 @@ use raft::metrics::Registry;
 use raft::outbox::of_the_cluster;
 use tokio_util::sync::CancellationToken;
 
-/// Between two writes.
+/// The interval between writes.
 const EVERY: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(5);
 
-/// What was seen since the last write; clones share it.
+/// Activity since the last write. Clones share state.
 #[derive(Clone)]
 pub struct Seen {
     waiting: Arc<Mutex<BTreeMap<Hash, UnixMillis>>>,
@@ -27,14 +27,13 @@ pub struct Seen {
 }
 
 impl Seen {
-    /// Nothing seen yet.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = IntGauge::new("portcullis_seen_queue", "Sessions with activity waiting to be recorded.")?;
         registry.register(Box::new(gauge.clone()))?;
         Ok(Self { waiting: Arc::default(), gauge })
     }
 
-    /// A request came.
+    /// Records activity in a session.
     pub fn tell(&self, session: Hash, at: UnixMillis) {
         let mut waiting = self.waiting.lock().unwrap_or_else(PoisonError::into_inner);
         if waiting.len() < SEEN_QUEUE_MAX || waiting.contains_key(&session) {
@@ -51,7 +50,7 @@ impl Seen {
         taken
     }
 
-    /// Writes down until the node stops. What is lost is told again: a session that is used is seen often.
+    /// Writes batches until the node stops. A lost batch is harmless: an active session is soon seen again.
     pub async fn keep(self, directory: Group, stopping: CancellationToken) {
         loop {
             tokio::select! {

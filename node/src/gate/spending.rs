@@ -1,10 +1,9 @@
-//! Budgets of distinct subjects (T02): an answer that shows somebody records which he was not shown within a day is charged to him
-//! before it leaves. The directory counts for all nodes, so whoever goes from node to node spends one budget.
+//! Daily quotas of distinct subjects. Before an answer is released, the caller is charged for the records not already
+//! shown within a day. The directory keeps the counts, so all nodes share one quota.
 //!
-//! What is little beside his budget is told to the directory afterwards, and nobody waits for it; of more an answer waits until the
-//! directory has counted it, and leaves if it says that there was room. So through each node somebody may see a fiftieth of his budget
-//! that the others have not heard of, and a node that cannot tell the directory shows him no more than that. The lane waits for
-//! nothing: what is beyond there is shown as everybody sees it.
+//! Small charges are reported in the background. For a larger one, the answer waits until the directory confirms that
+//! it fits. So each node can show a fiftieth of a quota that the others do not know of, and no more if it cannot reach
+//! the directory. A lane never waits: records over its quota are shown in the minimal form that everybody sees.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
@@ -39,23 +38,22 @@ use super::authority::Proof;
 use crate::runtime::cached::Cached;
 use crate::runtime::error::{ApiError, BUSY};
 
-/// Wait for company where nobody waits for an answer.
+/// The batching delay when no answer is waiting.
 const LINGER: Duration = Duration::from_millis(100);
 /// The wait while a holder's unreported records are at most one part in [`TRIFLE_SHARE`] of the quota. Each entry rewrites
 /// whole counters on every node.
 const TRIFLE_LINGER: Duration = Duration::from_millis(500);
 const TRIFLE_SHARE: u32 = 4 * SHOWN_AHEAD_SHARE;
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Between two attempts at a directory that takes nothing.
+/// The pause between retries while the directory is unavailable.
 const AGAIN: Duration = Duration::from_millis(100);
-/// What the directory said is known to this node's replica of it after so long, or it decides nothing.
+/// After this long the local replica has the directory's reply, or is too stale to authorise anything.
 const KNOWN_AFTER: Duration = Duration::from_millis(DECISION_VALID_MS);
-/// What the directory says that somebody was shown is long, and looked at so often.
+/// How long a holder's set of shown records is cached, since it is large.
 const LOOK_AGAIN: Duration = Duration::from_secs(1);
-/// Holders of whom this node keeps it. Beyond that all are read again, as they soon would be anyway.
+/// Holders in the cache. Beyond this, all are reloaded, as they soon would be anyway.
 const KNOWN_MAX: usize = 1_024;
 
-/// What is counted of it.
 #[derive(Clone)]
 pub struct SpendingMetrics {
     waiting: IntGauge,
@@ -64,7 +62,6 @@ pub struct SpendingMetrics {
 }
 
 impl SpendingMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let spent = "Daily record quotas exhausted on this node; each raises an alarm and an audit event.";
         let refused = "Responses refused (`desk`), reduced (`lane`) or throttled (`vetting`) because a daily record quota \
@@ -76,7 +73,7 @@ impl SpendingMetrics {
             refused: IntCounterVec::new(Opts::new("portcullis_budget_refused_total", refused), &["way"])?,
         };
         registry.register(Box::new(metrics.waiting.clone()))?;
-        // From the start: of a counter that appears with its first count, nobody sees that it rose.
+        // Start at zero: monitoring misses the first increase of a counter that appears with it.
         Way::ALL.iter().for_each(|way| metrics.spent.with_label_values(&[way.code()]).reset());
         registry.register(Box::new(metrics.spent.clone()))?;
         registry.register(Box::new(metrics.refused.clone()))?;
@@ -88,16 +85,16 @@ impl SpendingMetrics {
     }
 }
 
-/// Charges answers; clones share it.
+/// Charges answers to quotas. Clones share state.
 #[derive(Clone)]
 pub struct Spending(Arc<Inner>);
 
-/// What holders were shown, with when that was read and its count then.
+/// The records shown to each holder, with the time of the read and their count.
 type Known = BTreeMap<(Holder, Way), (Instant, Arc<Shown>, u32)>;
 
 struct Inner {
     directory: Group,
-    /// Times the budgets of the directory.
+    /// Multiplies the directory's quotas.
     times: u32,
     began: Instant,
     queue: mpsc::Sender<Waiting>,
@@ -105,21 +102,21 @@ struct Inner {
     known: Mutex<Known>,
     budgets: Cached<Budgets>,
     agencies: Mutex<BTreeMap<AgencyId, (Instant, u32)>>,
-    /// Of those who go on beyond their budget.
+    /// Paces holders who may continue over their quota.
     beyond: Mutex<Buckets<Holder>>,
     metrics: SpendingMetrics,
 }
 
-/// What this node knows of a holder before its replica of the directory does.
+/// A holder's usage that the local directory replica does not show yet.
 struct Lately {
-    /// Records that the directory was not told of yet.
+    /// Records not yet reported to the directory.
     ahead: u32,
-    /// What it last said.
+    /// The directory's last reported count.
     counted: u32,
     at: Instant,
 }
 
-/// An answer that the directory is to be told of.
+/// A charge waiting to be reported.
 pub struct Waiting {
     told: Told,
     /// How many records it counts for.
@@ -137,10 +134,10 @@ pub struct Charged<'a> {
     agency: &'a Agency,
 }
 
-/// How somebody stands with his budget.
+/// A holder's quota usage.
 struct Stands {
     shown: Arc<Shown>,
-    /// What his agency was shown, where that counts.
+    /// The records shown to the holder's agency, if it has a quota.
     together: Option<Arc<Shown>>,
     allowance: Allowance,
     own: u32,
@@ -148,7 +145,7 @@ struct Stands {
     ahead: u32,
 }
 
-/// What an answer adds to the counts of its holder and his agency.
+/// What an answer adds to the counts of its holder and agency.
 struct News {
     marks: Vec<Mark>,
     own: u32,
@@ -156,12 +153,12 @@ struct News {
 }
 
 impl<'a> Charged<'a> {
-    /// Whoever asks, if what he does shows records; nobody on a node without a gate.
+    /// The holder to charge. None if the function shows no records, or authentication is disabled.
     pub fn of(admitted: &'a Admitted) -> Option<Self> {
         let on = admitted.authorised.as_ref()?;
         let is_system = matches!(admitted.proof, Proof::System { .. });
         let way = Way::of(on.function?, is_system)?;
-        // Who may vet files, and says that he can wait, is doing so, question by question.
+        // A low-priority query by a user who may run batches counts as vetting.
         let vets = admitted.gives_way && on.known.principal.holds(Function::BatchVetting, admitted.at);
         let way = if vets { Way::Vetting } else { way };
         let (user, agency) = (&admitted.caller.user, &admitted.caller.agency);
@@ -179,7 +176,7 @@ impl<'a> Charged<'a> {
 }
 
 impl Spending {
-    /// Nobody was shown anything yet. The queue's end is for [`Spending::keep`].
+    /// Pass the returned receiver to [`Spending::keep`].
     pub fn new(directory: Group, times: u32, metrics: SpendingMetrics) -> (Self, mpsc::Receiver<Waiting>) {
         let (queue, waiting) = mpsc::channel(SHOWN_QUEUE_MAX);
         let inner = Inner {
@@ -197,8 +194,8 @@ impl Spending {
         (Self(Arc::new(inner)), waiting)
     }
 
-    /// Refuses whoever has nothing left, before anything is looked for: who learns that there was something has seen a part of it.
-    /// Who vets files or is a system waits for what he was shown beyond his budget.
+    /// Refuses a caller whose quota is spent before searching, since even the existence of a match is a disclosure.
+    /// Vetting users and systems are delayed for their excess instead.
     pub fn before(&self, admitted: &Admitted) -> Result<(), ApiError> {
         let Some(charged) = Charged::of(admitted) else { return Ok(()) };
         match charged.way {
@@ -219,8 +216,8 @@ impl Spending {
         }
     }
 
-    /// Charges the records of an answer, whose marks these are, to whoever is to have it; an error where it is more than he may be shown.
-    /// Told and not shown counts as well: nobody finds out by being refused how much there is.
+    /// Charges an answer's records, given by their marks, and fails if they exceed the quota. A reported charge counts
+    /// even if the answer is refused, so that refusals cannot be used to measure results.
     pub async fn charge(
         &self,
         charged: &Charged<'_>,
@@ -254,7 +251,7 @@ impl Spending {
             return Ok(());
         }
         if charged.way == Way::Vetting {
-            // What has begun is never broken off: the next one waits for it.
+            // Work in progress is never aborted; the next request waits instead.
             let mut beyond = lock(&self.0.beyond);
             for _ in 0..many {
                 let _ = beyond.take(&charged.holder, self.now(), Nanos::MAX);
@@ -266,7 +263,7 @@ impl Spending {
         Err(self.spent(&Stands { shown: Arc::new(shown), own: counted.own, agency: counted.agency, ..stands }, now))
     }
 
-    /// Which of the records that an officer at the lane is to be shown whole he is to be shown as everybody sees them.
+    /// The records over a lane officer's quota, which must be shown in minimal form.
     pub fn beyond_at_the_lane(
         &self,
         charged: &Charged<'_>,
@@ -275,7 +272,7 @@ impl Spending {
         now: UnixMillis,
     ) -> Result<BTreeSet<Mark>, ApiError> {
         let stands = self.stands(charged, now)?;
-        // Also those that would not be counted, or they were shown whole for ever.
+        // Include those that would not be counted, or they would always be shown in full.
         let mut new: Vec<Mark> = marks.iter().copied().filter(|mark| !stands.shown.has(*mark, now)).collect();
         if new.is_empty() {
             return Ok(BTreeSet::new());
@@ -283,7 +280,7 @@ impl Spending {
         let Stands { allowance, own, ahead, .. } = stands;
         let ahead = (allowance.own / SHOWN_AHEAD_SHARE_LANE).max(1).saturating_sub(ahead);
         let room = usize::try_from(allowance.own.saturating_sub(own).min(ahead)).unwrap_or(usize::MAX);
-        // As many as there is room for are shown whole, so that the budget is spent to the last and somebody hears of it.
+        // Show as many in full as fit, so that the quota is used up and raises its alert.
         let mut beyond = new.split_off(room.min(new.len()));
         let news = stands.news(new.iter().copied(), now);
         if !news.marks.is_empty() && self.tell(charged, (news, allowance), event()?, false).is_err() {
@@ -303,7 +300,7 @@ impl Spending {
         ApiError::BudgetSpent { by_agency, until: shown.frees(most, now) }
     }
 
-    /// Has the directory told; what it says comes to the other end.
+    /// Queues a charge for the directory, whose reply arrives on the receiver.
     fn tell(
         &self,
         charged: &Charged<'_>,
@@ -377,7 +374,7 @@ impl Spending {
         nanos(self.0.began.elapsed())
     }
 
-    /// Tells the directory until the node has served its last call, and then of those answers that still wait.
+    /// Reports charges until the node has served its last call, then flushes the queue.
     pub async fn keep(self, mut waiting: mpsc::Receiver<Waiting>, served: CancellationToken) {
         let mut held: Option<Waiting> = None;
         loop {
@@ -417,7 +414,7 @@ impl Spending {
         }
     }
 
-    /// Tells the directory of answers, until it has heard it. What it never hears stays ahead of it: its holder is shown no more here.
+    /// Reports a batch, with retries. A charge that never arrives stays counted on this node.
     async fn tell_all(&self, batch: Vec<Waiting>, served: &CancellationToken) {
         let whose = |one: &Waiting| {
             let agency = one.told.agency.as_ref().map(|(agency, _)| agency.clone());
@@ -465,7 +462,7 @@ impl Spending {
             if let Some(agency) = agency {
                 lock(&self.0.agencies).insert(agency, (now, counted.agency));
             }
-            // Nobody may wait any more, or for it.
+            // There may be no waiter.
             let _ = done.send(counted);
         }
         lately.retain(|_, own| own.ahead > 0 || own.at.elapsed() < KNOWN_AFTER);

@@ -121,7 +121,7 @@ fn export(
     is_first: bool,
 ) -> Result<ArchiveRows, GroupError> {
     let id = log.id();
-    // A leader that was given another place than its predecessor must not scatter the archive.
+    // A leader configured with another archive location than its predecessor must not scatter the archive.
     if is_first && let Some(newest) = log.read(|state| SEGMENTS.scan(state.0).reversed().values(1))?.pop() {
         objects.read(id, &newest)?;
     }

@@ -1,5 +1,5 @@
-//! A drill cuts the node off in earnest: no message of any group passes, so that everything goes as it would without a line. It
-//! ends by the node's own stopwatch, when a peer says that it was stopped, or with the process.
+//! An island drill really disconnects the node: all group messages are dropped, as in an outage. It ends on the node's
+//! own timer, when a peer reports that it was stopped, or with the process.
 
 use std::time::Duration;
 
@@ -12,9 +12,9 @@ use tokio_util::sync::CancellationToken;
 
 use super::{ALONE, Ground, Island};
 
-/// Between two looks at the directory, and two questions to a peer.
+/// The polling interval for the directory and for peers.
 const LOOK: Duration = Duration::from_millis(500);
-/// Between two looks at whether the island has come about: the report tells how long that took.
+/// The polling interval for the switch to island mode, whose duration is reported.
 const SWITCH_LOOK: Duration = Duration::from_millis(10);
 
 impl Island {
@@ -43,7 +43,7 @@ impl Island {
     async fn drill(&self, directory: &Group, drill: Drill) {
         let Ground { groups, clock, .. } = &self.0.ground;
         let lead_in = sleep(Duration::from_millis(drill.from.since(clock.now()).min(DRILL_LEAD_IN_MS)));
-        // The others are not the ones who are drilled.
+        // Step down first, so that the drill does not disrupt other nodes.
         tokio::join!(groups.step_down(), lead_in);
         tracing::warn!(
             event = "drill",
@@ -57,7 +57,7 @@ impl Island {
                 sleep(SWITCH_LOOK).await;
             }
             if self.closed().is_none() {
-                // Spools that take nothing have said so.
+                // The spools report their own failures.
                 drop(self.spool(Vec::new()).await);
             }
             std::future::pending::<()>().await;
@@ -71,7 +71,7 @@ impl Island {
         tracing::warn!(event = "drill", scope = drill.scope, "the drill is over");
     }
 
-    /// Returns when a node outside the drill knows of a later word.
+    /// Returns when a node outside the drill knows of a newer drill order.
     async fn stopped(&self, directory: &Group, drill: &Drill) {
         let outside = directory.status().addresses.into_iter().filter(|(node, _)| !drill.nodes.contains(node));
         for (_, address) in outside.collect::<Vec<_>>().into_iter().cycle() {

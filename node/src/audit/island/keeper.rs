@@ -1,5 +1,5 @@
-//! What runs beside an island: events go into the spools, many with one sync; from there to the audit group, as soon as it is in
-//! reach; and while the node is connected it notes how fresh its copy is.
+//! An island's background tasks: spool events with one sync per batch, upload them once the audit group is reachable,
+//! and record the replicas' freshness while connected.
 
 use std::time::Duration;
 
@@ -23,11 +23,12 @@ use super::{ALONE, Ground, Island, Waiting};
 use crate::audit::Receipt;
 use crate::runtime::error::ApiError;
 
-/// Between two looks at how the node stands, and two attempts to hand over.
+/// The interval between status checks, and between upload attempts.
 const LOOK: Duration = Duration::from_millis(500);
-/// Between two marks, and two attempts at a device that failed. A node that starts alone takes its copy for older by so much.
+/// The interval between freshness marks, and between retries of a failed device. A node that starts offline
+/// overestimates its staleness by up to this much.
 const MARK_EVERY: Duration = Duration::from_secs(10);
-/// Of a call to the audit group.
+/// The deadline of a call to the audit group.
 const DEADLINE: Duration = Duration::from_secs(3);
 
 impl Island {
@@ -40,8 +41,8 @@ impl Island {
         draft.inspect_err(|error| tracing::error!(%error, %kind, "an event of the island is lost")).ok()
     }
 
-    /// Puts events into the spools, behind one that says that the island opened, where it just did: an election that nobody
-    /// asked anything in leaves nothing.
+    /// Spools events, preceded by an "opened" event if these are the first. An election during which nothing was
+    /// queried thus leaves no trace.
     pub(super) async fn spool(&self, events: Vec<EventDraft>) -> Result<Vec<Receipt>, Closed> {
         let mut is_open = self.0.is_open.lock().await;
         let opening = if *is_open { None } else { self.own_event(EventKind::IslandOpen, None) };
@@ -55,19 +56,19 @@ impl Island {
         Ok(places.into_iter().skip(own).map(|place| Receipt(place.head)).collect())
     }
 
-    /// Writes down that an open island has closed. Its time counts from then on, whatever the clock says.
+    /// Records that an open island has closed. That time holds from then on, whatever the clock says.
     async fn close(&self, code: &str) {
         let mut is_open = self.0.is_open.lock().await;
         if std::mem::take(&mut *is_open) {
             tracing::warn!(event = "island", why = code, "the island is closed");
             let closing = self.own_event(EventKind::IslandClose, Some(code));
-            // Spools that take nothing have said so.
+            // The spools report their own failures.
             drop(self.0.spools.append(closing.into_iter().collect()).await);
             self.0.spooled.notify_one();
         }
     }
 
-    /// Spools what comes until the node has served its last call.
+    /// Spools events until the node has served its last call.
     pub async fn keep_spooling(self, mut waiting: mpsc::Receiver<Waiting>, served: CancellationToken) {
         let mut batch = Vec::new();
         while served.run_until_cancelled(waiting.recv_many(&mut batch, AUDIT_BATCH_MAX)).await.is_some_and(|n| n > 0) {
@@ -77,13 +78,13 @@ impl Island {
             for done in answers {
                 let receipt =
                     receipts.as_mut().map_err(|closed| *closed).and_then(|all| all.next().ok_or(Closed::NoSpool));
-                // Whoever asked may have gone; the event stands.
+                // The caller may be gone; the event is kept anyway.
                 let _ = done.send(receipt);
             }
         }
     }
 
-    /// Hands over what the spools hold, oldest first, until the node stops.
+    /// Uploads spooled events, oldest first, until the node stops.
     pub async fn keep_handing_over(self, stopping: CancellationToken) {
         let work = async {
             loop {
@@ -100,7 +101,7 @@ impl Island {
         stopping.run_until_cancelled(work).await;
     }
 
-    /// Whether there was something to hand over.
+    /// Returns whether there was anything to upload.
     async fn hand_over(&self) -> Result<bool, ApiError> {
         let Some((events, last)) = self.0.spools.oldest().await? else { return Ok(false) };
         let Ground { groups, metrics, .. } = &self.0.ground;
@@ -121,7 +122,7 @@ impl Island {
         Ok(true)
     }
 
-    /// Closes the island when its time is over, and keeps a connected node fit to be one, until the node stops.
+    /// Until the node stops, closes the island when it expires and keeps a connected node ready for island mode.
     pub async fn keep_watch(self, stopping: CancellationToken) {
         let work = async {
             let mut marked: Option<Instant> = None;
@@ -134,7 +135,7 @@ impl Island {
                     marked = Some(Instant::now());
                 }
                 self.show();
-                // Nobody speaks to a node that was removed: it hears of that when it asks.
+                // A removed node gets no messages, so it must ask to learn of its removal.
                 let directory = self.0.ground.groups.get(GroupId::Directory).ok().filter(|_| !connected);
                 join(sleep(LOOK), OptionFuture::from(directory.map(|directory| directory.linearize(LOOK)))).await;
             }
@@ -142,7 +143,7 @@ impl Island {
         stopping.run_until_cancelled(work).await;
     }
 
-    /// Tries closed spools again, and marks how fresh the copy is; false if that is to be tried again soon.
+    /// Retries closed spools and writes a freshness mark. Returns false if it should be retried soon.
     async fn look_after_spools(&self, connected: bool) -> bool {
         let closed = self.0.spools.standing().closed;
         if closed.is_some() {
@@ -162,7 +163,7 @@ impl Island {
         if self.0.spools.standing().closed.is_some() {
             return true;
         }
-        // The ages first: what is applied after them is no less than what they were said of.
+        // Read the ages first, so that the applied indexes are at least those that the ages refer to.
         let oldest = self.copied().try_fold(Duration::ZERO, |oldest, group| Some(oldest.max(group.watch_staleness()?)));
         let Some(age) = oldest.filter(|_| connected) else { return false };
         let at = self.0.ground.clock.now().before(age.as_millis() as u64);

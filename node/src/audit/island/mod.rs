@@ -1,9 +1,9 @@
-//! Island mode: a node that has no quorum in reach goes on answering primary queries from its own copy, for ports whose supervisor
-//! authorised that in advance, and keeps their events in two spools (DESIGN.md, Reads; SECURITY.md 3.7; decision 52).
+//! Island mode: a node that cannot reach a quorum keeps answering primary queries from its own replicas, for ports
+//! whose supervisor authorised it in advance, and stores the audit events in two spools (decision 52).
 //!
-//! There is no switch to throw: each request asks how the node stands. `spools.rs` are the devices, `keeper.rs` fills them and hands
-//! them over, `drill.rs` cuts the node off on purpose. Sessions of an island are in `gate/alone.rs`; its answers are judged again by
-//! `services/islands/judge.rs`.
+//! There is no switch: each request checks the node's state. `spools.rs` manages the devices, `keeper.rs` fills and
+//! uploads them, and `drill.rs` disconnects the node on purpose. Island sessions are in `gate/alone.rs`;
+//! `services/islands/judge.rs` screens island answers again.
 
 mod decisions;
 mod drill;
@@ -37,15 +37,16 @@ use spools::Spools;
 
 /// A quorum out of reach for this long makes an island.
 pub const ALONE: Duration = Duration::from_millis(ALONE_MS);
-/// A copy of records may be so much older before that: a connected node answers from one of five seconds, and whole.
+/// Extra staleness allowed for records before that: a connected node gives full answers from a replica five seconds
+/// old.
 const RECORDS_GRACE: Duration = Duration::from_secs(3);
 
 /// The limits of an island.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Limits {
-    /// It closes when its copy is so old.
+    /// The island closes at this replica staleness.
     pub copy_age_max: Duration,
-    /// It closes when so many events wait in its spools.
+    /// The island closes at this many spooled events.
     pub spooled_max: u64,
 }
 
@@ -55,7 +56,6 @@ impl Default for Limits {
     }
 }
 
-/// What is counted of it.
 #[derive(Clone)]
 pub struct IslandMetrics {
     alone: IntGauge,
@@ -69,7 +69,6 @@ pub struct IslandMetrics {
 }
 
 impl IslandMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = |name: &str, help: &str| {
             let gauge = IntGauge::new(name, help)?;
@@ -110,19 +109,19 @@ pub struct Waiting {
     done: oneshot::Sender<Result<Receipt, Closed>>,
 }
 
-/// What an island stands on.
+/// An island's dependencies.
 pub struct Ground {
     pub groups: Groups,
     pub pipeline: Pipeline,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
-    /// On whose behalf its own events are: this node.
+    /// This node, as the caller in the island's own events.
     pub caller: Caller,
     pub limits: Limits,
     pub metrics: IslandMetrics,
 }
 
-/// A node as an island; clones share it.
+/// A node's island mode. Clones share state.
 #[derive(Clone)]
 pub struct Island(Arc<Inner>);
 
@@ -130,14 +129,14 @@ struct Inner {
     ground: Ground,
     spools: Spools,
     queue: mpsc::Sender<Waiting>,
-    /// Whether the spools' newest event of its own says that it opened. Whoever writes such an event holds it.
+    /// Whether the island's last own event was "opened". Held while writing such an event.
     is_open: tokio::sync::Mutex<bool>,
     spooled: Notify,
     started: Instant,
 }
 
 impl Island {
-    /// Reads the spools on those of their devices that open. The queue's end is for [`Island::keep_spooling`].
+    /// Loads the spools from the devices that open. Pass the returned receiver to [`Island::keep_spooling`].
     pub async fn open(ground: Ground, devices: &[Arc<dyn Engine>]) -> (Self, mpsc::Receiver<Waiting>) {
         let unusable = |error: &StorageError| tracing::error!(%error, "a spool cannot be used");
         let devices = devices.iter().filter_map(|device| device.log().inspect_err(unusable).ok()).collect();
@@ -160,7 +159,7 @@ impl Island {
         self.0.ground.groups.in_use().map(of).max().unwrap_or_default()
     }
 
-    /// Whether the directory is among what is out of reach.
+    /// Whether the directory is unreachable.
     pub fn lacks_the_directory(&self) -> bool {
         self.0.ground.groups.get(GroupId::Directory).is_ok_and(|directory| self.silent_for(directory) >= ALONE)
     }
@@ -169,7 +168,7 @@ impl Island {
         group.watch_silence().unwrap_or_else(|| self.0.started.elapsed())
     }
 
-    /// How the node stands for the officers of a port.
+    /// The node's mode for a port's officers.
     pub fn mode(&self, port: &PortId) -> Mode {
         match self.alone_for() {
             alone if alone < ALONE => Mode::Connected,
@@ -177,12 +176,13 @@ impl Island {
         }
     }
 
-    /// The same, were it alone.
+    /// The mode that it would have if it were offline.
     pub fn mode_alone(&self, port: &PortId) -> Mode {
         let directory = self.0.ground.groups.get(GroupId::Directory);
-        // That the directory cannot be read is told by its group.
+        // The group reports its own read failures.
         let given = directory.and_then(|directory| directory.read(|state| state.authorisation(port))).ok().flatten();
-        // What a copy has missed is known from that level on. A group that was added has it before any record, though this copy may not.
+        // Missed changes are traceable only from that level on. An added group has the level before any record, though
+        // this replica may not.
         let can_be_judged = |group: &Group| {
             group.read(|state| state.level()).is_ok_and(|level| level >= Level::ISLANDS) || self.was_added(group)
         };
@@ -190,7 +190,7 @@ impl Island {
         self.mode_until(given.map(|given| given.until).unwrap_or_default())
     }
 
-    /// What would close it for every port.
+    /// The reason, if any, why the island is closed for all ports.
     pub fn closed(&self) -> Option<Closed> {
         match self.mode_until(UnixMillis(u64::MAX)) {
             Mode::Closed(closed) => Some(closed),
@@ -217,21 +217,21 @@ impl Island {
         mode(&outlook, limits.copy_age_max.as_millis() as u64)
     }
 
-    /// The groups that an answer stands on.
+    /// The groups that an answer reads.
     fn copied(&self) -> impl Iterator<Item = &Group> {
         self.0.ground.groups.in_use().filter(|group| !matches!(group.id(), GroupId::Audit(_)))
     }
 
-    /// Whether it is a records group that the cluster did not begin with.
+    /// Whether this records group was added after bootstrap.
     fn was_added(&self, group: &Group) -> bool {
         let routing = self.0.ground.groups.routing();
         group.id().is_records() && routing.is_ok_and(|routing| !routing.holdings().first.groups().contains(&group.id()))
     }
 
-    /// How old the oldest copy that is read may be; None: nobody knows.
+    /// An upper bound on the staleness of the replicas that are read; None if unknown.
     ///
-    /// A node may hear that slots went to a new group and be cut off before it has a copy of that. Growth elsewhere closes no port:
-    /// its answers are without that group then, and say so.
+    /// A node can learn that slots moved to a new group and be disconnected before it has a replica of it. That closes
+    /// no port: answers omit the group and say so.
     pub fn copy_age(&self) -> Option<Duration> {
         self.copied().try_fold(Duration::ZERO, |oldest, group| match self.age_of(group) {
             Some(age) => Some(oldest.max(age)),
@@ -239,8 +239,8 @@ impl Island {
         })
     }
 
-    /// How old the copy of a group may be: by what its leader said, or, where none has since the start, by the newest mark of
-    /// before that the copy has come up to.
+    /// An upper bound on a replica's staleness: from its leader or, if none was heard since the start, from the newest
+    /// freshness mark that the replica has reached.
     pub fn age_of(&self, group: &Group) -> Option<Duration> {
         if planted(KnownBug::IslandLooksFresh) {
             return Some(Duration::ZERO);
@@ -258,7 +258,7 @@ impl Island {
         })
     }
 
-    /// Events that are still to be handed over, and how many there may be.
+    /// The number of events awaiting upload, and its limit.
     pub fn spooled(&self) -> (u64, u64) {
         (self.0.spools.standing().waiting(), self.0.ground.limits.spooled_max)
     }
@@ -286,10 +286,10 @@ impl Island {
         Ok(events)
     }
 
-    /// Makes an event durable in both spools. The receipt is its place in the chain.
+    /// Makes an event durable in both spools. The receipt is its position in the chain.
     pub async fn record(&self, draft: EventDraft) -> Result<Receipt, AuditError> {
         let (waiting, most) = self.spooled();
-        // Whoever is refused again and again does not fill the spools that the lanes need.
+        // Repeated refusals must not fill the spools that the lanes need.
         let is_refusal = matches!(draft.header.verdict(), Some(Verdict::Refused | Verdict::Failed));
         if waiting >= if is_refusal { most / 2 } else { most } {
             return Err(AuditError::Closed(Closed::SpoolsFull));
@@ -300,7 +300,7 @@ impl Island {
         receipt.map_err(AuditError::Closed)
     }
 
-    /// Tells metrics and peers how it stands.
+    /// Publishes the island's state to metrics and peers.
     fn show(&self) {
         let Ground { groups, metrics, limits, .. } = &self.0.ground;
         metrics.spool_limit.set(limits.spooled_max as i64);

@@ -1,7 +1,7 @@
-//! The two spools of a node: every event of an island stands in both, synced, before its answer leaves, and stays there until
-//! the audit group has it. The rules are `model::cluster::island`'s; here are the devices.
+//! A node's two spools. Each island event is synced to both before its answer is released, and stays until the audit
+//! group has it. This module does the I/O; the rules are in `model::cluster::island`.
 //!
-//! A device that fails closes the island and never stops the node.
+//! A failed device closes the island but never stops the node.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -19,10 +19,11 @@ use serde::{Deserialize, Serialize};
 
 use super::decisions::Decisions;
 
-/// Marks that are kept: after a power cut the copy may be back behind the newest ones.
+/// Freshness marks to keep: after a power cut a replica may be behind the newest ones.
 const MARKS_KEPT: usize = 8;
 
-/// That the node's copy had everything at a time, once it has applied so much. By it a node that starts alone knows its age.
+/// States that the replicas were current at a time, given these applied indexes. A node that starts offline derives its
+/// staleness from it.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Mark {
     pub at: UnixMillis,
@@ -44,22 +45,22 @@ impl Stored for Head {
     const VERSION: u8 = 1;
 }
 
-/// How the spools stand.
+/// The state of the spools.
 #[derive(Debug, Clone)]
 pub struct Standing {
-    /// None: they take events.
+    /// None while they accept events.
     pub closed: Option<Closed>,
     /// Up to here the audit group has everything.
     base: Place,
     tail: Place,
-    /// The newest time that stands in them.
+    /// The latest time stored in them.
     pub newest: UnixMillis,
     /// Oldest first.
     pub marks: Vec<Mark>,
 }
 
 impl Standing {
-    /// Events that are still to be handed over.
+    /// The number of events awaiting upload.
     pub fn waiting(&self) -> u64 {
         self.tail.sequence.saturating_sub(self.base.sequence)
     }
@@ -71,7 +72,7 @@ pub struct Spools {
     devices: Vec<Arc<dyn Store>>,
     standing: Mutex<Standing>,
     decisions: Mutex<Decisions>,
-    /// The devices that were read without a fault. Whoever writes holds it.
+    /// The devices that were read without error. Held while writing.
     usable: tokio::sync::Mutex<Vec<Arc<dyn Store>>>,
 }
 
@@ -79,7 +80,7 @@ fn unencodable(error: CodecError) -> StorageError {
     StorageError::of_codec("a spool".into(), error)
 }
 
-/// The events of a device with sequences in a range, as far as they can be read: what cannot is a hole.
+/// A device's events in a range of sequences. An unreadable event becomes a gap.
 fn scan(
     device: &dyn Store,
     (from, to): (u64, u64),
@@ -95,7 +96,7 @@ fn scan(
 }
 
 impl Spools {
-    /// Spools on those of their devices that opened. Nothing is read before [`Self::load`].
+    /// Takes the devices that opened. Nothing is read before [`Self::load`].
     pub fn new(owner: (ClusterId, NodeId), devices: Vec<Arc<dyn Store>>) -> Self {
         let begin = Place::begin(owner.1);
         let (closed, newest, marks) = (Some(Closed::NoSpool), UnixMillis(0), Vec::new());
@@ -103,7 +104,6 @@ impl Spools {
         Self { owner, devices, standing, decisions: Mutex::default(), usable: Default::default() }
     }
 
-    /// How they stand.
     pub fn standing(&self) -> MutexGuard<'_, Standing> {
         self.standing.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -122,7 +122,7 @@ impl Spools {
         Ok(found)
     }
 
-    /// What a device holds, with the newest time in it and its marks; None: it is new.
+    /// A device's contents, latest time and marks. None if it is new.
     fn read(&self, device: &dyn Store) -> Result<Option<(Spool, UnixMillis, Vec<Mark>)>> {
         let head = device.get(keys::SPOOL_HEAD)?.and_then(|bytes| codec::decode::<Head>(&bytes).ok());
         if let Some((cluster, node)) = head.as_ref().map(|head| head.owner).filter(|owner| *owner != self.owner) {
@@ -144,8 +144,8 @@ impl Spools {
         Ok(Some((Spool { base, entries }, newest.max(then), marks)))
     }
 
-    /// Reads the devices, and completes the shorter spool from the longer. Two new ones begin at `tip`, where the audit group
-    /// says that the chain ends; without it they wait.
+    /// Reads the devices and completes the shorter spool from the longer. Two new spools start at `tip`, the end of the
+    /// chain according to the audit group, and stay closed without it.
     pub async fn load(&self, tip: Option<Place>) {
         let mut usable = self.usable.lock().await;
         let mut held = Vec::new();
@@ -163,7 +163,7 @@ impl Spools {
             self.standing().closed = Some(if usable.len() == 1 { Closed::OneSpool } else { Closed::NoSpool });
             return;
         };
-        // A device that takes no write still holds what was handed over.
+        // A device that rejects writes still holds events that were uploaded.
         let base = base.max(self.standing().base);
         self.decisions().forget(base.sequence);
         let newest = held.iter().flatten().map(|(_, newest, _)| *newest).max().unwrap_or_default();
@@ -175,7 +175,7 @@ impl Spools {
         let mut standing = Standing { closed: None, base, tail, newest, marks };
         let made_whole = async {
             let closed = complete(&usable, &mut spools)?;
-            // Also what a process that was killed left unsynced: it is handed over next.
+            // Also sync what a killed process left unsynced, because it is uploaded next.
             write(&usable, self.head(&standing, closed.is_none())?, true).await?;
             Ok::<_, StorageError>(closed)
         };
@@ -186,8 +186,8 @@ impl Spools {
         *self.standing() = standing;
     }
 
-    /// The head of both devices, and that nothing up to its base is kept; nothing where they are not `alike`, since one of
-    /// them may hold another entry of the same sequence.
+    /// A batch that writes the head and deletes events up to its base. Empty unless the devices are `alike`, since one
+    /// may hold a different entry with the same sequence.
     fn head(&self, standing: &Standing, alike: bool) -> Result<Batch> {
         let Standing { base, newest, marks, .. } = standing.clone();
         let head = codec::encode(&Head { owner: self.owner, base, newest, marks }).map_err(unencodable)?;
@@ -201,7 +201,7 @@ impl Spools {
         *self.standing().closed.insert(Closed::OneSpool)
     }
 
-    /// Makes events durable in both spools, and says their places.
+    /// Makes events durable in both spools, and returns their positions.
     pub async fn append(&self, events: Vec<EventDraft>) -> std::result::Result<Vec<Place>, Closed> {
         let usable = self.usable.lock().await;
         let Standing { closed, mut tail, mut newest, .. } = self.standing().clone();
@@ -224,7 +224,7 @@ impl Spools {
         Ok(places)
     }
 
-    /// The oldest events that either device holds, as many as go into one entry of a log, and the place of the last.
+    /// The oldest events on either device that fit in one log entry, and the position of the last.
     pub async fn oldest(&self) -> Result<Option<(Vec<SpooledEvent>, Place)>> {
         let usable = self.usable.lock().await;
         let Standing { base, tail, .. } = self.standing().clone();
@@ -236,7 +236,7 @@ impl Spools {
             let (mut events, mut last, mut all) = (Vec::new(), None::<Place>, 0);
             for (place, (event, bytes)) in found {
                 all += bytes;
-                // Of a fork both branches go together: what is forgotten is forgotten by its sequence.
+                // Upload both branches of a fork together, because events are deleted by sequence.
                 if all > COMMAND_BYTES_MAX / 2 && last.is_some_and(|last| last.sequence < place.sequence) {
                     break;
                 }
@@ -250,13 +250,14 @@ impl Spools {
         Ok(None)
     }
 
-    /// Forgets what the audit group has. Not synced: what comes back is handed over again, and known there.
+    /// Deletes uploaded events without syncing: any that reappear are uploaded again and deduplicated.
     pub async fn forget(&self, upto: Place) {
         self.change(false, |standing| standing.base = upto).await;
         self.decisions().forget(upto.sequence);
     }
 
-    /// Notes how fresh the copy is, on a node that is connected: its clock is believed again, be it behind what was spooled.
+    /// Writes a freshness mark on a connected node. Its clock is trusted again, even if it is behind the spooled
+    /// events.
     pub async fn mark(&self, mark: Mark) {
         self.change(true, |standing| {
             standing.newest = mark.at;
@@ -280,14 +281,14 @@ impl Spools {
     }
 }
 
-/// Writes to all devices, be one of them broken, and syncs them side by side.
+/// Writes to all devices, even if one fails, and syncs them concurrently.
 async fn write(devices: &[Arc<dyn Store>], batch: Batch, sync: bool) -> Result<()> {
     let written: Vec<Result<()>> = devices.iter().map(|device| device.write(batch.clone())).collect();
     written.into_iter().collect::<Result<()>>()?;
     try_join_all(devices.iter().filter(|_| sync).map(|device| device.sync())).await.map(drop)
 }
 
-/// Writes to each device what it lacks of the other; what keeps them closed after that, if anything does.
+/// Copies to each device what only the other has. Returns the reason if they must stay closed.
 fn complete(devices: &[Arc<dyn Store>], spools: &mut [Spool]) -> Result<Option<Closed>> {
     loop {
         let (number, entries) = match start([spools.first(), spools.get(1)]) {

@@ -1,4 +1,4 @@
-//! What a request asks for, as its event keeps it: the same terms stand in the event of the answer and of a refusal.
+//! The audit terms of each request. An answer and a refusal record the same terms.
 
 use model::access::session::LogOnPath;
 use model::audit::event::Term;
@@ -13,19 +13,19 @@ pub(super) use self::entities::entity_of;
 use super::imports::{Brings, Step};
 use super::input::redress_number;
 
-/// A request whose terms are kept.
+/// A request whose terms are recorded in its audit event.
 pub trait Asked {
-    /// The fields that hold something.
+    /// The non-empty fields.
     fn terms(&self) -> Vec<Term>;
 }
 
-/// The fields that hold something, each cut to what an event keeps.
+/// The non-empty fields, each truncated to the limit of an event.
 fn stated<'a>(fields: impl IntoIterator<Item = (&'a str, String)>) -> Vec<Term> {
     let stated = fields.into_iter().filter(|(_, value)| !value.is_empty());
     stated.map(|(field, value)| Term { field: field.to_string(), value: cut(&value) }).collect()
 }
 
-/// Whatever was sent fits an event: what was cut says so.
+/// Truncates a value to fit an event, and marks it as truncated.
 fn cut(value: &str) -> String {
     match value.char_indices().nth(TERM_CHARS_MAX) {
         None => value.to_string(),
@@ -44,7 +44,7 @@ fn first_name<'a>(names: impl IntoIterator<Item = &'a v1::Name>) -> String {
     names.into_iter().next().map(|name| name.full.clone()).unwrap_or_default()
 }
 
-/// Policies in one line, for those that stand nowhere else.
+/// A one-line summary of policies that are not stored anywhere else.
 fn policies_text(policies: &Option<v1::Policies>) -> String {
     let policy = |policy: &v1::Policy| {
         let weighed = [("birth_date", policy.birth_date), ("nationality", policy.nationality)];
@@ -58,17 +58,17 @@ fn policies_text(policies: &Option<v1::Policies>) -> String {
     format!("{}: {}", policies.version, all.join("; "))
 }
 
-/// What tells one set of policies from another whose text was cut.
+/// Distinguishes sets of policies whose summaries were truncated.
 fn digest(policies: &Option<v1::Policies>) -> String {
     policies.as_ref().map(|policies| to_hex(&Sha256::digest(policies.encode_to_vec()))).unwrap_or_default()
 }
 
-/// How somebody proves who he is; never by what.
+/// The authentication method, never the credentials.
 fn path(factors: &Option<v1::Factors>) -> String {
     if factors.is_some() { LogOnPath::Password.to_string() } else { LogOnPath::Certificate.to_string() }
 }
 
-/// Fails for a term that was cut or masked.
+/// Fails for a term that was truncated or masked.
 fn check_whole(Term { field, value }: &Term) -> Result<(), String> {
     if value.chars().count() > TERM_CHARS_MAX {
         return Err(format!("its event holds the beginning of `{field}` alone"));
@@ -79,7 +79,7 @@ fn check_whole(Term { field, value }: &Term) -> Result<(), String> {
     Ok(())
 }
 
-/// The question whose terms an event holds; why not, where it does not hold all of it.
+/// Rebuilds a query from an event's terms, or says why they are incomplete.
 pub(super) fn question_of(terms: &[Term]) -> Result<v1::ScreenRequest, String> {
     let mut question = v1::ScreenRequest::default();
     for term @ Term { field, value } in terms {
@@ -363,7 +363,7 @@ impl Asked for v1::CompareRequest {
     }
 }
 
-/// The question's terms, and the record.
+/// The query's terms and the record.
 impl Asked for v1::ExplainRequest {
     fn terms(&self) -> Vec<Term> {
         let question = self.question.iter().flat_map(Asked::terms);

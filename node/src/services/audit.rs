@@ -1,4 +1,5 @@
-//! Reading the audit: itself audited. Leaves leave as they are stored, so that the reader verifies and need not believe.
+//! Reads of the audit log, which are themselves audited. Leaves are returned as stored, so that readers can verify
+//! them.
 
 use futures_util::StreamExt;
 use futures_util::stream::FuturesUnordered;
@@ -53,7 +54,7 @@ impl Api {
         Ok(self.0.groups.get(id)?)
     }
 
-    /// The group that a request names; where it names none, the one that has its receipt, or else the first.
+    /// The group that a request names, else the one that has its receipt, else the first.
     pub(super) async fn audit_group_of(
         &self,
         admitted: &Admitted,
@@ -86,7 +87,7 @@ impl Api {
         failure.map_or_else(|| self.audit_group(name), |error| Err(error.into()))
     }
 
-    /// What the log of a group is signed with.
+    /// The key that signs a group's log.
     pub(super) fn log_key(&self, group: GroupId) -> Result<SignerKey, ApiError> {
         let origin = self.0.groups.router().epoch().origin(self.0.gate.cluster(), group);
         self.0.records.keys().ring().log_key(&origin).map_err(|error| ApiError::Internal(error.to_string()))
@@ -116,12 +117,12 @@ impl Api {
             events.push(self.event((group.id(), *index), leaf, &mut sights).await?);
         }
         let body = message::ReadAuditResponse { events, size, audit: None };
-        // Who reads a record's words here has looked at it, and is found by who asks for that.
+        // Reading a record's content in an event counts as viewing it, so a search by that record finds this read.
         let payload = EventPayload { results: sights.told(), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, admitted.event(READ.kind), payload)).await
     }
 
-    /// A leaf and its payload, opened; none where it was destroyed at the end of its term.
+    /// A leaf and its decrypted payload, unless that was destroyed at the end of its retention period.
     pub(super) fn opened(&self, index: u64, stored: &StoredLeaf) -> Result<(Leaf, Option<EventPayload>), ApiError> {
         let leaf = stored.open(index);
         let leaf = leaf.map_err(|error| ApiError::Internal(format!("audit leaf {index}: {error}")))?;
@@ -133,7 +134,7 @@ impl Api {
         Ok((leaf, payload))
     }
 
-    /// An event as the API gives it, its payload opened as far as its reader sees the records that it is about.
+    /// An event as an API message. Its payload is filtered to the records that the reader may see.
     pub(super) async fn event(
         &self,
         (group, index): (GroupId, u64),
@@ -145,7 +146,7 @@ impl Api {
         let mut payload = payload.unwrap_or_default();
         let Leaf { recorded_ms, header, session_sequence, port_sequence, spooled, .. } = leaf;
         sights.cut(&header, &mut payload).await?;
-        // Which answer lacked a lookout would tell of the lookout.
+        // Saying which answer missed a lookout would reveal the lookout.
         let is_told = |late: &Late| !payload.results.is_empty() || !late.documents.is_empty() || header.code.is_some();
         if let Some(late) = payload.late.take().filter(is_told) {
             payload.terms.push(Term { field: "event".into(), value: late.answer.to_string() });
@@ -203,7 +204,7 @@ impl Api {
                 })
                 .collect(),
             denied: payload.denied.iter().flat_map(Denied::records).map(denied_message).collect(),
-            // What is written at one length ends in blanks.
+            // Fixed-length text is padded with spaces.
             text: payload.text.map(|text| text.trim_end_matches(' ').to_string()).unwrap_or_default(),
             policy_version: payload.policies,
             session: circumstances.session.map(|session| to_hex(&session)).unwrap_or_default(),
@@ -302,7 +303,7 @@ fn interval(window: Window) -> String {
     format!("{}/{}", UnixMillis(window.from_ms).rfc3339_seconds(), UnixMillis(window.to_ms).rfc3339_seconds())
 }
 
-/// The year that is asked for; None: the newest. One before there were years is of the first.
+/// The requested year; None means the newest. Earlier years than the first map to the first.
 pub(super) fn wanted_year(year: u32) -> Option<u16> {
     (year > 0).then(|| u16::try_from(year).unwrap_or(u16::MAX).max(FIRST_YEAR))
 }

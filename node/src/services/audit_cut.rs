@@ -1,5 +1,5 @@
-//! What of an event's payload tells of records, and is left out for a reader who may not see them (R30: auditors see what their
-//! grants open, like everybody else). Leaves, hashes and exports are whole: they hold payloads sealed.
+//! Redacts event payloads for a reader who may not see the records in them (R30: auditors are bound by their grants
+//! like everyone else). Leaves, hashes and exports are not redacted, because their payloads are encrypted.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -25,21 +25,21 @@ use crate::gate::Admitted;
 use crate::gate::cut::Cut;
 use crate::runtime::error::ApiError;
 
-/// Terms of a change that say nothing of what a record holds, nor who may see it.
+/// Terms of a change that reveal neither a record's content nor who may see it.
 const HARMLESS: [&str; 4] = ["id", "lookout", "expected_version", "expires"];
-/// The term that says what a document was taken for.
+/// The term for the kind of document that the officer entered.
 const DOCUMENT_KIND: &str = "document_kind";
-/// Terms that name the record that an event is about; of an override, its lookout first.
+/// Terms that name an event's record. For an override, its lookout comes first.
 const NAMING: [&str; 3] = ["lookout", "id", "record"];
 
-/// What a reader sees of the records that events are about; each record is looked at once.
+/// Caches which records a reader may see, so that each is read once.
 pub(super) struct Sights<'a> {
     api: &'a Api,
     reader: &'a Admitted,
     cut: &'a Cut,
-    /// Whether he sees documents that are asked about at primary alone (R19).
+    /// Whether the reader may see documents that are restricted to primary inspection (R19).
     sees_enhanced: bool,
-    /// By whom each was made; None: it is hidden, or is not there.
+    /// The creator of each record; None if the record is hidden or missing.
     seen: BTreeMap<RecordId, Option<UserId>>,
     told: BTreeSet<RecordId>,
 }
@@ -50,14 +50,14 @@ impl<'a> Sights<'a> {
         Self { api, reader, cut: &reader.cut, sees_enhanced, seen: BTreeMap::new(), told: BTreeSet::new() }
     }
 
-    /// Leaves out of a payload what it tells of records that are hidden from the reader: names and reasons that a
-    /// change wrote, why somebody was refused one, and which records were found or shown.
+    /// Removes what a payload reveals of hidden records: the names and reasons that a change wrote, why access was
+    /// refused, and which records were found or shown.
     pub async fn cut(&mut self, header: &EventHeader, payload: &mut EventPayload) -> Result<(), ApiError> {
         if self.cut.is_ungated() {
             return Ok(());
         }
         payload.terms.retain(|term| term.field != model::audit::review::REVIEW);
-        // Not even that somebody was denied anything.
+        // Hide even the fact that something was denied.
         if let Some(denied) = payload.denied.take() {
             let mut told = Vec::new();
             for record in denied.records() {
@@ -74,7 +74,7 @@ impl<'a> Sights<'a> {
         match kind {
             Some(kind) if kind.writes() => {
                 let about = named.or(header.changes.first().map(|changed| RecordId(changed.id)));
-                // What was refused was never a record that anybody may see.
+                // A refused change never became a visible record.
                 let shown = if let Some(id) = about { self.sees(id).await? } else { false };
                 let says_something = payload.terms.iter().any(|term| !HARMLESS.contains(&term.field.as_str()));
                 match shown {
@@ -89,11 +89,11 @@ impl<'a> Sights<'a> {
             Some(EventKind::Query | EventKind::BatchRow) => payload.terms = self.visible_terms(&payload.terms).await?,
             Some(EventKind::DocumentView | EventKind::FederatedQuery) => self.cut_documents(payload, at).await?,
             Some(EventKind::LinkCreate) if !self.sees_ends(payload).await? => payload.terms.clear(),
-            // Whom somebody held against a hidden record tells whom it is about.
+            // A query that was compared with a hidden record reveals that record's subject.
             Some(EventKind::Explain | EventKind::QueryHistory) if sees_named == Some(false) => {
                 payload.terms.retain(|term| !NAMING.contains(&term.field.as_str()));
             }
-            // Whoever does not read signs of misuse does not hear about whom they were asked for, nor does the person himself.
+            // The target of a misuse search is hidden from readers who may not read findings, and from the target.
             Some(EventKind::FindingsRead) if !self.api.0.gate.may_use(self.reader, Function::FindingsRead) => {
                 payload.terms.clear();
             }
@@ -104,7 +104,7 @@ impl<'a> Sights<'a> {
             }
             _ => {}
         }
-        // Of one that is hidden from the reader, and of one that is missing, he reads what whoever asked was told.
+        // For a hidden or missing record, the reader sees only what the original caller was told.
         let missed = header.code.as_deref() == Some(RefusalCode::NoRecordAvailable.code());
         match sees_named {
             Some(true) => {}
@@ -116,7 +116,7 @@ impl<'a> Sights<'a> {
         self.cut_results(kind, sees_named, payload).await
     }
 
-    /// Leaves out what else an answer told of; all of it, where that was found by a record that is hidden.
+    /// Filters an answer's related records, and removes them all if they were found through a hidden record.
     async fn cut_beside(&mut self, sees_named: Option<bool>, payload: &mut EventPayload) -> Result<(), ApiError> {
         payload.inspected = None;
         let Some(beside) = payload.beside.take().filter(|_| sees_named != Some(false)) else { return Ok(()) };
@@ -130,7 +130,7 @@ impl<'a> Sights<'a> {
         Ok(())
     }
 
-    /// Leaves out which records an event found or showed. Whatever a new kind names is taken for records.
+    /// Filters the records that an event found or showed. Results of a new event kind are treated as records.
     async fn cut_results(
         &mut self,
         kind: Option<EventKind>,
@@ -141,12 +141,12 @@ impl<'a> Sights<'a> {
             self.cut_walk(payload).await?;
         }
         match kind {
-            // Accounts, powers and cases.
+            // Accounts, privileges and cases.
             Some(EventKind::UserView | EventKind::PowersView | EventKind::DisclosureView) => {}
-            // Overrides of the lookout that was asked for.
+            // Overrides of the requested lookout.
             Some(EventKind::OverrideList) if sees_named == Some(true) => {}
             Some(EventKind::OverrideList) => payload.results.clear(),
-            // Whom a hidden lookout would have hit tells whom it is about.
+            // The matches of a hidden lookout reveal its subject.
             Some(EventKind::LookBack) if sees_named != Some(true) => payload.results.clear(),
             _ => {
                 let mut shown = Vec::new();
@@ -162,7 +162,7 @@ impl<'a> Sights<'a> {
         Ok(())
     }
 
-    /// Of a walk along links that met a hidden record only its start is left: the others may be joined by that record alone.
+    /// Keeps only the start of a link traversal that met a hidden record, which may be all that connects the others.
     async fn cut_walk(&mut self, payload: &mut EventPayload) -> Result<(), ApiError> {
         let mut is_whole = true;
         for result in &payload.results {
@@ -174,7 +174,7 @@ impl<'a> Sights<'a> {
         Ok(())
     }
 
-    /// Whether the reader sees all records that an event was asked by: to anybody else nothing joins them.
+    /// Whether the reader sees all records that the request named. Otherwise their connection must stay hidden.
     async fn sees_ends(&mut self, payload: &EventPayload) -> Result<bool, ApiError> {
         let ends = payload.terms.iter().filter(|term| NAMING.contains(&term.field.as_str()));
         let ends: Vec<RecordId> = ends.filter_map(|term| term.value.parse().ok()).collect();
@@ -186,7 +186,7 @@ impl<'a> Sights<'a> {
         Ok(true)
     }
 
-    /// Whether the reader may find an event by a record that it names: not where a hidden one led to that.
+    /// Whether the reader may find an event by one of its records: not if a hidden record led to it.
     pub async fn finds_by(
         &mut self,
         record: RecordId,
@@ -222,7 +222,7 @@ impl<'a> Sights<'a> {
         Ok(terms)
     }
 
-    /// Leaves out of an inspection what hidden records gave, and documents that are asked about at primary alone (R19).
+    /// Removes an inspection's results from hidden records, and documents that are restricted to primary (R19).
     async fn cut_inspection(&mut self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         let mut terms = self.visible_terms(&payload.terms).await?;
         // These flags come from the crossings and manifest entries that the answer showed.
@@ -238,7 +238,7 @@ impl<'a> Sights<'a> {
         self.cut_documents(payload, at).await
     }
 
-    /// Leaves out documents that are asked about at primary alone, and what was found of them (R19).
+    /// Removes documents that are restricted to primary inspection, and their results (R19).
     async fn cut_documents(&self, payload: &mut EventPayload, at: UnixMillis) -> Result<(), ApiError> {
         if self.sees_enhanced {
             return Ok(());
@@ -247,7 +247,7 @@ impl<'a> Sights<'a> {
         for of_one in payload.terms.chunk_by(|_, next| next.field != TRAVELLER) {
             terms.extend_from_slice(of_one);
             if self.tells_of_enhanced(of_one, at).await? {
-                // Whatever the officer took it for.
+                // Regardless of the kind that the officer entered.
                 let value = TravelDocumentKind::EnhancedLicence.to_string();
                 terms.push(Term { field: DOCUMENT_KIND.to_string(), value });
                 let traveller = of_one.first().filter(|term| term.field == TRAVELLER);
@@ -261,7 +261,7 @@ impl<'a> Sights<'a> {
         Ok(())
     }
 
-    /// Whether terms tell of such a document: by its kind as it was typed, or by its number as its issuer has it.
+    /// Whether terms name an enhanced document, by the entered kind or by the issuer's record of the number.
     async fn tells_of_enhanced(&self, terms: &[Term], at: UnixMillis) -> Result<bool, ApiError> {
         if terms.iter().any(|term| term.field == DOCUMENT_KIND && is_enhanced(&term.value)) {
             return Ok(true);
@@ -276,7 +276,7 @@ impl<'a> Sights<'a> {
         Ok(false)
     }
 
-    /// Whether an event tells the reader of these names and numbers, once documents are left out that he may not see.
+    /// Whether an event still contains these names and numbers after hidden documents are removed.
     pub async fn tells_of(&self, index: u64, stored: &StoredLeaf, asked: &[Subject]) -> Result<bool, ApiError> {
         if self.sees_enhanced {
             return Ok(true);
@@ -288,8 +288,7 @@ impl<'a> Sights<'a> {
         Ok(asked.iter().all(|subject| told.contains(subject)))
     }
 
-    /// The records whose words the reader was told, as the event of his reading names them: of no version in
-    /// particular.
+    /// The records whose content the reader was shown, without versions, for the audit event of this read.
     pub fn told(&self) -> Vec<ResultRef> {
         self.told.iter().map(|id| result_of(*id, 0)).collect()
     }
@@ -299,7 +298,7 @@ impl<'a> Sights<'a> {
         Ok(self.cut.is_ungated() || self.maker(id).await?.is_some())
     }
 
-    /// Who made a record, if the reader may see it.
+    /// A record's creator, if the reader may see the record.
     pub async fn maker(&mut self, id: RecordId) -> Result<Option<UserId>, ApiError> {
         if let Some(maker) = self.seen.get(&id) {
             return Ok(maker.clone());

@@ -1,4 +1,4 @@
-//! Proofs that events stand in the log: of one against the newest signed checkpoint, and of many against one that the reader has.
+//! Inclusion proofs: for one event against the newest signed checkpoint, and for many against the reader's checkpoint.
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
@@ -51,7 +51,7 @@ impl Api {
             Some(receipt) => group.query(&LogReceipt { receipt }).await?.1,
             None => group.query(&LogLeaf { index }).await?.map(|leaf| (index, leaf)),
         };
-        // No record: whoever mistypes it has tried to reach nothing that is not his.
+        // An event is not a record, so a typo here does not count as an access attempt.
         let field = if receipt.is_some() { "receipt" } else { "index" };
         found.ok_or_else(|| Invalid::new(field, "the log has no such event".into()).into())
     }

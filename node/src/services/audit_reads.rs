@@ -26,7 +26,7 @@ const ARCHIVED_MAX: usize = 32;
 pub(crate) type Indexed = (u64, StoredLeaf);
 type Checked<T> = std::result::Result<T, Rejected>;
 
-/// By the time at which their logs recorded them.
+/// Ordering by the time at which the logs recorded the events.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) enum Order {
     OldestFirst,
@@ -59,7 +59,7 @@ pub(crate) struct Tree {
     pub consistency: Vec<Hash>,
 }
 
-/// A leaf with its place and path in the tree of its year.
+/// A leaf with its position and inclusion path in its year's tree.
 #[derive(Serialize, Deserialize)]
 pub(crate) struct Proven {
     pub index: u64,
@@ -109,7 +109,7 @@ queries! {
     archived LogTile { year: u16, tile: Tile } -> Option<Vec<Hash>> = |state, _| state.tile(*year, tile);
     /// A size of 0 stands for the whole year, and an `old` of 0 for no consistency proof.
     archived LogTree { year: Option<u16>, old: u64, size: u64 } -> Checked<Tree> = |state, _| tree(state, *year, *old, *size);
-    /// The place and path of a leaf, and the signed checkpoint that they lead to.
+    /// A leaf's position and inclusion path, and the signed checkpoint that they lead to.
     archived LogProof { index: u64 } -> Option<(u64, Vec<Hash>, String)> = |state, _| {
         let shard = state.shards()?.at(index.saturating_add(1));
         let Published { latest, witnessed, .. } = state.published_of(shard.year)?;

@@ -1,5 +1,5 @@
-//! Questions to the audit (F61): by user, record, subject, port, session, time, kind and verdict, page by page, oldest first. The log only
-//! grows at its end, so a page means the same whenever it is asked for.
+//! Audit log search (F61) by user, record, subject, port, session, time, kind and verdict, oldest first. The log is
+//! append-only, so pages are stable.
 
 use model::access::function::Function;
 use model::audit::circumstances::SessionName;
@@ -25,12 +25,12 @@ use crate::runtime::error::ApiError;
 pub(super) const SEARCH: Call =
     Call { name: "audit_search", kind: EventKind::AuditRead, need: Need::Function(Function::AuditRead) };
 
-/// Leaves that one call looks at; where they do not fill its page, the next call goes on.
+/// Maximum leaves scanned per call. If they do not fill the page, the next call continues.
 const LOOKED_AT_MAX: usize = 5_000;
-/// Rows that are read at a time.
+/// Rows per read.
 const ROWS: usize = 512;
 
-/// What an event must be; what it is found by, and what its header must say besides.
+/// Search criteria: the index keys, and further conditions on the header.
 struct Wanted {
     ways: Vec<FoundBy>,
     user: Option<String>,
@@ -38,11 +38,10 @@ struct Wanted {
     session: Option<SessionName>,
     kinds: Vec<u16>,
     verdicts: Vec<u16>,
-    /// Beside the first way: all of these lead to the event as well.
+    /// Further index keys, all of which must match too.
     also: Vec<Vec<FoundBy>>,
-    /// The record that is asked for.
     record: Option<RecordId>,
-    /// The name and the number that are asked for.
+    /// The requested name and number.
     words: Vec<Subject>,
     since: Option<UnixMillis>,
     until: Option<UnixMillis>,
@@ -86,7 +85,7 @@ impl Api {
         let record = record.map_err(|error| Invalid::new("record", error.reason))?;
         if let Some(id) = record {
             let mut ways = vec![FoundBy::Changed(id)];
-            // That a question found a record, or was denied it, is told to whoever may see the record.
+            // Only a reader who may see the record learns that a query found it or was denied it.
             if sights.sees(id).await? {
                 let subjects = [Subject::Record(id), Subject::Denied(id)];
                 ways.extend(subjects.iter().map(|subject| FoundBy::Token(ring.asked(subject))));
@@ -116,7 +115,7 @@ impl Api {
         let (since, until) = (time("since", &request.since)?, time("until", &request.until)?);
         let kinds = numbers("kinds", &request.kinds, |kind| EventKind::from_code(kind).map(EventKind::number))?;
         let verdicts = numbers("verdicts", &request.verdicts, |code| Verdict::from_code(code).map(Verdict::number))?;
-        // The way that leads to the fewest first, as a rule.
+        // The key that is usually most selective comes first.
         let by_header =
             [session.map(FoundBy::Session), user.clone().map(FoundBy::User), port.clone().map(FoundBy::Port)];
         let ways = match also.is_empty() {
@@ -184,8 +183,8 @@ impl Wanted {
         if !says {
             return Ok(false);
         }
-        // What a change wrote into a record is told to whoever may see the record: by a name or number that is in none of its words
-        // that he is shown, he must not find the change either.
+        // A change's content is shown only to readers who may see the record, so a hidden name or number must not find
+        // the change either.
         let tells = header.kind().is_some_and(EventKind::writes);
         if !self.words.is_empty() && tells {
             if header.changes.is_empty() {
@@ -197,7 +196,7 @@ impl Wanted {
                 }
             }
         }
-        // Nor by the number of a document that is left out for him (R19).
+        // Nor may the number of a hidden document find the event (R19).
         let of_documents = [EventKind::Inspect, EventKind::Dispose, EventKind::DocumentView];
         if !self.words.is_empty()
             && header.kind().is_some_and(|kind| of_documents.contains(&kind))

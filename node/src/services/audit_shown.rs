@@ -1,6 +1,6 @@
-//! What was somebody shown? An answer is built once more from its event: the question from its terms, by the matching policies of then, from
-//! the versions of the records that it names. The event holds the digest of the answer that was given, so nobody has to believe that this
-//! is it. Reading it is an event that names what was read.
+//! Rebuilds an answer from its audit event: the query's terms, the matching policies of that time, and the record
+//! versions that it names. The event holds the original answer's digest, so the result can be verified. This read is
+//! itself audited with the records that it shows.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -39,16 +39,16 @@ use crate::screening::replica::Again;
 pub(super) const SHOWN: Call =
     Call { name: "audit_shown", kind: EventKind::AuditRead, need: Need::Function(Function::AuditRead) };
 
-/// Hits, or sorts of hits, at most of which it is tried whether an officer at the lane saw them whole or not.
+/// Maximum hits, or classes of hits, for which both the full and the redacted form are tried.
 const TRIED_MAX: usize = 8;
-/// A record that was purged and one that is hidden from the reader are told alike (R30).
+/// Purged and hidden records get the same message (R30).
 pub(super) const NOT_THERE: &str = "a record that it showed is not there for you";
 
-/// Whether an answer that was built is the one that was given.
+/// Whether a rebuilt answer equals the original.
 pub(super) enum Compared {
     Same,
     Different(String),
-    /// There is nothing to compare, or not all of it.
+    /// The data to compare is missing or incomplete.
     Not(String),
 }
 
@@ -63,14 +63,14 @@ impl Compared {
     }
 }
 
-/// An answer that was built once more.
+/// A rebuilt answer.
 pub(super) struct Built {
     pub compared: Compared,
     pub screen: Option<message::ScreenResponse>,
     pub inspection: Option<message::InspectResponse>,
     pub record: Option<message::LookoutRecord>,
     pub policies: Option<Policies>,
-    /// What of the event's results the reader is shown.
+    /// The event's results that the reader is shown.
     pub results: Vec<ResultRef>,
 }
 
@@ -84,14 +84,14 @@ impl Built {
     }
 }
 
-/// An event, as far as its answer is built from it.
+/// The parts of an event that its answer is rebuilt from.
 pub(super) struct Given<'a> {
     pub header: &'a EventHeader,
     pub payload: &'a EventPayload,
 }
 
 impl Given<'_> {
-    /// The rules that its answer was made by.
+    /// The rules that the original answer used.
     pub(super) fn rules(&self, policies: Policies, purpose: Purpose) -> Rules {
         Rules { policies, purpose, list_size: self.payload.list_size.map(model::screening::calibration::ListSize) }
     }
@@ -141,7 +141,7 @@ impl Api {
             reason,
             audit: None,
         };
-        // Records that the answer showed, and one whose change the event tells of.
+        // The records that the answer showed, and any record that the event changed.
         let payload = EventPayload { results: [results, sights.told()].concat(), ..admitted.payload() };
         self.release(admitted, Unreleased::new(body, None, admitted.event(SHOWN.kind), payload)).await
     }
@@ -157,7 +157,7 @@ impl Api {
         {
             return Ok(Built::nothing("records of this kind are not built once more"));
         }
-        // By its labels, as everything that an auditor is told of records.
+        // Labels decide visibility, as for every record that an auditor sees.
         let record = match sighted(&admitted.cut, newest).and_then(|_| sighted(&admitted.cut, version)) {
             Ok(record) => self.0.records.message(&record)?,
             Err(ApiError::NoRecord | ApiError::Hidden(_)) => return Ok(Built::nothing(NOT_THERE)),
@@ -228,7 +228,7 @@ impl Api {
             Some(answer) => (answer, Compared::Same),
             None => (answer(whole), Compared::Different(differs(&hits, &payload.results))),
         };
-        // Where the answer is not the one that was given, each of its hits is shown whole.
+        // If the rebuilt answer differs from the original, its hits are shown in full.
         let as_given = matches!(compared, Compared::Same);
         let results = payload.results.iter().filter(|result| labels.contains_key(&RecordId(result.id)));
         let results = results.map(|result| ResultRef { minimal: as_given && result.minimal, ..result.clone() });
@@ -237,7 +237,7 @@ impl Api {
         Ok(Built { screen: Some(screen), policies: Some(policies), results, ..Built::new(compared) })
     }
 
-    /// The matching policies of a version; none were made before the first.
+    /// The matching policies of a version, or the defaults before the first version.
     pub(super) async fn policies_then(&self, admitted: &Admitted, version: u64) -> Result<Option<Policies>, ApiError> {
         if version == 0 {
             return Ok(Some(Policies::default()));
@@ -247,7 +247,7 @@ impl Api {
         Ok(directory.read(|state| state.policies_of(version))?)
     }
 
-    /// The hits of a question among the results that its event names, group by group, as it was searched.
+    /// Recomputes a query's hits among its event's results, group by group like the original search.
     pub(super) async fn hits_again(
         &self,
         admitted: &Admitted,
@@ -280,9 +280,9 @@ impl Api {
     }
 }
 
-/// The ways in which hits may have been shown. At the lane a record that its officer may not see, or that is beyond his budget, shows what to do
-/// alone. Which did is marked in the event. Those of before it was marked tell it by their digest alone: so it is tried, hit by hit where there
-/// are few, else by their labels.
+/// The possible redactions of the hits. At a lane, a record that is hidden from the officer or over their quota shows
+/// only its action. Events mark such hits, but older events have only the digest, so the combinations are tried: per
+/// hit if there are few, else per set of labels.
 fn ways(
     hits: &[Hit],
     results: &[ResultRef],
@@ -313,13 +313,13 @@ fn ways(
     std::iter::once(as_marked).chain(tried)
 }
 
-/// A hit as a lookout on primary shows it to whoever may not see its record.
+/// A hit on a primary lookout, redacted for a caller who may not see its record.
 pub(super) fn on_primary(hit: Hit) -> Hit {
     let hit = hit.on_primary();
     Hit { sentence: sentence(&hit.evidence), ..hit }
 }
 
-/// Why an answer of the same records is not the one that was given, as far as the event tells.
+/// Why a rebuilt answer with the same records differs from the original, as far as the event shows.
 fn differs(hits: &[Hit], results: &[ResultRef]) -> String {
     let of = |result: &ResultRef| hits.iter().find(|hit| hit.id.0 == result.id);
     let otherwise =

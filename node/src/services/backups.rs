@@ -1,4 +1,4 @@
-//! This node's backups, as an operator watches them and asks for one. They are kept by `crate::backup`.
+//! Shows this node's backups and starts one. `crate::backup` does the work.
 
 use std::collections::BTreeSet;
 

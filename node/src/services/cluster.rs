@@ -1,5 +1,5 @@
-//! Looking after the cluster. How it stands is told without the audit log: an operator sees what is wrong even when
-//! nothing else is answered. Changes are audited before they are made, and what came of them after.
+//! Cluster administration. Status needs no audit log, so an operator can diagnose a cluster that serves nothing else.
+//! Each change is audited before it is made, and its outcome afterwards.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -60,18 +60,18 @@ const ROTATE_KEYS: Call = Call {
     need: Need::Function(Function::ClusterAdministration),
 };
 
-/// Entries that stay behind a snapshot taken by hand, for members that are a heartbeat late.
+/// Log entries kept after a manual snapshot, for members that lag by a heartbeat.
 const SNAPSHOT_TAIL: u64 = 16;
-/// How long a peer may take to say that it is there.
+/// Timeout for probing a peer.
 const PROBE: Duration = Duration::from_millis(500);
 
 impl Api {
-    /// Whether this node answers.
+    /// Whether this node can serve requests.
     pub fn ready(&self) -> bool {
         self.is_in_touch() && self.is_equipped()
     }
 
-    /// It is not stopping, and every group in use has a leader that it hears and whose word it has applied. Under partial
+    /// Whether the node is not stopping, and has caught up with a reachable leader of every group in use. Under partial
     /// replication a records group needs only a fresh watch set, because lanes go on while it is down.
     pub(crate) fn is_in_touch(&self) -> bool {
         let is_partial = self.is_partially_replicated();
@@ -97,7 +97,7 @@ impl Api {
         }
     }
 
-    /// It knows its slots, its search indexes are there, and it has the root keys that something stands under. Reads every state.
+    /// Whether the node knows its slots and has its search indexes and all root keys in use. Reads every group's state.
     pub(crate) fn is_equipped(&self) -> bool {
         let Ok(routing) = self.routing() else { return false };
         let answers = |share: &Share| {
@@ -152,7 +152,7 @@ impl Api {
         }))
     }
 
-    /// Records what becomes of a call about the cluster.
+    /// Audits the progress of an administrative call.
     pub(super) async fn note(
         &self,
         call: Call,
@@ -167,7 +167,7 @@ impl Api {
         Ok(())
     }
 
-    /// Does something to the cluster, once it is recorded that it is about to be done, and records what came of it.
+    /// Audits the intent, makes a change to the cluster, and audits the outcome.
     pub(super) async fn administer<T>(
         &self,
         call: Call,
@@ -178,13 +178,13 @@ impl Api {
         let done = act.await;
         let outcome = match &done {
             Ok(_) => Some((Verdict::Changed, None)),
-            // Recorded where it is answered.
+            // Audited when the error is returned.
             Err(error) if recorded_as(error).is_some() => None,
             Err(error) if error.is_refusal() => Some((Verdict::Refused, Some(error.code()))),
             Err(error) => Some((Verdict::Failed, Some(error.code()))),
         };
         if let Some(outcome) = outcome {
-            // What is done is done, whether the log takes this or not: a node that removed itself is heard by nobody.
+            // The change stands even if this audit write fails, as it does on a node that has removed itself.
             let left = admitted.left().unwrap_or_default().min(REFUSAL_DEADLINE);
             if !matches!(tokio::time::timeout(left, self.note(call, admitted, outcome)).await, Ok(Ok(()))) {
                 tracing::warn!(call = call.name, "timed out writing the outcome to the audit log");
@@ -247,7 +247,7 @@ impl Api {
     ) -> Result<(), ApiError> {
         let (groups, directory) = (&self.0.groups, self.0.groups.get(GroupId::Directory)?);
         directory.change(&Step::AddLearner(node, request.address.clone()), admitted.left()?).await?;
-        // It answers, and may lead the directory, only with a copy of every group.
+        // The node serves requests, and may lead the directory, only once it has a copy of every group.
         loop {
             let said = groups.router().describe(&request.address, PROBE).await.ok().as_ref().map(report);
             let lacked = groups.ids().find(|group| !said.as_ref().is_some_and(|said| said.has_copy(*group)));
@@ -279,9 +279,8 @@ impl Api {
         Ok(directory.change(&Step::Remove(node), admitted.left()?).await?)
     }
 
-    /// Takes each step in every group before the next, so that no node comes to lead one group while it lacks another. What was done
-    /// before a failure stays: the outcome of the whole is then not known, and the command is to be given again, since a step that is
-    /// done is done.
+    /// Completes each step in every group before the next, so that no node leads one group while it lacks another. A
+    /// failure rolls nothing back and reports an unknown outcome. Steps are idempotent, so the command can be rerun.
     async fn change_every_group(&self, admitted: &Admitted, steps: &[Step]) -> Result<(), ApiError> {
         let mut begun = BTreeSet::new();
         for step in steps {
@@ -310,13 +309,13 @@ impl Api {
         Ok(self.member_addresses()?.contains_key(&node))
     }
 
-    /// Whether a node was a member once and is none any more: the directory keeps every node that ever was one.
+    /// Whether a node is a former member. The directory remembers every node that has been one.
     fn was_removed(&self, node: NodeId) -> Result<bool, ApiError> {
         let known = self.0.groups.get(GroupId::Directory)?.read(|state| state.nodes())?;
         Ok(!self.is_member(node)? && known.iter().any(|known| known.node == node))
     }
 
-    /// The node at an address, which is to be a member.
+    /// The joining node at an address.
     pub(super) async fn joining(&self, field: &str, address: &str) -> Result<NodeId, ApiError> {
         let router = self.0.groups.router();
         let said = router.describe(address, raft::network::CONNECT_TIMEOUT).await.map_err(|status| {
@@ -339,7 +338,7 @@ impl Api {
         if self.was_removed(node)? { Err(used_before(field, node)) } else { Ok(node) }
     }
 
-    /// One that was removed already is removed; one that never was a member is a mistake.
+    /// Rejects a node that was never a member. Removing a former member again is allowed.
     pub(super) fn refuse_stranger(&self, field: &str, node: NodeId) -> Result<(), ApiError> {
         if self.is_member(node)? || self.was_removed(node)? {
             return Ok(());
@@ -347,7 +346,7 @@ impl Api {
         Err(Invalid::new(field, format!("node {node} has never been a member of any group")).into())
     }
 
-    /// Whoever removes a node stops it next, and with it the hand-over of what it answered as an island.
+    /// Refuses while the node has spooled island events: a removed node is stopped next, which would end their upload.
     async fn refuse_spooling(&self, node: NodeId) -> Result<(), ApiError> {
         let Some(address) = self.member_addresses()?.remove(&node) else {
             return Ok(());
@@ -362,7 +361,7 @@ impl Api {
         }
     }
 
-    /// Has the directory do something to the cluster, of which its caller's event tells.
+    /// Proposes an administrative command to the directory. The caller audits it.
     pub(super) async fn order(&self, admitted: &Admitted, command: Command) -> Result<(), ApiError> {
         match self.0.groups.get(GroupId::Directory)?.propose(&of_the_cluster(command), admitted.left()?).await? {
             Outcome::Refused(refusal) => Err(refusal.into()),
@@ -429,7 +428,7 @@ impl Api {
         Ok(Released::without_record_data(message::SnapshotResponse { snapshots }))
     }
 
-    /// The keys that this node's directory replica knows: of data all or some, in order of id, and how root keys stand.
+    /// The selected data keys in order of id, and the state of the root keys, from this node's directory replica.
     fn keys(&self, shown: impl Fn(&DataKey) -> bool) -> Result<Released<message::KeysResponse>, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
         let (all, register, cluster) =

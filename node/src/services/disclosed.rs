@@ -1,6 +1,5 @@
-//! What an answer discloses (R25): its entries of the accounting are made where every answer passes on its way to the audit log, from
-//! the records that its event names. So a new kind of answer is accounted for without anybody thinking of it, and what shows no more of a
-//! record than every lane sees is not.
+//! The accounting of disclosures (R25). Entries are derived from the records that an answer's audit event names, so new
+//! kinds of answers are covered automatically. Showing only what every lane sees is not a disclosure.
 
 use std::collections::BTreeMap;
 
@@ -17,22 +16,22 @@ use crate::gate::{Admitted, Authorised};
 use crate::runtime::error::ApiError;
 
 impl Api {
-    /// The entries that an answer is. None where nobody is shown anybody's record, or it is not accounted for.
+    /// The accounting entries for an answer. None if it shows no personal record or is exempt.
     pub(super) async fn disclosed(
         &self,
         admitted: &Admitted,
         (header, payload): (&EventHeader, &EventPayload),
         fetched: &Fetched,
     ) -> Result<Option<Disclosure>, ApiError> {
-        // The newest version of each that was shown; 0 is the newest that there is.
+        // The newest shown version of each record; 0 means the current one.
         let mut shown: BTreeMap<RecordId, u64> = BTreeMap::new();
         for (id, version) in payload.records() {
             let newest = shown.entry(id).or_default();
             *newest = version.max(*newest);
         }
-        // Without a gate nobody is anybody, and on loopback alone.
+        // Without authentication, which is allowed only on loopback, there is no recipient.
         let Some(on) = admitted.authorised.as_ref().filter(|_| !shown.is_empty()) else { return Ok(None) };
-        // Who keeps the accounting adds nothing to it by reading it, or no list of it would end.
+        // Internal reads of the accounting add no entries, or listing it would never end.
         if header.kind() == Some(EventKind::DisclosureView) && !on.known.agency.external {
             return Ok(None);
         }
@@ -60,7 +59,7 @@ impl Api {
         }))
     }
 
-    /// A person's record as the caller is shown it; None for what is no record of a person, or shows him its action on primary alone.
+    /// A personal record as shown to the caller. None for other records, or if only its action on primary is shown.
     async fn disclosed_record(
         &self,
         admitted: &Admitted,
@@ -74,7 +73,7 @@ impl Api {
         Ok(Some(DisclosedRecord::new(&record.get().header, &self.0.records.whom(record.get())?)))
     }
 
-    /// Who is shown it: by his account, a system by its name.
+    /// The recipient: a user by account, or a system by name.
     fn recipient(&self, admitted: &Admitted, on: &Authorised) -> Result<Recipient, ApiError> {
         let caller = &admitted.caller;
         let account = self.0.groups.get(GroupId::Directory)?.read(|state| state.profile(&caller.user))?;
@@ -89,7 +88,7 @@ impl Api {
     }
 }
 
-/// The agreements by which somebody outside the department is shown records.
+/// The agreements under which an external recipient is shown records.
 fn agreements(admitted: &Admitted, on: &Authorised, condition: Condition) -> String {
     match on.function {
         Some(function) if condition == Condition::RoutineUse => on.known.agreed(function, admitted.at).join(", "),

@@ -24,7 +24,7 @@ use crate::runtime::error::ApiError;
 
 /// A document that a group holds, as much of it as the caller may be told at the lane.
 struct Held {
-    /// Where he may read the record.
+    /// Set if the caller may read the record.
     id: Option<RecordId>,
     document: TravelDocument,
 }
@@ -69,12 +69,10 @@ impl Api {
         Ok(found)
     }
 
-    /// What is known of a document that is shown. Of one that is hidden from the caller he
-    /// hears at the lane how it stands, as he hears there of every lookout what to do; of one for the lane alone nobody
-    /// else hears anything (R19).
+    /// The status of a presented document. At a lane the caller gets the status even of a hidden document, like the
+    /// action of a hidden lookout. Documents restricted to primary are not revealed elsewhere (R19).
     ///
-    /// A group that does not answer is an error, unless another one has told that the document must not be used: nobody
-    /// can know whether it would have.
+    /// A group that does not answer is an error, unless another group has already reported the document as unusable.
     pub(super) async fn document_standing(
         &self,
         admitted: &Admitted,
@@ -226,10 +224,9 @@ impl Api {
         })
     }
 
-    /// Whether a number is that of a document for the lane alone, by what its issuer tells and whatever an officer took
-    /// it for (R19).
+    /// Whether the issuer's record restricts a number to primary inspection, whatever kind the officer entered (R19).
     pub(super) async fn is_for_the_lane_alone(&self, number: &str) -> Result<bool, ApiError> {
-        // It may stand in a slot that this node lacks just now.
+        // The document may be in a slot that this node currently lacks.
         if self.routing()?.whole().is_err() {
             return Ok(key_of(number).is_ok());
         }

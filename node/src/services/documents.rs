@@ -1,6 +1,6 @@
-//! Travel documents: entered and changed by hand, read by id and by number, reported in bulk by their issuers; and how
-//! one stands that somebody shows. Enhanced licences and tribal cards are for CBP at primary alone (R19). They are
-//! records of a kind of their own, whose labels open them to nobody, and so read as missing here as everywhere.
+//! Travel documents: manual entry and changes, reads by id and number, issuers' bulk feeds, and status checks. Enhanced
+//! licences and tribal cards are restricted to CBP at primary (R19). They are a separate record kind whose labels grant
+//! no access, so they read as missing.
 
 use model::access::admit::Visible;
 use model::access::function::Function;
@@ -48,12 +48,12 @@ const CHECK: Call = Call { name: "document_check", kind: EventKind::DocumentView
 const FEED: Call =
     Call { name: "document_feed", kind: EventKind::DocumentFeed, need: Need::Function(Function::DocumentFeed) };
 
-/// A document of a record, if there is one and the caller sees it.
+/// The record, if it is a document that the caller may see.
 fn sighted(cut: &Cut, record: Option<StoredRecord>) -> Result<Visible<StoredRecord>, ApiError> {
     sighted_as(cut, RecordKind::TravelDocument, record)
 }
 
-/// A document that somebody enters or changes. What is for the lane alone he could not read again (R19).
+/// Reads a manually entered document. Kinds restricted to primary are rejected: the caller could not read them (R19).
 fn by_hand(document: Option<message::TravelDocument>, at: UnixMillis) -> Result<TravelDocument, ApiError> {
     let document = document.ok_or_else(|| Invalid::new("document", "is missing".into()))?;
     let document = travel_document_from(document, at).map_err(|error| error.within("document"))?;
@@ -65,7 +65,7 @@ fn by_hand(document: Option<message::TravelDocument>, at: UnixMillis) -> Result<
     Ok(document)
 }
 
-/// What is shown: as it was typed, and else as its zone says.
+/// The presented document, from the typed fields or else from the machine-readable zone.
 fn shown_of(request: &message::CheckDocumentRequest, at: UnixMillis) -> Result<(ShownDocument, Option<Mrz>), ApiError> {
     let typed = |text: &str| Some(text.trim().to_string()).filter(|text| !text.is_empty());
     let (country, kind, holder) = (typed(&request.country), typed(&request.kind), typed(&request.name));

@@ -1,5 +1,4 @@
-//! Why a record comes up for a question, or does not: the record beside the question, and where it stands among the
-//! hits of the same question asked now.
+//! Explains why a record does or does not match a query, and its rank among the query's current hits.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,9 +25,9 @@ use crate::screening::replica::RecordExplained;
 pub(super) const EXPLAIN: Call =
     Call { name: "explain", kind: EventKind::Explain, need: Need::Function(Function::SubjectQuery) };
 
-/// Where a record stands among the hits of an answer.
+/// A record's rank among the hits of an answer.
 struct Rank {
-    /// From 1; 0 where it is not told.
+    /// From 1; 0 if no rank is reported.
     rank: usize,
     outranked: bool,
 }
@@ -97,8 +96,8 @@ impl Api {
         self.release(admitted, Unreleased::new(body, Some(as_of), admitted.event(EXPLAIN.kind), payload)).await
     }
 
-    /// The record as of everything acknowledged before, beside the question, from this node's replica. Whoever sees only its
-    /// action on primary is not told why.
+    /// Compares the query with the record, using a linearizable read of this node's replica. A caller who sees only the
+    /// record's action on primary gets no explanation.
     async fn beside(
         &self,
         admitted: &Admitted,
@@ -118,13 +117,13 @@ impl Api {
         self.0.work.run(look).await.unwrap_or_else(|| Err(ApiError::Internal("an explanation panicked".into())))
     }
 
-    /// Where a record that scores enough stands.
+    /// The rank of a record that reaches the threshold.
     fn stands(&self, id: RecordId, all: &Answered, limit: usize) -> Result<Rank, ApiError> {
         let hits = all.hits.first().map_or(&[][..], Vec::as_slice);
         let rank = hits.iter().position(|hit| hit.id == id).map_or(0, |at| at + 1);
         let outranked = rank == 0 && !all.partial && hits.len() >= limit;
         if rank == 0 && !all.partial && !outranked {
-            // Asked again, it is one or the other.
+            // A retry resolves the inconsistency.
             let reason = "the record changed during the explanation, or this replica was stale; try again".to_string();
             return Err(GroupError::Unavailable { group: self.routing()?.holder(id.slot())?.id(), reason }.into());
         }

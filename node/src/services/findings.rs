@@ -1,8 +1,8 @@
-//! Signs of misuse (T01, F61, F80): the rules of `crates/model/src/audit/misuse/` over the audit logs as one, person by person, since a rule needs what one
-//! person did before. Nothing is stored: each search computes its findings from the log.
+//! Misuse detection (T01, F61, F80). Runs the rules of `crates/model/src/audit/misuse/` over all audit logs, user by
+//! user, because rules depend on a user's earlier events. Nothing is stored: each search recomputes its findings.
 //!
-//! Who asks hears nothing of himself, and nothing that tells that there is something: his own events are not even looked at. No metric
-//! and no event says how many findings there are.
+//! Callers cannot learn whether there are findings about themselves: their own events are not scanned. No metric or
+//! event reveals the number of findings.
 
 use std::collections::{BTreeSet, VecDeque};
 use std::time::Duration;
@@ -41,26 +41,26 @@ use crate::runtime::error::ApiError;
 pub(super) const FINDINGS: Call =
     Call { name: "audit_findings", kind: EventKind::FindingsRead, need: Need::Function(Function::FindingsRead) };
 
-/// Events that one call looks at, and how long it looks; the next call goes on.
+/// Limits on the events and time of one call; the next call continues.
 const LOOKED_AT_MAX: usize = 20_000;
 const TIME_MAX: Duration = Duration::from_millis(500);
-/// Accounts that are read at a time.
+/// Accounts per read.
 const ACCOUNTS: usize = 256;
 
-/// What is looked for.
+/// Search criteria.
 struct Wanted {
     rules: Rules,
-    /// Of this user alone.
+    /// Restricts the search to one user.
     user: Option<UserId>,
 }
 
-/// Where a search is: at events of a user, and then at those of the users after him. It has an index for each log.
+/// A search cursor: the current user, and a position in each log.
 #[derive(Debug, Clone, PartialEq, Eq)]
 struct Place {
-    /// The events of each user that are looked at.
+    /// The range of events scanned for each user.
     from: Vec<u64>,
     end: Vec<u64>,
-    /// The user, and the event from which on his are still to be looked at. None: the search begins.
+    /// The current user and their next event in each log. None at the start.
     at: Option<(UserId, Vec<u64>)>,
 }
 
@@ -110,7 +110,7 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(FINDINGS.kind), admitted.payload())).await
     }
 
-    /// Looks at users from a place on, until there is enough for one answer.
+    /// Scans users from a cursor until the page is full.
     async fn look(
         &self,
         asker: &Admitted,
@@ -142,7 +142,7 @@ impl Api {
             }
             let Some(profile) = accounts.pop_front() else { return Ok((look.found, None)) };
             after = Some(profile.user.clone());
-            // Whom the asker is not told of ends no page either: the next one would begin by naming him.
+            // A page must not end on a hidden user, because the next page's token would name them.
             if !is_shown(asker, &profile) {
                 continue;
             }
@@ -156,7 +156,7 @@ impl Api {
     }
 }
 
-/// Whether what is found of an account is told to the asker: never of himself, and else of whom he sees.
+/// Whether the caller may see an account's findings: only for visible accounts, and never their own.
 fn is_shown(asker: &Admitted, profile: &Profile) -> bool {
     let sees = asker
         .authorised
@@ -165,7 +165,7 @@ fn is_shown(asker: &Admitted, profile: &Profile) -> bool {
     sees && profile.user != asker.caller.user
 }
 
-/// The rules that a request asks for.
+/// The requested rules.
 fn rules(request: &message::FindingsRequest) -> Result<Rules, ApiError> {
     if request.rules.len() > MISUSE_RULES_BYTES_MAX {
         let text = format!("have {} bytes, at most {MISUSE_RULES_BYTES_MAX} are allowed", request.rules.len());
@@ -187,7 +187,7 @@ fn codes() -> String {
     Rule::ALL.iter().map(|rule| rule.code()).collect::<Vec<_>>().join(", ")
 }
 
-/// The place where a search begins, as the logs are now.
+/// The initial cursor for the logs as they are now.
 async fn begin(logs: &Logs, request: &message::FindingsRequest) -> Result<Place, ApiError> {
     let time = |field: &str, text: &str| {
         if text.trim().is_empty() { Ok(None) } else { UnixMillis::read(field, text).map(Some) }
@@ -240,7 +240,7 @@ fn finding_message((group, finding): (GroupId, Finding)) -> message::Finding {
     }
 }
 
-/// One call's look at the log.
+/// The scan of one call.
 struct Look<'a> {
     api: &'a Api,
     rules: &'a Rules,
@@ -256,7 +256,7 @@ impl Look<'_> {
         self.found.len() >= PAGE_MAX || self.looked_at >= LOOKED_AT_MAX || self.begun.elapsed() >= TIME_MAX
     }
 
-    /// Looks at the events of a user, in each log from one on and before another. Returns from where on some are left.
+    /// Scans a range of a user's events in each log. Returns where to resume if some are left.
     async fn at(
         &mut self,
         logs: &Logs,
@@ -281,7 +281,7 @@ impl Look<'_> {
         loop {
             let places = reading.places();
             let Some(Met { group, log, index, stored }) = reading.next().await? else { return Ok(None) };
-            // One at least, or the search would not go on.
+            // Scan at least one event, so that the search makes progress.
             if has_got_on && self.is_enough() {
                 return Ok(Some(places.iter().zip(from).map(|(place, from)| *place.max(from)).collect()));
             }
@@ -291,7 +291,7 @@ impl Look<'_> {
         }
     }
 
-    /// Hands an event to the rules as the asker sees it; one of before the time that is looked at is passed.
+    /// Passes an event to the rules, as the caller sees it. Events before the search period are skipped.
     async fn event(
         &mut self,
         watch: &mut Watch<'_>,
@@ -326,7 +326,7 @@ impl Look<'_> {
         Ok(())
     }
 
-    /// Whom a record is about, if the asker sees it: as it is today, like the people that it is compared with.
+    /// The subject of a visible record. Uses the current version, like the people that it is compared with.
     async fn described(&mut self, id: RecordId) -> Result<Option<Described>, ApiError> {
         if !self.sights.sees(id).await? {
             return Ok(None);
@@ -347,13 +347,13 @@ impl Look<'_> {
         Ok(Some(Described::new(&likeness, addresses)))
     }
 
-    /// Records that an event found or looked at, that the asker sees and that somebody else made than whoever did it.
+    /// The records in an event that the caller may see and that the event's user did not create.
     async fn of_others(&mut self, leaf: &Leaf, payload: &EventPayload) -> Result<Vec<RecordId>, ApiError> {
         if self.rules.returning.is_none() || at_the_lane(&leaf.header) {
             return Ok(Vec::new());
         }
         let looked_at = Asked::of(payload, UnixMillis(leaf.header.at_ms)).record;
-        // Whoever reads the log comes by the same records again and again.
+        // Readers of the audit log meet the same records repeatedly.
         let reads_log = leaf.header.kind() == Some(EventKind::AuditRead);
         let found = payload.records().filter(|_| !reads_log).map(|(id, _)| id);
         let mut others = Vec::new();

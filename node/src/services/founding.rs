@@ -1,5 +1,5 @@
-//! The founding ceremony: the first accounts of a cluster, by who has the one-time secret (crates/model/src/access/people/founding.rs). The node
-//! proposes what he signed and can change none of it.
+//! Cluster bootstrap: the holder of the one-time secret creates the first accounts
+//! (crates/model/src/access/people/founding.rs). The node proposes the signed request and cannot alter it.
 
 use model::access::people::Personal;
 use model::audit::event::EventKind;

@@ -1,5 +1,5 @@
-//! /metrics, /livez and /readyz over the injected network, and of the audit log what says nothing of anybody: signed checkpoints and tiles
-//! of hashes (C2SP tlog-tiles), so that whoever monitors a log needs no account.
+//! Serves /metrics, /livez and /readyz over the injected network, and the audit log's signed checkpoints and hash tiles
+//! (C2SP tlog-tiles). These hold no personal data, so log monitors need no account.
 
 use std::future::Future;
 
@@ -27,7 +27,7 @@ pub async fn serve(listener: Box<dyn Listener>, api: Api, stop: impl Future<Outp
         .route("/metrics", get(metrics_text))
         .route("/livez", get(livez))
         .route("/readyz", get(readyz))
-        // As the origin of each year ends: the first year has none in it.
+        // Paths match the end of each year's origin, which has no year for the first one.
         .route("/audit/{group}/checkpoint", get(first_checkpoint))
         .route("/audit/{group}/tile/{*path}", get(first_tile))
         .route("/audit/{group}/{year}/checkpoint", get(checkpoint))
@@ -50,7 +50,7 @@ impl axum::serve::Listener for Accepting {
             match self.0.accept().await {
                 Ok(_) if !self.1.takes_open_connection() => {}
                 Ok((stream, remote)) => return (stream, remote.address),
-                // Too many open files, or the peer was gone already: the next one may be better.
+                // Too many open files, or the peer has disconnected. The next accept may succeed.
                 Err(error) => {
                     tracing::warn!(%error, "a connection was not accepted");
                     tokio::time::sleep(std::time::Duration::from_millis(100)).await;
@@ -105,7 +105,7 @@ async fn checkpoint(
     checkpoint_of(&api, &group, later_year(&year)?).await
 }
 
-/// A year that stands in an origin.
+/// Parses the year in a log origin.
 fn later_year(text: &str) -> Result<u16, StatusCode> {
     let year = text.parse().ok().filter(|year: &u16| *year > FIRST_YEAR && year.to_string() == text);
     year.ok_or(StatusCode::NOT_FOUND)
@@ -133,7 +133,7 @@ async fn tile(
     tile_of(&api, &group, later_year(&year)?, &path).await
 }
 
-/// A tile of hashes. Leaves are for auditors, who sign on for them.
+/// A tile of hashes. Leaves are served only to authenticated auditors.
 async fn tile_of(api: &Api, group: &str, year: u16, path: &str) -> Result<Response, StatusCode> {
     let tile = Tile::parse(path).filter(|tile| tile.kind != Kind::Entries).ok_or(StatusCode::NOT_FOUND)?;
     let hashes = audit_group(api, group)?.query(&LogTile { year, tile }).await.map_err(failed)?;
@@ -141,7 +141,7 @@ async fn tile_of(api: &Api, group: &str, year: u16, path: &str) -> Result<Respon
     Ok((headers, hashes.ok_or(StatusCode::NOT_FOUND)?.concat()).into_response())
 }
 
-/// A time as HTTP writes it.
+/// Formats a time as an HTTP date.
 pub fn date_header(now: UnixMillis) -> HeaderValue {
     let time = i64::try_from(now.0).ok().and_then(|ms| jiff::Timestamp::from_millisecond(ms).ok());
     let text = time.and_then(|time| jiff::fmt::rfc2822::DateTimePrinter::new().timestamp_to_rfc9110_string(&time).ok());

@@ -1,5 +1,5 @@
-//! Images of records (F19.5). Every call names the record and is decided on it, and the event of a view names it as what was shown:
-//! so budgets, the accounting of disclosures and the audit's questions take a look at an image for a look at its record.
+//! Images of records (F19.5). Every call is authorised against the record, and a view's event names that record.
+//! Quotas, the accounting of disclosures and audit searches therefore treat viewing an image as viewing its record.
 
 use access::{Act, Object};
 use model::access::admit::Visible;
@@ -65,11 +65,11 @@ impl Api {
         functions.find(|function| self.0.gate.may_use(&signed_on, *function)).map_or(call.need, Need::Function)
     }
 
-    /// A record that may have images, as of everything acknowledged before, if the caller sees it.
+    /// A visible record that can have images, from a linearizable read.
     async fn pictured(&self, call: Call, admitted: &Admitted, record: &str) -> Pictured<Visible<StoredRecord>> {
         let id = id_of("record", record)?;
         let record = self.fresh(admitted, id).await?.any(id, 0).await?;
-        // Any other kind is missing, and a document for the lane alone is hidden (R19).
+        // Any other kind reads as missing, and a document restricted to primary is hidden (R19).
         let kind = record.as_ref().map(|record| record.header.kind).filter(|kind| may_have_images(*kind));
         let kind = kind.unwrap_or(RecordKind::TravelDocument);
         let function = function_for(call, kind);
@@ -107,7 +107,7 @@ impl Api {
         of_kind.map(|it| Ok(self.0.records.open_as::<T>(it)?.message(&it.header))).collect()
     }
 
-    /// An image of this record; that of another one is missing.
+    /// An image of this record. Another record's image reads as missing.
     async fn image_of(&self, record: &RecordHeader, image: &str) -> Result<(RecordHeader, Image), ApiError> {
         let id = id_of("image", image)?;
         let stored = self.0.store.get(record.dataset, id).await?;
@@ -163,7 +163,7 @@ impl Api {
         record: &StoredRecord,
         RecordHeader { id, state, dataset, .. }: RecordHeader,
     ) -> Result<Released<message::ChangeResponse>, ApiError> {
-        // Of one that is off already the log says whether this request did it.
+        // If it is already detached, the log decides whether this request is a retry.
         if state == RecordState::Active {
             if record.header.state != RecordState::Active {
                 return Err(ApiError::NoRecord);

@@ -1,5 +1,5 @@
-//! Imports: begin in every records group, batches split by slot, a sweep at the end. Lists of lookouts and feeds of
-//! travel documents come in alike, and differ in what is made of an entry.
+//! Imports: begin in every records group, write batches split by slot, then sweep. Lookout lists and travel document
+//! feeds share these steps and differ only in how entries are converted.
 
 mod batch;
 mod sweep;
@@ -34,17 +34,17 @@ use crate::gate::{Admitted, Need};
 use crate::runtime::error::ApiError;
 
 const IMPORT: Call = Call { name: "import", kind: EventKind::Import, need: Need::Function(Function::ListImport) };
-/// The level of what a list names.
+/// The access level of imported list entries.
 pub(super) const LEVEL: AccessLevel = AccessLevel::One;
-/// Batches of a stream that are under way at a time.
+/// Maximum concurrent batches per stream.
 pub(super) const PIPELINE: usize = 4;
-/// Sealed bytes of the drafts of one command.
+/// Maximum encrypted bytes of drafts per command.
 const DRAFT_BYTES_MAX: usize = 384 * 1024;
 
 /// The answers to the steps of a stream.
 pub(super) type Progress = Pin<Box<dyn Stream<Item = Result<Released<message::ImportProgress>, Status>> + Send>>;
 
-/// A step of a stream, whatever it brings in.
+/// A step of any kind of import stream.
 pub(super) enum Step {
     Begin(Begin),
     Batch {
@@ -56,18 +56,18 @@ pub(super) enum Step {
     Finish,
 }
 
-/// What a stream is about, as it says itself.
+/// The opening message of a stream.
 pub(super) struct Begin {
     pub source: String,
     pub import_id: String,
     pub brings: Brings,
 }
 
-/// What a stream brings in.
+/// What a stream imports.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Brings {
     Lookouts,
-    /// Documents: all of a feed, or what changed of it alone.
+    /// Documents: a whole feed, or only its changes.
     Documents {
         partial: bool,
     },
@@ -88,7 +88,7 @@ pub(super) enum Content {
     Document(Option<message::TravelDocument>),
 }
 
-/// The import that a stream is about.
+/// The import that a stream is running.
 #[derive(Clone)]
 pub(super) struct Running {
     pub call: Call,
@@ -150,7 +150,7 @@ impl From<feed_request::Step> for Step {
 }
 
 impl Begin {
-    /// The import that it begins, of this call.
+    /// The import that this message starts for a call.
     pub fn running(&self, call: Call) -> Result<Running, Invalid> {
         let import = self.import_id.parse::<ImportId>()?;
         let source = match self.brings {
@@ -174,7 +174,7 @@ impl Begin {
 }
 
 impl Api {
-    /// One step, and its event: also of a step that changed nothing, since what is unchanged tells what is there.
+    /// Runs and audits one step, even if it changes nothing: an unchanged count reveals what is stored.
     async fn step(
         &self,
         call: Call,
@@ -256,7 +256,7 @@ impl Api {
     }
 }
 
-/// How many of the first drafts go into one command: one at least, if there is one.
+/// How many leading drafts fit one command; at least one, unless there are none.
 pub(super) fn fitting<'a>(drafts: impl Iterator<Item = &'a Draft>) -> usize {
     let mut bytes = 0;
     let fit = drafts.enumerate().take_while(|(at, draft)| {
@@ -302,7 +302,7 @@ impl Api {
         admitted
     }
 
-    /// Answers the steps of a stream in order, some batches of it under way at a time.
+    /// Answers a stream's steps in order, running several batches concurrently.
     pub(super) async fn bring_in<M: Send + 'static>(
         &self,
         call: Call,
@@ -325,7 +325,7 @@ impl Api {
                             Some(Err(status)) => { yield Err(status); return }
                             Some(Ok(message)) => step_of(message),
                         };
-                        // Begin and finish stand alone: what was sent before must be through.
+                        // Begin and finish run alone, after all earlier steps have completed.
                         let alone = !matches!(step, Some(Step::Batch { .. } | Step::Load(_)));
                         if alone {
                             while let Some(done) = under_way.next().await {
@@ -335,7 +335,7 @@ impl Api {
                             }
                         }
                         if let Some(Step::Begin(begin)) = &step {
-                            // What is wrong with it is said, and recorded, by the step itself.
+                            // The step itself reports and audits any error.
                             let begun = begin.running(call).ok();
                             running = begun.map(|it| Running { is_repeat: api.repeats_last_import(&it), resumes, ..it });
                         }

@@ -1,4 +1,4 @@
-//! Steps of a lookout's life by hand, and matters for which it is kept (F48-F50, R22).
+//! Manual steps in a lookout's lifecycle, and the matters that it is retained for (F48-F50, R22).
 
 use access::Act;
 use model::access::function::Function;
@@ -27,7 +27,7 @@ const REFUSE_REMOVAL: Call =
 pub(super) const HOLD: Call =
     Call { name: "lookout_hold", kind: EventKind::Hold, need: Need::Function(Function::LookoutUpdate) };
 
-/// The call of a step: what it needs of its caller depends on it.
+/// The call for a step, which determines the required permission.
 pub(super) fn call_of(step: &str) -> Call {
     match Step::from_code(step) {
         Some(step) if step.is_approval() => APPROVE,
@@ -36,7 +36,7 @@ pub(super) fn call_of(step: &str) -> Call {
     }
 }
 
-/// What a step is to the policies of the gate.
+/// The action that access policies see for a step.
 fn act_of(step: Step) -> Act {
     match step {
         step if step.is_approval() => Act::Approve,
@@ -55,7 +55,7 @@ impl Api {
         let record = record_id(&request.id)?;
         let step = Step::from_code(&request.step).filter(|step| Step::BY_HAND.contains(step));
         let step = step.ok_or_else(|| codes("step", Step::BY_HAND.iter().map(|step| step.code())))?;
-        // Who approves lookouts for the agency that runs the lanes takes any that he sees off them (F5).
+        // Approvers of the agency that runs the lanes may take any visible lookout off primary (F5).
         let by_the_operator = step == Step::TakeOff
             && admitted.authorised.as_ref().is_some_and(|on| on.known.agency.operator)
             && self.0.gate.may_use(admitted, Function::LookoutApprove);
@@ -64,7 +64,7 @@ impl Api {
             false => self.seen_for(admitted, act_of(step), record).await?,
         };
         if let Some(on) = admitted.authorised.as_ref().filter(|_| step.is_approval()) {
-            // The policies know who created it; whoever wrote its content last approves it as little.
+            // The policies exclude the creator from approving. The last editor is excluded too.
             let header = &seen.get().header;
             duty::may_approve(&header.life.written.by, &header.owner, &on.known.principal).map_err(ApiError::denied)?;
         }

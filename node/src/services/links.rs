@@ -1,5 +1,5 @@
-//! Links between records: create, end, and walk along them (F25). Whoever does not see both ends of a link is told of
-//! neither end nor link: what is hidden is left out where the walk reads, before it counts anything.
+//! Creates, ends and traverses links between records (F25). A link is shown only if the caller sees both ends. Hidden
+//! links are dropped as they are read, before anything is counted.
 
 use std::collections::BTreeMap;
 use std::collections::btree_map::Entry;
@@ -32,7 +32,7 @@ const CREATE: Call =
 const END: Call = Call { name: "link_end", kind: EventKind::LinkEnd, need: Need::Function(Function::RecordRemove) };
 const SHOW: Call = Call { name: "link_show", kind: EventKind::LinkShow, need: Need::Function(Function::RecordView) };
 
-/// What a walk has opened: records by id, and links with what they say.
+/// The records and links that a traversal has decrypted.
 #[derive(Default)]
 struct Opened {
     records: BTreeMap<RecordId, Visible<StoredRecord>>,
@@ -45,7 +45,7 @@ fn linkable(admitted: &Admitted, record: Option<StoredRecord>) -> Result<Visible
     admitted.cut.admit(Hidden::new(record)).map_err(ApiError::Hidden)
 }
 
-/// What was asked for, within its bounds.
+/// A requested value, checked against its limit.
 fn bounded<T: Copy + Default + PartialOrd + std::fmt::Display>(
     field: &str,
     asked: T,
@@ -147,8 +147,7 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(SHOW.kind), payload)).await
     }
 
-    /// The next link of a record after another one that is in force, and that the caller sees with the record at its
-    /// other end.
+    /// A record's next active link, if the caller sees both it and the record at its other end.
     async fn next_link(
         &self,
         admitted: &Admitted,
@@ -166,8 +165,7 @@ impl Api {
         Ok(None)
     }
 
-    /// Opens a link that was found at a record, and the record at its other end, which is returned. None where either
-    /// is hidden.
+    /// Decrypts a link and returns the record at its other end. None if either is hidden.
     async fn open_link(
         &self,
         admitted: &Admitted,

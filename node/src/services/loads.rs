@@ -44,7 +44,7 @@ impl From<load_request::Step> for Step {
 }
 
 impl Api {
-    /// One batch; what is wrong with an entry rejects it alone.
+    /// Loads one batch. An invalid entry is rejected without affecting the others.
     pub(super) async fn load(
         &self,
         admitted: &Admitted,
@@ -85,7 +85,7 @@ impl Api {
         Ok(progress)
     }
 
-    /// Nobody writes in bulk what he may not write one by one.
+    /// A bulk load needs the same permissions as individual writes.
     async fn may_load(&self, admitted: &Admitted, entries: &[message::LoadEntry]) -> Result<(), ApiError> {
         self.may_enter(admitted, AccessLevel::One)?;
         for (is_there, function, dataset) in [
@@ -112,7 +112,7 @@ impl Api {
         let message::LoadEntry { row: _, source_ref: reference, subject, crossing } = entry;
         check_code("source_ref", &reference)?;
         let owner = admitted.caller.agency.clone();
-        // No code has a blank: these are the ids of no list, and of no load of another agency.
+        // Codes contain no spaces, so these ids cannot collide with a list's or another agency's.
         let id = |kind: RecordKind| RecordId::of_source(&format!("{kind} {owner} {list}"), &reference);
         let source = Some(Source { list: list.clone(), reference: reference.clone() });
         match (subject, crossing) {
@@ -154,7 +154,7 @@ impl Api {
         if progress.unchanged == 0 {
             return Ok(progress);
         }
-        // What says something else than it did must not pass for unchanged.
+        // An entry with different content must not be counted as unchanged.
         self.0.groups.get(group)?.linearize(admitted.left()?).await?;
         let wanted = Vec::from_iter(share.iter().map(|(_, it)| (it.draft.dataset, it.draft.id, Some(1))));
         for ((row, Loaded { draft, .. }), first) in share.iter().zip(self.0.store.get_many(&wanted).await?) {

@@ -1,5 +1,5 @@
-//! The logs of all audit groups as one. What is read out of events (the history of queries, the accounting of disclosures, signs of
-//! misuse) must not depend on which log took them (decision 64).
+//! A merged view of all audit logs. Query history, the accounting of disclosures and misuse findings must not depend on
+//! which log holds an event (decision 64).
 
 use std::collections::VecDeque;
 use std::ops::Range;
@@ -20,23 +20,23 @@ use crate::audit::is_in_reach;
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 
-/// The leaves in the first page of a reading, and in its largest.
+/// The first and the maximum page size of a scan.
 const ROWS_FIRST: usize = 32;
 const ROWS_MAX: usize = 512;
-/// One log among several is waited for so long, and for half of a call's time at most.
+/// Maximum wait for one of several logs, further limited to half of the call's time.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 
 /// Audit logs, in the order of their groups.
 pub(super) struct Logs {
     pub groups: Vec<Group>,
-    /// Those that did not answer: their copies may lack the newest events, and whoever reads must be told so.
+    /// Logs that did not answer. Their replicas may lack the newest events, which the caller must be told.
     pub behind: Vec<GroupId>,
     /// Those among them of which no replica answers. Nothing is read of them.
     pub lost: Vec<GroupId>,
 }
 
 impl Api {
-    /// All logs, as they are here.
+    /// All logs, without waiting for them to be current.
     pub(super) fn logs(&self) -> Logs {
         let groups: Vec<Group> = self.0.groups.audit().cloned().collect();
         let behind = groups.iter().filter(|group| groups.len() > 1 && !is_in_reach(group)).map(Group::id).collect();
@@ -53,7 +53,8 @@ impl Api {
         Ok(logs)
     }
 
-    /// All logs, with all that was acknowledged before. A region that is lost takes no history from the others: its copy is read as it is.
+    /// All logs, with every acknowledged event. An unreachable log is read as it is, so that losing one region does not
+    /// block the others' history.
     pub(super) async fn current_logs(&self, admitted: &Admitted) -> Result<Logs, ApiError> {
         let starting = |group| GroupError::Unavailable { group, reason: "it is being started here".into() };
         let here = |group| self.0.groups.get(group).cloned().map_err(|_| starting(group));
@@ -71,7 +72,7 @@ impl Api {
 }
 
 impl Logs {
-    /// One log, with all that was acknowledged before.
+    /// One log, with every acknowledged event.
     pub async fn only(group: &Group, admitted: &Admitted) -> Result<Self, ApiError> {
         group.linearize(admitted.left()?).await?;
         Ok(Self { groups: vec![group.clone()], behind: Vec::new(), lost: Vec::new() })
@@ -91,12 +92,12 @@ impl Logs {
         self
     }
 
-    /// Those that are behind, as an answer names them.
+    /// The names of the logs that are behind.
     pub fn told_behind(&self) -> Vec<String> {
         self.behind.iter().map(GroupId::to_string).collect()
     }
 
-    /// Of each log the leaves among which those of a time stand; an island's may have come long after it.
+    /// Each log's range of leaves that covers a period, including island events that arrived much later.
     pub async fn within(
         &self,
         since: Option<UnixMillis>,
@@ -115,7 +116,7 @@ impl Logs {
         if self.lost.contains(&group.id()) { Ok(Range::default()) } else { Ok(group.query(period).await?.1) }
     }
 
-    /// Reads those among these leaves of each log that are found by any of the ways; by no way, all of them.
+    /// Scans these ranges of the logs for leaves that match any key, or for all leaves if there are no keys.
     pub fn read<'a>(
         &'a self,
         ways: &'a [FoundBy],
@@ -130,37 +131,37 @@ impl Logs {
     }
 }
 
-/// A leaf, and where it stands.
+/// A leaf and its position.
 pub(super) struct Met {
     pub group: GroupId,
-    /// Which of the logs that are read.
+    /// The index of its log in the scan.
     pub log: usize,
     pub index: u64,
     pub stored: StoredLeaf,
 }
 
-/// Leaves of several logs in one order. Logs only grow, so it needs no moment of theirs.
+/// A merged scan of several logs. Logs are append-only, so it needs no snapshot.
 pub(super) struct Reading<'a> {
     ways: &'a [FoundBy],
     order: Order,
     parts: Vec<Part<'a>>,
 }
 
-/// How far one log was read.
+/// The scan state of one log.
 struct Part<'a> {
     group: &'a Group,
-    /// What was not handed out yet.
+    /// The range not returned yet.
     left: Range<u64>,
     /// The leaves after `head`, the size of the next page, and whether there may be one.
     page: VecDeque<Indexed>,
     limit: usize,
     more: bool,
-    /// The next leaf, with its time where that decides anything.
+    /// The next leaf, with its time if the merge needs it.
     head: Option<(u64, u64, StoredLeaf)>,
 }
 
 impl Reading<'_> {
-    /// Of each log, from where another reading would go on, or before where.
+    /// The position in each log at which a later scan would resume.
     pub fn places(&self) -> Vec<u64> {
         let place = |part: &Part<'_>| if self.order == Order::OldestFirst { part.left.start } else { part.left.end };
         self.parts.iter().map(place).collect()

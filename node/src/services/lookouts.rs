@@ -40,12 +40,12 @@ pub(super) fn sighted(cut: &Cut, record: Option<StoredRecord>) -> Result<Visible
 }
 
 impl Api {
-    /// The newest version of a lookout as of everything acknowledged before, if the caller sees it.
+    /// The newest version of a visible lookout, from a linearizable read.
     pub(super) async fn seen(&self, admitted: &Admitted, id: RecordId) -> Result<Visible<StoredRecord>, ApiError> {
         sighted(&admitted.cut, self.fresh(admitted, id).await?.get(DATASET, id).await?)
     }
 
-    /// The same, if he may do something to it by the policies in force. Who sees it is told which rule refuses him.
+    /// The same, if the policies allow the action. A caller who sees the lookout is told which rule refuses it.
     pub(super) async fn seen_for(
         &self,
         admitted: &Admitted,
@@ -92,7 +92,7 @@ impl Api {
         let id = request_id(&request.request_id)?;
         let record = record_id(&request.id)?;
         let mut lookout = present("lookout", request.lookout)?;
-        // What identifies the record, and who may see it, stays as it is.
+        // The record's identity and access labels do not change.
         let (seen, changed) = self.changing(admitted, RecordKind::Lookout, record, request.expected_version).await?;
         let before = changed.map(|changed| self.0.records.open(&changed)).transpose()?;
         if let Some(before) = &before {

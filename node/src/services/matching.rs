@@ -1,4 +1,4 @@
-//! Matching policies: what is in force, the next version, and what it would change (FEATURES.md 5, the what-if matcher).
+//! Matching policies: read the active version, set the next one, and preview its effect.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,7 +29,7 @@ const PUT: Call = Call {
 const COMPARE: Call =
     Call { name: "matching_compare", kind: EventKind::Compare, need: Need::Function(Function::MatchingCompare) };
 
-/// How long the node that put policies in force waits for its own copy of the directory to have them.
+/// How long a node waits for its own directory replica to apply new policies.
 const OWN_COPY_WAIT: Duration = Duration::from_secs(2);
 
 impl Api {
@@ -64,7 +64,7 @@ impl Api {
             }
         };
         self.administer(PUT, admitted, put).await?;
-        // Whoever asks this node next is answered by them, if it keeps up at all.
+        // Wait, so that this node's next answer uses the new policies unless its replica lags.
         let directory = self.0.groups.get(GroupId::Directory)?;
         let reached = directory.linearize(admitted.left()?.min(OWN_COPY_WAIT)).await;
         if let Err(error) = reached {
@@ -73,7 +73,7 @@ impl Api {
         Ok(released(&policies))
     }
 
-    /// Both sets are asked of the same records at the same moment, so that what differs is by the policies alone.
+    /// Runs both sets on the same snapshot, so that only the policies cause differences.
     async fn compare(
         &self,
         admitted: &Admitted,
@@ -99,7 +99,7 @@ impl Api {
         let Answered { mut hits, shortened, positions, partial, denied, .. } = answered;
         let second = hits.pop().unwrap_or_default();
         let first = hits.pop().unwrap_or_default();
-        // A record that both answer stands there with both scores.
+        // A record that both sets return is listed with both scores.
         let results = [results(&first), results(&second)].concat();
         let payload = EventPayload {
             results,

@@ -1,4 +1,4 @@
-//! Metrics of a node: one registry each, labels that name calls, codes and groups, never anything of a person.
+//! A node's metrics registry. Labels name calls, codes and groups, and never hold personal data.
 
 use std::time::Duration;
 
@@ -63,8 +63,7 @@ const ALERTED_OUTCOMES: [&str; 7] =
     ["unavailable", "audit-unavailable", "island-closed", "outcome-unknown", "deadline", "busy", "internal"];
 
 impl Metrics {
-    /// A registry with every metric.
-    /// `searches` is how many questions search at a time.
+    /// A registry with every metric. `searches` is the number of concurrent searches.
     pub fn new(searches: usize) -> Result<Self, prometheus::Error> {
         let registry = Registry::default();
         let seconds = HistogramOpts::new("portcullis_call_seconds", "Request duration, including the audit write.");
@@ -142,18 +141,18 @@ impl Metrics {
         Ok(format!("{REFERENCE_HEAD}\n{}", all.registry.reference()))
     }
 
-    /// Those of a node that keeps backups: on another one they would say that there is none.
+    /// Registered only on a node that keeps backups. Elsewhere they would report a missing backup.
     pub fn of_backups(&self) -> Result<BackupMetrics, prometheus::Error> {
         BackupMetrics::new(&self.registry)
     }
 
-    /// A call ended.
+    /// Records a finished call.
     pub fn called(&self, call: &'static str, outcome: &str, took: Duration) {
         self.calls.with_label_values(&[call, outcome]).inc();
         self.seconds.with_label_values(&[call]).observe(took.as_secs_f64());
     }
 
-    /// An answer left with so many overridden hits.
+    /// Counts the overridden hits of an answer.
     pub fn overridden(&self, hits: usize) {
         self.overridden.inc_by(hits as u64);
     }
@@ -168,7 +167,7 @@ impl Metrics {
         self.text_of(|_| true)
     }
 
-    /// The same of some metrics, by their names.
+    /// The exposition text of the metrics selected by name.
     pub fn text_of(&self, wanted: impl Fn(&str) -> bool) -> Result<String, prometheus::Error> {
         let mut families = self.registry.gather();
         families.retain(|family| wanted(family.name()));

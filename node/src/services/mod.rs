@@ -1,5 +1,5 @@
-//! The public API, one file per service: convert, call, release. Each call goes through [`Api::serve`], which lets the
-//! request in, audits refusals, counts and times.
+//! The public API, one file per service. Each call goes through [`Api::serve`], which admits the request, audits
+//! refusals and records metrics.
 
 /// Implements a service. Each row names a method, its [`Call`] and its handler; other methods follow the rows.
 macro_rules! serve {
@@ -156,12 +156,12 @@ pub use inquiries::{INQUIRIES_MAX, LooksBack};
 pub use manifests::ManifestWork;
 use model::access::id_token::TokenVerifier;
 
-/// Decisions made for one command at most.
+/// Maximum authorisation attempts for one command.
 const DECISIONS_MAX: usize = 3;
 /// The event of a refusal may take this long beyond the request's deadline.
 const REFUSAL_DEADLINE: Duration = Duration::from_secs(2);
-/// Calls whose answers are no events: roots, sizes and hashes of the audit log, how the cluster stands, and the banner.
-/// They tell nothing of anybody, and monitors ask for them every second. Who is refused them is an event all the same.
+/// Calls whose answers are not audited: audit log roots, sizes and hashes, cluster status, and the banner. They hold no
+/// personal data, and monitors poll them every second. Refusals are still audited.
 const WITHOUT_EVENT: [&str; 12] = [
     audit::CHECKPOINT.name,
     audit::PUBLISHED.name,
@@ -176,7 +176,7 @@ const WITHOUT_EVENT: [&str; 12] = [
     watch::EVENTS.name,
     sessions::BANNER_READ.name,
 ];
-/// A stream on which nothing came for this long is ended.
+/// A stream that is idle for this long is closed.
 const STREAM_IDLE_MAX: Duration = Duration::from_secs(60);
 
 /// What every service works with; clones share it.
@@ -194,7 +194,7 @@ pub struct Parts {
     pub pipeline: Pipeline,
     /// None: the node has no spools, or no gate.
     pub island: Option<Island>,
-    /// None: it keeps none.
+    /// None: the node keeps no backups.
     pub backups: Option<Backups>,
     pub journal: Journal,
     pub records: Records,
@@ -216,7 +216,7 @@ pub struct Parts {
     pub settings: Settings,
     pub work: Work,
     pub stopping: CancellationToken,
-    /// What is still written down once no call is served any more.
+    /// Background writes that must finish after the last call has been served.
     pub keepers: TaskTracker,
 }
 
@@ -239,14 +239,14 @@ pub struct Call {
 }
 
 impl Call {
-    /// Whether it asks about somebody at a lane.
+    /// Whether this is a primary query at a lane.
     fn is_primary(self, caller: &Caller) -> bool {
         let asks = matches!(self.kind, EventKind::Query | EventKind::Inspect);
         asks && self.need.function(&caller.purpose) == Some(Function::PrimaryQuery)
     }
 
-    /// Whether an island serves it: the work of the lanes, and the sessions that it is done in. While the directory is in reach
-    /// these are its own, and good for everything: also for mending the group that is not.
+    /// Whether island mode serves this call: lane work and its sessions. While the directory is reachable it handles
+    /// sessions itself, so that they are valid for everything, including repair of the unreachable group.
     fn is_for(self, island: &Island, caller: &Caller) -> bool {
         let of_sessions = [sessions::LOG_ON.name, sessions::LOG_OFF.name].contains(&self.name);
         let decides = matches!(self.kind, EventKind::Dispose | EventKind::ReferralList)
@@ -272,8 +272,7 @@ impl Api {
         axum::Router::new().fallback_service(service).into()
     }
 
-    /// Who asks, where from and until when. Who names nobody has no event of his own: such requests are counted and
-    /// told together.
+    /// Reads the caller, origin and deadline. Anonymous requests are counted and audited in aggregate.
     fn admit<Q>(&self, request: &Request<Q>) -> Result<Admitted, ApiError> {
         let remote = request.extensions().get::<Remote>();
         let admitted = self.0.gate.admit(request.metadata(), remote);
@@ -283,12 +282,12 @@ impl Api {
         })
     }
 
-    /// Counts a call: as gone if its future is dropped before it has ended.
+    /// Counts a call, as `gone` if its future is dropped before it finishes.
     fn count(&self, call: Call) -> Counted<'_> {
         Counted { api: self, call, begun: Instant::now(), outcome: "gone", span: Span::none() }
     }
 
-    /// Lets a stream in; who may not is refused before anything is read, and the refusal is an event.
+    /// Admits a stream. An unauthorised caller is refused, and audited, before anything is read.
     async fn admit_stream<Q>(&self, call: Call, request: &Request<Q>) -> Result<(Admitted, OpenStream), Status> {
         let let_in = async {
             let mut admitted = self.admit(request)?;
@@ -302,7 +301,7 @@ impl Api {
         let_in.await.map_err(|error| self.count(call).failed(error).into())
     }
 
-    /// Files of questions and lists are what holds memory and can wait; another node may have some.
+    /// Batch and import streams use the most memory, and can wait or go to another node.
     fn refuse_stream_without_memory(&self) -> Result<(), ApiError> {
         let router = self.0.groups.router();
         match router.ailments_of(router.me()).has(Ailment::Memory) {
@@ -311,13 +310,13 @@ impl Api {
         }
     }
 
-    /// Who asks is whom his certificate names, and may do what the call needs.
+    /// Checks that the certificate matches the caller, and that the caller may make the call.
     async fn authorise(&self, call: Call, admitted: &mut Admitted) -> Result<(), ApiError> {
         let island =
             self.0.island.as_ref().filter(|island| call.is_for(island, &admitted.caller) && admitted.takes_an_island());
         let mode = island.map_or(Mode::Connected, |island| island.mode(&admitted.caller.port));
         admitted.on_island = mode == Mode::Island;
-        // It would hold the call for the caller's whole attempt, and a few such nodes in a row for his whole deadline.
+        // A joining node would block the call for a whole attempt, and a few such nodes would exhaust the deadline.
         if !WITHOUT_EVENT.contains(&call.name) && self.is_joining() && !admitted.on_island {
             let reason = "this node has not joined all groups yet; try another node";
             return Err(AuditError::Unavailable(reason.into()).into());
@@ -346,13 +345,13 @@ impl Api {
             || groups.records().any(|group| !group.knows_members() && is_needed(group.id()))
     }
 
-    /// What makes the event of a request durable.
+    /// Where the request's audit event is made durable.
     fn keeping(&self, admitted: &Admitted) -> Keeping<'_> {
         self.0.island.as_ref().filter(|_| admitted.on_island).map_or(Keeping::Quorum, Keeping::Spools)
     }
 
-    /// Records that a request was refused or failed, and counts it against the account where it counts (R23, R24).
-    /// Returns what is answered.
+    /// Audits a refusal or failure, and counts it against the account where applicable (R23, R24). Returns the error
+    /// for the caller.
     async fn refused(&self, call: Call, admitted: &Admitted, error: ApiError) -> ApiError {
         // Missing and hidden count alike (T05).
         let missed = matches!(error, ApiError::NoRecord | ApiError::Hidden(_));
@@ -364,7 +363,7 @@ impl Api {
                 }
                 _ => missed.then_some(DenialKind::MissedId),
             };
-            // At a terminal anybody may name anybody, who is not to be suspended for it.
+            // At a terminal anyone can claim any user name, which must not get that user suspended.
             let proven = !(admitted.at_terminal() && call.need == Need::Identity);
             if let Some(kind) = kind.filter(|_| proven) {
                 self.0.denials.tell(&admitted.caller, kind);
@@ -374,7 +373,7 @@ impl Api {
             None => error,
             Some(Verdict::Refused) => {
                 let (mut header, payload) = unanswered(call, admitted, Verdict::Refused, &error);
-                // How long the look took would tell whether there was something to look at.
+                // The lookup time would reveal whether the record exists.
                 if let Some(circumstances) = header.circumstances.as_mut().filter(|_| missed) {
                     circumstances.micros = circumstances.micros.div_ceil(MISSED_MICROS).saturating_mul(MISSED_MICROS);
                 }
@@ -395,8 +394,7 @@ impl Api {
         }
     }
 
-    /// Records beside its call that a request failed: nothing that its caller is told depends on that, and he has
-    /// waited long enough.
+    /// Audits a failure in the background. The caller's error does not depend on it, so the caller need not wait.
     fn record_aside(&self, call: Call, admitted: &Admitted, (header, payload): (EventHeader, EventPayload)) {
         // A runtime that is shut down drops calls as well.
         let Ok(runtime) = Handle::try_current() else { return };
@@ -414,7 +412,7 @@ impl Api {
         drop(self.0.keepers.spawn_on(recorded.in_current_span(), &runtime));
     }
 
-    /// Releases an answer, within the request's time: what it then waits for is the audit log, and the caller reads that.
+    /// Releases an answer within the request's deadline. A timeout is reported as a wait for the audit log.
     async fn release<T: Answer>(&self, admitted: &Admitted, answer: Unreleased<T>) -> Result<Released<T>, ApiError> {
         self.release_with(admitted, answer, &shown::Fetched::new()).await
     }
@@ -450,8 +448,8 @@ impl Api {
         Ok(self.0.groups.get(GroupId::Directory)?.read(|state| state.policies())?.unwrap_or_default())
     }
 
-    /// A decision on a caller, on one moment of this node's directory replica. What was let in without a gate stands on what
-    /// the directory holds of him, if it holds anything.
+    /// Decides on a caller from one snapshot of the directory replica. Without authentication it uses the caller's
+    /// directory entry, if there is one.
     fn decide(&self, admitted: &Admitted) -> Result<Decision, ApiError> {
         if let Some(decision) = self.0.gate.decide(admitted)? {
             return Ok(decision);
@@ -475,8 +473,8 @@ impl Api {
         })
     }
 
-    /// A command that its caller signed, where he must, with an event that holds what he signed (AU-10). Who has not is told so here: an
-    /// entry that a replica refuses for it is an alarm.
+    /// Adds the caller's signature, where required, to a command and its event (AU-10). A missing signature is rejected
+    /// here, because a replica that refuses the entry raises an alarm.
     fn signed(&self, admitted: &Admitted, request: RequestId, mut command: Command) -> Result<Command, ApiError> {
         let Some(act) = Act::of(&command) else { return Ok(command) };
         let Caller { user, agency, .. } = &admitted.caller;
@@ -495,7 +493,7 @@ impl Api {
         Ok(command)
     }
 
-    /// Proposes a command of a caller; a decision that lapsed or was revoked on the way is made anew.
+    /// Proposes a caller's command, and authorises again if the decision expired or was revoked meanwhile.
     async fn propose(
         &self,
         group: GroupId,
@@ -512,14 +510,14 @@ impl Api {
             let _parked = admitted.park();
             let outcome = replica.propose(&envelope, left).instrument(debug_span!("propose", %group)).await?;
             match outcome {
-                // Each attempt is an entry of the log: a clock that is far behind must not fill it.
+                // Each attempt adds a log entry, and a slow clock must not flood the log.
                 Outcome::Refused(refusal)
                     if matches!(refusal.code, RefusalCode::DecisionLapsed | RefusalCode::DecisionRevoked)
                         && attempt < DECISIONS_MAX => {}
                 Outcome::Refused(refusal) if refusal.code == RefusalCode::WrongGroup => {
                     return Ok(Outcome::Refused(refusal));
                 }
-                // What came of it is an event of the log's own.
+                // The log audits the outcome itself.
                 outcome => {
                     admitted.tell();
                     return Ok(outcome);
@@ -530,7 +528,7 @@ impl Api {
     }
 }
 
-/// The request id of a write, as the caller made it.
+/// Parses the caller's request id for a write.
 fn request_id(text: &str) -> Result<RequestId, ApiError> {
     text.parse().map_err(|_| {
         Invalid::new(
@@ -543,21 +541,20 @@ fn request_id(text: &str) -> Result<RequestId, ApiError> {
     })
 }
 
-/// Answers at the desk leave so long after their work began, or twice as long, and so on: how much of it was for records that the
-/// asker does not see would otherwise show in their time (SECURITY.md 1.5, T03). At the lane everybody sees that a lookout is there.
+/// Subject queries are answered after this time, or twice that, and so on. Otherwise their latency would reveal work on
+/// hidden records (T03). Lanes need no padding, because every lane sees that a lookout exists.
 const TICK: Duration = Duration::from_millis(25);
 
-/// The event of a miss by id tells its time in such steps.
+/// The granularity of the duration that is audited for a miss by id.
 const MISSED_MICROS: u64 = TICK.as_micros() as u64;
-/// Once the hits are there, what was left out is looked for, for the audit alone. An answer goes on to its event after this time, or twice
-/// as long, and so on: events tell how long answers took, and whoever sends a file measures it.
+/// After the hits are found, denied matches are searched for the audit. That step is padded to this time, or twice
+/// that, and so on, because events record durations and batch clients can measure them.
 const DENIED_TICK: Duration = Duration::from_millis(5);
 
-/// Time that a question has at least whose answer leaves at a tick: its work would else end, or be of a part, at a moment that the
-/// asker chose.
+/// The minimum deadline of a padded query. Otherwise the caller could choose when its work is cut short.
 const TICKED_MIN: Duration = Duration::from_millis(250);
 
-/// The first tick at or after now, of those that follow a beginning.
+/// The first tick at or after `now`, counted from `begun`.
 fn tick_after(begun: Instant, now: Instant, tick: Duration) -> Instant {
     let ticks = now.saturating_duration_since(begun).as_nanos().div_ceil(tick.as_nanos()).max(1);
     begun + tick * u32::try_from(ticks).unwrap_or(u32::MAX)
@@ -572,16 +569,15 @@ fn page_size(wanted: u32) -> Result<usize, ApiError> {
     }
 }
 
-/// As what a request that is not answered is recorded here, if it is. Others by the log stand in the outbox of the
-/// entry that refused; where there was too much to do the refusals are summed up; and that the audit log takes nothing,
-/// it cannot be told.
+/// The verdict to audit for an unanswered request. None if the log has audited the refusal in its outbox, if overload
+/// refusals are aggregated, or if the audit log itself is unavailable.
 fn recorded_as(error: &ApiError) -> Option<Verdict> {
     match error {
         ApiError::Refused(refusal) => refusal.code.leaves_no_event().then_some(Verdict::Refused),
         ApiError::Audit(_) => None,
         error if error.again().is_some() => None,
         error if error.is_refusal() => Some(Verdict::Refused),
-        // Of a write whose outcome is unknown, the log may have an event of its own or not: the code says so.
+        // The log may or may not have audited a write whose outcome is unknown. The error code shows this.
         _ => Some(Verdict::Failed),
     }
 }
@@ -594,7 +590,7 @@ fn unanswered(call: Call, admitted: &Admitted, verdict: Verdict, error: &ApiErro
     (header, EventPayload { text: Some(error.audit_text()), ..known_of(call, admitted) })
 }
 
-/// What is known of a call before its answer. Of one about the cluster its kind does not say which it is.
+/// The payload known before the answer. It names cluster calls, which share one event kind.
 fn known_of(call: Call, admitted: &Admitted) -> EventPayload {
     let mut payload = admitted.payload();
     if call.kind == EventKind::Administration {
@@ -613,7 +609,7 @@ struct Counted<'a> {
 }
 
 impl Counted<'_> {
-    /// What ties the lines of the log, and the trace, to the id that the request has in the audit log. It names nobody.
+    /// The span that links log lines and traces to the request's id in the audit log. It holds no personal data.
     fn span(&mut self, admitted: &Admitted) -> Span {
         self.span = tracing::info_span!("call", otel.name = self.call.name, request = %admitted.request, code = Empty);
         self.span.clone()
@@ -643,7 +639,7 @@ impl Drop for Counted<'_> {
     }
 }
 
-/// What a client streams, until nothing came for too long.
+/// A client's stream, ended when it is idle for too long.
 fn until_idle<T>(
     stream: impl Stream<Item = Result<T, Status>> + Send + Unpin,
 ) -> impl Stream<Item = Result<T, Status>> + Send + Unpin

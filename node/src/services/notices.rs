@@ -1,4 +1,4 @@
-//! Notices, as their owners and those who supervise them read them.
+//! Lists notices for their owners and the owners' supervisors.
 
 use std::collections::BTreeMap;
 
@@ -30,7 +30,7 @@ const READ: Call =
 /// Mailboxes in one query: full ones must fit a message.
 const MAILBOXES_AT_A_TIME: usize = 32;
 
-/// A notice, from where it lies.
+/// A notice and its mailbox.
 struct Found {
     group: GroupId,
     owner: UserId,
@@ -38,7 +38,7 @@ struct Found {
 }
 
 impl Found {
-    /// By what it is older or newer than another one, in one order wherever it is asked.
+    /// A sort key that gives the same order on every node.
     fn age(&self) -> (UnixMillis, GroupId, &UserId, u64) {
         (self.notice.at, self.group, &self.owner, self.notice.number)
     }
@@ -87,7 +87,7 @@ impl Api {
                 break;
             }
             let read = self.0.store.watched(one.notice.record, None)?;
-            // Of what he does not see he hears nothing, whoever created it; not even that there is more.
+            // A hidden record's notice is skipped, whoever created the record, and does not count as a further result.
             let Ok(record) = sighted(&admitted.cut, read) else { continue };
             if notices.len() >= size {
                 more = true;
@@ -101,14 +101,14 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(LIST.kind), payload)).await
     }
 
-    /// The notices of the caller and of whom he supervises, newest first, and how many of his own were lost unread. Of
-    /// the others he reads what they have read as well: it is for him, too.
+    /// The notices of the caller and of the users they supervise, newest first, and how many of the caller's own were
+    /// lost unread. A supervisor also sees notices that their owners have read.
     async fn notices_for(&self, admitted: &Admitted, read: bool) -> Result<(Vec<Found>, u64), ApiError> {
         let me = &admitted.caller.user;
         let directory = self.0.groups.get(GroupId::Directory)?;
         let supervised = self.0.colleagues.supervised_by(me, directory, admitted.at)?;
         let (mut found, mut lost) = (Vec::new(), 0);
-        // Boxes stay where they are, wherever the records have moved that they tell of.
+        // Mailboxes stay in their group when the records move.
         let routing = self.current(admitted).await?;
         let owners: Vec<UserId> = std::iter::once(me).chain(&supervised).cloned().collect();
         for owners in owners.chunks(MAILBOXES_AT_A_TIME) {

@@ -1,6 +1,5 @@
-//! What a node would answer that held these records and nothing else. The simulation holds it against what was answered
-//! beside records that are hidden from their asker: nothing of them may show (SECURITY.md 1.5). Nothing of it reaches a
-//! caller.
+//! Computes what a node with only the given records would answer. The simulation compares this with real answers to
+//! check that hidden records have no effect on them. It never serves a caller.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,10 +27,10 @@ use crate::runtime::error::ApiError;
 use crate::screening::question::{Question, Rules};
 use crate::screening::replica::{Judge, Kept};
 
-/// Nobody waits for these answers.
+/// Effectively no deadline.
 const PATIENCE: Duration = Duration::from_secs(3_600);
 
-/// The records of a world that are in force, and their overrides in order of id, all of one moment.
+/// A snapshot of the active records, and their overrides in order of id.
 #[derive(Default)]
 pub struct Given<'a> {
     pub records: BTreeMap<RecordId, &'a StoredRecord>,
@@ -53,7 +52,7 @@ impl Kept for Given<'_> {
     }
 }
 
-/// A question as it was answered.
+/// A query and the conditions that it was answered under.
 pub struct Asked<'a> {
     pub request: &'a message::ScreenRequest,
     /// The time that it was evaluated at.
@@ -75,19 +74,19 @@ impl From<ApiError> for Unanswered {
     }
 }
 
-/// Answers by what a node answers with; records that it opened are kept open.
+/// Answers with the same code as a node, and caches decrypted records.
 pub struct OtherWorld {
     judge: Judge,
 }
 
 impl OtherWorld {
-    /// With the keys that everything given was sealed with.
+    /// `ring` must hold the keys of all given records.
     pub fn new(ring: Keyring, tables: Arc<Tables>) -> Result<Self, Unanswered> {
         let keys = Keys::fixed(ring).map_err(|error| Unanswered(error.to_string()))?;
         Ok(Self { judge: Judge::new(GroupId::Records(0), tables, Records::new(keys)) })
     }
 
-    /// The answer to a question, as its digest covers it, to somebody who sees everything given.
+    /// The digested form of the answer for a caller who sees all given records.
     pub fn screen(&self, given: &Given<'_>, asked: Asked<'_>) -> Result<message::ScreenResponse, Unanswered> {
         let Asked { request, at, purpose, policies, partial } = asked;
         let (tables, version) = (&self.judge.tables, policies.version);
@@ -98,7 +97,7 @@ impl OtherWorld {
             list_size: Some(model::screening::calibration::ListSize::of(given.records.len() as u64)),
         };
         let question = asks.question(at, &rules, &Cut::Ungated, tables).with_possible();
-        // There is no index: by name each record is looked at, as one is that changed since the index was written.
+        // There is no index, so a name query scans every record, like records changed since an index was built.
         let looked_at: Vec<RecordId> = match question.query.name {
             Some(_) => given.records.keys().copied().collect(),
             None => Vec::new(),
@@ -128,7 +127,7 @@ impl OtherWorld {
         Ok(screened.answer(hits, more))
     }
 
-    /// A version of a record as whoever sees it reads it.
+    /// A record version as an authorised caller reads it.
     pub fn record(&self, record: &StoredRecord) -> Result<message::LookoutRecord, Unanswered> {
         let seen = Cut::Ungated.admit(Hidden::new(record.clone())).map_err(ApiError::Hidden)?;
         Ok(self.judge.records.message(&seen)?)

@@ -53,8 +53,8 @@ impl Api {
         self.0.gate.may(admitted, Act::Override, Object::of(&record.get().header))?;
         let RecordHeader { state, version, .. } = record.get().header;
         let seen_version = if request.expected_version == 0 { version } else { request.expected_version };
-        // What took place is answered from the log's memory, whatever the lookout and the clock say by now. What the log
-        // refuses by itself, a lookout that is out of force or has another version, is refused and audited there.
+        // A retry gets the log's stored outcome, whatever the lookout and clock say now. The log itself refuses and
+        // audits an inactive lookout or a version conflict.
         if !remembered {
             check_expiry(content.expires, admitted.at)?;
             if content.birth_date.is_some_and(|date| is_doubtful(BirthDate::exact(date))) {
@@ -80,7 +80,7 @@ impl Api {
         let request_id = request_id(&request.request_id)?;
         let lookout = lookout_id(&request.lookout)?;
         let id = request.id.parse::<OverrideId>().map_err(|error| Invalid::new("id", error.reason))?;
-        // Whoever sees no lookout is told of no override of it.
+        // A hidden lookout's overrides are hidden too.
         self.seen_for(admitted, Act::Override, lookout).await?;
         let event = self.change_event(admitted, END.kind, request_id)?;
         let command = Command::EndOverride(EndOverride { dataset: DATASET, lookout, id, event });
@@ -114,7 +114,7 @@ impl Api {
         self.release(admitted, answer).await
     }
 
-    /// An override as the API gives it, and how it stands towards its lookout at a time.
+    /// An override as an API message, with its status relative to its lookout at a time.
     fn override_message(
         &self,
         stored: &StoredOverride,

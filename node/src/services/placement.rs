@@ -35,10 +35,10 @@ pub(super) const PLANNED: &str = "planned";
 pub(super) const UNDER_WAY: &str = "under-way";
 /// Nodes that one placement adds, or removes, at most.
 const CHANGED_MAX: usize = 64;
-/// How long the status waits for a group's leader: it is told without one as well.
+/// How long the status waits for a group's leader before it answers without one.
 const STATUS_WAIT: Duration = Duration::from_millis(300);
 
-/// A checked request, and the cluster as it stands.
+/// A validated request and the cluster's current state.
 pub(super) struct Proposal {
     pub survey: Survey,
     pub wish: Wish,
@@ -187,7 +187,7 @@ impl Api {
 
     async fn placement_status(&self) -> Result<Released<message::PlacementResponse>, ApiError> {
         let directory = self.0.groups.get(GroupId::Directory)?;
-        // Without a quorum it is told as this node knows it.
+        // Without a quorum, report this node's view.
         drop(directory.linearize(STATUS_WAIT).await);
         let applied = directory.read(|state| state.placement())?;
         let (state, survey) = match &applied {
@@ -203,7 +203,7 @@ impl Api {
 fn founded(survey: &Survey, group: GroupId, region: String, voters: Option<u32>) -> Result<Added, Invalid> {
     let cluster = &survey.cluster;
     let mut nodes = cluster.nodes.clone();
-    // Whoever does not hear the directory does not hear that he is a founder.
+    // A node that cannot reach the directory would not learn that it is an initial member.
     nodes.retain(|node, _| cluster.groups.get(&GroupId::Directory).is_some_and(|members| members.has(*node)));
     let regions: BTreeSet<&str> = nodes.values().filter(|it| it.alive).map(|it| it.site.region.as_str()).collect();
     if !regions.contains(region.as_str()) {

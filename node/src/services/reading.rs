@@ -1,5 +1,4 @@
-//! Reading records of any kind: one of them, its versions, and lists. Services differ in the kind and in the message
-//! alone.
+//! Reads, histories and lists for any record kind. Services differ only in the kind and the message.
 
 use model::access::admit::{Hidden, Visible};
 use model::audit::event::{EventPayload, ResultRef};
@@ -34,15 +33,14 @@ impl Api {
         let (store, dataset) = (self.fresh(admitted, id).await?, kind.spec().dataset);
         let version = if version == 0 { None } else { Some(store.version(dataset, id, version).await?) };
         let newest = store.get(dataset, id).await?;
-        // A version is seen by whoever sees both it and the newest: what was narrowed is narrow in its history too.
+        // The caller must see both this version and the newest, so a restriction also applies to the history.
         let newest = sighted_as(&admitted.cut, kind, newest)?;
         let record = version.map_or(Ok(newest), |version| sighted_as(&admitted.cut, kind, version))?;
         self.readable(admitted, &record)?;
         Ok(record)
     }
 
-    /// A page of the versions of a record of a kind, newest first, and before which the next page goes on; 0 where
-    /// there are no more.
+    /// A page of a record's versions, newest first, and the version that the next page starts below, or 0 at the end.
     pub(super) async fn read_versions(
         &self,
         admitted: &Admitted,
@@ -70,7 +68,7 @@ impl Api {
         Ok(Some(RecordId(place.ok_or_else(|| Invalid::new("page_token", "is not a token from this list".into()))?)))
     }
 
-    /// A page of a list after a token, and the token that it ends with; empty where the list does.
+    /// A page of a list and the next page token, which is empty at the end.
     pub(super) async fn read_list(
         &self,
         admitted: &Admitted,
@@ -85,8 +83,8 @@ impl Api {
         Ok((records, next.map(|after| self.0.records.place_token(&after.0)).transpose()?.unwrap_or_default()))
     }
 
-    /// A page after a record: it ends when it is full of records that the caller sees and there is another one, when all are through, or
-    /// when enough was looked at. Returns after which the next one goes on.
+    /// A page of visible records and the position to continue after. It ends when it is full and another record
+    /// follows, at the end of the list, or at the scan limit.
     async fn visible_page(
         &self,
         mut after: Option<RecordId>,

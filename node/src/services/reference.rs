@@ -27,8 +27,7 @@ const PUT: Call =
 /// The field of an entry that holds a code of the table of countries.
 const COUNTRY: &str = "country";
 
-/// The codes that are in force today, by this node's replica of the directory, which asks nobody. Each table is read
-/// once.
+/// The codes that are active today, read from the local directory replica. Each table is read once.
 pub(super) struct Codes<'a> {
     api: &'a Api,
     tables: BTreeMap<TableName, Table>,

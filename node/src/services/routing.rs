@@ -1,4 +1,4 @@
-//! How a call finds the groups of its records, wherever their slots are just now (`raft::routing`).
+//! Routes a call to the groups that currently own its records' slots (`raft::routing`).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -16,16 +16,16 @@ use crate::records::sharded::patience;
 use crate::records::store::RecordStore;
 use crate::runtime::error::ApiError;
 
-/// Between two looks at a slot that is between two groups.
+/// The polling interval for a slot that is moving between groups.
 const LOOK: Duration = Duration::from_millis(10);
 
 impl Api {
-    /// Where the slots are, as this node has them.
+    /// This node's view of slot ownership.
     pub(super) fn routing(&self) -> Result<Arc<Routing>, ApiError> {
         Ok(self.0.groups.routing()?)
     }
 
-    /// The same, once it has all records that were acknowledged before.
+    /// The same, once this node has every acknowledged write.
     pub(super) async fn current(&self, admitted: &Admitted) -> Result<Arc<Routing>, ApiError> {
         let _parked = admitted.park();
         Ok(self.0.groups.linearize(patience(&self.0.groups, admitted.left()?)).await?)
@@ -42,7 +42,7 @@ impl Api {
         Ok(&*self.0.store)
     }
 
-    /// Where the slots are, once none of these is between two groups.
+    /// The routing, once none of these slots is moving.
     pub(super) async fn writable(&self, admitted: &Admitted, slots: &[SlotId]) -> Result<Arc<Routing>, ApiError> {
         loop {
             let routing = self.routing()?;
@@ -70,13 +70,14 @@ impl Api {
             match (attempt.await, refused_by) {
                 (Ok((owner, Outcome::Refused(refusal))), _) if refusal.code == RefusalCode::WrongGroup => {
                     refused_by = Some(owner);
-                    // Each attempt is an entry of a log: the next one waits until this node knows what that group did.
+                    // Each attempt adds a log entry, so catch up with that group before the next one.
                     drop(self.0.groups.get(owner)?.linearize(admitted.left()?).await);
                     tokio::time::sleep(LOOK).await;
                 }
                 (Ok((_, outcome)), _) => return Ok(outcome),
                 (Err(error), None) => return Err(error),
-                // A proposal is repeated where its answer is lost: the group may have taken it before it froze the slot.
+                // A proposal is retried if its reply is lost, so the group may have applied it before freezing the
+                // slot.
                 (Err(error), Some(group)) => {
                     return Err(GroupError::Unknown { group, reason: error.to_string() }.into());
                 }
@@ -84,7 +85,7 @@ impl Api {
         }
     }
 
-    /// Whether the answer that an event tells of lacked a group.
+    /// Whether an event's answer lacked a group.
     pub(super) fn was_partial(&self, payload: &EventPayload) -> Result<bool, ApiError> {
         let mut first = self.routing()?.holdings().first.groups();
         first.retain(|group| !self.0.groups.is_removed(*group));

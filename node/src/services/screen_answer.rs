@@ -41,7 +41,7 @@ pub(super) fn grounds_of(terms: &[Term]) -> Vec<Ground> {
     terms.iter().filter(|term| term.field == GROUND).filter_map(|term| term.value.parse().ok()).collect()
 }
 
-/// The same question for partners.
+/// The same query for partners.
 pub(super) fn for_partners(request: message::ScreenRequest) -> message::AskPartnersRequest {
     let message::ScreenRequest { name, birth_date, nationality, document, mrz, plate, registration, .. } = request;
     let has_person = [&name, &document, &mrz].iter().any(|it| !it.trim().is_empty());

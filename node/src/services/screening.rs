@@ -47,7 +47,7 @@ const SCREEN: Call = Call { name: "screen", kind: EventKind::Query, need: Need::
 
 /// What all groups together answer.
 pub(super) struct Answered {
-    /// Of each question, in the order of an answer: hits, then possible matches.
+    /// For each query, in answer order: hits, then possible matches.
     pub hits: Vec<Vec<Hit>>,
     /// The queries, counted from 0, that had more hits than their limit; None if there are none.
     pub shortened: Option<Vec<u16>>,
@@ -56,9 +56,9 @@ pub(super) struct Answered {
     pub positions: Vec<Position>,
     /// Whether a group did not answer.
     pub partial: bool,
-    /// How old the oldest copy was.
+    /// The staleness of the oldest replica.
     pub age: Duration,
-    /// What the questions met and left out, if the audit is to know it.
+    /// The matches that were withheld, if they are to be audited.
     pub denied: Option<Denied>,
 }
 
@@ -163,14 +163,14 @@ impl Api {
         Ok(released)
     }
 
-    /// Asks questions of every records group, all of them of one moment in each.
+    /// Runs queries on every records group, on one snapshot per group.
     pub(super) async fn ask(
         &self,
         admitted: &Admitted,
         asked: &Arc<Vec<Question>>,
         freshness: Freshness,
     ) -> Result<Answered, ApiError> {
-        // What is left over is for the event of the answer, which a slow group must not cost.
+        // Reserve time for the audit event, so that a slow group cannot use it up.
         let left = admitted.left()?;
         let names = asked.iter().map(Question::names_of_entity).max().unwrap_or_default();
         let longest = LOCAL_ANSWER_MAX * names.div_ceil(SHORT_ENTITY_NAMES).max(1) as u32;
@@ -211,7 +211,7 @@ impl Api {
                     hits.iter_mut().zip(found).for_each(|(hits, found)| hits.extend(found));
                     positions.extend(searched);
                 }
-                // A linearizable answer is whole or none; a local one says what it lacks.
+                // A linearizable answer is complete or fails. A local one reports what it lacks.
                 Err(error) if freshness == Freshness::Linearizable => return Err(error),
                 Err(ApiError::Group(GroupError::Unavailable { .. } | GroupError::NoReplica { .. })) => partial = true,
                 Err(error) => return Err(error),
@@ -231,7 +231,7 @@ impl Api {
         Ok(Answered { hits, shortened, more_possible, positions, partial, age, denied })
     }
 
-    /// Where an answer stands that is so old.
+    /// The `as_of` of an answer with these positions and this staleness.
     pub(super) fn as_of(&self, admitted: &Admitted, positions: &[Position], age: Duration) -> message::AsOf {
         let time = admitted.at.before(age.as_millis() as u64).rfc3339_seconds();
         // Its mode is known when it is released.
@@ -317,7 +317,7 @@ impl Api {
         found.await.unwrap_or_else(|| Err(ApiError::Internal("a search panicked".into())))
     }
 
-    /// An opaque name of the positions that an answer stands on; the positions themselves are in its event.
+    /// An opaque token for an answer's log positions. The positions themselves are in its event.
     fn position_token(&self, positions: &[Position]) -> String {
         let mut bytes = Vec::new();
         for position in positions {

@@ -201,8 +201,8 @@ async fn next_tick(from: Option<Instant>) {
     }
 }
 
-/// A request that is being served. Where its call is dropped before it has ended, whoever asked went away: he was told
-/// nothing, and has asked all the same.
+/// A request in progress. If it is dropped unfinished, the caller disconnected: they got no answer, but the attempt is
+/// still audited.
 struct Attempt<'a> {
     api: &'a Api,
     call: Call,

@@ -1,4 +1,4 @@
-//! Signing on and off: a session is an entry of the directory, its handle is made here and leaves once.
+//! Log-on and log-off. A session is a directory entry; its handle is generated here and returned only once.
 
 use model::access::function::Function;
 use model::access::people::founding::proof;
@@ -26,7 +26,7 @@ use crate::gate::{Admitted, Need};
 use crate::keys::passwords::NewPassword;
 use crate::runtime::error::{ApiError, BUSY};
 
-/// Of whom an authenticator shows codes.
+/// The issuer name that authenticator apps show.
 const ISSUER: &str = "Portcullis";
 
 pub(super) const BANNER_READ: Call = Call { name: "session_banner", kind: EventKind::LogOn, need: Need::Identity };
@@ -59,7 +59,7 @@ impl Api {
             Some(factors) => Some(self.proven(LOG_ON, admitted, factors).await?),
         };
         let (handle, body) = self.new_session(admitted);
-        // A password was just held against the directory, which so is in reach.
+        // The directory has just verified a password, so it is reachable.
         if let Some(authority) = self.0.gate.authority().filter(|_| admitted.on_island && proven.is_none()) {
             let shown = (digest_of(&handle), certificate, banner);
             let (session, category) = authority.session_alone(&admitted.caller, shown, admitted.at)?;
@@ -97,7 +97,7 @@ impl Api {
         (handle, path, certificate, banner): (Handle, LogOnPath, Hash, Hash),
     ) -> Result<BeginSession, ApiError> {
         let (handle, mut event) = (digest_of(&handle), self.change_event(admitted, LOG_ON.kind, id)?);
-        // The first event of the session that begins by it.
+        // This is the first event of the new session.
         event.header.circumstances =
             Some(Circumstances { session: Some(session_name(&handle)), ..Circumstances::default() });
         Ok(BeginSession {
@@ -133,8 +133,8 @@ impl Api {
         Ok(self.0.pipeline.keep(self.keeping(admitted), header, &admitted.payload()).await?.receipt)
     }
 
-    /// What somebody proves by a password and a code. Whatever is wrong is recorded, counted and refused alike: whether he has an
-    /// account, a password or the right one tells neither the answer nor the time that it takes.
+    /// Verifies a password and a one-time code. All failures are audited, counted and refused alike: neither the answer
+    /// nor its timing reveals whether the account exists, has a password, or the password was right.
     async fn proven(&self, call: Call, admitted: &Admitted, factors: &message::Factors) -> Result<Proven, ApiError> {
         let caller = &admitted.caller;
         let password = Password::new("factors.password", &factors.password)?;
@@ -158,7 +158,8 @@ impl Api {
                 }
             }
         };
-        // Under an id of ours: by one of the caller's, repeated, a second guess would be answered from memory and not counted.
+        // Use our own request id. If the caller reused theirs, a second guess would count as a retry and not as a
+        // failure.
         let id = self.0.gate.request_id();
         let event = self.change_event(admitted, call.kind, id)?;
         let command = Command::FailLogOn(FailLogOn { fault, event });

@@ -1,5 +1,5 @@
-//! What an answer shows is charged to who is to have it (T02), where every answer passes on its way to the audit log: from the records
-//! that its event names. So a new kind of answer counts without anybody thinking of it.
+//! Charges the records that an answer shows to the caller's quota (T02). They are taken from the answer's audit event,
+//! so new kinds of answers are covered automatically.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,10 +57,10 @@ impl Api {
         Ok(())
     }
 
-    /// Charges an answer. What a lane shows is charged as its hits are made.
+    /// Charges an answer. A lane's hits are charged earlier, when they are built.
     pub(super) async fn charge(&self, admitted: &Admitted, payload: &EventPayload) -> Result<(), ApiError> {
         let Some(charged) = Charged::of(admitted).filter(|charged| charged.way != Way::Lane) else { return Ok(()) };
-        // Whoever reads who stood at a lane is charged for each, as for a record.
+        // Each primary query that is shown is charged like a record.
         let queries = payload.beside.iter().flat_map(|beside| &beside.queries).map(|query| RecordId(query.0));
         let marks = self.marks(payload.records().map(|(id, _)| id).chain(queries));
         if marks.is_empty() {
@@ -69,7 +69,7 @@ impl Api {
         self.0.spending.charge(&charged, &marks, || self.spent_event(admitted, charged.way), admitted).await
     }
 
-    /// The hits as an officer at the lane may see them: of those whole records that are beyond his budget what every lane sees.
+    /// The hits as a lane officer may see them. Records over the quota are reduced to what every lane sees.
     pub(super) fn charged_at_the_lane(&self, admitted: &Admitted, hits: Vec<Hit>) -> Result<Vec<Hit>, ApiError> {
         let charged = Charged::of(admitted).filter(|charged| charged.way == Way::Lane);
         let whole = self.marks(hits.iter().filter(|hit| !hit.minimal && charged.is_some()).map(|hit| hit.id));
@@ -96,7 +96,7 @@ impl Api {
         records.map(|record| ring.shown(record)).collect()
     }
 
-    /// The event that tells that a budget is spent, should it be by this answer.
+    /// The event to record if this answer exhausts the quota.
     fn spent_event(&self, admitted: &Admitted, way: Way) -> Result<EventDraft, ApiError> {
         let mut header = admitted.event(EventKind::BudgetSpent);
         header.id = self.0.gate.request_id().0;

@@ -32,13 +32,13 @@ const SPLIT: Call = Call { name: "slots_split", kind: EventKind::Administration,
 const REMOVE: Call = Call { name: "slots_remove_group", kind: EventKind::Administration, need: ADMINISTRATION };
 const STOP: Call = Call { name: "slots_stop", kind: EventKind::Administration, need: ADMINISTRATION };
 
-/// Rows a second where nobody says otherwise.
+/// The default rate in rows per second.
 const RATE_DEFAULT: u32 = 2_000;
 /// The same for the rows that change during a split.
 const SPLIT_RATE: u32 = 32_768;
 /// Slots that are shown as hot.
 const HOT: usize = 5;
-/// How long the status waits for the directory's leader: it is told without one as well.
+/// How long the status waits for the directory's leader before it answers without one.
 const STATUS_WAIT: Duration = Duration::from_millis(300);
 
 type Told = Result<Released<message::SlotsResponse>, ApiError>;
@@ -55,7 +55,7 @@ fn too_few_nodes() -> Refusal {
 }
 
 impl Api {
-    /// How the slots stand, with the move that is planned or else the one that was ordered last.
+    /// The slot assignment, with the planned move or else the last one ordered.
     async fn slots(&self, planned: Option<&Order>) -> Told {
         let directory = self.0.groups.get(GroupId::Directory)?;
         drop(directory.linearize(STATUS_WAIT).await);

@@ -1,6 +1,5 @@
-//! Subject records: create, read, change, remove, list, history; and notes, by which whoever reads one tells its owner
-//! what differs (F10). A note is a record beside the one that it is about: its owner's, with his labels, and found by
-//! the record's token.
+//! Subject records: create, read, change, remove, list and history. A reader can report a discrepancy to the owner in a
+//! note (F10), which is a separate record with the same owner and labels, indexed by the subject record's token.
 
 use model::access::admit::Hidden;
 use model::access::function::Function;
@@ -34,7 +33,7 @@ const REMOVE: Call =
 const LIST: Call = Call { name: "subject_list", kind: EventKind::List, need: Need::Function(Function::RecordList) };
 const HISTORY: Call =
     Call { name: "subject_history", kind: EventKind::History, need: Need::Function(Function::RecordHistory) };
-/// Whoever may read a record may say what differs from it.
+/// Anyone who may read a record may add a note to it.
 const NOTE: Call =
     Call { name: "subject_note", kind: EventKind::DiscrepancyNote, need: Need::Function(Function::RecordView) };
 const NOTES: Call = Call { name: "subject_notes", kind: EventKind::List, need: Need::Function(Function::RecordList) };
@@ -134,7 +133,7 @@ impl Api {
         self.handlers(LIST, admitted).list::<SubjectRecord, _>(&walk, &request.page_token, answer).await
     }
 
-    /// The tokens of a number as it is written, whatever it is the number of.
+    /// The tokens of a number, for every kind of number that it could be.
     fn tokens_of(&self, text: &str) -> Result<Vec<Token>, Invalid> {
         lookout::number("number", text)?;
         let ring = self.0.records.keys().ring();
@@ -142,7 +141,7 @@ impl Api {
         Ok(keys.filter(|key| key.form == NumberForm::Exact).map(|key| ring.token(&key)).collect())
     }
 
-    /// The notes on a record that the caller's agency is told of, the oldest first.
+    /// The notes on a record that the caller's agency may see, oldest first.
     async fn notes_on(
         &self,
         admitted: &Admitted,
@@ -183,9 +182,9 @@ impl Api {
         let read = sighted_as(&admitted.cut, kind, Some(read.ok_or_else(missing)?))?;
         let name = self.0.records.whom(read.get())?;
         let note = discrepancy_from(&request, id, &name, &admitted.caller.agency)?;
-        // What took place is answered from the log's memory, however many there are by now.
+        // A retry gets the log's stored outcome, however many notes there are now.
         if store.attached(id, token).await?.len() >= NOTES_MAX && !store.remembers(id, own).await? {
-            // How many there are would tell of those of others.
+            // The actual count would reveal other agencies' notes.
             let owner = &header.owner;
             let reason = format!("has {NOTES_MAX} notes that {owner} has not settled; contact that agency directly");
             return Err(Invalid::new("id", reason).into());

@@ -27,7 +27,7 @@ const RAISE: Call = Call {
     need: Need::Function(Function::ClusterAdministration),
 };
 
-/// How long the status waits for a group's leader: it is told without one as well.
+/// How long the status waits for a group's leader before it answers without one.
 const STATUS_WAIT: Duration = Duration::from_millis(300);
 
 impl Api {
@@ -77,7 +77,7 @@ impl Api {
             if let Some(why) = hindrance(&survey, level).filter(|_| !planted(KnownBug::RaisedWithoutAsking)) {
                 return Err(Refusal::new(RefusalCode::WrongState, why).into());
             }
-            // The directory first: from there on the cluster finishes it by itself.
+            // The directory goes first, because the cluster can then finish the upgrade by itself.
             for group in self.0.groups.iter() {
                 group.propose(&of_the_cluster(Command::RaiseLevel(level)), admitted.left()?).await?;
                 group.linearize(admitted.left()?).await?;

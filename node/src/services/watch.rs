@@ -1,4 +1,4 @@
-//! What this node tells an operator of itself. It waits for no quorum and for no audit log: it is asked when they are gone.
+//! This node's own status for operators. It needs neither a quorum nor the audit log, so it works when they are down.
 
 use model::audit::event::EventKind;
 use model::base::ids::GroupId;

@@ -1,5 +1,5 @@
-//! Between HTTP and the services: decodes requests and encodes answers, of which only a released one can be. All unary calls
-//! share one instance of the transport.
+//! The transport between HTTP and the services. It decodes requests and can encode only released answers. All unary
+//! calls share one instance.
 
 use std::marker::PhantomData;
 
@@ -87,7 +87,7 @@ pub fn unknown<A>(_: A, _: http::Request<Body>) -> Reply {
     Box::pin(std::future::ready(Status::unimplemented("").into_http()))
 }
 
-/// protobuf, for released answers alone.
+/// A protobuf codec that encodes only released answers.
 #[derive(Debug, Clone)]
 pub struct ReleasedCodec<M, D>(PhantomData<(M, D)>);
 

@@ -27,15 +27,15 @@ pub(super) fn present<T>(field: &str, value: Option<T>) -> Result<T, ApiError> {
     value.ok_or_else(|| Invalid::new(field, "is missing".into()).into())
 }
 
-/// A record of a kind, if there is one and the caller sees it: who reads or changes one by its id is told the same of one that is
-/// missing, of one that is hidden and of one of another kind, before anything is proposed.
+/// The record, if it has this kind and the caller sees it. Missing, hidden and wrong-kind records get the same error,
+/// before anything is proposed.
 pub(super) fn sighted_as(
     cut: &Cut,
     kind: RecordKind,
     record: Option<StoredRecord>,
 ) -> Result<Visible<StoredRecord>, ApiError> {
     let record = record.ok_or(ApiError::NoRecord)?;
-    // One for the lane alone (R19): the audit knows why it is missing.
+    // Restricted to primary (R19). Only the audit log records why it reads as missing.
     if (kind, record.header.kind) == (RecordKind::TravelDocument, RecordKind::EnhancedDocument) {
         return Err(ApiError::Hidden(Denial::EnhancedDocument));
     }
@@ -45,7 +45,7 @@ pub(super) fn sighted_as(
     cut.admit(Hidden::new(record)).map_err(ApiError::Hidden)
 }
 
-/// A field that holds none of the codes that there are.
+/// The error for a field with an unknown code.
 pub(super) fn codes<'a>(field: &str, codes: impl Iterator<Item = &'a str>) -> Invalid {
     let codes: Vec<&str> = codes.collect();
     Invalid::new(field, format!("unknown code; use one of {}", codes.join(", ")))
@@ -89,7 +89,7 @@ impl Api {
         Ok(record)
     }
 
-    /// The level that is asked for, if the caller may make a record at it with these labels.
+    /// The requested level, if the caller may create a record with it and these labels.
     pub(super) fn may_create(
         &self,
         admitted: &Admitted,
@@ -102,7 +102,7 @@ impl Api {
             text => AccessLevel::from_code(text).ok_or_else(|| Invalid::new("level", "must be 1, 3 or 4".into()))?,
         };
         self.may_enter(admitted, level)?;
-        // Level 2 is refused in the log, whatever labels stand beside it (R16).
+        // The log refuses level 2, whatever the labels (R16).
         if level != AccessLevel::Two {
             labels::check(level, &admitted.caller.agency, labels)?;
             let caller = &admitted.caller;
@@ -112,7 +112,7 @@ impl Api {
         Ok(level)
     }
 
-    /// Refuses who may not make a record of his own in a dataset, at this level and with these labels.
+    /// Checks that the caller may create a record in a dataset with this level and these labels.
     pub(super) fn may_make(
         &self,
         admitted: &Admitted,
@@ -126,8 +126,8 @@ impl Api {
         self.0.gate.may(admitted, Act::Create, object)
     }
 
-    /// The newest version of a record that the caller may change, and the version that he changes: whether that is the
-    /// newest is for the log to say.
+    /// The newest version of a record that the caller may change, and the version being changed. The log checks that
+    /// they are the same.
     pub(super) async fn changing(
         &self,
         admitted: &Admitted,
@@ -148,8 +148,7 @@ impl Api {
         Ok((seen, changed))
     }
 
-    /// Takes a record of a kind out of force, or asks for it where that takes two persons; `expected_version` 0 is
-    /// whichever is there.
+    /// Removes a record, or proposes its removal if that needs two people. An `expected_version` of 0 matches any.
     pub(super) async fn remove_record(
         &self,
         admitted: &Admitted,
@@ -161,7 +160,7 @@ impl Api {
         let expected_version = (expected_version != 0).then_some(expected_version);
         let seen = self.seen_as_for(admitted, kind, Act::Remove, id).await?;
         let (dataset, event) = (kind.spec().dataset, self.change_event(admitted, call.kind, request)?);
-        // Whether his word is the first or the second the log says, so that a retry comes to the same.
+        // The log decides whether this is the first or the second approval, so that retries are idempotent.
         let command = match kind == RecordKind::Lookout || seen.get().header.takes_two_to_remove() {
             true => Command::RequestRemoval(RequestRemoval { dataset, id, expected_version, event }),
             false => Command::RemoveRecord(RemoveRecord { dataset, id, expected_version, event }),
@@ -169,7 +168,7 @@ impl Api {
         change_answer(self.propose_about(id, admitted, request, command).await?, Vec::new())
     }
 
-    /// Whether the policies in force open a record that the labels opened. Where they do not, it is hidden (R13).
+    /// Checks the access policies for a record that its labels make visible. If they deny it, it is hidden (R13).
     pub(super) fn readable(&self, admitted: &Admitted, record: &Visible<StoredRecord>) -> Result<(), ApiError> {
         self.0.gate.may(admitted, Act::Read, Object::of(&record.get().header)).map_err(|error| match error {
             ApiError::Denied { denial, .. } => ApiError::Hidden(denial),

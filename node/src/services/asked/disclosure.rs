@@ -1,4 +1,4 @@
-//! What is asked about disclosures. Who is told and why is personal: it stands in the entry and in the case, and not among the terms.
+//! The audit terms of disclosure requests. Recipient and reason are personal data, kept only in the entry and the case.
 
 use model::audit::event::Term;
 use proto::v1;

@@ -1,4 +1,4 @@
-//! What is asked about travel documents.
+//! The audit terms of requests about travel documents.
 
 use model::audit::event::Term;
 use model::identity::ssn;
@@ -10,7 +10,7 @@ fn named(document: &Option<v1::TravelDocument>) -> String {
     document.iter().flat_map(|document| &document.names).next().cloned().unwrap_or_default()
 }
 
-/// Its number.
+/// The document's number.
 fn numbered(document: &Option<v1::TravelDocument>) -> String {
     document.as_ref().map(|document| ssn::guarded(document.number.trim())).unwrap_or_default()
 }

@@ -1,4 +1,4 @@
-//! What is asked about people and powers. Whatever is personal of an account's holder stays out of events.
+//! The audit terms of requests about accounts and privileges. Account holders' personal data stays out of events.
 
 use model::audit::event::Term;
 use model::base::ids::to_hex;
@@ -16,7 +16,7 @@ fn listed(codes: &[String]) -> String {
     codes.join(" ")
 }
 
-/// What is to be changed of an account, and how.
+/// The kind and value of an account change.
 fn change(change: &Change) -> (&'static str, String) {
     let window = |one: &v1::Assignment| format!("{} from {} to {}", one.function, one.from, one.to);
     let grant = |grant: &v1::Grant| match &grant.what {
@@ -33,7 +33,7 @@ fn change(change: &Change) -> (&'static str, String) {
         Change::Reinstate(_) => ("reinstate", String::new()),
         Change::Close(_) => ("close", String::new()),
         Change::Unlock(_) => ("unlock", String::new()),
-        // Not even the digest: nothing is made of it but by who has the secret.
+        // The digest is left out too: it is of use only to the holder of the secret.
         Change::Enrol(_) => ("enrol", String::new()),
         Change::SigningKey(key) => ("signing-key", to_hex(key)),
         Change::Superiors(set) => {

@@ -1,5 +1,4 @@
-//! What is asked and decided at the lane: what holds for all of them first, and then each traveller behind a term that
-//! says which.
+//! The audit terms of lane requests: the shared terms first, then each traveller's after a term with their position.
 
 use model::audit::event::{TRAVELLER, Term};
 use model::base::limits::{COMMAND_BYTES_MAX, TRAVELLERS_MAX};
@@ -8,8 +7,8 @@ use proto::v1;
 
 use super::{Asked, number, redress_number, stated};
 
-/// Bytes that an event keeps of what was asked about all of them. Whatever is right fits, and of what is refused for
-/// its length the beginning does, so that the refusal is recorded.
+/// Maximum bytes of terms for a party. Every valid request fits. An oversized one is truncated, so that its refusal can
+/// be audited.
 const KEPT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
 
 pub(super) fn kept(terms: Vec<Term>) -> Vec<Term> {
@@ -21,7 +20,7 @@ pub(super) fn kept(terms: Vec<Term>) -> Vec<Term> {
     terms.into_iter().take_while(fits).collect()
 }
 
-/// Fields of one of them; each is kept as it was typed and read.
+/// One traveller's fields, as typed or scanned.
 fn traveller(place: usize, it: &v1::Traveller) -> Vec<(&'static str, String)> {
     vec![
         (TRAVELLER, (place + 1).to_string()),
@@ -140,7 +139,7 @@ mod tests {
 
     use super::*;
 
-    /// As many as may stand there, with texts of so many characters, each of four bytes.
+    /// The largest party, with texts of these lengths in four-byte characters.
     fn decided(name: usize, mrz: usize, number: usize, comment: usize) -> v1::DisposeRequest {
         let text = |count: usize| "\u{1f6c2}".repeat(count);
         let traveller = v1::Traveller {

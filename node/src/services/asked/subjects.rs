@@ -1,4 +1,4 @@
-//! What is asked about subject records, and about notes and images of any record.
+//! The audit terms of requests about subject records, notes and images.
 
 use model::audit::event::Term;
 use model::identity::ssn;

@@ -1,4 +1,4 @@
-//! Reads a query for its asker, and waits for answers without holding an admission permit.
+//! Reads a query for its caller, and waits for answers without holding an admission permit.
 
 use std::time::Duration;
 

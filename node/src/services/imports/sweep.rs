@@ -38,7 +38,8 @@ impl Api {
         running: &Running,
     ) -> Result<message::ImportProgress, ApiError> {
         let mut progress = message::ImportProgress::default();
-        // A sweep passes over what is on its way to another group: a slot is swept once it has stood still through one.
+        // A sweep skips slots that are moving, so a slot is done only once it has stayed in one group for a whole
+        // sweep.
         let (mut left, renewed) = (SlotSet::all(), || admitted.renewed(Duration::from_millis(DEADLINE_MAX_MS)));
         while let Some(first) = left.iter().next() {
             let before = self.writable(&renewed(), &[first]).await?;

@@ -1,5 +1,5 @@
-//! What a lane was shown, built once more. Beside what was asked and which lookouts were hit, the event of an inspection
-//! keeps of each traveller how many of the hits were his, which crossings he had and how his document stood.
+//! Rebuilds a lane's answer. Besides the query and the hits, an inspection's event keeps each traveller's number of
+//! hits, crossings and document status.
 
 use std::sync::Arc;
 
@@ -46,7 +46,7 @@ impl LookedUp {
 }
 
 impl Api {
-    /// All of it or nothing: without one of its grounds an answer would advise otherwise.
+    /// Rebuilds the whole answer or nothing, because a missing ground would change the advice.
     pub(in crate::services) async fn inspection_again(
         &self,
         reader: &Admitted,
@@ -112,7 +112,7 @@ impl Api {
         Ok(Built { inspection: Some(answer), policies: Some(policies), results, ..Built::new(compared) })
     }
 
-    /// The questions of an inspection: about each traveller, then about the vehicle.
+    /// The queries of an inspection: each traveller, then the vehicle.
     pub(in crate::services) fn asked_at_the_lane(&self, given: &Given<'_>) -> Option<Vec<Asks>> {
         let Party { travellers, vehicle } = self.stood_there(given)?;
         Some(travellers.into_iter().chain(vehicle).collect())
@@ -133,7 +133,7 @@ impl Api {
         let saw_enhanced = given.payload.terms.iter().any(|it| it.field == ISSUER_CHECK && it.value == WITH_ENHANCED);
         for ((place, traveller), kept) in (0..).zip(travellers).zip(kept) {
             let then = standing_of(kept)?.unwrap_or_default();
-            // Of a document for the lane alone nobody is told more than that lane was (R19).
+            // For a document restricted to primary, reveal no more than that lane saw (R19).
             let with_enhanced = saw_enhanced || !then.kind.is_empty();
             if is_reported(&then) {
                 continue;
@@ -157,7 +157,7 @@ impl Api {
         Ok(reported)
     }
 
-    /// Travellers and vehicle as they were read; None where a number was masked before it was written down.
+    /// The travellers and vehicle as they were read. None if a number was masked in the event.
     fn stood_there(&self, Given { header, payload }: &Given<'_>) -> Option<Party> {
         let (message::QueryRecord { travellers, plate, .. }, at) =
             (record_of(header, payload), UnixMillis(header.at_ms));
@@ -175,7 +175,7 @@ impl Api {
         kept: &Inspected,
     ) -> Result<Option<message::DocumentStanding>, ApiError> {
         let standing = standing_of(kept)?;
-        // The kind is told of a document that is on record.
+        // The kind is set only for a document that is on record.
         let is_seen =
             match standing.as_ref().filter(|standing| !standing.kind.is_empty()).map(|standing| standing.id.parse()) {
                 None => true,

@@ -1,5 +1,5 @@
-//! The answer of an inspection, of what was looked up about each who stands there. It reads nothing, so that the same
-//! answer can be made once more from its event (`again.rs`).
+//! Builds an inspection's answer from the lookups for each traveller. It reads nothing, so the answer can be rebuilt
+//! from its event (`again.rs`).
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ use crate::services::verdict::{Flags, Instructions, PartyFindings};
 /// What was looked up about a traveller, or about the vehicle.
 pub(super) struct LookedUp {
     pub hits: Vec<Hit>,
-    /// None where no document was shown, or nobody could say how it stands.
+    /// None if no document was presented or its status is unknown.
     pub standing: Option<message::DocumentStanding>,
     /// None where the history could not be read.
     pub crossings: Option<Vec<Seen>>,
@@ -30,7 +30,7 @@ pub(super) struct LookedUp {
 }
 
 impl LookedUp {
-    /// The document, the manifest entry and the crossings that it tells of.
+    /// The ids of the document, manifest entry and crossings that are shown.
     pub fn told(&self) -> impl Iterator<Item = RecordId> {
         let document = self.standing.iter().filter_map(|standing| standing.id.parse().ok());
         let entry = self.manifest.iter().filter_map(|found| found.passenger.parse().ok());
@@ -80,7 +80,7 @@ pub(super) fn lacked_history(payload: &EventPayload, whom: u16) -> bool {
     payload.terms.iter().any(|term| term.field == UNCHECKED && term.value == line)
 }
 
-/// `looked_up` is of each traveller and then of the vehicle.
+/// `looked_up` has each traveller, then the vehicle.
 pub(super) fn answer_of(
     encounter: RequestId,
     (party, looked_up): (&Party, Vec<LookedUp>),

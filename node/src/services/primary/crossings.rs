@@ -1,5 +1,5 @@
-//! Crossings, newest first, of all groups in one order: by time and id, so that a page goes on where the one before
-//! ended however many people cross meanwhile.
+//! Lists the crossings of all groups, newest first. Ordering by time and id keeps pages stable while crossings are
+//! added.
 
 use std::sync::LazyLock;
 
@@ -28,7 +28,7 @@ use crate::services::{Api, Call, page_size};
 pub(super) const CROSSING_LIST: Call =
     Call { name: "crossing_list", kind: EventKind::CrossingList, need: Need::Function(Function::QueryHistory) };
 
-/// Rows that are read at a time at most.
+/// Maximum rows per read.
 const ROWS: usize = 100;
 
 /// A crossing that the caller sees.
@@ -38,22 +38,22 @@ pub(in crate::services) struct Seen {
     pub stored: StoredRecord,
 }
 
-/// A text that is there, without what surrounds it.
+/// The trimmed text, unless it is empty.
 pub(in crate::services) fn given(text: &str) -> Option<&str> {
     Some(text.trim()).filter(|text| !text.is_empty())
 }
 
-/// A time of a request, if it names one.
+/// Parses an optional time in a request.
 pub(in crate::services) fn time(field: &str, text: &str) -> Result<Option<UnixMillis>, Invalid> {
     given(text).map(|text| UnixMillis::read(field, text)).transpose()
 }
 
-/// The position after which those of before a time begin.
+/// The position at which crossings older than `time` begin.
 fn before(time: UnixMillis) -> Timed {
     Timed { at: time, dataset: CROSSINGS, id: RecordId([u8::MAX; 16]) }
 }
 
-/// What is asked for; a name is asked for with a date of birth, since alone it is that of many.
+/// The search criteria. A name needs a date of birth, because a name alone matches too many people.
 fn wanted(request: &message::CrossingsRequest) -> Result<Wanted, Invalid> {
     let birth_date = date_from::<BirthDate>("birth_date", &request.birth_date)?;
     let person = match (given(&request.name), birth_date) {
@@ -89,7 +89,7 @@ pub(super) fn encounter_of(text: &str) -> Result<RequestId, Invalid> {
     })
 }
 
-/// Where a list goes on.
+/// Decodes a page position.
 fn place_of(bytes: &[u8]) -> Option<Timed> {
     let (at, id) = bytes.split_first_chunk::<8>()?;
     let (at, id) = (UnixMillis(u64::from_be_bytes(*at)), RecordId(id.try_into().ok()?));
@@ -122,7 +122,7 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(CROSSING_LIST.kind), payload)).await
     }
 
-    /// The newest crossings of these, as this node has them; none where nothing is asked for.
+    /// The newest matching crossings on this node; none for empty criteria.
     pub(super) async fn newest_crossings(
         &self,
         admitted: &Admitted,
@@ -132,8 +132,8 @@ impl Api {
         Ok(self.crossings_after(admitted, wanted, (None, None), limit).await?.0)
     }
 
-    /// A page of what is wanted, after a place and not from before a time; and where the next one goes on. It ends when
-    /// it is full and there is another one, or when enough was looked at.
+    /// A page of matching crossings after a position and no older than a time, and the next position. It ends when it
+    /// is full and another crossing follows, or at the scan limit.
     pub(super) async fn crossings_after(
         &self,
         admitted: &Admitted,
@@ -144,7 +144,7 @@ impl Api {
         self.crossings_by(admitted, (&wanted.ways(), &|crossing: &Crossing| wanted.is(crossing)), range, size).await
     }
 
-    /// The same of those to which one of these ways leads, and which are wanted as they are shown.
+    /// The same for crossings that match one of these keys and pass the filter in their visible form.
     pub(super) async fn crossings_by(
         &self,
         admitted: &Admitted,
@@ -189,8 +189,7 @@ impl Api {
         }
     }
 
-    /// A crossing, if the caller sees it, as he sees it: with documents that are asked about at primary alone or without
-    /// (R19).
+    /// A visible crossing. A document restricted to primary is removed unless the caller may see it (R19).
     pub(in crate::services) async fn seen_crossing(
         &self,
         admitted: &Admitted,
@@ -223,7 +222,7 @@ impl Api {
         let mut crossing = self.0.records.open_as::<Crossing>(&record)?;
         if !with_enhanced {
             crossing = crossing.without_enhanced_document();
-            // Its issuer may tell more of it than the officer took it for.
+            // The issuer's record may restrict the document, whatever kind the officer entered.
             if let Some(document) = &crossing.document
                 && self.is_for_the_lane_alone(&document.number).await?
             {
@@ -239,7 +238,7 @@ pub(in crate::services) fn crossing_message(Seen { header, crossing, .. }: Seen)
     crossing_record(header.id, &header.created, crossing)
 }
 
-/// The same of one that may not be stored yet.
+/// The same for a crossing that may not be stored yet.
 pub(in crate::services) fn crossing_record(
     id: RecordId,
     created: &Stamp,

@@ -51,7 +51,7 @@ pub(super) enum Incomplete {
     Warn,
 }
 
-/// What holds for all who are decided on together.
+/// What all travellers of one decision share.
 struct Together<'a> {
     request: RequestId,
     encounter: RequestId,
@@ -273,8 +273,8 @@ impl Api {
         Ok((at, self.decided(&together, (0, &past.decided.clone().unwrap_or_default()), codes)?))
     }
 
-    /// The crossing of one of them. Nothing in it depends on the moment, so that a retry says the same: his zone is
-    /// read as of the request.
+    /// One traveller's crossing. It does not depend on the current time, so a retry gives the same result: the
+    /// machine-readable zone is read as of the request.
     fn decided(
         &self,
         together: &Together<'_>,

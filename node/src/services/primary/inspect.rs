@@ -1,6 +1,5 @@
-//! Inspect: everything that a lane has is asked in one call, and answered by one line that says refer or not. It costs
-//! what a question costs: one round to the groups, and one audit event, which is the row of the history of primary
-//! queries (F19.4, F28).
+//! Inspect: checks everything presented at a lane in one call, and advises whether to refer. Like a single query it
+//! costs one round to the groups and one audit event, which is also its row in the primary query history (F19.4, F28).
 
 use std::sync::Arc;
 
@@ -33,7 +32,7 @@ use crate::services::screening::{Answered, results};
 use crate::services::shown::Fetched;
 use crate::services::{Api, Call};
 
-/// Whoever asks so stands at a lane, for whichever purpose he says that he asks.
+/// An inspection always counts as primary, whatever purpose the caller states.
 pub(super) const INSPECT: Call =
     Call { name: "inspect", kind: EventKind::Inspect, need: Need::Function(Function::PrimaryQuery) };
 
@@ -130,7 +129,7 @@ impl Api {
         Ok(released)
     }
 
-    /// The hits of each question as the officer may see them. One answer shows them, so they are charged together.
+    /// Each query's hits as the officer may see them. One answer shows them, so they are charged together.
     fn charged_together(&self, admitted: &Admitted, hits: Vec<Vec<Hit>>) -> Result<Vec<Vec<Hit>>, ApiError> {
         let counts: Vec<usize> = hits.iter().map(Vec::len).collect();
         let mut charged = self.charged_at_the_lane(admitted, hits.into_iter().flatten().collect())?.into_iter();

@@ -1,4 +1,4 @@
-//! Who and what stands at a lane, read from a request: a question about each, and the document that he showed.
+//! Reads the travellers and vehicle of a lane request: a query for each, and the presented documents.
 
 use model::base::error::Invalid;
 use model::base::ids::check_code;
@@ -15,7 +15,7 @@ use crate::runtime::error::ApiError;
 use crate::services::input::Asks;
 use crate::services::writing::codes;
 
-/// Where it is, and which way it goes.
+/// A lane's location and direction.
 pub(super) struct Lane {
     pub lane: String,
     pub direction: Direction,
@@ -38,10 +38,10 @@ impl Lane {
     }
 }
 
-/// What documents and tags are read by.
+/// The devices that read documents and tags.
 const DEVICES: [&str; 5] = ["reader", "kiosk", "rfid", "scanner", "keyboard"];
 
-/// Refuses a device that there is none of; none at all may be named.
+/// Rejects an unknown device. The device is optional.
 pub(super) fn check_device(device: &str) -> Result<(), Invalid> {
     if device.is_empty() || DEVICES.contains(&device) {
         return Ok(());
@@ -49,7 +49,7 @@ pub(super) fn check_device(device: &str) -> Result<(), Invalid> {
     Err(codes("device", DEVICES.into_iter()))
 }
 
-/// Checks what is kept as it was typed, if there is anything.
+/// Validates optional text that is stored verbatim.
 pub(super) fn check_typed(field: &str, value: &str) -> Result<(), Invalid> {
     given(value).map_or(Ok(()), |value| text(field, value, NUMBER_CHARS_MAX, true))
 }
@@ -59,7 +59,7 @@ pub(super) fn field_of(place: usize) -> String {
     format!("travellers[{place}]")
 }
 
-/// Refuses more travellers than stand at a lane together.
+/// Rejects a party with too many travellers.
 pub(super) fn check_count(travellers: usize) -> Result<(), Invalid> {
     if travellers > TRAVELLERS_MAX {
         let reason = format!("has {travellers} entries, at most {TRAVELLERS_MAX} are allowed");
@@ -68,7 +68,7 @@ pub(super) fn check_count(travellers: usize) -> Result<(), Invalid> {
     Ok(())
 }
 
-/// An error about a field of something, named as a part of it.
+/// Prefixes an error's field with the name of the enclosing field.
 pub(in crate::services) fn within(error: ApiError, outer: &str) -> ApiError {
     match error {
         ApiError::Invalid(invalid) => invalid.within(outer).into(),
@@ -96,7 +96,7 @@ pub(super) fn traveller(traveller: &message::Traveller, at: UnixMillis, tables: 
     Ok(presented.into())
 }
 
-/// All who cross together, and what they came by.
+/// The travellers who cross together, and their vehicle.
 pub(super) struct Party {
     pub travellers: Vec<Asks>,
     pub vehicle: Option<Asks>,

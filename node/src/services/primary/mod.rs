@@ -1,5 +1,4 @@
-//! The lane (FEATURES.md 3): one answer about all who stand there, what the officer decided of them, and the history of
-//! both.
+//! Primary inspection: one answer for a whole party, the officer's decision, and the history of both.
 
 mod advice;
 mod again;
@@ -48,8 +47,8 @@ use queries::QUERY_HISTORY;
 pub(super) use referral::{PartyFindings, Referred};
 
 impl Api {
-    /// Whether the caller may see tribal cards and enhanced licences: the policies in force open them at primary alone,
-    /// to one agency (R19).
+    /// Whether the caller may see tribal cards and enhanced licences, which the policies restrict to one agency at
+    /// primary (R19).
     pub(super) fn sees_enhanced_documents(&self, admitted: &Admitted) -> bool {
         let (user, agency) = (&admitted.caller.user, &admitted.caller.agency);
         let level = AccessLevel::One;

@@ -1,5 +1,5 @@
-//! Who stood at a lane and may be somebody: the crossings and primary queries that share a document, a plate, a date of
-//! birth or a whole name with him. Whether it is he is for the matcher to say.
+//! Finds candidate crossings and primary queries for a person: those that share a document, plate, date of birth or
+//! full name. The matcher decides whether they match.
 
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -30,7 +30,7 @@ pub struct Passage {
     pub encounter: RequestId,
     pub at: UnixMillis,
     pub port: PortId,
-    /// The question about each who stood there, with the plate of their vehicle.
+    /// The query for each traveller, with the plate of their vehicle.
     pub who: Vec<Query>,
     /// The lookouts that a query hit.
     pub hits: Vec<RecordId>,
@@ -57,7 +57,7 @@ impl Api {
         Ok(Period { from, leaves: logs.within(Some(from), None).await?, logs })
     }
 
-    /// The crossings from a time on that may be somebody's.
+    /// The candidate crossings for a person since a time.
     pub(in crate::services) async fn crossings_like(
         &self,
         admitted: &Admitted,
@@ -67,7 +67,7 @@ impl Api {
         let documents = whom.documents.iter().flat_map(|document| Way::document(&document.number));
         let plates = plate_writings(whom).map(Way::Plate);
         let born = whom.birth_dates.iter().map(|date| Way::Born(date.to_string()));
-        // His own are found however many share his birthday.
+        // Search by name too, so that a common date of birth cannot crowd out the person's own crossings.
         let named = whom
             .names
             .first()
@@ -76,7 +76,7 @@ impl Api {
         let (mut passages, mut ids) = (Passages::default(), BTreeSet::new());
         let ways: Vec<Way> = documents.chain(plates).chain(born).chain(named).collect();
         for way in ways {
-            // By a number that the caller is not shown he finds nothing, not even that there are many (R19).
+            // A number that is hidden from the caller finds nothing, not even that there are more results (R19).
             let is_shown = |crossing: &Crossing| crossing.ways().contains(&way);
             let (seen, next) = self
                 .crossings_by(admitted, (std::slice::from_ref(&way), &is_shown), (Some(from), None), PASSAGES_MAX)
@@ -96,7 +96,7 @@ impl Api {
         Ok(passages)
     }
 
-    /// The primary queries of a period that may have been about somebody.
+    /// The candidate primary queries for a person in a period.
     pub(in crate::services) async fn queries_like(
         &self,
         admitted: &Admitted,
@@ -132,7 +132,7 @@ impl Api {
 
     fn passage_of(&self, encounter: RequestId, query: &message::QueryRecord) -> Result<Passage, ApiError> {
         let (at, plate) = (UnixMillis::read("at", &query.at)?, given(&query.plate).map(plate_with_state));
-        // Of somebody who showed nothing but what the caller may not see there is nothing to read.
+        // A traveller who presented only hidden data cannot be parsed and is skipped.
         let read = query.travellers.iter().filter_map(|traveller| lane::traveller(traveller, at, &self.0.tables).ok());
         let mut who: Vec<Query> =
             read.filter(|asks| !asks.presented.is_empty()).map(|asks| asks.presented.main.query).collect();
@@ -145,7 +145,7 @@ impl Api {
     }
 }
 
-/// What events about somebody are found by.
+/// The keys that index events about a person.
 fn keys(whom: &Lookout) -> BTreeSet<Subject> {
     let names = whom.names.iter().filter_map(|name| Subject::name(&name.full));
     let documents = whom.documents.iter().filter_map(|document| Subject::number(&document.number));
@@ -154,7 +154,7 @@ fn keys(whom: &Lookout) -> BTreeSet<Subject> {
     names.chain(documents).chain(plates).chain(born).collect()
 }
 
-/// Whether what is shown of a traveller leads to somebody: by a number that is left out nothing is found (R19).
+/// Whether a traveller's visible data shares a key with the person. A redacted number matches nothing (R19).
 fn shares_a_key(who: &Query, whom: &Lookout) -> bool {
     !keys(&who.likeness()).is_disjoint(&keys(whom))
 }

@@ -1,6 +1,6 @@
-//! The history of primary queries (F19.4, F28), newest first: read from the events of inspections, so that there is no
-//! second copy of it. It is not the audit: it tells who stood at a lane and what came of it, to whoever may use it, and
-//! of lookouts that are hidden from him nothing at all.
+//! The primary query history (F19.4, F28), newest first. It is read from inspection events, so there is no second copy.
+//! Unlike the audit log, it shows authorised users only who was at a lane and the outcome, and nothing of hidden
+//! lookouts.
 
 use std::collections::BTreeSet;
 
@@ -32,7 +32,7 @@ use crate::services::{Api, Call, page_size};
 pub(super) const QUERY_HISTORY: Call =
     Call { name: "query_history", kind: EventKind::QueryHistory, need: Need::Function(Function::QueryHistory) };
 
-/// What is asked for: all that is given must hold.
+/// Search criteria, all of which must match.
 #[derive(Debug, Default)]
 struct Wanted {
     document: Option<Subject>,
@@ -47,7 +47,7 @@ struct Wanted {
 }
 
 impl Wanted {
-    /// `own_port` is the caller's: a lane alone is one of his.
+    /// A lane without a port is at `own_port`, the caller's.
     fn of(request: &message::QueriesRequest, own_port: &PortId) -> Result<Self, Invalid> {
         let subject = |field: &str, text: &str, of: fn(&str) -> Option<Subject>| {
             let nothing = || Invalid::new(field, "has neither letters nor digits".into());
@@ -75,7 +75,7 @@ impl Wanted {
         })
     }
 
-    /// By what the events are found that may be wanted: what leads to the fewest. By nothing, all events are.
+    /// The most selective index keys. Without keys, all events are scanned.
     fn ways(&self, api: &Api) -> Vec<FoundBy> {
         let ring = api.0.records.keys().ring();
         let token = |subject: &Subject| FoundBy::Token(ring.asked(subject));
@@ -90,14 +90,14 @@ impl Wanted {
         }
     }
 
-    /// What an event says in clear.
+    /// Checks the unencrypted header.
     fn may_be(&self, header: &EventHeader) -> bool {
         (header.kind(), header.verdict()) == (Some(EventKind::Inspect), Some(Verdict::Answered))
             && self.port.as_ref().is_none_or(|port| header.port == *port)
             && self.officer.as_ref().is_none_or(|officer| header.user == *officer)
     }
 
-    /// What it says to whoever asks: by a word that he is not shown he finds nothing.
+    /// Checks the query as the caller sees it, so that hidden values match nothing.
     fn is(&self, payload: &EventPayload, at: UnixMillis, query: &message::QueryRecord) -> bool {
         let told = subjects(payload, at);
         let tells = |wanted: &Option<Subject>| wanted.as_ref().is_none_or(|wanted| told.contains(wanted));
@@ -112,7 +112,7 @@ impl Wanted {
 /// A part of the history.
 struct Page {
     queries: Vec<(RequestId, message::QueryRecord)>,
-    /// Of each log, the index before which the next one goes on.
+    /// For each log, the index that the next page starts below.
     next: Option<Vec<u64>>,
 }
 
@@ -132,7 +132,7 @@ impl Api {
         };
         let logs = self.current_logs(admitted).await?;
         let mut sights = Sights::new(self, admitted);
-        // Not even the length of a page tells how often a hidden lookout was hit.
+        // Not even the page length may reveal how often a hidden lookout was hit.
         let is_hidden = match wanted.lookout {
             Some(Subject::Record(id)) => !sights.sees(id).await?,
             _ => false,
@@ -160,7 +160,7 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(QUERY_HISTORY.kind), payload)).await
     }
 
-    /// A page of the queries that a reading comes to.
+    /// A page of queries from a scan.
     async fn newest_queries(
         &self,
         mut reading: Reading<'_>,
@@ -212,7 +212,7 @@ impl Api {
         if !in_time || !wanted.may_be(&header) {
             return Ok(None);
         }
-        // What is over its term is no history any more.
+        // An event past its retention period is no longer part of the history.
         let (_, Some(mut payload)) = self.opened(index, stored)? else { return Ok(None) };
         sights.cut(&header, &mut payload).await?;
         let query = record_of(&header, &payload);
@@ -243,7 +243,7 @@ impl Api {
         Ok(None)
     }
 
-    /// What was decided at an encounter, by the travellers' places, of the crossings that the caller sees.
+    /// The decisions in an encounter's visible crossings, by traveller position.
     async fn dispositions(&self, admitted: &Admitted, encounter: RequestId) -> Result<Vec<String>, ApiError> {
         let wanted = crossing::Wanted { encounter: Some(encounter), ..Default::default() };
         let mut crossings = self.newest_crossings(admitted, &wanted, TRAVELLERS_MAX).await?;
@@ -252,7 +252,8 @@ impl Api {
     }
 }
 
-/// Places in the logs, for a page token. Its length says of which list it is, so commas keep several from passing for the id of a record.
+/// Encodes log positions for a page token. A token's length identifies its list, so commas keep several positions from
+/// being mistaken for a record id.
 pub(super) fn bytes_of(places: &[u64]) -> Vec<u8> {
     places.iter().map(|place| place.to_be_bytes()).collect::<Vec<_>>().join(&b',')
 }
@@ -264,7 +265,7 @@ pub(super) fn places_of(bytes: &[u8]) -> Option<Vec<u64>> {
     (!places.is_empty() && bytes_of(&places) == bytes).then_some(places)
 }
 
-/// An event as a row of the history: what was asked of whom, and what the grounds that are left in it come to.
+/// An event as a history row: the queries, and the advice that follows from its remaining grounds.
 pub(super) fn record_of(header: &EventHeader, payload: &EventPayload) -> message::QueryRecord {
     let mut query = message::QueryRecord {
         encounter: to_hex(&header.id),
@@ -363,7 +364,7 @@ mod tests {
         payload.terms.push(Term { field: GROUND.into(), value: format!("lookout 2 {record}") });
         let referred = of(&payload);
         assert_eq!((referred.referred, referred.hits), (true, vec![record.to_string()]));
-        // As it is for whoever may not see the lookout.
+        // The view of a caller who may not see the lookout.
         payload.results.clear();
         payload.terms.retain(|term| term.field != GROUND);
         assert_eq!(of(&payload), of(&EventPayload { terms: asked().terms(), ..EventPayload::default() }));

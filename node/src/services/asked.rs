@@ -71,10 +71,10 @@ fn path(factors: &Option<v1::Factors>) -> String {
 /// Fails for a term that was truncated or masked.
 fn check_whole(Term { field, value }: &Term) -> Result<(), String> {
     if value.chars().count() > TERM_CHARS_MAX {
-        return Err(format!("its event holds the beginning of `{field}` alone"));
+        return Err(format!("`{field}` is truncated in its event"));
     }
     if field == "document" && ssn::is_masked(value) {
-        return Err("its event holds the last four digits of a number of social security alone".into());
+        return Err("its event holds only the last four digits of a Social Security number".into());
     }
     Ok(())
 }
@@ -84,7 +84,7 @@ pub(super) fn question_of(terms: &[Term]) -> Result<v1::ScreenRequest, String> {
     let mut question = v1::ScreenRequest::default();
     for term @ Term { field, value } in terms {
         check_whole(term)?;
-        let unread = || format!("`{field}` of its event does not read");
+        let unread = || format!("`{field}` in its event cannot be parsed");
         match field.as_str() {
             "name" => question.name = value.clone(),
             "birth_date" => question.birth_date = value.clone(),
@@ -102,7 +102,7 @@ pub(super) fn question_of(terms: &[Term]) -> Result<v1::ScreenRequest, String> {
             | model::audit::event::UNCHECKED
             | super::verdict::FLAG
             | super::verdict::PARTNER_GAP => {}
-            _ => return Err(format!("this program does not know what `{field}` asks")),
+            _ => return Err(format!("this software version does not know the field `{field}`")),
         }
     }
     Ok(question)

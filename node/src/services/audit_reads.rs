@@ -140,7 +140,7 @@ fn leaf_of(state: State<'_>, receipt: &Hash) -> Result<Option<Indexed>> {
     let leaf = leaf_at(state, index)?;
     match [leaf.hash(), receipt_of(&leaf.bytes)].contains(receipt) {
         true => Ok(Some((index, leaf))),
-        false => Err(damaged(index, "it is not the one of its receipt")),
+        false => Err(damaged(index, "it does not match its receipt")),
     }
 }
 
@@ -203,7 +203,7 @@ fn tree(state: State<'_>, year: Option<u16>, old: u64, asked: u64) -> Result<Che
     let now = shards.end(shard) - shard.first;
     let size = if asked == 0 { now } else { asked };
     if size > now || old > size {
-        return rejected("size", format!("the log has {now} leaves; it cannot be asked for {}", old.max(asked)));
+        return rejected("size", format!("the log has {now} leaves, fewer than {}", old.max(asked)));
     }
     let consistency = if old == 0 { Vec::new() } else { state.consistency(shard, old, size)? };
     let root = if size == 0 { None } else { state.root_at(shard.first + size)? };
@@ -220,7 +220,7 @@ fn proofs(
     let Some(shard) = shards.of_year(year) else { return rejected("year", format!("the log has no events of {year}")) };
     let has = shards.end(shard) - shard.first;
     if size > has {
-        return rejected("size", format!("{year} has {has} events; it cannot be asked for {size}"));
+        return rejected("size", format!("{year} has {has} events, fewer than {size}"));
     }
     let range = shard.first..shard.first + size;
     if let Some(index) = indexes.iter().copied().find(|index| !range.contains(index)) {

@@ -118,14 +118,14 @@ impl Api {
         let payload = payload.unwrap_or_default();
         let given = Given { header: &header, payload: &payload };
         let built = match (header.verdict(), header.kind()) {
-            _ if destroyed => Built::nothing("what its event held was destroyed at the end of its term"),
+            _ if destroyed => Built::nothing("its details were destroyed after their retention period"),
             (Some(Verdict::Answered), Some(EventKind::Query | EventKind::BatchRow)) => {
                 self.screen_again(admitted, &given).await?
             }
             (Some(Verdict::Answered), Some(EventKind::RecordView)) => self.record_again(admitted, &given).await?,
             (Some(Verdict::Answered), Some(EventKind::Inspect)) => self.inspection_again(admitted, &given).await?,
-            (Some(Verdict::Answered), _) => Built::nothing("answers of this kind are not built once more"),
-            _ => Built::nothing("nobody was shown anything by it"),
+            (Some(Verdict::Answered), _) => Built::nothing("answers of this kind cannot be rebuilt"),
+            _ => Built::nothing("the request returned no answer"),
         };
         let Built { compared, screen, inspection, record, policies, results } = built;
         let inspection = inspection.as_ref().map(Message::encode_to_vec).unwrap_or_default();
@@ -155,7 +155,7 @@ impl Api {
         if let Some(record) = newest.clone().filter(is_another)
             && admitted.cut.admit(Hidden::new(record)).is_ok()
         {
-            return Ok(Built::nothing("records of this kind are not built once more"));
+            return Ok(Built::nothing("records of this kind cannot be rebuilt"));
         }
         // Labels decide visibility, as for every record that an auditor sees.
         let record = match sighted(&admitted.cut, newest).and_then(|_| sighted(&admitted.cut, version)) {
@@ -165,7 +165,7 @@ impl Api {
         };
         let compared = match given.is(&record) {
             true => Compared::Same,
-            false => Compared::Different("this program writes the record otherwise than the one that showed it".into()),
+            false => Compared::Different("this software version formats the record differently".into()),
         };
         Ok(Built { record: Some(record), results: vec![result.clone()], ..Built::new(compared) })
     }
@@ -179,7 +179,7 @@ impl Api {
         };
         let version = payload.policies.unwrap_or_default();
         let Some(policies) = self.policies_then(admitted, version).await? else {
-            return Ok(Built::nothing(format!("version {version} of the matching policies is not there")));
+            return Ok(Built::nothing(format!("version {version} of the matching policies is missing")));
         };
         let purpose = Purpose::new(&header.purpose)?;
         let rules = given.rules(policies.clone(), purpose.clone());
@@ -327,11 +327,11 @@ fn differs(hits: &[Hit], results: &[ResultRef]) -> String {
     let unmarked =
         results.iter().any(|result| result.overridden && of(result).is_some_and(|hit| hit.overridden.is_none()));
     if otherwise > 0 {
-        format!("this program scores {otherwise} of its records otherwise than the one that answered")
+        format!("this software version scores {otherwise} of its records differently")
     } else if unmarked {
-        "an override that marked a record is not there any more".into()
+        "an override that marked a record no longer exists".into()
     } else {
-        "its records and scores are the same and its words are not: another program told them, or they were altered"
+        "its records and scores match but its text does not: the software version differs, or it was altered"
             .into()
     }
 }

@@ -30,7 +30,7 @@ impl Api {
     pub async fn keep_calibrated(self, node: Caller) {
         while self.0.stopping.run_until_cancelled(tokio::time::sleep(CHECK_INTERVAL)).await.is_some() {
             if let Some(Err(error)) = self.0.stopping.run_until_cancelled(self.calibrate(&node)).await {
-                tracing::debug!(%error, "the matching policy is calibrated later");
+                tracing::debug!(%error, "calibration of the matching policy is postponed");
             }
         }
     }

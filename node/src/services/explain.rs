@@ -63,7 +63,7 @@ impl Api {
                 outcome = Outcome::Outranked;
                 reason = format!("{reason}, but it is not among the best {limit}");
             } else if rank == 0 {
-                reason = format!("{reason}; where it stands is not known, as part of the records did not answer");
+                reason = format!("{reason}; its rank is unknown, because some records were unavailable");
             }
             (positions, age) = (all.positions, all.age);
         }
@@ -111,7 +111,7 @@ impl Api {
             let _place = place;
             match asked.first() {
                 Some(question) => replica.explain(&share, id, question),
-                None => Err(ApiError::Internal("an explanation without a question".into())),
+                None => Err(ApiError::Internal("an explanation without a query".into())),
             }
         };
         self.0.work.run(look).await.unwrap_or_else(|| Err(ApiError::Internal("an explanation panicked".into())))

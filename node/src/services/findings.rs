@@ -291,7 +291,7 @@ impl Look<'_> {
         }
     }
 
-    /// Passes an event to the rules, as the caller sees it. Events before the search period are skipped.
+    /// Passes an event to the rules, as the caller sees it. Events before the search period are context only.
     async fn event(
         &mut self,
         watch: &mut Watch<'_>,

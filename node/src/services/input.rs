@@ -102,7 +102,7 @@ impl Asks {
             Some(entity) => Self::read_entity(&entity, at, tables),
             None => Self::read(&question_of(terms)?, at, tables),
         };
-        read.map_err(|error| format!("this program refuses the question: {error}"))
+        read.map_err(|error| format!("this software version rejects the query: {error}"))
     }
 
     fn with_options(mut self, freshness: &str, limit: u32, threshold: Option<f64>) -> Result<Self, Invalid> {

@@ -159,7 +159,7 @@ impl Api {
         let wanted = Vec::from_iter(share.iter().map(|(_, it)| (it.draft.dataset, it.draft.id, Some(1))));
         for ((row, Loaded { draft, .. }), first) in share.iter().zip(self.0.store.get_many(&wanted).await?) {
             if first.is_some_and(|first| first.header.content != draft.content) {
-                let reason = format!("was loaded with another content as record {}; a load only adds", draft.id);
+                let reason = format!("was loaded with different content as record {}; a load only adds", draft.id);
                 progress.rejected.push(message::ImportRejection { row: *row, field: "ref".into(), reason });
                 progress.unchanged = progress.unchanged.saturating_sub(1);
             }

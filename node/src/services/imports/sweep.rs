@@ -24,7 +24,7 @@ impl Api {
         running: &Running,
     ) -> Result<message::ImportProgress, ApiError> {
         if self.named(admitted, running).await? == 0 {
-            let text = "the list names none: nothing is removed; an empty list is taken for a broken one";
+            let text = "the list is empty and probably broken, so nothing is removed";
             return Err(Invalid::new("entries", text.into()).into());
         }
         self.count_sweep(admitted, running).await?;

@@ -63,7 +63,7 @@ impl Api {
         let (Some(party), Some(kept), Some(policies)) =
             (self.stood_there(given), &payload.inspected, self.policies_then(reader, version).await?)
         else {
-            return Ok(Built::nothing("its event does not hold all that was asked and looked up"));
+            return Ok(Built::nothing("its event lacks part of the query or its lookups"));
         };
         let (mut looked_up, mut results) = (Vec::new(), payload.results.iter().cloned());
         let rules = given.rules(policies.clone(), Purpose::new(PRIMARY)?);
@@ -106,7 +106,7 @@ impl Api {
         let compared = match given.is(&answer) {
             true => Compared::Same,
             false => {
-                Compared::Different("another program scored or told its records otherwise, or they were altered".into())
+                Compared::Different("its records were altered, or scored or worded by another version".into())
             }
         };
         Ok(Built { inspection: Some(answer), policies: Some(policies), results, ..Built::new(compared) })

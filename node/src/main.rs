@@ -27,38 +27,37 @@ use tracing_subscriber::prelude::*;
 #[global_allocator]
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
-/// How long the allocator keeps freed pages, and the variable by which it is told: it reads it before `main`.
+/// The variable and value for how long the allocator keeps freed pages. It is read before `main`.
 const PURGE_DELAY: (&str, &str) = ("MIMALLOC_PURGE_DELAY", "10");
 
 /// How many nodes share this machine. It is a variable because a playground also starts releases that would refuse a new flag.
 const NODES_ON_MACHINE: &str = "PORTCULLIS_NODES_ON_MACHINE";
 
-/// Between two looks at certificates and revocation lists.
+/// The interval between checks of certificates and revocation lists.
 const LOOK_EVERY: Duration = Duration::from_secs(2);
 
-/// Starts this program again in the same process, with the allocator told to give freed pages back soon. By itself it keeps
-/// them for a second, and a node that imports a list then holds a quarter more than it uses. What is set already stands.
+/// Re-executes the program with the allocator set to release freed pages quickly. By default it keeps them for a
+/// second, which adds a quarter to memory use during an import. An existing setting is kept.
 fn give_pages_back_soon() {
     let (variable, delay_ms) = PURGE_DELAY;
     if std::env::var_os(variable).is_some() {
         return;
     }
     let Ok(program) = std::env::current_exe() else { return };
-    // Returns only if it fails, and then the node runs as it is: it takes more memory and is no less right.
+    // This returns only on failure. The node then just uses more memory.
     let _ = Command::new(program).args(std::env::args_os().skip(1)).env(variable, delay_ms).exec();
 }
 
-/// Keys and opened bodies are in this process's memory, and stay there: no dump of it is written, and with `lock`
-/// nothing of it is swapped out.
+/// Keeps keys and decrypted records off the disk: disables core dumps and, with `lock`, swapping.
 fn keep_memory_in_memory(lock: bool) -> Result<(), String> {
-    // One byte, and not none: with none the system still hands a dump to a program that collects them.
+    // Use one byte, not zero: with zero the kernel still pipes a dump to a collector.
     let most = getrlimit(Resource::Core).maximum.map_or(1, |most| most.min(1));
     let size = Rlimit { current: Some(most), maximum: Some(most) };
     setrlimit(Resource::Core, size).map_err(|error| format!("cannot disable core dumps: {error}"))?;
     if !lock {
         return Ok(());
     }
-    // As pages come to be used: much more is reserved than ever is.
+    // Lock pages on first use, since far more is reserved than used.
     let all = MlockAllFlags::CURRENT | MlockAllFlags::FUTURE | MlockAllFlags::ONFAULT;
     let told = "the process must be allowed to lock all of its memory (LimitMEMLOCK=infinity)";
     mlockall(all).map_err(|error| format!("--lock-memory: {error}; {told}"))
@@ -71,7 +70,7 @@ fn allow_all_descriptors() {
     let _ = setrlimit(Resource::Nofile, Rlimit { current: most, maximum: most });
 }
 
-/// From now on the log is written, each line with the call that it is of, and heard by the journal that is returned.
+/// Starts logging, with each line tagged by its call, and returns the journal that receives the lines.
 fn listen(traces: Option<&Traces>) -> Journal {
     let filter = tracing_subscriber::EnvFilter::try_from_env("PORTCULLIS_LOG")
         .unwrap_or_else(|_| tracing_subscriber::EnvFilter::new("info,openraft=error,tantivy=warn"));
@@ -218,7 +217,7 @@ async fn run(
     }
 }
 
-/// The files of TLS, where it is spoken.
+/// The TLS files, if TLS is enabled.
 fn files(arguments: &Arguments) -> Option<Files> {
     Some(Files {
         certificate: arguments.tls_certificate.clone()?,

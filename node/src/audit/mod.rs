@@ -1,5 +1,5 @@
-//! No answer without its evidence: an answer is built [`Unreleased`], its event is made durable, and only then it is
-//! [`Released`], the only thing that can be encoded (NoUnauditedAnswer).
+//! No answer leaves without its audit event. An answer is built as [`Unreleased`], and becomes [`Released`], the only
+//! form that can be encoded, once its event is durable (NoUnauditedAnswer).
 
 pub(crate) mod archive;
 mod home;

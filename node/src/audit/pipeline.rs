@@ -1,5 +1,5 @@
-//! Makes events durable: many in one entry of an audit group's log. One alone waits for nothing; where answers take long since
-//! there are many, each waits a tenth of that for company, which shares what an entry costs three nodes.
+//! Makes audit events durable, batching many into one log entry. A single event is written at once. Under load each
+//! waits up to a tenth of its answer's latency, to share the cost of replication.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -31,7 +31,7 @@ use crate::keys::Keys;
 pub use crate::runtime::error::AuditError;
 use crate::runtime::steps::{Step, Steps};
 
-/// The longest wait of a busy node for company.
+/// The maximum batching delay.
 const LINGER_MAX: Duration = Duration::from_millis(15);
 /// After this long an entry no longer blocks the next one: it may be stuck at a lost leader.
 const ALONE_MAX: Duration = Duration::from_millis(500);

@@ -23,8 +23,8 @@ pub enum Cut {
 }
 
 impl Cut {
-    /// What an index is asked for: nobody sees more of it than this. On primary every lookout shows at least its
-    /// action, so that a question there is as much work whatever the officer may see.
+    /// The scope of an index search: an upper bound on what the caller sees. On primary every lookout shows at least
+    /// its action, so a query there costs the same whatever the officer may see.
     pub fn sought(&self) -> Sought<'_> {
         match self {
             Self::Ungated | Self::Gated { function: Function::PrimaryQuery, .. } => Sought::All,
@@ -32,7 +32,7 @@ impl Cut {
         }
     }
 
-    /// Opens a record that is read whole. Why not is for the audit alone.
+    /// Opens a record to be read in full. The reason for a refusal is for the audit log only.
     pub fn admit<T: Labelled>(&self, hidden: Hidden<T>) -> Result<Visible<T>, Denial> {
         match self {
             Self::Ungated => Ok(without_gate(hidden)),
@@ -43,7 +43,7 @@ impl Cut {
         }
     }
 
-    /// Opens as much of a record as a question may show that finds it.
+    /// Opens as much of a matched record as the query may show.
     pub fn show<T: Labelled>(&self, hidden: Hidden<T>, on_primary: bool) -> Seen<T> {
         match self {
             Self::Ungated => Seen::Full(without_gate(hidden)),
@@ -54,13 +54,13 @@ impl Cut {
         }
     }
 
-    /// Whether a question leaves out what the caller may not see.
+    /// Whether a query omits records that the caller may not see.
     pub fn leaves_out(&self) -> bool {
         matches!(self.sought(), Sought::Of(_))
     }
 
-    /// A record that a question met and left out, for the audit; None where the caller may see it. It is not looked at twice as others
-    /// are: such looks are counted, and everybody reads the count.
+    /// Wraps a match that the caller may not see, for the audit log; None if it is visible. It skips the sampled policy
+    /// check, whose count anyone can read.
     pub fn withhold<T: Labelled>(&self, hidden: Hidden<T>) -> Option<Withheld<T>> {
         match self {
             Self::Ungated => None,
@@ -68,12 +68,12 @@ impl Cut {
         }
     }
 
-    /// Whether a question is one of the lane, which finds what is on primary and nothing else.
+    /// Whether this is a lane query, which finds only lookouts on primary.
     pub fn at_the_lane(&self) -> bool {
         matches!(self, Self::Gated { function: Function::PrimaryQuery, .. })
     }
 
-    /// Whether everything is seen whole.
+    /// Whether nothing is filtered.
     pub fn is_ungated(&self) -> bool {
         matches!(self, Self::Ungated)
     }
@@ -87,12 +87,12 @@ fn look<T: Labelled>(second: &Option<Arc<Second>>, grants: &Grants, hidden: &Hid
 
 type CutOf = dyn Fn(&Caller) -> Cut + Send + Sync;
 
-/// What the callers of a node see, by who they are: nobody's sight is cut unless somebody says so.
+/// Visibility filters by caller. By default nothing is filtered.
 #[derive(Clone, Default)]
 pub struct Cuts(Option<Arc<CutOf>>);
 
 impl Cuts {
-    /// Each caller sees what this says.
+    /// Uses this function to choose each caller's filter.
     pub fn by(cut: impl Fn(&Caller) -> Cut + Send + Sync + 'static) -> Self {
         Self(Some(Arc::new(cut)))
     }

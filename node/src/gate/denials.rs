@@ -1,5 +1,5 @@
-//! Denials that count against an account (R23): told to the directory, so that whoever hops from node to node is counted once,
-//! and suspended in the entry that crosses the threshold.
+//! Reports denials that count against an account (R23) to the directory. All nodes thus share one count, and the entry
+//! that crosses the threshold suspends the account.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,13 +23,12 @@ use tokio_util::sync::CancellationToken;
 use crate::audit::Pipeline;
 use crate::runtime::gather::gather;
 
-/// Wait for company after the first denial (SECURITY.md 1.6).
+/// The batching delay after the first denial.
 const LINGER: Duration = Duration::from_millis(100);
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Attempts at one batch; each has the same request id, so it counts once.
 const ATTEMPTS: usize = 5;
 
-/// What is counted of it.
 #[derive(Clone)]
 pub struct DenialMetrics {
     waiting: IntGauge,
@@ -37,7 +36,6 @@ pub struct DenialMetrics {
 }
 
 impl DenialMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let lost = "Denials that did not reach the directory, and so did not count against their account.";
         let metrics = Self {
@@ -50,24 +48,24 @@ impl DenialMetrics {
     }
 }
 
-/// Takes denials; clones share it.
+/// The queue of denials. Clones share it.
 #[derive(Clone)]
 pub struct Denials {
     queue: mpsc::Sender<Denied>,
     metrics: DenialMetrics,
 }
 
-/// What keeps telling them.
+/// What the reporting task needs.
 pub struct Teller {
     pub directory: Group,
     pub pipeline: Pipeline,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
-    /// On whose behalf it tells: this node.
+    /// This node.
     pub caller: Caller,
 }
 
-/// How a refusal counts. What lapsed by time is no attempt at anything, and does not count.
+/// How a denial counts. One caused by expiry is no attempt at misuse, and does not count.
 pub fn counts_as(denial: Denial) -> Option<DenialKind> {
     match denial {
         Denial::Function | Denial::Duty | Denial::SystemLink | Denial::Delegation => Some(DenialKind::Function),
@@ -85,7 +83,7 @@ pub fn counts_as(denial: Denial) -> Option<DenialKind> {
 }
 
 impl Denials {
-    /// A queue, and its end for who tells.
+    /// Pass the returned receiver to [`Denials::keep`].
     pub fn new(metrics: DenialMetrics) -> (Self, mpsc::Receiver<Denied>) {
         let (queue, told) = mpsc::channel(DENIALS_QUEUE_MAX);
         (Self { queue, metrics }, told)
@@ -99,9 +97,9 @@ impl Denials {
         }
     }
 
-    /// Tells them until the node has served its last call, and then those that still wait.
+    /// Reports denials until the node has served its last call, then flushes the queue.
     pub async fn keep(self, mut told: mpsc::Receiver<Denied>, teller: Teller, served: CancellationToken) {
-        // For the known bug alone.
+        // Used only by an injected bug.
         let mut held: Vec<Denied> = Vec::new();
         while let Some(mut batch) = gather(&mut told, LINGER, DENIALS_MAX, &served).await {
             let count = batch.len();
@@ -155,7 +153,8 @@ impl Teller {
 mod tests {
     use super::*;
 
-    /// T05: the count is no oracle, and R04: whose course lapsed overnight is not suspended for asking.
+    /// The count must not reveal hidden records, and a user whose training expired overnight is not suspended for
+    /// querying (R04).
     #[test]
     fn what_is_hidden_counts_as_a_miss_by_id_and_what_lapsed_does_not_count() {
         for hidden in [Denial::LevelThree, Denial::LevelFour, Denial::BackgroundType, Denial::Closed, Denial::Owner] {

@@ -1,4 +1,4 @@
-//! Callers as this node's directory replica knows them: made once for each version of what they are made of.
+//! A cache of callers built from this node's directory replica, one for each version of their inputs.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -18,13 +18,13 @@ use raft::error::GroupError;
 use raft::group::Group;
 use raft::machine::Facts;
 
-/// Callers that are kept; beyond it the next in order of id goes.
+/// The cache size. When it is full, the next entry in id order is evicted.
 const KEPT_MAX: usize = 8_192;
-/// A caller is made anew after so long, since windows of memoranda and agreements open and close by time. Dates of his
-/// standing are compared in each decision.
+/// A caller is rebuilt after this long, because memoranda and agreements start and end with time. Account dates are
+/// checked in every decision.
 const GOOD_FOR_MS: u64 = 1_000;
 
-/// A caller, and what he was made of.
+/// A caller and the data that it was built from.
 #[derive(Debug)]
 pub struct Known {
     pub principal: Principal,
@@ -32,11 +32,11 @@ pub struct Known {
     pub verdicts: Arc<Memo>,
     pub agency: Agency,
     pub epochs: Epochs,
-    /// What he sees by any function, where no agreement and no memorandum tells functions apart.
+    /// The grants for every function, if no agreement or memorandum distinguishes functions.
     grants: Arc<Grants>,
     agreements: Vec<Agreement>,
     memoranda: Vec<Memorandum>,
-    /// The directory's applied index that he was read at, at least.
+    /// A lower bound on the directory's applied index when it was read.
     pub directory_index: u64,
     powers: u64,
     version: u64,
@@ -44,7 +44,7 @@ pub struct Known {
 }
 
 impl Known {
-    /// What he sees by one function.
+    /// The caller's grants for one function.
     pub fn grants(&self, function: Function, now: UnixMillis) -> Arc<Grants> {
         let one_for_all = self.agreements.is_empty() && self.memoranda.is_empty();
         if one_for_all || planted(KnownBug::VerbsNotToldApart) {
@@ -53,13 +53,13 @@ impl Known {
         Arc::new(grants_by(&self.principal, function, (&self.agreements, &self.memoranda), now))
     }
 
-    /// The agreements in force by which he uses a function, by their ids.
+    /// The ids of the current agreements under which the caller uses a function.
     pub fn agreed(&self, function: Function, now: UnixMillis) -> Vec<String> {
         let by = |one: &&Agreement| one.in_force(now) && one.terms.functions.contains(&function);
         self.agreements.iter().filter(by).map(|one| one.id.to_string()).collect()
     }
 
-    /// The caller with what he has by one function alone: the same of which his grants are made.
+    /// The principal restricted to one function, as used for its grants.
     pub fn by(&self, function: Function, now: UnixMillis) -> Cow<'_, Principal> {
         if self.agreements.is_empty() && self.memoranda.is_empty() {
             return Cow::Borrowed(&self.principal);
@@ -68,17 +68,16 @@ impl Known {
     }
 }
 
-/// The callers that were made.
 #[derive(Default)]
 pub struct Callers(Mutex<BTreeMap<(AgencyId, UserId), Arc<Known>>>);
 
-/// Why somebody is not known.
+/// Why a caller cannot be built.
 #[derive(Debug)]
 pub enum Unknown {
     /// There is no such account, or system, at this agency.
     Nobody,
     Group(GroupError),
-    /// He cannot be shown to the policies: a refusal, and an alarm.
+    /// The caller cannot be expressed for the policies. This is refused and raises an alarm.
     Policies(String),
 }
 
@@ -89,7 +88,7 @@ impl From<GroupError> for Unknown {
 }
 
 impl Callers {
-    /// A person with his account.
+    /// A user with an account.
     pub fn person(
         &self,
         directory: &Group,
@@ -97,7 +96,7 @@ impl Callers {
         (agency, user): (&AgencyId, &UserId),
         now: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
-        // Before the state: what changed since then shows under another number.
+        // Read it before the state, so that any later change shows as a new number.
         let powers = directory.machine().progress().borrow().powers;
         let kept = self.kept(agency, user);
         let found = directory.read(|state| {
@@ -166,7 +165,7 @@ impl Callers {
         made_at: UnixMillis,
     ) -> Result<Arc<Known>, Unknown> {
         let Facts { principal, agency, agreements, memoranda } = facts;
-        // Inside the department no agreement is needed, and none tells functions apart (R06).
+        // Inside the department no agreement is needed, and none distinguishes functions (R06).
         let agreements = if principal.agreement.is_some() { agreements } else { Vec::new() };
         let unchanged = self.kept(&principal.agency, &principal.user).filter(|before| before.principal == principal);
         let (verdicts, grants) = match unchanged {

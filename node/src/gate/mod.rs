@@ -1,6 +1,6 @@
-//! The gate: who asks, for which agency, from where and why, and until when; and whether he may (SECURITY.md 1.3). Who asks is
-//! whom his certificate names, and where he works is the station of his session. On a network without certificates, which is
-//! on loopback alone, nobody can say who asks: there is no gate then, and a request is taken at its word.
+//! Authentication and authorisation: finds a request's caller, agency, station, purpose and deadline, and whether it is
+//! allowed. The certificate names the caller, and the session gives the station. Without TLS, which is allowed only on
+//! loopback, authentication is disabled and the request's claims are trusted.
 
 mod admission;
 mod alone;
@@ -58,54 +58,56 @@ use crate::gate::cut::{Cut, Cuts};
 use crate::runtime::error::ApiError;
 use crate::runtime::topology::NO_PORT;
 
-/// Time kept back of a deadline to answer in.
+/// The part of a deadline reserved for sending the response.
 const ANSWER_MARGIN: Duration = Duration::from_millis(20);
 
-/// Lets requests in.
+/// Authenticates and authorises requests.
 #[derive(Clone)]
 pub struct Gate {
     cluster: ClusterId,
     node: NodeId,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
-    /// None on a network without certificates.
+    /// None without TLS.
     authority: Option<Arc<Authority>>,
     cuts: Cuts,
-    /// Of which a card of another issuer must have one; none: it needs none.
+    /// A third-party card must have one of these certificate policies, unless the set is empty.
     card_policies: Arc<BTreeSet<String>>,
 }
 
-/// A request that was let in.
+/// An admitted request.
 #[derive(Debug, Clone)]
 pub struct Admitted {
     pub caller: Caller,
-    /// This request's own id; a write's id where it brings one.
+    /// The request id. A write may bring its own.
     pub request: RequestId,
     /// The evaluation time: stamped once, part of answer and event.
     pub at: UnixMillis,
     /// The source list that the request is about, if it is about one.
     pub source: Option<SourceList>,
-    /// What is asked, for its event.
+    /// The query terms, for the audit event.
     pub terms: Vec<Term>,
-    /// His signature under what he asks for, where it gives rights; whether it holds is looked at where that is known.
+    /// The caller's signature on a request that grants privileges. It is verified later, once the signed content is
+    /// known.
     pub signature: Option<Signature>,
-    /// Whom the request names, where the certificate names somebody else: it is refused as the bearer's.
+    /// The user that the request names, if the certificate names another. The refusal is attributed to the
+    /// certificate's holder.
     pub claimed: Option<UserId>,
-    /// What it was let in on; None on a node without a gate, and for what needs no account.
+    /// None if authentication is disabled, or the call needs no account.
     pub authorised: Option<Authorised>,
     proof: Proof,
     handle: Option<Handle>,
-    /// Whoever asks says that he can wait.
+    /// The caller marked the request as low priority.
     gives_way: bool,
-    /// Whoever asks has an island's answer already, and wants no other.
+    /// The caller already has an island's answer, and accepts only a connected one.
     connected_only: bool,
     /// The caller fetches partners' answers in later calls.
     follows_partners: bool,
-    /// It is decided on a copy of any age, and its event goes to the spools.
+    /// The request is authorised from a replica of any staleness, and its event is spooled.
     pub on_island: bool,
-    /// What the caller sees of the records.
+    /// The caller's visibility filter.
     pub cut: Cut,
-    /// Those of its event, once it is known who asks.
+    /// For the audit event. Set once the caller is known.
     circumstances: Option<Circumstances>,
     /// Where it came from.
     remote: Option<Remote>,
@@ -113,7 +115,7 @@ pub struct Admitted {
     forwarded: Option<IpAddr>,
     /// Whether level 4 needs a recent authentication. Any client may ask for that; a portal always gets it.
     in_browser: bool,
-    /// Whether an event tells of it, or will, whatever becomes of the call; clones share it.
+    /// Whether the request is, or will be, audited whatever happens to the call. Clones share it.
     told: Arc<AtomicBool>,
     permit: Weak<permits::Held>,
     arrived: Instant,
@@ -121,7 +123,6 @@ pub struct Admitted {
 }
 
 impl Gate {
-    /// The gate of a node.
     pub fn new(
         (cluster, node): (ClusterId, NodeId),
         clock: Arc<dyn Clock>,
@@ -131,17 +132,17 @@ impl Gate {
         Self { cluster, node, clock, entropy, authority, cuts: Cuts::default(), card_policies: Arc::default() }
     }
 
-    /// The same gate, whose callers see what this says.
+    /// Sets the callers' visibility filters.
     pub fn with_cuts(self, cuts: Cuts) -> Self {
         Self { cuts, ..self }
     }
 
-    /// The same gate, which takes cards of other issuers that have one of these policies alone.
+    /// Accepts third-party cards only if they have one of these certificate policies.
     pub fn with_card_policies(self, policies: BTreeSet<String>) -> Self {
         Self { card_policies: Arc::new(policies), ..self }
     }
 
-    /// Lets a request in, or says what is missing.
+    /// Identifies a request's caller, or says what is missing.
     pub fn admit(&self, metadata: &MetadataMap, remote: Option<&Remote>) -> Result<Admitted, ApiError> {
         let text = |key: &'static str| -> Result<&str, Invalid> {
             let value = metadata.get(key).ok_or_else(|| {
@@ -173,7 +174,7 @@ impl Gate {
                 _ => (user, None, person),
             },
             Some(Err(Some(proven))) => (proven, Some(user), person),
-            // A card of another issuer names none of ours: its names stand in the account of its holder.
+            // A third-party card has no name of this cluster; its names are bound to its holder's account.
             Some(Err(None)) => match self.holder(remote)? {
                 None => return Err(ApiError::NotAUser),
                 Some(holder) if holder == user => (user, None, person),
@@ -234,7 +235,8 @@ impl Gate {
         })
     }
 
-    /// Whether the certificate names this user, or this system of this agency; else whom it names. None: there is none.
+    /// Checks that the certificate names this user, or this system of this agency. The error holds the name that it has
+    /// instead. None without a certificate.
     fn proven(
         &self,
         remote: Option<&Remote>,
@@ -248,10 +250,10 @@ impl Gate {
             let (named, of) = match &name.bearer {
                 Bearer::User(named) => (named, None),
                 Bearer::Service(of, named) => (named, Some(of)),
-                // It proves where somebody works, and nothing of who he is.
+                // It proves the station, not the user.
                 Bearer::Terminal(of, _) if of == agency => return Some(Ok(name)),
                 Bearer::Terminal(..) | Bearer::Portal(_) => continue,
-                // A node asks its peers and never for records of its own.
+                // A node's certificate is for peer calls, never for reading records.
                 Bearer::Node(_) => continue,
             };
             if named == user && of.is_none_or(|of| of == agency) {
@@ -262,7 +264,6 @@ impl Gate {
         Some(Err(another))
     }
 
-    /// The cluster.
     pub fn cluster(&self) -> ClusterId {
         self.cluster
     }

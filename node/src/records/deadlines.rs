@@ -1,5 +1,5 @@
-//! Deadlines of lookouts take effect by an entry of the log, so that no replica's clock decides: whoever leads a group
-//! proposes it once one has passed, and nothing while none has.
+//! Applies lookout deadlines through the log, so that no replica's clock decides. A group's leader proposes an entry
+//! only once a deadline has passed.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,17 +18,17 @@ use tokio_util::sync::CancellationToken;
 use crate::audit::Pipeline;
 use crate::runtime::error::ApiError;
 
-/// Between two looks at what is due. Until then whoever asks reads that an approval is overdue.
+/// The interval between checks. Until the next one, readers see an approval as overdue.
 const LOOK: Duration = Duration::from_secs(1);
 const DEADLINE: Duration = Duration::from_secs(5);
 
-/// Proposes that deadlines take effect.
+/// Proposes the entries that apply deadlines.
 #[derive(Clone)]
 pub struct Sweeper {
     pub pipeline: Pipeline,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
-    /// On whose behalf: this node.
+    /// This node.
     pub caller: Caller,
 }
 

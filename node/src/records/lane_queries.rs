@@ -16,7 +16,7 @@ use raft::machine::State;
 use crate::records::DATASET;
 use crate::runtime::queries::queries;
 
-/// Episodes of each node that the status tells.
+/// Episodes per node in the status.
 const EPISODES_TOLD: usize = 8;
 /// Undelivered decisions that the status counts in a log.
 const UNDELIVERED_COUNTED_MAX: usize = 100_000;

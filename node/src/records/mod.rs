@@ -1,4 +1,4 @@
-//! Between what records hold and how they are stored: sealing, opening, tokens, the messages of the API.
+//! Converts records between their content, their stored form (ciphertext and tokens) and API messages.
 
 pub mod batches;
 pub mod changes;
@@ -46,7 +46,7 @@ pub const DATASET: Dataset = Dataset::Tecs;
 /// The dataset that crossings belong to.
 pub const CROSSINGS: Dataset = Dataset::Bci;
 
-/// What records of all kinds say of themselves, in the message of one kind.
+/// Builds the API message of one kind, with the header fields that all kinds share.
 macro_rules! message_of {
     ($message:ident, $header:expr) => {{
         let header: &RecordHeader = $header;
@@ -71,13 +71,13 @@ macro_rules! message_of {
 
 use message_of;
 
-/// Seals and opens records.
+/// Encrypts and decrypts records.
 #[derive(Clone)]
 pub struct Records {
     keys: Keys,
 }
 
-/// What the header of a new version says, beside what is made of its body.
+/// The header fields of a new version that are not derived from its body.
 #[derive(Debug, Clone)]
 pub struct Heading {
     pub id: RecordId,
@@ -92,7 +92,7 @@ pub struct Heading {
 }
 
 impl Heading {
-    /// Of a record of level 1 that no source names.
+    /// For a level 1 record without a source.
     pub fn new(id: RecordId, body: &impl RecordType, owner: AgencyId) -> Self {
         let (kind, subject, level) = (body.kind(), body.subject(), AccessLevel::One);
         Self {
@@ -108,13 +108,13 @@ impl Heading {
         }
     }
 
-    /// Of the next version of a record: its owner and visibility stay.
+    /// For the next version of a record, with the same owner and visibility.
     pub fn after(header: RecordHeader) -> Self {
         let RecordHeader { id, kind, subject, dataset, owner, level, labels, source, expires, .. } = header;
         Self { id, kind, subject, dataset, owner, level, labels, source, expires }
     }
 
-    /// Of a note or an image beside a record: its owner's, and seen by those who see it.
+    /// For a note or image attached to a record, with that record's owner and visibility.
     pub fn beside(record: &RecordHeader, id: RecordId, kind: RecordKind) -> Self {
         let (subject, dataset, level) = (record.subject, record.dataset, record.level);
         let (owner, labels) = (record.owner.clone(), record.labels_beside());
@@ -123,17 +123,15 @@ impl Heading {
 }
 
 impl Records {
-    /// Works with these keys.
     pub fn new(keys: Keys) -> Self {
         Self { keys }
     }
 
-    /// The keys.
     pub fn keys(&self) -> &Keys {
         &self.keys
     }
 
-    /// A lookout as a command carries it. [`Keys::ready_for`] its dataset must have been waited for.
+    /// Encrypts a lookout for a command. Await [`Keys::ready_for`] its dataset first.
     pub fn draft(
         &self,
         id: RecordId,
@@ -147,8 +145,8 @@ impl Records {
         self.draft_of(heading, lookout, &lookout.number_keys())
     }
 
-    /// A record of any kind as a command carries it, found by the keys of its numbers. [`Keys::ready_for`] its dataset must have
-    /// been waited for.
+    /// Encrypts a record of any kind for a command, with tokens for its numbers. Await [`Keys::ready_for`] its dataset
+    /// first.
     pub fn draft_of<T: Stored>(&self, heading: Heading, body: &T, numbers: &[NumberKey]) -> Result<Draft, ApiError> {
         self.draft_in(Bucket::of_record(heading.dataset, self.keys.now()), heading, body, numbers)
     }
@@ -177,14 +175,14 @@ impl Records {
         keys.iter().map(|key| self.keys.ring().token(key)).collect()
     }
 
-    /// The tokens of somebody's names and dates of birth.
+    /// The blocking keys of a lookout's names and birth dates, as tokens.
     pub fn clues(&self, of: &Lookout) -> Vec<Token> {
         let ring = self.keys.ring();
         search::clues(of).iter().map(|clue| ring.clue(clue)).collect()
     }
 
-    /// A crossing as a command carries it, level 1 and its agency's, found newest first by all of its ways.
-    /// [`Keys::ready_for`] its dataset must have been waited for.
+    /// Encrypts a crossing for a command: level 1, owned by its agency, and listed newest first under each lookup key.
+    /// Await [`Keys::ready_for`] its dataset first.
     pub fn crossing_draft(&self, id: RecordId, crossing: &Crossing, owner: AgencyId) -> Result<Draft, ApiError> {
         self.crossing_draft_at(self.keys.now(), id, crossing, owner)
     }
@@ -221,12 +219,12 @@ impl Records {
         Ok(Draft { tokens, ..self.draft_in(bucket, heading, body, &[])? })
     }
 
-    /// Opens a lookout.
+    /// Decrypts a lookout.
     pub fn open(&self, record: &StoredRecord) -> Result<Lookout, ApiError> {
         self.open_as(record)
     }
 
-    /// Opens a record of the kind whose body this is; another kind's is an error, never another body.
+    /// Decrypts a record of `T`'s kind. Another kind is an error, never misread as `T`.
     pub fn open_as<T: Stored>(&self, record: &StoredRecord) -> Result<T, ApiError> {
         let header = &record.header;
         let plain = self.keys.open(Scope::Record(header.dataset, header.id), &record.sealed);
@@ -234,7 +232,7 @@ impl Records {
         codec::decode(&plain).map_err(|error| ApiError::Internal(format!("record {}: {error}", header.id)))
     }
 
-    /// An override as a command carries it; as for a lookout.
+    /// Encrypts an override for a command. The key must be ready, as for a lookout.
     pub fn override_draft(
         &self,
         lookout: RecordId,
@@ -253,7 +251,7 @@ impl Records {
         })
     }
 
-    /// Opens an override.
+    /// Decrypts an override.
     pub fn open_override(&self, stored: &StoredOverride) -> Result<Override, ApiError> {
         let header = &stored.header;
         let failed = |error: String| ApiError::Internal(format!("override {}: {error}", header.id));
@@ -263,7 +261,7 @@ impl Records {
         codec::decode(&plain).map_err(|error| failed(error.to_string()))
     }
 
-    /// The personal data of an account's holder as a command carries them, with their keyed digest.
+    /// Encrypts an account holder's personal data for a command, and returns its keyed digest too.
     pub fn personal(&self, user: &UserId, personal: &Personal) -> Result<(Token, Sealed), ApiError> {
         let plain = codec::encode(personal).map_err(|error| ApiError::Internal(error.to_string()))?;
         let scope = Scope::Account(Party::User(user.clone()).object());
@@ -273,7 +271,7 @@ impl Records {
         ))
     }
 
-    /// Opens them.
+    /// Decrypts an account holder's personal data.
     pub fn open_personal(&self, profile: &Profile) -> Result<Personal, ApiError> {
         let failed = |error: String| ApiError::Internal(format!("account {}: {error}", profile.user));
         let scope = Scope::Account(Party::User(profile.user.clone()).object());
@@ -281,14 +279,14 @@ impl Records {
         codec::decode(&plain).map_err(|error| failed(error.to_string()))
     }
 
-    /// Where a list goes on, so that only this cluster reads it: it may be at a record that is hidden from who holds it, and
-    /// is of one length wherever it is.
+    /// Encrypts a list position as a page token of constant length, because it may point at a record that is hidden
+    /// from the caller.
     pub fn place_token(&self, place: &[u8]) -> Result<String, ApiError> {
         let sealed = self.keys.seal(Scope::ListPosition, place).map_err(|error| unopened("a body", &error))?;
         Ok(to_hex(&[&sealed.key.to_be_bytes()[..], &sealed.nonce, &sealed.ciphertext].concat()))
     }
 
-    /// The bytes of such a token; of which list it is, their length says.
+    /// Decrypts a page token. The length of the result tells which list it is for.
     pub fn place_of(&self, token: &str) -> Option<Vec<u8>> {
         let bytes = from_hex(token)?;
         let (key, rest) = bytes.split_first_chunk::<4>()?;
@@ -298,7 +296,7 @@ impl Records {
         self.keys.open(Scope::ListPosition, &sealed).ok()
     }
 
-    /// A record as the API gives it to whoever sees it.
+    /// A visible record as an API message.
     pub fn message(&self, record: &Visible<StoredRecord>) -> Result<v1::LookoutRecord, ApiError> {
         let (record, lookout) = (record.get(), self.open(record.get())?);
         let (lookout, life) = (Some(lookout_shown(&lookout)), life_message(&record.header.life));
@@ -306,8 +304,8 @@ impl Records {
     }
 }
 
-/// The payload of an event. None where it was destroyed, itself or its key, when the month was over in which it was to be forgotten;
-/// what is missing before that is an error.
+/// Decrypts an event's payload. None if the payload or its key was destroyed after its retention month ended; before
+/// that, a missing one is an error.
 pub fn open_event(
     keys: &Keys,
     leaf: &Leaf,
@@ -324,8 +322,8 @@ pub fn open_event(
     EventPayload::from_cbor(&plain).map(Some).map_err(|error| damaged(error.to_string()))
 }
 
-/// What the API says of a lookout's life. Of one that was stored before there was any it says nothing, as it did then:
-/// an answer of that time is built again to its very digest.
+/// A lookout's life cycle in the API. None for a lookout stored before life cycles existed, so that an old answer can
+/// be rebuilt with the same digest.
 fn life_message(life: &Life) -> Option<v1::Life> {
     let place = life.primary.as_ref().filter(|_| life.came != Came::Unrecorded)?;
     let told = |stamp: &Option<Stamp>| {
@@ -350,8 +348,8 @@ fn life_message(life: &Life) -> Option<v1::Life> {
     })
 }
 
-/// Why a body does not open, or is not sealed. A key that is not known is one that this replica of the directory has not heard of:
-/// another node's may have.
+/// The error for a failed decryption or encryption. An unknown key may only be missing from this directory replica, so
+/// another node may succeed.
 pub fn unopened(what: &str, error: &SealError) -> ApiError {
     let reason = format!("{what}: {error}");
     match error {
@@ -375,7 +373,7 @@ mod tests {
     use super::*;
     use crate::runtime::env::SystemClock;
 
-    /// T28: the key of a month is taken away. What was sealed under it is gone, and the proofs of its events hold.
+    /// Destroying a month's key makes its payloads unreadable, but the proofs of its events still hold.
     #[test]
     fn t28_an_event_without_its_key_reads_as_destroyed_when_its_term_is_over_and_as_an_error_before() {
         let (root, now) = (Keyring::single(1, [3; 32]), SystemClock.now());

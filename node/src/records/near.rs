@@ -1,5 +1,5 @@
-//! Who is near an account's holder, from this node's replica of the directory, for the rules that look for misuse
-//! (`crates/model/src/audit/misuse/`): himself and his own by his personal data, his colleagues, and whom the rules protect.
+//! The people close to an account holder, for the misuse rules (`crates/model/src/audit/misuse/`): the holder and their
+//! relations from personal data, colleagues, and protected persons. Read from this node's directory replica.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -18,9 +18,9 @@ use search::{Acquaintance, Tables, alike};
 use crate::records::Records;
 use crate::runtime::error::ApiError;
 
-/// Who works where is read anew after so long.
+/// How long the staff list is cached.
 const GOOD_FOR_MS: u64 = 60_000;
-/// People that are held ready at a time; beyond it they are made ready anew.
+/// Prepared people in the cache. Beyond this they are prepared again.
 const READY_MAX: usize = 10_000;
 
 /// Who works with whom, by codes alone: about 12 MB for 90,000 accounts.
@@ -32,7 +32,7 @@ struct Staff {
     controlled: BTreeMap<UserId, Vec<UserId>>,
 }
 
-/// The staff as it was read last.
+/// The cached staff list.
 #[derive(Debug, Default)]
 pub struct Colleagues(Mutex<Option<Arc<Staff>>>);
 
@@ -57,7 +57,7 @@ impl Colleagues {
         Ok(staff)
     }
 
-    /// Whom somebody supervises, as many as count.
+    /// The users that someone supervises, up to the limit.
     pub fn supervised_by(
         &self,
         supervisor: &UserId,
@@ -83,7 +83,7 @@ impl Staff {
         }
     }
 
-    /// The colleagues of an account: those above and below it first, then those of its stations, as many as are compared.
+    /// An account's colleagues, up to the limit: supervisors and reports first, then those at its stations.
     fn of(&self, profile: &Profile) -> Vec<(Bond, UserId)> {
         let above = profile.supervisors.iter().chain(&profile.control_officer).map(|user| (Bond::Superior, user));
         let below = [&self.supervised, &self.controlled].into_iter().filter_map(|of| of.get(&profile.user));
@@ -96,21 +96,21 @@ impl Staff {
     }
 }
 
-/// Somebody ready to be compared.
+/// A person prepared for comparison.
 type Ready = (Arc<Person>, Arc<Acquaintance>);
 
-/// The people near one asker, ready to be compared with what he asks.
+/// The people close to one user, prepared for comparison with that user's queries.
 pub struct Circle {
     /// Colleagues last.
     pub near: Vec<Near>,
     ready: Vec<Arc<Acquaintance>>,
-    /// How many are no colleagues.
+    /// How many of them are not colleagues.
     others: usize,
 }
 
 impl Circle {
-    /// Whose names are so much like the one that is asked for, by their places. Colleagues are many, and left out where no rule is
-    /// about them.
+    /// The indexes of those whose names are similar enough to the queried one. Colleagues are many, so they are skipped
+    /// unless a rule needs them.
     pub fn alike(
         &self,
         asked: &Asked,
@@ -128,20 +128,20 @@ impl Circle {
     }
 }
 
-/// Makes the circles of one search.
+/// Builds the circles of one search.
 pub struct Circles<'a> {
     directory: &'a Group,
     records: &'a Records,
     tables: &'a Tables,
     /// None: no rule is about colleagues.
     staff: Option<Arc<Staff>>,
-    /// With the users whose business they are.
+    /// Protected persons, each with the users who have a legitimate reason to query them.
     protected: Vec<(Ready, &'a BTreeSet<String>)>,
     ready: BTreeMap<UserId, Ready>,
 }
 
 impl<'a> Circles<'a> {
-    /// For these rules, by what the directory holds now.
+    /// For these rules, from the directory's current state.
     pub fn new(
         (directory, records, tables): (&'a Group, &'a Records, &'a Tables),
         colleagues: &Colleagues,

@@ -1,6 +1,5 @@
-//! Notices of questions (F46): who created a lookout is told when it comes up, if he wishes it. Nobody's answer waits
-//! for that: a line for it is put into a queue once the answer has left the audit, and what follows is done behind it
-//! (T06).
+//! Match notices (F46): notifies a lookout's creator, on request, when it is matched. Notices are queued after the
+//! answer is released and sent in the background, so they do not affect its timing.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -25,10 +24,10 @@ use crate::records::DATASET;
 use crate::runtime::gather::gather;
 use crate::runtime::queries::queries;
 
-/// Wait for company after the first one.
+/// The batching delay after the first notice.
 const LINGER: Duration = Duration::from_millis(100);
 const DEADLINE: Duration = Duration::from_secs(5);
-/// Attempts at one batch; told again, it tells nothing new.
+/// Attempts at one batch. Repeating it is idempotent.
 const ATTEMPTS: usize = 5;
 
 queries! {
@@ -36,20 +35,20 @@ queries! {
         = |state, _| owners.iter().map(|owner| state.mailbox(owner)).collect();
 }
 
-/// One lookout that came up, and who asked, which goes no further than this node.
+/// A matched lookout and the querying user, whose name does not leave this node.
 pub struct Asked {
     by: UserId,
     met: Met,
 }
 
-/// Takes what is to be told; clones share it.
+/// The queue of notices. Clones share it.
 #[derive(Clone)]
 pub struct Notices {
     queue: mpsc::Sender<Asked>,
     lost: IntCounter,
 }
 
-/// The metric of what was lost.
+/// Registers the counter of lost notices.
 pub fn lost(registry: &Registry) -> Result<IntCounter, prometheus::Error> {
     let help = "Query notices not delivered to a lookout's creator, and failed look-backs for new lookouts.";
     let lost = IntCounter::new("portcullis_notices_lost_total", help)?;
@@ -57,7 +56,7 @@ pub fn lost(registry: &Registry) -> Result<IntCounter, prometheus::Error> {
     Ok(lost)
 }
 
-/// Those of an answer's hits whose owners wish to hear of it. Of an island's they hear when it is judged.
+/// The hits whose owners asked for notices. An island's hits are notified when they are screened again.
 pub fn wished(admitted: &Admitted, hits: &[Hit], at_the_lane: bool) -> Vec<Met> {
     let wished = hits.iter().filter(|hit| hit.wishes.hold_of(at_the_lane) && !hit.is_possible() && !admitted.on_island);
     let met = |hit: &Hit| Met {
@@ -73,13 +72,13 @@ pub fn wished(admitted: &Admitted, hits: &[Hit], at_the_lane: bool) -> Vec<Met> 
 }
 
 impl Notices {
-    /// A queue, and its end for [`Notices::keep`].
+    /// Pass the returned receiver to [`Notices::keep`].
     pub fn new(lost: IntCounter) -> (Self, mpsc::Receiver<Asked>) {
         let (queue, asked) = mpsc::channel(NOTICES_QUEUE_MAX);
         (Self { queue, lost }, asked)
     }
 
-    /// Tells of an answer that has been released. What finds no place is lost, and counted.
+    /// Queues the notices of a released answer. Those that do not fit are dropped and counted.
     pub fn tell(&self, by: &UserId, met: Vec<Met>) {
         for met in met {
             if self.queue.try_send(Asked { by: by.clone(), met }).is_err() {
@@ -88,12 +87,12 @@ impl Notices {
         }
     }
 
-    /// Counts that nobody could find out whether there was something to tell.
+    /// Counts a failure to determine whether a notice was due.
     pub fn lose(&self) {
         self.lost.inc();
     }
 
-    /// Tells the groups until the node has served its last call, and then what still waits.
+    /// Sends notices to their groups until the node has served its last call, then flushes the queue.
     pub async fn keep(self, mut asked: mpsc::Receiver<Asked>, groups: Groups, served: CancellationToken) {
         while let Some(batch) = gather(&mut asked, LINGER, NOTICES_BATCH_MAX, &served).await {
             let mut of_group: BTreeMap<GroupId, Vec<Met>> = BTreeMap::new();
@@ -114,7 +113,7 @@ impl Notices {
     }
 }
 
-/// The group of a lookout that came up, unless who created it asked himself.
+/// The group of a matched lookout. None if its creator made the query.
 fn owner(groups: &Groups, by: &UserId, met: &Met) -> Result<Option<GroupId>, GroupError> {
     let routing = groups.routing()?;
     let share = routing.holder(met.id.slot())?;

@@ -15,7 +15,7 @@ fn encoded<T: Stored>(value: &T) -> Result<Vec<u8>, ApiError> {
 }
 
 impl Records {
-    /// Another content for a lookout, whose owner, visibility and source stay.
+    /// New content for a lookout, with the same owner, visibility and source.
     pub(crate) fn redraft(&self, header: &RecordHeader, lookout: &Lookout) -> Result<Draft, ApiError> {
         let RecordHeader { id, owner, level, labels, source, .. } = header;
         self.draft(*id, lookout, owner.clone(), (*level, labels.clone()), source.clone())

@@ -18,7 +18,7 @@ pub struct Walk {
     pub source: Option<SourceList>,
     /// Only those of an agency.
     pub owner: Option<AgencyId>,
-    /// Only those that hold a number, by the tokens of its writings.
+    /// Only those that hold a number, by the tokens of its spellings.
     pub number: Option<Vec<Token>>,
     /// Also those out of force.
     pub removed: bool,
@@ -26,13 +26,13 @@ pub struct Walk {
     pub stage: Option<Stage>,
     /// Only those whose time on primary ends by then.
     pub due_by: Option<UnixMillis>,
-    /// Only those that may be there for nothing.
+    /// Only those proposed for removal.
     pub proposed_removal: bool,
     pub size: usize,
 }
 
 impl Walk {
-    /// All records of a kind that are in force, so many on a page.
+    /// All active records of a kind, with this page size.
     pub fn all(kind: RecordKind, size: usize) -> Self {
         Self {
             kind,
@@ -111,7 +111,7 @@ impl Walk {
         Ok((records, reached))
     }
 
-    /// The place of a record in the list. It does not depend on its group, so a list goes on right however slots move between two pages.
+    /// A record's position in the list. It does not depend on the group, so paging is unaffected by slot moves.
     pub fn place(&self, id: RecordId) -> (Option<SlotId>, RecordId) {
         let by_index = self.number.is_some() || (self.source.is_some() && !self.removed);
         ((!by_index).then(|| id.slot()), id)

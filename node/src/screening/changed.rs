@@ -12,7 +12,7 @@ use crate::records::Records;
 use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
 
-/// What finds some active lookouts and travel documents.
+/// The search keys of some active lookouts and travel documents.
 #[derive(Default)]
 pub struct ChangedRecords {
     tokens: BTreeSet<Token>,

@@ -11,7 +11,6 @@ pub struct Effort {
     pub fetched: usize,
 }
 
-/// How the search indexes stand.
 #[derive(Clone)]
 pub struct SearchMetrics {
     covered: IntGaugeVec,
@@ -50,32 +49,32 @@ impl SearchMetrics {
         Ok(metrics)
     }
 
-    /// A query was answered.
+    /// Records the work of one query.
     pub fn searched(&self, Effort { scored, fetched }: Effort) {
         self.candidates.observe(scored as f64);
         self.fetched.observe(fetched as f64);
     }
 
-    /// Each index holds so many records.
+    /// Sets the number of records in each index.
     pub fn held(&self, group: GroupId, counts: [(&str, u64); 2]) {
         for (index, count) in counts {
             self.held.with_label_values(&[&group.to_string(), index]).set(count as i64);
         }
     }
 
-    /// So many records were written to the index.
+    /// Counts records written to the index.
     pub fn indexed(&self, group: GroupId, records: usize) {
         self.records.with_label_values(&[&group.to_string()]).inc_by(records as u64);
     }
 
-    /// The index covers the log up to an entry, and lacks so many.
+    /// Sets the last log entry that the index covers, and its lag.
     pub fn covers(&self, group: GroupId, covered: u64, lag: u64) {
         let group = group.to_string();
         self.covered.with_label_values(&[&group]).set(covered as i64);
         self.lag.with_label_values(&[&group]).set(lag as i64);
     }
 
-    /// Changes that a question had to match from the feed.
+    /// Records how many unindexed changes a query had to match from the feed.
     pub fn pending(&self, group: GroupId, changes: usize) {
         self.pending.with_label_values(&[&group.to_string()]).set(changes as i64);
     }

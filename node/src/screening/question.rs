@@ -1,4 +1,4 @@
-//! A question with the policies that it is answered by: as many searches as they need, and the threshold of each record.
+//! A screening query with its match policies: the searches that they need, and each record's threshold.
 
 use model::base::ids::{Purpose, SourceList};
 use model::base::time::UnixMillis;
@@ -31,33 +31,33 @@ impl Rules {
     }
 }
 
-/// A question, ready to be asked of every replica.
+/// A query prepared for all replicas.
 pub struct Question {
     pub limit: usize,
-    /// As it was asked, with what is not weighed.
+    /// The original query, including fields that are not scored.
     pub query: Query,
-    /// The time that it is about.
+    /// The evaluation time.
     pub at: UnixMillis,
     pub searches: Vec<Search>,
-    /// What whoever asks may see.
+    /// The caller's visibility filter.
     pub cut: Cut,
-    /// Whether the audit is to know what it meets and leaves out.
+    /// Whether matches hidden from the caller are audited.
     pub tells_denied: bool,
     /// Whether lookouts that are off primary are ignored.
     pub primary_only: bool,
     /// Whether possible matches are wanted beside the hits.
     pub with_possible: bool,
     rules: Rules,
-    /// The threshold that the question names itself.
+    /// The caller's own threshold.
     asked: Option<Score>,
     /// Empty unless it is about an entity.
     alternatives: Alternatives,
 }
 
-/// One search of it.
+/// One of a query's searches.
 pub struct Search {
     pass: Pass,
-    /// The reading that it searches for, with what is not weighed.
+    /// The reading to search for, including fields that are not scored.
     pub probe: Probe,
     pub query: Query,
     pub prepared: PreparedQuery,
@@ -139,7 +139,7 @@ impl Question {
         Self { limit: usize::MAX, ..self }
     }
 
-    /// The same question, of which the audit is to know what it meets and leaves out, if it leaves out anything.
+    /// The same query, with hidden matches audited if the filter hides anything.
     pub fn telling_denied(self) -> Self {
         Self { tells_denied: self.cut.leaves_out(), ..self }
     }
@@ -164,7 +164,7 @@ impl Question {
         self.rules.policies.version
     }
 
-    /// The question as it is asked of a record of a list alone, and what is weighed.
+    /// The query as it applies to the records of one list, and the fields that are scored.
     pub fn beside(&self, list: Option<&SourceList>) -> (Query, Weighing) {
         let (weighing, threshold) = self.rules.policies.hold(list, &self.rules.purpose);
         (Pass { weighing, threshold: self.asked.unwrap_or(threshold) }.of(&self.query), weighing)

@@ -1,9 +1,9 @@
-//! The search side of one records group replica: it answers from its indexes and its state.
+//! Search over one replica of a records group, using its indexes and its state.
 //!
-//! NoMissedLookout rests on one order: first the view of both indexes, which cover the log up to `C`; then a view of the state,
-//! applied up to `A >= C`, with the feed of `C..A`. A record is either in the index as of `C` or in that feed. The feed is
-//! trimmed only up to what the index has committed, and the state says how far; a question that finds the feed trimmed
-//! above its `C` takes a newer view of the index.
+//! NoMissedLookout depends on this order: first take the view of both indexes, which cover the log up to `C`; then a
+//! view of the state, applied up to `A >= C`, with the feed of `C..A`. A record is either in the index as of `C` or in
+//! that feed. The feed is trimmed only up to what the index has committed, and the state records how far. A query that
+//! finds the feed trimmed above its `C` takes a newer view of the index.
 
 mod again;
 mod bar;
@@ -40,11 +40,11 @@ pub use joint::{GroupHits, ask_together};
 pub use late::Lasted;
 use tokio::sync::{Notify, watch};
 
-/// Why a record of a group comes up for a question, or does not.
+/// Why a record does or does not match a query.
 pub struct RecordExplained {
     pub group: GroupId,
     pub version: u64,
-    /// As it is displayed.
+    /// The display name.
     pub name: String,
     pub in_force: bool,
     /// Whether the index covers its newest version.
@@ -77,8 +77,7 @@ struct Inner {
 }
 
 impl Replica {
-    /// A replica over its indexes, which wait so long for company after a change: to take one record costs nearly as much as
-    /// to take many.
+    /// The indexer batches changes for the given delay, because indexing one record costs nearly as much as many.
     pub fn new(
         group: Group,
         index: Arc<Compartments>,
@@ -97,7 +96,7 @@ impl Replica {
         self.0.index.covered()
     }
 
-    /// The log index that the state must have come to before it continues the indexes: after a crash one of them may be ahead.
+    /// The log index that the state must reach before it continues the indexes: after a crash one of them may be ahead.
     pub fn reaches(&self) -> u64 {
         self.0.index.reaches()
     }
@@ -113,12 +112,12 @@ impl Replica {
         open
     }
 
-    /// Sets the gauges of the index. It is not left to the indexer: one that hangs or fails would say for ever that it lacks nothing.
+    /// Sets the index gauges. The indexer cannot do it: if it hung or failed, they would show no lag forever.
     pub fn measure(&self) {
         self.0.metrics.covers(self.0.group.id(), self.covered(), self.behind());
     }
 
-    /// Whether questions by name are answered: the state has come to where the index is, and continues it.
+    /// Whether name queries can be answered: the state has caught up with the index and continues it.
     pub fn answers(&self) -> bool {
         let (covered, reaches) = (self.covered(), self.reaches());
         let found = self.0.group.read_watch(|state| {
@@ -133,7 +132,7 @@ impl Replica {
         self.0.judge.too_slow()
     }
 
-    /// Why a record comes up for a question, or does not, if there is one that the asker may see.
+    /// Why a record does or does not match a query. None if it is absent or hidden from the caller.
     pub fn explain(&self, share: &Share, id: RecordId, question: &Question) -> Result<RecordExplained, ApiError> {
         // The index first, then the state, as for an answer.
         let covered = self.covered();

@@ -1,4 +1,4 @@
-//! The configuration of a node: what stands on its command line, checked.
+//! A node's command line and its validated configuration.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -206,23 +206,23 @@ pub enum ConfigError {
     Founding { path: String, reason: String },
 }
 
-/// How the node comes to its cluster.
+/// How the node finds its cluster.
 #[derive(Debug, Clone, PartialEq, Eq)]
 pub enum Start {
-    /// It knows its cluster, or fails.
+    /// From its stored identity; it fails without one.
     Known,
-    /// It is a first member of a new one.
+    /// As an initial member of a new cluster.
     First { cluster: ClusterId, members: BTreeMap<NodeId, String>, records_groups: u16 },
-    /// It asks this member.
+    /// By joining through this member.
     Join(String),
 }
 
-/// A checked configuration. What it prints holds no key: the start of a node is an event that tells of it.
+/// A validated configuration. Its debug output must hold no key, because it goes into the audit event of the start.
 #[derive(Debug, Clone)]
 pub struct Config {
     pub node: NodeId,
     pub listen: String,
-    /// Where it takes connections, if not where it is reached.
+    /// The address to bind, if it differs from the advertised one.
     pub bind: Option<String>,
     pub http: Option<String>,
     pub start: Start,
@@ -231,37 +231,38 @@ pub struct Config {
     pub zone: String,
     pub port: String,
     pub island: IslandLimits,
-    /// Of its backups, where it has a vault.
+    /// The backup schedule, used if there is a backup store.
     pub backups: Schedule,
-    /// Bytes of its disk that are to stay free.
+    /// Minimum free disk space, in bytes.
     pub disk_reserve: u64,
-    /// The highest feature level that it knows.
+    /// The highest supported feature level.
     pub level: Level,
     pub timings: Timings,
-    /// Questions that search at a time.
+    /// Maximum concurrent searches.
     pub searches: usize,
-    /// How much is taken on.
+    /// Load limits.
     pub capacity: Capacity,
-    /// Whether who asks must have an account, a session and leave to ask. Not without certificates: nobody could say who asks.
+    /// Whether callers need an account, a session and authorisation. False without TLS, where they cannot be
+    /// identified.
     pub gated: bool,
-    /// What the founding ceremony of a new cluster must prove.
+    /// What the bootstrap of a new cluster must prove.
     pub ceremony: Option<Ceremony>,
     /// Names of this node's certificate; none on a network without certificates.
     pub names: Vec<String>,
-    /// Policies of which a card of another issuer must have one; none: it needs none.
+    /// A third-party card must have one of these certificate policies, unless the set is empty.
     pub card_policies: BTreeSet<String>,
-    /// A change waits so long for others before the search index takes it.
+    /// The batching delay of the search index.
     pub index_linger: Duration,
-    /// What callers see of the records.
+    /// The callers' visibility filters.
     pub cuts: Cuts,
     /// Who cosigns the audit log.
     pub witnesses: Witnesses,
 }
 
-/// Served at a time at most, for each processor.
+/// Maximum concurrent requests per CPU.
 const SERVED_FOR_EACH: usize = 32;
 
-/// What the index of a node waits.
+/// The default batching delay of the search index.
 pub const INDEX_LINGER: Duration = Duration::from_millis(200);
 
 impl Arguments {
@@ -371,8 +372,7 @@ fn processors() -> usize {
     std::thread::available_parallelism().map_or(1, usize::from)
 }
 
-/// Whether it is numbers with dots between, as certificates name policies: without leading zeros, so that one text
-/// stands for each.
+/// Whether the text is a dotted OID in canonical form, without leading zeros.
 fn is_object_identifier(text: &str) -> bool {
     let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
     let is_arc = |arc: &str| is_number(arc) && (arc == "0" || !arc.starts_with('0'));

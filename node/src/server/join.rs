@@ -16,7 +16,7 @@ use crate::services::metrics::Metrics;
 /// How long a joining node waits for the member that it asks, which may be starting too.
 const JOIN_DEADLINE: Duration = Duration::from_secs(10);
 
-/// Between two attempts.
+/// The pause between attempts.
 const JOIN_PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) fn ground(env: &Env, metrics: &Metrics) -> raft::network::Ground {
@@ -30,7 +30,7 @@ pub(super) fn ground(env: &Env, metrics: &Metrics) -> raft::network::Ground {
     }
 }
 
-/// Who the node is: from its data directory, or, if that is new, from the command line or a member.
+/// The node's identity: from its data directory or, if that is new, from the command line or a member.
 pub(super) async fn identify(config: &Config, env: &Env, metrics: &Metrics) -> Result<Identity, NodeError> {
     let engine = &*env.storage;
     let known = Identity::read(engine, config.node)?;

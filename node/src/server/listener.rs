@@ -18,10 +18,10 @@ use tonic::codegen::http::{Response, header};
 use tonic_health::ServingStatus;
 use tonic_health::server::HealthReporter;
 
-/// Between two looks at the node's health.
+/// The interval between health checks.
 const HEALTH_PAUSE: Duration = Duration::from_millis(250);
 
-/// What is stored is read at each such look only, as long as all is well: it seldom changes, and an idle node pays for every read.
+/// While healthy, stored state is read only on every nth check: it seldom changes, and reads cost an idle node CPU.
 pub(super) const STORED_EVERY: u64 = 8;
 
 pub(super) async fn listen(network: &dyn Network, address: &str) -> Result<Box<dyn Listener>, NodeError> {
@@ -29,7 +29,7 @@ pub(super) async fn listen(network: &dyn Network, address: &str) -> Result<Box<d
     listening.map_err(|error| NodeError::Listen { address: address.to_string(), reason: error.to_string() })
 }
 
-/// Keeps the standard health service: for the node as a whole as `/readyz` is, and for screening by its name, which a node that
+/// Updates the gRPC health service: for the whole node, like `/readyz`, and separately for screening, which a node that
 /// can be an island serves without a quorum.
 async fn keep_health(reporter: HealthReporter, api: Api, stopping: CancellationToken) {
     let mut ready = false;
@@ -101,7 +101,8 @@ pub(super) async fn serve(
     let server = tonic::transport::Server::builder().layer(dated);
     #[cfg(feature = "rocksdb")]
     let server = match rest::Rest::new() {
-        // Without TLS browsers speak HTTP/1.1 alone, and any page could reach a node on loopback that has no gate.
+        // Without TLS, browsers use only HTTP/1.1. Accepting it would let any web page reach an unauthenticated node on
+        // loopback.
         Ok(rest) => server.accept_http1(api.0.gate.authority().is_some()).layer(rest),
         Err(error) => {
             unserved.get_or_init(|| error.to_string());

@@ -49,7 +49,7 @@ use crate::services::{Api, Parts};
 /// How long calls under way may take when the node stops.
 const DRAIN: Duration = Duration::from_secs(3);
 
-/// How long what they left to be written down may take then.
+/// How long the final writes of those calls may then take.
 const LAST_WORDS: Duration = Duration::from_secs(3);
 
 /// A running node.
@@ -59,7 +59,7 @@ pub struct Node {
     _host: Arc<dyn Host>,
     stopping: CancellationToken,
     tasks: TaskTracker,
-    /// Cancelled once no call is served any more, and what writes down then what calls left.
+    /// Cancelled once the last call is served. Background writers then flush their queues.
     served: CancellationToken,
     keepers: TaskTracker,
     address: String,
@@ -368,7 +368,7 @@ impl Node {
         self.api.ready()
     }
 
-    /// The node's replicas, for whoever watches them.
+    /// The node's replicas.
     pub fn groups(&self) -> &Groups {
         &self.groups
     }
@@ -383,7 +383,7 @@ impl Node {
         self.metrics_of(|_| true)
     }
 
-    /// The same of some of them, by their names: for whoever looks often.
+    /// Only the wanted metrics, which is cheaper for frequent polling.
     pub fn metrics_of(&self, wanted: impl Fn(&str) -> bool) -> Result<String, NodeError> {
         self.api.0.metrics.text_of(wanted).map_err(|error| NodeError::Metrics(error.to_string()))
     }
@@ -401,8 +401,8 @@ impl Node {
         series
     }
 
-    /// Returns when a group has stopped by itself, since its storage failed and going on could lose data, when
-    /// another root key is in force than this node has, or when nothing is served any more.
+    /// Returns when a group has stopped after a storage failure that could lose data, when the node lacks the current
+    /// root key, or when its services have ended.
     pub async fn failed(&self) -> NodeError {
         let mut look = 0;
         loop {
@@ -426,8 +426,8 @@ impl Node {
 
     /// Stops in order: no new calls, leadership handed over, state flushed, so that nothing is left to replay.
     pub async fn stop(self) -> Result<(), NodeError> {
-        // Leadership first, while the services still answer: clients are sent on instead of cut off.
-        // All groups at once: where nobody is left to take over, each waits for its attempt to end.
+        // Transfer leadership while the services still answer, so that clients are redirected. Do all groups at once:
+        // without a successor, each waits for its attempt to time out.
         futures_util::future::join_all(self.groups.iter().map(|group| group.step_down())).await;
         self.stopping.cancel();
         self.tasks.close();
@@ -448,18 +448,17 @@ impl Node {
     }
 }
 
-/// A node without the root key in force can read nothing that is sealed from now on, and would seal what others
-/// cannot keep.
+/// A node without the current root key could not decrypt new data, and would encrypt under a key that others may drop.
 fn refuse_other_root_keys(keys: &Keys) -> Result<(), NodeError> {
     match keys.root_fault() {
         Ok(Some(fault)) if fault.is_final() => Err(NodeError::RootKeys(fault)),
-        // That the directory cannot be read is told by its group.
+        // The group reports its own read failures.
         _ => Ok(()),
     }
 }
 
 impl Metrics {
-    /// Says which node this is, for those who join its labels to other series.
+    /// Exports the node's identity as labels that can be joined to other series.
     pub fn introduce(&self, Config { node, region, zone, port, .. }: &Config) -> Result<(), prometheus::Error> {
         let labels = [&node.to_string(), env!("CARGO_PKG_VERSION"), region, zone, port];
         self.info.get_metric_with_label_values::<&str>(&labels).map(|info| info.set(1))

@@ -1,5 +1,5 @@
-//! The hits of a question that was answered before, from the versions of the records that its event names. Whatever became of them since,
-//! they are judged, told and marked by what judges, tells and marks them for whoever asks now.
+//! Rebuilds the hits of an earlier query from the record versions that its audit event names. They are scored,
+//! explained and marked by the same code as a live query, whatever has happened to the records since.
 
 use std::collections::BTreeMap;
 
@@ -23,11 +23,11 @@ use crate::records::DATASET;
 use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
 
-/// An override that was recorded or ended so shortly before or after a question may have been there or not: the clocks of nodes and log
-/// differ. Whether one marked the hit is in the event.
+/// An override recorded or ended this close to a query may or may not have applied, because of clock skew. The event
+/// says whether one marked the hit.
 const JUST_THEN_MS: u64 = 2_000;
 
-/// What a group held of an answer's records when it was given.
+/// A group's records as they were when an answer was given.
 pub(super) struct Then {
     records: BTreeMap<RecordId, StoredRecord>,
     overrides: BTreeMap<RecordId, Vec<StoredOverride>>,
@@ -39,7 +39,7 @@ impl Then {
         Self { records, overrides: BTreeMap::new() }
     }
 
-    /// Of the records that the question's asker may see: whoever does not see the newest version of one sees no earlier one.
+    /// Reads only records that the caller may see. If the newest version is hidden, so are the earlier ones.
     fn read(state: &State<'_>, question: &Question, results: &[ResultRef]) -> storage::Result<Self> {
         let (mut records, mut overrides) = (BTreeMap::new(), BTreeMap::new());
         for result in results {
@@ -72,7 +72,7 @@ impl Kept for Then {
     }
 
     fn with_token(&self, _: Token) -> storage::Result<Vec<RecordId>> {
-        // What was found is known.
+        // The matched records are already known.
         Ok(Vec::new())
     }
 
@@ -81,16 +81,16 @@ impl Kept for Then {
     }
 }
 
-/// Hits that were built once more.
+/// Rebuilt hits.
 #[derive(Default)]
 pub struct Again {
     pub hits: Vec<Hit>,
-    /// Of each record that is there for whoever asks now, be it a hit by this program or not.
+    /// The labels of each record that the current caller may see, whether or not this version scores it as a hit.
     pub labels: BTreeMap<RecordId, Labels>,
 }
 
 impl Replica {
-    /// The hits of a question among the results that its event names of this group.
+    /// Rebuilds a query's hits from the results that its event names in this group.
     pub fn again(
         &self,
         share: &Share,
@@ -104,7 +104,7 @@ impl Replica {
             let found = vec![named.collect(); question.searches.len()];
             let hits = self.0.judge.hits(&then, question, until, found, &[])?;
             let labels = then.records.iter().map(|(id, record)| (*id, Labels::of(&record.header))).collect();
-            // Whoever sees a record no more than at the lane does not see what was shown of it.
+            // A caller who sees only a record's minimal form may not see what was shown of it.
             let whole = |hits: Vec<Hit>| hits.into_iter().filter(|hit| !hit.minimal).collect();
             Ok(hits.map(|hits| Again { hits: whole(hits), labels }))
         })?

@@ -1,5 +1,5 @@
-//! What a question met and its asker may not see, for the audit alone (F60): looked for once the hits are there, at the same moment of
-//! indexes and state, by what judges hits. Nothing of it comes into an answer, and nothing that fails here fails one.
+//! Finds the matches that are hidden from the caller, for the audit log only (F60). It runs after the hits are found,
+//! on the same snapshot and with the same scoring. It never changes or fails an answer.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -17,7 +17,7 @@ use tokio::time::Instant;
 use super::hits::{Judged, Judging, Source};
 use crate::screening::question::Question;
 
-/// The longest that an answer is held up for it; what was not judged by then is not recorded.
+/// The longest that this delays an answer. Records not scored by then are not audited.
 pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
 
 /// The records that would be hits if the caller saw them: the best, and perhaps others. `views` is by source, or empty; `leads` is by search.
@@ -58,7 +58,7 @@ pub(super) fn denied(
                 }
                 let withheld = source.kept.in_force(candidate.id)?.and_then(|record| question.cut.withhold(record));
                 let Some(withheld) = withheld else { continue };
-                // One that does not open would fail the answer of whoever sees it.
+                // A record that cannot be decrypted would fail the answer of a caller who sees it.
                 let judged = withheld.for_the_audit(|record| source.judge.judge(&mut judging, record, source.queued));
                 if let Ok(Some(Judged { hit, .. })) = judged
                     && met.insert(hit.id)
@@ -72,7 +72,7 @@ pub(super) fn denied(
     Ok(denied)
 }
 
-/// What the audit is told of a record that stands in no index, if the asker may not see it and it has a score.
+/// The audit entry for a record outside the index, if it is hidden from the caller and has a score.
 pub fn denied_record(
     question: &Question,
     record: Hidden<StoredRecord>,

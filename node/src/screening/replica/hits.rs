@@ -24,10 +24,10 @@ use crate::records::{DATASET, Records};
 use crate::runtime::error::ApiError;
 use crate::screening::question::{Question, Search};
 
-/// Opened records kept in memory.
+/// Decrypted records kept in memory.
 const OPENED_MAX: usize = 8_192;
 
-/// What an answer reads of a group's state, all of it of one moment.
+/// What an answer reads from one snapshot of a group's state.
 pub trait Kept {
     /// A lookout that is in force.
     fn in_force(&self, id: RecordId) -> storage::Result<Option<Hidden<StoredRecord>>>;
@@ -57,14 +57,14 @@ impl Kept for State<'_> {
     }
 }
 
-/// A record, opened and prepared.
+/// A record, decrypted and prepared for scoring.
 pub struct Opened {
     version: u64,
     pub lookout: Lookout,
     pub prepared: Arc<PreparedRecord>,
 }
 
-/// Judges records; keeps those that it opened.
+/// Scores records, and caches the decrypted ones.
 pub struct Judge {
     pub group: GroupId,
     pub tables: Arc<Tables>,
@@ -72,21 +72,21 @@ pub struct Judge {
     opened: Mutex<BTreeMap<RecordId, Arc<Opened>>>,
 }
 
-/// A hit, and what it stands on.
+/// A hit and its grounds.
 pub(super) struct Judged {
     pub(super) hit: Hit,
     pub(super) grounds: Grounds,
 }
 
-/// What a hit stands on.
+/// The evidence for a hit.
 pub(super) struct Grounds {
-    /// The place of the search that judged it.
+    /// The index of the search that scored it.
     pub search: usize,
     pub opened: Arc<Opened>,
     pub name: Option<NameFound>,
 }
 
-/// One search of a question, at work.
+/// A running search of a query.
 pub(super) struct Judging<'a> {
     question: &'a Question,
     pub search: &'a Search,
@@ -137,7 +137,6 @@ impl Source<'_> {
 }
 
 impl Judge {
-    /// Of a group.
     pub fn new(group: GroupId, tables: Arc<Tables>, records: Records) -> Self {
         Self { group, tables, records, opened: Mutex::default() }
     }
@@ -156,7 +155,7 @@ impl Judge {
         Failure::split(selection.add_stored(&found).and_then(|()| Ok(selection.finish()?.0)))
     }
 
-    /// What a record is for a question, if it is a hit.
+    /// Scores a record for a query, and returns it if it matches.
     pub(super) fn judge(
         &self,
         judging: &mut Judging<'_>,
@@ -183,8 +182,8 @@ impl Judge {
             Grade::Possible(_) | Grade::Nothing => return Ok(None),
         }
         let Scored { score, evidence, name, document_state, .. } = scored;
-        // A record that changed since the index looked at it must be one that the index would give now (SameAnswer).
-        // Asked last, since a record's keys cost more than its score.
+        // A record that changed after indexing must be one that the index would return now (SameAnswer). Check this
+        // last, since a record's keys cost more than its score.
         if queued.binary_search(&header.id).is_ok() && !is_candidate(&search.prepared, &opened.prepared, &self.tables) {
             return Ok(None);
         }
@@ -211,13 +210,13 @@ impl Judge {
         Ok(Some(Judged { hit, grounds: Grounds { search: *place, opened, name } }))
     }
 
-    /// A question met too much.
+    /// The error of a query that ran out of time on too many candidates.
     pub fn too_slow(&self) -> ApiError {
         let reason = "the query matched too many records to check in time; narrow it".to_string();
         raft::error::GroupError::Unavailable { group: self.group, reason }.into()
     }
 
-    /// Opens a record, or takes it as it was opened before.
+    /// Decrypts a record, or takes it from the cache.
     pub fn open(&self, record: &StoredRecord) -> Result<Arc<Opened>, ApiError> {
         let (id, version) = (record.header.id, record.header.version);
         let mut kept = self.opened.lock().unwrap_or_else(PoisonError::into_inner);

@@ -1,6 +1,5 @@
-//! The answer to whoever sees a part of the records is the answer of a world that holds nothing else: hits, order, scores,
-//! evidence, marks, and where a limit cuts, over indexes and feed, for names and numbers, whatever was relabelled or removed
-//! meanwhile (SECURITY.md 1.5, T04).
+//! A caller who sees some of the records gets the same answer as if no others existed: hits, order, scores, evidence,
+//! marks and truncation. This holds over indexes and feed, for names and numbers, whatever was relabelled or removed.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,7 +63,7 @@ fn user(code: &str) -> UserId {
 struct World {
     records: BTreeMap<RecordId, StoredRecord>,
     overrides: BTreeMap<RecordId, StoredOverride>,
-    /// Who was looked at: nobody that is not of this world.
+    /// The records that were read. All must belong to this world.
     looked_at: RefCell<BTreeSet<RecordId>>,
 }
 
@@ -116,7 +115,7 @@ struct Marked {
     creator: &'static str,
 }
 
-/// Frequent and rare words, misspelt ones, other scripts, and such as only one record may have.
+/// Frequent, rare and misspelt words, other scripts, and words that may be unique to one record.
 fn name() -> impl Strategy<Value = String> {
     const WORDS: [&str; 14] = [
         "Mohammed",
@@ -189,7 +188,7 @@ struct Ask {
     name: Option<String>,
     born: Option<&'static str>,
     country: bool,
-    /// A number of a record, or one that tells somebody apart.
+    /// A record's number, or one that distinguishes a traveller.
     number: Option<String>,
     threshold: Option<u32>,
     limit: usize,
@@ -256,7 +255,7 @@ impl Ask {
         hits
     }
 
-    /// What the audit is told.
+    /// The hidden matches that are audited.
     fn denied(&self, judge: &Judge, world: &World, cut: &Cut, index: &Compartments, queued: &[RecordId]) -> Denied {
         let (question, (views, sources)) =
             (self.question(cut.clone()), self.sources(judge, world, Some(index), queued));
@@ -264,7 +263,7 @@ impl Ask {
         Denied::of(denied(&question, (&sources, &views), &leads, far_off()).expect("reads"))
     }
 
-    /// As in `Replica::ask`, a question without a name uses neither index nor feed.
+    /// As in `Replica::ask`, a query without a name uses neither index nor feed.
     fn sources<'a>(
         &self,
         judge: &'a Judge,
@@ -333,7 +332,7 @@ fn stored(judge: &Judge, n: u8, content: &Content, marked: &Marked) -> StoredRec
     StoredRecord::created(&draft, Stamp { by: user(marked.creator), at: NOW })
 }
 
-/// An override of a record for whoever shows one document.
+/// An override of a record for the holder of one document.
 fn innocent(judge: &Judge, n: u8) -> StoredOverride {
     let content = Override {
         name: "Somebody Else".into(),
@@ -422,7 +421,7 @@ fn all(world: &World) -> Vec<RecordId> {
     world.records.keys().copied().collect()
 }
 
-/// What a primary officer with these grants reads of a hit of everything.
+/// An unfiltered hit as a primary officer with these grants sees it.
 fn as_on_primary(world: &World, grants: &Grants, hit: Hit) -> Hit {
     if visible(grants, &Labels::of(&world.records[&hit.id].header)) {
         return hit;
@@ -438,7 +437,7 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Ask, Grants, Function)>) -> Result<(
     for (ask, grants, function) in asked {
         let grants = Arc::new(grants);
         let cut = |function| Cut::Gated { grants: grants.clone(), function, second: None };
-        // The whole of it, without an index: judged one by one.
+        // The reference: every record scored, without an index.
         let of_all = ask.hits(&judge, &world, &Cut::Ungated, None, &everything);
         let answer = ask.hits(&judge, &world, &Cut::Ungated, Some(&index), &queued);
         prop_assert_eq!(&answer, &of_all, "without a gate");
@@ -448,11 +447,11 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Ask, Grants, Function)>) -> Result<(
         world.looked_at.borrow_mut().clear();
         let answer = ask.hits(&judge, &world, &cut(function), Some(&index), &queued);
         prop_assert_eq!(answer, expected, "{} of {:?}", function, grants);
-        // What is hidden is not even looked at, but for what is not indexed and who holds the number.
+        // Hidden records are not even read, unless they are unindexed or hold the number.
         let hidden = |id: &&RecordId| !smaller.records.contains_key(*id) && queued.binary_search(id).is_err();
         let looked_at = world.looked_at.borrow().clone();
         prop_assert!(ask.number.is_some() || looked_at.iter().find(hidden).is_none());
-        // The audit is told the best of all the rest, each with its rule.
+        // The best hidden matches are audited, each with its rule.
         let everybody = Ask { limit: HITS_MAX, ..ask.clone() };
         let everybody = everybody.hits(&judge, &world, &Cut::Ungated, None, &everything);
         let rest = everybody.iter().filter_map(|hit| {
@@ -484,7 +483,7 @@ fn two_worlds(steps: Vec<Step>, asked: Vec<(Ask, Grants, Function)>) -> Result<(
     Ok(())
 }
 
-/// Each case asks sixteen questions, each by other grants, of one world.
+/// Each case runs sixteen queries, with different grants, on one world.
 #[test]
 fn t04_the_answer_is_that_of_a_world_without_what_is_hidden() {
     let cases = ProptestConfig::default().cases.clamp(1, 20_000);
@@ -507,7 +506,7 @@ fn of_level(level: AccessLevel, labels: &[&str]) -> Marked {
     Marked { owner: "CBP", level, labels: labels.iter().map(|label| label.to_string()).collect(), creator: "brown" }
 }
 
-/// The grants of an officer of the department who is in the class of his agency's members.
+/// The grants of a department officer in the class of the agency's members.
 fn officer(who: &str, of: &str) -> Arc<Grants> {
     Arc::new(Grants::of(&Principal {
         datasets: [Dataset::Tecs].into(),
@@ -529,8 +528,8 @@ fn zawahiri(number: bool) -> Ask {
     }
 }
 
-/// The window between a relabel in the store and in the index: the stored header decides, by name and by number, and the
-/// record is back once its labels say so.
+/// While the index lags a relabel, the stored header decides, by name and by number. The record is visible again once
+/// its labels allow it.
 #[test]
 fn r17_r18_an_index_that_has_not_heard_of_narrower_labels_shows_nobody() {
     let judge = judge();
@@ -556,7 +555,7 @@ fn record_removed(world: &mut World) {
     world.records.get_mut(&id(1)).expect("there").header.state = RecordState::Removed;
 }
 
-/// A level 4 record is looked at by nobody whom it does not name; on primary its action is shown to everybody.
+/// A level 4 record is read only for the users that it names. On primary everybody sees its action.
 #[test]
 fn r18_level_4_is_not_even_looked_at_by_others_and_on_primary_says_what_to_do() {
     let judge = judge();
@@ -584,7 +583,7 @@ fn r18_level_4_is_not_even_looked_at_by_others_and_on_primary_says_what_to_do() 
     assert_eq!((told.reason.as_str(), hit.reason.as_str()), ("the override of 1", "the reason of 1"));
 }
 
-/// The lane shows what is on primary, be its approval overdue or not; the desk finds the record of what is off it, and
+/// A lane shows lookouts on primary, even with an overdue approval. A subject query also finds those off primary, and
 /// says so.
 #[test]
 fn f50_what_is_off_primary_is_found_at_the_desk_alone_and_what_is_overdue_says_so() {
@@ -612,8 +611,8 @@ fn f50_what_is_off_primary_is_found_at_the_desk_alone_and_what_is_overdue_says_s
     }
 }
 
-/// What one opened is ready for the next, which tells by the time that it takes: but nobody comes to it who may not see
-/// the record, whether somebody else has looked at it or not.
+/// The cache of decrypted records is a timing channel, so a caller who may not see a record must never reach it, cached
+/// or not.
 #[test]
 fn t06_who_may_not_see_a_record_never_comes_to_the_memory_of_opened_ones() {
     let judge = judge();

@@ -1,5 +1,6 @@
-//! Feeds a replica's index from the feed in its state, and builds it anew where the feed does not reach back to it. Changes are
-//! searched as soon as the index has taken them, and committed some seconds later (decision 67); the feed is trimmed only up to what is committed.
+//! Updates a replica's index from the feed in its state, and rebuilds it if the feed does not reach back far enough.
+//! Changes are searchable once indexed, and are committed some seconds later (decision 67). The feed is trimmed only up
+//! to the commit.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
@@ -26,11 +27,11 @@ use crate::runtime::error::ApiError;
 const STEP_CHANGES_MAX: usize = 1_000;
 /// Nobody waits longer for one step: the indexer may be stuck.
 const STEP_WAIT_MAX: Duration = Duration::from_millis(500);
-/// Records from which those that were taken are committed.
+/// Commit once this many records are uncommitted.
 const COMMIT_CHANGES_MAX: usize = 10_000;
-/// Fewer are committed when the first of them is so old: a restart takes them from the feed again.
+/// Commit fewer once the oldest has waited this long. A restart replays them from the feed.
 const COMMIT_AFTER: Duration = Duration::from_secs(5);
-/// Records read at a time when the index is built anew.
+/// Records read at a time during a rebuild.
 const REBUILD_PAGE: usize = 500;
 /// Pause before indexing that failed is tried again.
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
@@ -51,7 +52,7 @@ impl Replica {
     /// Feeds the index until the node stops.
     pub async fn keep_indexed(self, stopping: CancellationToken) {
         let mut progress = self.0.group.machine().progress();
-        // Of what is taken and not committed: when that is due, and how many records it is.
+        // When the next commit is due, and the number of uncommitted records.
         let (mut due, mut taken) = (None, 0);
         while !stopping.is_cancelled() {
             let (this, stop) = (self.clone(), stopping.clone());
@@ -99,8 +100,9 @@ impl Replica {
         }
     }
 
-    /// One step's worth of work; a commit unless fewer records have changed than there is room for. Afterwards the index holds every record
-    /// as of the log index that it covers, no older and no newer: so a state that replays the log after a crash meets an index of its own past or waits.
+    /// Runs one step, and commits unless fewer than `room` records changed. Afterwards the index holds every record
+    /// exactly as of the log index that it covers, so a state that replays the log after a crash either finds an index
+    /// from its own past or waits.
     fn index_some(&self, room: usize, stopping: &CancellationToken) -> Result<Done, ApiError> {
         let group = &self.0.group;
         if group.machine().has_stale_index() {
@@ -122,7 +124,7 @@ impl Replica {
         let purge = if due.more || due.applied < covered { purged } else { due.purge };
         let commits = due.records.len() >= room || purge != purged;
         if due.records.is_empty() && !commits {
-            // Nothing is trimmed for it: the feed goes only as far as what the index has made durable.
+            // This trims nothing: the feed is trimmed only up to what the index has made durable.
             self.0.index.unchanged_to(due.applied);
             self.0.metrics.indexed(group.id(), 0);
             return Ok(Done::Nothing);
@@ -144,7 +146,7 @@ impl Replica {
         Ok(done)
     }
 
-    /// What the index must take over of a record.
+    /// The index update for a record.
     fn change(&self, id: RecordId, record: &Option<StoredRecord>) -> Result<RowChange, ApiError> {
         let searched = |record: &&StoredRecord| {
             record.header.kind == RecordKind::Lookout && record.header.state == RecordState::Active
@@ -159,8 +161,8 @@ impl Replica {
         })
     }
 
-    /// Builds the index from the records of one moment: after it was deleted, or the state came as a snapshot. Returns what
-    /// it covers; None if the node stops.
+    /// Rebuilds the index from one snapshot, after it was deleted or the state was installed from a snapshot. Returns
+    /// the log index that it covers; None if the node stops.
     fn rebuild(&self, stopping: &CancellationToken) -> Result<Option<u64>, ApiError> {
         let group = &self.0.group;
         tracing::info!(group = %group.id(), "building the search index from the records");
@@ -192,7 +194,7 @@ impl Replica {
             rows.push(self.change(record.header.id, &Some(record))?);
         }
         if rows.len() >= COMMIT_CHANGES_MAX {
-            // Covers nothing before all of it is there: a crash in between begins again.
+            // It covers nothing until it is complete, so a crash restarts the rebuild.
             self.0.index.write_rows(std::mem::take(rows), 0).map_err(failed)?;
             self.0.changed.notify_one();
         }
@@ -207,7 +209,7 @@ fn failed(error: IndexError) -> ApiError {
 /// A record at some version; None: it has left the group.
 type Versioned = (RecordId, Option<StoredRecord>);
 
-/// What the index takes over next, read at one moment.
+/// The next changes to index, read from one snapshot.
 struct Due {
     trimmed: u64,
     applied: u64,
@@ -229,7 +231,8 @@ impl Due {
         let more = fed.len() >= STEP_CHANGES_MAX;
         let mut upto = applied;
         if more {
-            // The last entry's changes may go on beyond the cut: leave it to the next commit, unless it is alone.
+            // The last entry's changes may continue past the limit. Leave it to the next commit, unless it is the only
+            // one.
             let last = fed.last().map_or(0, |fed| fed.index);
             if fed.first().is_some_and(|first| first.index < last) {
                 fed.retain(|fed| fed.index < last);
@@ -242,7 +245,8 @@ impl Due {
         }
         let (records, is_whole) = Self::versions(state, &fed)?;
         if more && !is_whole {
-            // What a slot had at `upto` has left with it, or was copied over: the index must not claim to be of that moment.
+            // A slot's versions at `upto` have moved away or been overwritten, so the index must not claim to be as of
+            // `upto`.
             let (records, _) = Self::versions(state, &state.feed(covered, usize::MAX)?)?;
             return Ok(Self { trimmed, applied, purge, upto: applied, more: false, records });
         }
@@ -266,10 +270,10 @@ impl Due {
     }
 }
 
-/// What came of a step.
+/// The result of a step.
 enum Done {
     Nothing,
-    /// So many records are searched as they are now, and not committed.
+    /// These records are searchable but not yet committed.
     Taken {
         records: usize,
         more: bool,

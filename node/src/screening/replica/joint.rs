@@ -28,13 +28,13 @@ const JOINT_FEED_MAX: usize = 32;
 pub struct GroupHits {
     /// The groups that were searched, each with its applied index.
     pub positions: Vec<(GroupId, u64)>,
-    /// Of each question.
+    /// By query.
     pub hits: Vec<Vec<Hit>>,
-    /// What the questions met and left out, of those of which the audit is to know it.
+    /// Hidden matches, for the queries that audit them.
     pub denied: Vec<DeniedRecord>,
-    /// When the hits were there, if it was looked for more after that.
+    /// When the hits were ready, if a search for hidden matches followed.
     pub answered: Option<Instant>,
-    /// Whether a group has more slots by now than it was asked about.
+    /// Whether a group has gained slots since the query was routed.
     pub has_gained: bool,
 }
 
@@ -49,7 +49,8 @@ struct Pass<'a> {
     feed_max: usize,
 }
 
-/// Searches those of the groups whose index is up to date. After a failure that is none: [`Replica::ask`] tells whose it is.
+/// Searches the groups whose index is up to date. After a failure it returns no group; [`Replica::ask`] then finds the
+/// one at fault.
 pub fn ask_together(groups: &[(Replica, Share)], questions: &[Question], until: Instant) -> GroupHits {
     // Half of the time is kept for that, so that one slow group does not cost the hits of all.
     let until = until - until.saturating_duration_since(Instant::now()) / 2;

@@ -1,5 +1,5 @@
-//! What an island's questions would have met: the lookouts in force now, by the index, and those that came and went since its copy,
-//! one by one (decision 15).
+//! What an island's queries would have matched: the lookouts now in force, through the index, and one by one those that
+//! came and went since its replica's position (decision 15).
 
 use std::collections::BTreeMap;
 
@@ -19,7 +19,8 @@ use crate::screening::question::Question;
 /// Versions that are read and compared at a time.
 const AT_A_TIME: usize = 512;
 
-/// A hit, and between which entries of the log its version was in force; from 0 where that is no later than every copy.
+/// A hit, and the range of log entries in which its version was in force. It starts at 0 if that precedes every
+/// replica's position.
 pub struct Lasted {
     pub hit: Hit,
     pub from: u64,
@@ -27,8 +28,8 @@ pub struct Lasted {
 }
 
 impl Replica {
-    /// Of each question, its hits among the versions in force now and those that were at any time after entry `copied`; and the
-    /// entry that this is so up to.
+    /// Each query's hits among the versions in force at any time after entry `copied`, and the entry up to which that
+    /// is complete.
     pub fn met_since(
         &self,
         (routing, share): (&Routing, &Share),
@@ -51,7 +52,7 @@ impl Replica {
                 made.push((applied, Change::GONE));
             }
         }
-        // A judge takes one version of a record at a time: first all that were replaced first, and so on.
+        // A judge takes one version of a record at a time, so work in rounds, oldest replaced version first.
         let rounds = changes.values().map(Vec::len).max().unwrap_or(0);
         for round in 1..rounds {
             let replaced = changes.iter().filter_map(|(id, all)| Some((*id, (all.get(round - 1)?, all.get(round)?.0))));

@@ -1,4 +1,4 @@
-//! Marks the hits that an override is about (FEATURES.md 4.1).
+//! Marks the hits that an override applies to.
 
 use model::access::admit::Seen;
 use model::base::known_bugs::{KnownBug, planted};
@@ -13,9 +13,9 @@ use crate::runtime::error::ApiError;
 use crate::screening::question::Question;
 
 impl Judge {
-    /// Marks the hits that an override is about, as the same view of the state has it: the lookout and its overrides are of
-    /// one moment. Of a lookout that is shown only because it is on primary the mark says that there is an override, which lets
-    /// an innocent traveller pass, and not why or by whom.
+    /// Marks the hits that an override applies to, reading lookout and overrides from one snapshot. For a lookout shown
+    /// only because it is on primary, the mark says that an override exists, which lets an innocent traveller pass, but
+    /// not its reason or author.
     pub(super) fn mark(
         &self,
         kept: &dyn Kept,

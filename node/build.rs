@@ -1,5 +1,6 @@
-//! Generates a trait for each public service, and the table that routes calls to them. Every answer's type is `Released<..>`,
-//! which only the audit pipeline makes: an answer that was not audited does not compile (NoUnauditedAnswer).
+//! Generates a trait for each public service, and the table that routes calls to them. Every answer has type
+//! `Released<..>`, which only the audit pipeline constructs, so an unaudited answer does not compile
+//! (NoUnauditedAnswer).
 
 use std::fmt::Write;
 use std::path::Path;

@@ -24,20 +24,20 @@ use sha2::{Digest as _, Sha256};
 
 use super::{BackupError, Result, Vault, refused};
 
-/// The folder of the objects of states.
+/// The folder of state objects.
 pub(super) const OBJECTS: &str = "objects";
 pub(super) const OWNER: &str = "OWNER";
 const BACKUP: &str = "backup-";
 const MANIFEST: &str = ".manifest";
 
-/// A vault, and the keys that it is read and written with.
+/// A backup store and its keys.
 #[derive(Clone)]
 pub struct Archive {
     pub vault: Arc<dyn Vault>,
     pub ring: Arc<Keyring>,
 }
 
-/// A backup, as far as its manifests are whole.
+/// A backup, up to its last intact manifest.
 #[derive(Clone)]
 pub struct Found {
     pub archive: Archive,
@@ -70,7 +70,7 @@ impl Archive {
         self.io(folder, self.vault.list(folder))
     }
 
-    /// Sees to it that a file is there with these bytes, and reads them back. Returns how many had to be written.
+    /// Ensures that a file holds these bytes, and reads it back. Returns the number of bytes written.
     pub(super) fn ensure(&self, name: &str, bytes: &[u8]) -> Result<u64> {
         if self.read(name)?.as_deref() == Some(bytes) {
             return Ok(0);
@@ -82,7 +82,7 @@ impl Archive {
         }
     }
 
-    /// Seals bytes into an object of a folder. Returns its name, and the bytes that had to be written.
+    /// Encrypts bytes into an object in a folder. Returns its name and the number of bytes written.
     pub(super) fn put(&self, folder: &str, plain: &[u8]) -> Result<(Digest, u64)> {
         let Sealed { key, nonce, ciphertext, .. } = self.ring.seal_alike(Scope::Backup, plain).map_err(refused)?;
         let bytes = [&key.to_be_bytes()[..], &nonce, &ciphertext].concat();
@@ -90,7 +90,7 @@ impl Archive {
         Ok((digest, self.ensure(&format!("{folder}/{digest}"), &bytes)?))
     }
 
-    /// Opens an object of a backup.
+    /// Decrypts an object of a backup.
     pub(super) fn get(&self, backup: &str, digest: Digest) -> Result<Vec<u8>> {
         let mut name = format!("{backup}/{digest}");
         let mut bytes = self.read(&name)?;
@@ -129,10 +129,10 @@ impl Archive {
         Ok(Digest::of(note.as_bytes()))
     }
 
-    /// A manifest that nobody has checked, with its note and its digest.
+    /// An unverified manifest, with its note and digest.
     fn unchecked(&self, name: &str) -> Result<Option<(Digest, Note, Manifest)>> {
         let Some(bytes) = self.read(name)? else { return Ok(None) };
-        // Not by `Note::parse`: that of a large state is longer than a checkpoint may be.
+        // `Note::parse` would reject the manifest of a large state, which exceeds a checkpoint's size limit.
         let parts = std::str::from_utf8(&bytes).ok().and_then(|note| note.strip_suffix('\n')?.split_once("\n\n"));
         let (text, signature) = parts.ok_or_else(|| self.damaged(name, "it is not a signed note"))?;
         let signatures = vec![Signature::parse(signature).map_err(|error| self.damaged(name, error))?];
@@ -152,7 +152,7 @@ impl Archive {
         Ok(Some((digest, manifest)))
     }
 
-    /// Makes the vault that of a node unless it is another's: two would remove what the other is writing.
+    /// Claims the store for a node, unless another owns it: two nodes would prune each other's writes.
     pub(super) fn claim(&self, owner: &str) -> Result<()> {
         if self.read(OWNER)?.is_none() {
             self.io(OWNER, self.vault.write(OWNER, owner.as_bytes()))?;
@@ -174,7 +174,7 @@ impl Archive {
         Ok(self.read(&manifest_name(backup, number))?.is_some_and(|bytes| Digest::of(&bytes) == digest))
     }
 
-    /// The names of the backups, the oldest first, without what was begun and never came to a manifest.
+    /// The names of the backups that have a manifest, oldest first.
     pub fn backups(&self) -> Result<Vec<String>> {
         let mut names = Vec::new();
         for name in self.list("")?.into_iter().filter(|name| number_of(name).is_some()) {
@@ -185,7 +185,7 @@ impl Archive {
         Ok(names)
     }
 
-    /// The name of the next backup, of which nothing is there then.
+    /// The name of the next backup, with any leftovers under it removed.
     pub(super) fn next(&self) -> Result<String> {
         let numbers = self.backups()?.into_iter().filter_map(|name| number_of(&name));
         let name = format!("{BACKUP}{:08}", numbers.max().unwrap_or(0) + 1);
@@ -193,7 +193,7 @@ impl Archive {
         Ok(name)
     }
 
-    /// A backup as far as its manifests are whole and follow each other, and why it goes no further if there are more.
+    /// A backup up to its last intact, correctly chained manifest, and the error if more follow.
     pub fn find(&self, name: &str) -> Result<(Option<Found>, Option<BackupError>)> {
         let count = self.list(name)?.iter().filter(|file| file.ends_with(MANIFEST)).count();
         let (mut chain, mut fault) = (Chain(Vec::new()), None);
@@ -231,8 +231,8 @@ impl Archive {
         Ok(moved.iter().any(|group| elsewhere.get(group) < parts.get(group).map(|part| &part.end.index)))
     }
 
-    /// Removes the backups from before a time but for the newest so many, and the objects that only they had: nobody pushes out what he
-    /// wants gone by asking for new ones. Returns the first manifests of those that stay.
+    /// Removes backups older than a time, except the newest few, and the objects that only they used. The age limit
+    /// keeps anyone from flushing out a backup by requesting new ones. Returns the first manifests of those kept.
     /// `elsewhere` has the last entry of each group that other nodes have backed up.
     pub(super) fn prune(
         &self,
@@ -242,7 +242,7 @@ impl Archive {
     ) -> Result<Vec<Manifest>> {
         let (mut kept, mut all_known) = (Vec::<Manifest>::new(), true);
         for name in self.backups()?.into_iter().rev() {
-            // One that is damaged takes the place of none that is whole, and nothing goes that it may name.
+            // A damaged backup does not count towards those kept, and no object that it may name is removed.
             match self.manifest(&name, 0) {
                 Ok(Some((_, first))) => {
                     let is_recent = kept.len() < keep || first.time >= before;
@@ -269,7 +269,7 @@ impl Archive {
 }
 
 impl Found {
-    /// Opens every object, and holds every file against its digest. Returns the bytes that it has.
+    /// Decrypts every object and checks every file against its digest. Returns the total size.
     pub fn verify(&self) -> Result<u64> {
         let mut bytes = 0;
         for part in self.chain.0.iter().flat_map(|(_, manifest)| manifest.groups.values()) {

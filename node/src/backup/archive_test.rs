@@ -1,4 +1,4 @@
-//! What is written into a vault is read as it was or not at all, is stored once, and goes with the last backup that has it.
+//! Backup data reads back unchanged or not at all, is stored once, and is removed with the last backup that uses it.
 
 use model::base::ids::{Epoch, GroupId, NodeId, from_hex, to_hex};
 use model::base::time::UnixMillis;
@@ -79,7 +79,7 @@ fn t14_a_change_of_any_byte_of_a_backup_is_found_and_so_is_a_file_that_is_missin
             assert!(matches!(verified(&archive), Err(BackupError::Damaged { .. })), "{name}: {}", to_hex(&other));
         }
         std::fs::remove_file(&path).expect("removes");
-        // Without its last manifest a backup is an earlier one, and says of when.
+        // Without its last manifest, a backup is a valid earlier one.
         assert_eq!(verified(&archive).is_ok(), name.ends_with("00000001.manifest"), "without {name}");
         std::fs::write(&path, &bytes).expect("writes");
     }
@@ -105,7 +105,7 @@ fn what_two_backups_share_is_written_once_mended_by_the_second_and_goes_with_the
     );
     assert_eq!((archive.prune(2, LATER, &BTreeMap::new()).expect("prunes").len(), objects().len()), (2, 2));
 
-    // One that is damaged counts for none, and nothing goes that it may name.
+    // A damaged backup does not count, and no object that it may name is removed.
     back_up(&archive, &["third"]);
     std::fs::write(dir.path().join("backup-00000005/00000000.manifest"), "rot").expect("writes");
     archive.prune(1, LATER, &BTreeMap::new()).expect("prunes");

@@ -1,4 +1,4 @@
-//! `portcullis-node backup` and `portcullis-node restore`: what is done with backups where no cluster runs.
+//! The offline commands `portcullis-node backup` and `portcullis-node restore`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Write;
@@ -27,10 +27,10 @@ use crate::runtime::identity::Identity;
 use crate::runtime::topology::members_of;
 use crate::runtime::vault::as_url;
 
-/// Mebibytes for the stores that are read or made.
+/// Memory for the stores that are read or created.
 const MEMORY_MIB: u32 = 256;
 
-/// Who signed for one loss has not signed for a later one.
+/// Plans expire, so that approval of one loss cannot be reused for a later one.
 const PLAN_GOOD_MS: u64 = 3 * 24 * 3_600_000;
 
 const EXIT_CODES: &str = "Exit codes: 0 done, 1 failed, 2 wrong usage or refused, 3 a backup or a store is damaged.";
@@ -162,7 +162,7 @@ fn time(text: &str) -> std::result::Result<UnixMillis, String> {
     UnixMillis::read("time", text).map_err(|error| error.reason)
 }
 
-/// Tells the operator; nobody may be there to read it.
+/// Prints a message for the operator, ignoring a closed stream.
 fn say(text: impl std::fmt::Display) {
     let _ = writeln!(std::io::stderr(), "{text}");
 }
@@ -175,7 +175,7 @@ fn at<T>(path: &Path, result: std::io::Result<T>) -> Result<T> {
     result.map_err(|source| BackupError::Io { place: path.display().to_string(), source })
 }
 
-/// Runs the command where the command line asks for one of them; the exit code then.
+/// Runs the command and returns its exit code, if the arguments name one.
 pub fn asked(arguments: &[String]) -> Option<u8> {
     arguments.get(1).filter(|word| ["backup", "restore"].contains(&word.as_str()))?;
     let command = match Command::try_parse_from(arguments) {
@@ -277,7 +277,7 @@ impl From {
     }
 }
 
-/// A directory that held nothing, so that all in it is ours.
+/// A directory that was empty, so everything in it is safe to delete.
 struct Empty(PathBuf);
 
 impl Empty {
@@ -292,7 +292,7 @@ impl Empty {
 
     fn entries(&self) -> Result<Vec<String>> {
         let names = at(&self.0, super::Vault::list(&Directory(self.0.clone()), ""))?;
-        // A device of its own has this.
+        // The root of a file system has this.
         Ok(names.into_iter().filter(|name| name != "lost+found").collect())
     }
 
@@ -310,7 +310,7 @@ fn read_plan(path: &Path) -> Result<Note> {
     let note = Note::signed_or_not(text).map_err(refused)?;
     let plan: Plan = serde_json::from_str(&note.text)
         .map_err(|error| refused(format!("{} is not a restore plan: {error}", path.display())))?;
-    // The audit log's time goes on from there, and never back.
+    // The audit log's time continues from the plan's, and can never go back.
     if plan.wish.planned > SystemClock.now().after(CLOCK_AHEAD_MAX_MS) {
         return Err(refused(format!(
             "the plan is dated {}, which is in the future; check this machine's clock",
@@ -326,7 +326,7 @@ fn read_plan(path: &Path) -> Result<Note> {
     Ok(note)
 }
 
-/// All backups as far as they are whole, and not written after a time.
+/// The intact part of every backup, ignoring what was written after a time.
 fn gather(archives: &[Archive], ignore_after: Option<UnixMillis>) -> Result<Vec<Found>> {
     let mut all = Vec::new();
     for archive in archives {
@@ -387,9 +387,9 @@ async fn salvage(data_dir: &Path, to: PathBuf, without: &[GroupId], mut ring: Ke
     let identity = Identity::of_directory(data_dir).map_err(refused)?;
     let engine: Arc<dyn Engine> = Arc::new(RocksEngine::new(data_dir, Limits::of(MEMORY_MIB))?);
     identity.expect_key(&*engine, ring.check()).map_err(refused)?;
-    // The file may have no other.
+    // The key file may lack the older keys.
     ring.put_in_force(ring.root_marks().last().map_or(0, |newest| newest.id));
-    // A node that runs holds its lock.
+    // This fails if a running node holds the lock.
     let log = engine.log()?;
     let archive = Archive { vault: places::open(&to)?, ring: Arc::new(ring) };
     if as_url(&to).is_none() {

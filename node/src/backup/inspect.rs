@@ -1,5 +1,5 @@
-//! `portcullis-node inspect`: what a node's directory holds, read from a copy or from a node that does not run. It needs no key: events are
-//! shown as they are stored, their sealed part sealed.
+//! `portcullis-node inspect`: shows the data directory of a stopped node, or a copy of it. It needs no key, since
+//! payloads stay encrypted.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs::File;
@@ -43,7 +43,6 @@ struct Arguments {
     check: bool,
 }
 
-/// Why nothing is shown.
 #[derive(Debug, thiserror::Error)]
 enum InspectError {
     #[error(transparent)]
@@ -67,7 +66,7 @@ enum InspectError {
 }
 
 impl InspectError {
-    /// 3: what should be there is damaged or missing; 2 and 4: this is no directory of a node, or the group keeps no log.
+    /// 3: data is damaged or missing. 2 and 4: not a node's directory, or the group has no audit log.
     fn exit_code(&self) -> u8 {
         match self {
             Self::Storage(_) | Self::Missing(_) | Self::Payload { .. } => 3,
@@ -78,7 +77,7 @@ impl InspectError {
     }
 }
 
-/// Runs the command where the command line asks for it; the exit code then.
+/// Runs the command and returns its exit code, if the arguments name it.
 pub fn asked(arguments: &[String]) -> Option<u8> {
     if arguments.get(1).map(String::as_str) != Some("inspect") {
         return None;
@@ -86,14 +85,14 @@ pub fn asked(arguments: &[String]) -> Option<u8> {
     let parsed = match Arguments::try_parse_from(&arguments[1..]) {
         Ok(parsed) => parsed,
         Err(error) => {
-            // Nobody may be there to read it.
+            // The stream may be closed.
             let _ = error.print();
             return Some(u8::try_from(error.exit_code()).unwrap_or(2));
         }
     };
     Some(match if parsed.check { check(&parsed.data_dir) } else { run(&parsed) } {
         Ok(()) => 0,
-        // Whoever read has what he wanted.
+        // The reader has closed the pipe.
         Err(InspectError::Output(error)) if error.kind() == std::io::ErrorKind::BrokenPipe => 0,
         Err(error) => {
             let _ = writeln!(std::io::stderr(), "error: {}: {error}", parsed.data_dir.display());
@@ -106,7 +105,7 @@ fn check(dir: &Path) -> Result<(), InspectError> {
     let Identity { node, cluster, groups, .. } = Identity::of_directory(dir)?;
     let lock =
         File::open(lock_file(dir)).ok().and_then(|file| fcntl_getlk(file, &FlockType::WriteLock.into()).ok().flatten());
-    // One in another container has no number here.
+    // A process in another container has no pid here.
     let in_use_by = lock.map(|lock| Pid::as_raw(lock.pid));
     let (mut left, mut damage) = (BTreeSet::from_iter(groups), BTreeMap::new());
     if in_use_by.is_none() {

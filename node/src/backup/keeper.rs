@@ -1,4 +1,4 @@
-//! Keeps a running node's backup: the states when they are due or asked for, and between those the entries that were applied.
+//! Backs up a running node: the states on schedule or on request, and the applied log entries in between.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
@@ -26,10 +26,9 @@ use crate::runtime::env::Work;
 
 /// How long a group may take to say what it has committed.
 const DEADLINE: Duration = Duration::from_secs(10);
-/// The longest pause before states are tried again: each attempt reads all of them.
+/// The longest pause before a state backup is retried. Each attempt reads all states.
 const AGAIN_MAX: Duration = Duration::from_secs(600);
 
-/// What is counted of backups, on a node that keeps some.
 #[derive(Clone)]
 pub struct BackupMetrics {
     begun: Gauge,
@@ -39,7 +38,6 @@ pub struct BackupMetrics {
 }
 
 impl BackupMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> std::result::Result<Self, prometheus::Error> {
         let metrics = Self {
             begun: Gauge::new(
@@ -61,7 +59,7 @@ impl BackupMetrics {
     }
 }
 
-/// How a node's backups stand.
+/// The status of a node's backups.
 #[derive(Debug, Clone, Default)]
 pub struct Standing {
     /// The name of the newest, and when it was begun.
@@ -70,11 +68,11 @@ pub struct Standing {
     pub oldest: UnixMillis,
     /// Until when the newest is complete, for each group in it.
     pub groups: BTreeMap<GroupId, UnixMillis>,
-    /// When the last attempt was begun and why it failed, if it did.
+    /// The start time and error of the last attempt, if it failed.
     pub failure: Option<(UnixMillis, String)>,
 }
 
-/// What the services have of the keeper; clones share it.
+/// The services' handle to the backup task. Clones share state.
 #[derive(Clone, Default)]
 pub struct Backups {
     standing: Arc<Mutex<Standing>>,
@@ -82,18 +80,17 @@ pub struct Backups {
 }
 
 impl Backups {
-    /// How they stand.
     pub fn standing(&self) -> Standing {
         self.standing.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Has a new one begun as soon as none is under way.
+    /// Requests a new backup, which starts as soon as none is running.
     pub fn ask(&self) {
         self.asked.notify_one();
     }
 }
 
-/// The backup that is added to.
+/// The backup that logs are being appended to.
 struct Open {
     name: String,
     begun: UnixMillis,
@@ -101,7 +98,7 @@ struct Open {
     last: (Digest, Manifest),
 }
 
-/// Keeps the backups of a node.
+/// A node's backup task.
 pub struct Keeper {
     pub groups: Groups,
     pub keys: Keys,
@@ -115,7 +112,7 @@ pub struct Keeper {
 }
 
 impl Keeper {
-    /// Until the node stops.
+    /// Runs until the node stops.
     pub async fn keep(self, stopping: CancellationToken) {
         let work = async {
             let (mut open, mut is_known) = (None, false);
@@ -137,12 +134,12 @@ impl Keeper {
                     if !is_due || tokio::time::Instant::now() < again {
                         return added.and(copied).map(|()| !is_due);
                     }
-                    // Nothing is read of the states while a group could not end their backup.
+                    // Do not read the states while a group would keep the backup from finishing.
                     self.barrier(&Placed::of(&self.groups)?).await?;
-                    // Again: one that started at the same moment may have come later than the look before.
+                    // Check again: a node that started at the same time may have claimed the store since.
                     self.claim().await?;
                     let taken = self.take_states(open.as_ref()).await;
-                    // Also of an attempt that failed, or the device would fill with them.
+                    // Prune after a failed attempt too, or leftovers would fill the device.
                     let pruned = self.prune().await;
                     pause = if taken.is_ok() {
                         Duration::ZERO
@@ -197,7 +194,7 @@ impl Keeper {
         beside(self.work, move || archive.claim(&owner)).await
     }
 
-    /// The newest backup of before this start, if it can be added to.
+    /// The newest backup from before this start, if it can be extended.
     async fn take_up(&self) -> Result<Option<Open>> {
         let archive = self.archive();
         let newest =
@@ -252,9 +249,9 @@ impl Keeper {
         }
     }
 
-    /// Waits until all that was acknowledged is applied here, and says before which time. Of the messages between groups, all that a state had
-    /// forgotten by then is at its receiver. A region that is lost stops no backup of all else: its audit group is named instead.
-    /// So is any shard that is down.
+    /// Waits until every acknowledged write is applied here, and returns the time up to which that holds. Every message
+    /// between groups that its sender had dropped by then has reached its receiver. A lost region's audit group, or any
+    /// shard that is down, is listed instead of blocking the backup.
     async fn barrier(&self, placed: &Placed) -> Result<(UnixMillis, Vec<GroupId>)> {
         let (time, mut behind) = (self.now(), Vec::new());
         if planted(KnownBug::BackupWithoutBarrier) {
@@ -270,7 +267,8 @@ impl Keeper {
         Ok((time, behind))
     }
 
-    /// The entries of each group after these, up to one moment. None: a log has them no more, or this node's groups have changed.
+    /// Each group's entries after these, up to one point in time. None if a log no longer has them, or this node's
+    /// groups have changed.
     async fn logs(&self, writer: &Writer<'_>, after: &BTreeMap<GroupId, Option<Mark>>) -> Result<Option<Manifest>> {
         let (placed, directory) = (Placed::of(&self.groups)?, self.groups.get(GroupId::Directory)?);
         if !placed.local.iter().map(|group| group.id()).eq(after.keys().copied()) {
@@ -281,7 +279,7 @@ impl Keeper {
         let (mut cuts, mut groups, mut ordered) = (Vec::new(), BTreeMap::new(), placed.local);
         ordered.sort_by_key(|group| group.id() == GroupId::Directory);
         for group in &ordered {
-            // The directory last: it has every key that the others' entries are sealed under, and knows every group that they name.
+            // Read the directory last, so that it has every key and group that the other entries refer to.
             if group.id() == directory.id() && !planted(KnownBug::BackupWithoutBarrier) {
                 directory.linearize(DEADLINE).await?;
             }
@@ -326,12 +324,12 @@ impl Keeper {
         beside(self.work, move || Ok((archive.seal(&name, number, &manifest)?, manifest))).await
     }
 
-    /// Adds what was applied since to the open backup; or closes that, where it cannot go on.
+    /// Appends newly applied entries to the open backup, or closes it if it cannot be extended.
     async fn add_logs(&self, open: &mut Option<Open>) -> Result<()> {
         let archive = self.archive();
         open.take_if(|open| open.last.1.root_key != archive.ring.in_force());
         if let Some(Open { name, manifests, last: (digest, _), .. }) = open {
-            // Somebody may have emptied the directory, or put another device there.
+            // The directory may have been emptied, or the device replaced.
             let (archive, name, number, digest) = (archive.clone(), name.clone(), *manifests - 1, *digest);
             if !beside(self.work, move || archive.holds(&name, number, digest)).await? {
                 *open = None;
@@ -356,7 +354,7 @@ impl Keeper {
         Ok(())
     }
 
-    /// Begins a new backup. The one before can go on if that fails.
+    /// Begins a new backup. If that fails, the previous one can still be extended.
     async fn take_states(&self, before: Option<&Open>) -> Result<Open> {
         let (begun, archive) = (self.now(), self.archive());
         let name = beside(self.work, {
@@ -391,7 +389,7 @@ impl Keeper {
         Ok(open)
     }
 
-    /// That there is a copy of everything is an event. The backup stands whether the log takes it or not.
+    /// Audits that a backup was taken. The backup is valid even if this fails.
     async fn record(&self, open: &Open) {
         let (pipeline, entropy, caller) = &self.events;
         let terms = [

@@ -1,5 +1,5 @@
-//! Backups, and restores from them (decision 57). A node that is given a [`Vault`] writes the states of its groups into it now and then, and
-//! between those their logs; `portcullis-node restore` makes the directory of a new node of that.
+//! Backup and restore (decision 57). A node with a [`Vault`] periodically writes its groups' states to it, and their
+//! logs in between. `portcullis-node restore` builds a new node's data directory from them.
 
 mod archive;
 #[cfg(feature = "rocksdb")]
@@ -31,11 +31,11 @@ pub use restore::{Picks, carry_out, pick, rehearse};
 /// How often a node backs up, and how much it keeps.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub struct Schedule {
-    /// Between two backups of the states.
+    /// The interval between state backups.
     pub states_every: Duration,
-    /// Between two of the logs: what a restore may lack.
+    /// The interval between log backups, and so the most that a restore can lose.
     pub logs_every: Duration,
-    /// Backups of the states that are kept at least, each with the logs after it; and so many times the time between two.
+    /// The minimum number of state backups to keep, with their logs. All from the last `keep` intervals are kept too.
     pub keep: usize,
 }
 

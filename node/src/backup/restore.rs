@@ -1,5 +1,5 @@
-//! From backups to a plan, and from a plan that two have signed to the stores of a new node. A plan is made by restoring: what it says is
-//! what was found, and whoever carries it out must find the same.
+//! Makes a restore plan from backups, and a new node's stores from a plan that two people have signed. A plan records
+//! the result of a trial restore, and applying it must give the same result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,7 +24,7 @@ use super::shards::exempt;
 use super::{Archive, Found, Result, ledger, refused};
 use crate::runtime::identity::Identity;
 
-/// What an operator is told where [`can_be_approved`] says no.
+/// The message for when [`can_be_approved`] is false.
 pub const NO_SIGNERS: &str = "nobody could approve a restore: it requires two eligible users with \
      registered signing keys (`portcullis signing-key`), \
      one with cluster-administration and another with that or audit-read";
@@ -62,7 +62,7 @@ fn is_removed(found: &[Found], group: GroupId) -> bool {
     listed_until.is_some() && lasts(found).any(|last| !last.salvaged && directory(last) > listed_until)
 }
 
-/// Chooses among backups, which must all be of one life of one cluster.
+/// Chooses among backups, which must all be from the same cluster and epoch.
 pub fn pick(found: &[Found], wish: &Wish) -> Result<Picks> {
     refuse_mixed(found)?;
     let chosen = |group: &GroupId| {
@@ -94,8 +94,8 @@ fn picks_of(found: &[Found], plan: &Plan) -> Result<Picks> {
     plan.sources.iter().map(named).collect()
 }
 
-/// Restores the groups into an engine that holds nothing, up to where a new epoch would begin, and says what came of it. `begins` is told of
-/// each group.
+/// Restores the groups into an empty engine, stopping before the new epoch, and returns the result. `begins` is called
+/// for each group.
 pub async fn rehearse(
     engine: Arc<dyn Engine>,
     picks: &Picks,
@@ -192,7 +192,7 @@ pub(super) async fn rehearse_with(
     ))
 }
 
-/// A directory that is of another moment than a group may lack a key that its records are sealed under.
+/// A directory restored to another time than a group may lack a key that the group's records need.
 fn refuse_lost_keys(restoring: &Restoring, sources: &BTreeMap<GroupId, Source>) -> Result<()> {
     let Some(directory) = sources.get(&GroupId::Directory) else { return Ok(()) };
     let known: BTreeSet<u32> =
@@ -226,7 +226,8 @@ fn refuse_lost_keys(restoring: &Restoring, sources: &BTreeMap<GroupId, Source>) 
     Ok(())
 }
 
-/// Whether a directory has two with signing keys who may approve a restore, or no accounts at all. Afterwards nobody can be given one.
+/// Whether the directory has two users with signing keys who may approve a restore, or no accounts at all. Keys cannot
+/// be registered after the loss.
 pub fn can_be_approved(directory: State<'_>) -> raft::storage::Result<bool> {
     let (now, mut signers) = (directory.position()?.time, Vec::new());
     for key in directory.signing_keys()? {
@@ -236,7 +237,7 @@ pub fn can_be_approved(directory: State<'_>) -> raft::storage::Result<bool> {
     Ok(may_approve(&signers, now) || directory.profiles(None, 1)?.rows.is_empty())
 }
 
-/// What those who sign must know.
+/// The possible losses, in words for the signers.
 fn in_words(wish: &Wish, sources: &BTreeMap<GroupId, Source>, Losses { events, undone, links }: Losses) -> Vec<String> {
     let of_group = |(group, Source { node, salvaged, complete_until: Moment(time), .. }): (&GroupId, &Source)| {
         let what = match group {
@@ -263,7 +264,7 @@ fn in_words(wish: &Wish, sources: &BTreeMap<GroupId, Source>, Losses { events, u
     sources.iter().map(of_group).chain(counted).chain([always]).collect()
 }
 
-/// Makes a new node of the plan in a signed note, in an engine that holds nothing. Returns the plan, and the epoch that begins.
+/// Builds a new node in an empty engine from the plan in a signed note. Returns the plan and the new epoch.
 pub async fn carry_out(
     (engine, node): (Arc<dyn Engine>, NodeId),
     (found, ring): (&[Found], &Keyring),
@@ -283,7 +284,7 @@ pub(super) async fn carry_out_with(
 ) -> Result<(Plan, Epoch)> {
     let plan: Plan =
         serde_json::from_str(&note.text).map_err(|error| refused(format!("invalid restore plan: {error}")))?;
-    // The epoch is the digest of the note: one approval is to give one.
+    // The epoch is the note's digest, and one approval must give only one epoch.
     if !note.signatures.is_sorted_by(|one, next| one.name < next.name) {
         return Err(refused("the plan's signatures must be unique and sorted by name"));
     }
@@ -315,14 +316,14 @@ pub(super) async fn carry_out_with(
     }
     restoring.begin(&plan.wish.members, (plan.wish.planned, events)).await?;
     let epoch = Epoch(Digest::of(note.to_string().as_bytes()).sixteen());
-    // Last: without it no node starts on what a restore has left that broke off.
+    // Write this last, so that no node can start on an interrupted restore.
     Identity { format, cluster: plan.cluster, epoch, node, key_check: ring.check(), groups }
         .write(&*engine)
         .map_err(refused)?;
     Ok((plan, epoch))
 }
 
-/// Those who signed, by the keys and rights that the restored directory has of them; nobody where it has no accounts at all.
+/// The signers, verified against the restored directory's keys and privileges. Empty if it has no accounts.
 fn approved_by(restoring: &Restoring, plan: &Plan, note: &Note) -> Result<Vec<Profile>> {
     let (now, accounts) =
         restoring.read(GroupId::Directory, |state| Ok((state.position()?.time, state.profiles(None, 1)?.rows)))?;
@@ -353,7 +354,7 @@ fn approved_by(restoring: &Restoring, plan: &Plan, note: &Note) -> Result<Vec<Pr
     Ok(signers)
 }
 
-/// The same on every node, so nothing in it is drawn.
+/// It must be identical on every node, so it uses no randomness.
 fn event(ring: &Keyring, (plan, note): (&Plan, &Note), caller: &Caller) -> Result<EventDraft> {
     let id = RequestId::new(plan.wish.planned, Digest::of(format!("{note}{}", caller.user).as_bytes()).sixteen());
     let header = EventHeader {

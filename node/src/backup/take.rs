@@ -1,4 +1,4 @@
-//! Writing the parts of a backup: of a node that runs, and of one that has stopped.
+//! Writes the parts of a backup, for a running or a stopped node.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,11 +17,11 @@ pub(super) struct Writer<'a> {
     pub archive: Archive,
     pub name: String,
     pub work: Work,
-    /// Is told of each object how many bytes had to be written for it.
+    /// Called with the number of bytes written for each object.
     pub got_on: &'a (dyn Fn(u64) + Sync),
 }
 
-/// Does what blocks where such work runs.
+/// Runs blocking work off the runtime.
 pub(super) async fn beside<T: Send + 'static>(
     work: Work,
     step: impl FnOnce() -> Result<T> + Send + 'static,
@@ -64,7 +64,7 @@ impl Writer<'_> {
         Ok(files)
     }
 
-    /// The entries of a replica after one, up to an index or as far as they follow each other; and the last that there is then.
+    /// A replica's entries after a mark, up to an index or the first gap, and the mark of the last.
     pub async fn log(&self, replica: &Replica, after: Option<Mark>, upto: u64) -> Result<(Vec<Digest>, Option<Mark>)> {
         let (mut objects, mut end) = (Vec::new(), after);
         while end.is_none_or(|end| end.index < upto) {
@@ -79,7 +79,7 @@ impl Writer<'_> {
         Ok((objects, end))
     }
 
-    /// All that the replica of a node which has stopped holds; None: nothing.
+    /// Everything in a stopped node's replica. None if it is empty.
     #[cfg(feature = "rocksdb")]
     pub async fn all_of(&self, replica: &Replica) -> Result<Option<Part>> {
         let (state, (_, tree)) = (self.state(replica).await?, replica.applied()?);

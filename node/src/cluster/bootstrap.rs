@@ -1,5 +1,5 @@
-//! What a new cluster must learn once: its constants, its slots, its nodes. Whoever leads the group in question says it;
-//! saying it again changes nothing. And what each start of a node may change: which root keys it has.
+//! Gives a new cluster its constants, slots and nodes. Each group's leader proposes them, idempotently. Also registers
+//! this node's root keys, which can change at every start.
 
 use std::time::Duration;
 
@@ -91,7 +91,7 @@ async fn once(
         directory.propose(&of_the_cluster(Command::PutNode(me.clone())), DEADLINE).await?;
     }
     if done {
-        // A replica that is behind tells what the node had at an earlier start.
+        // A stale replica would show the keys from an earlier start.
         directory.linearize(DEADLINE).await?;
         let known = directory.read(|state| state.root_register())?.held;
         if known.get(&held.node) != Some(&held.keys) {

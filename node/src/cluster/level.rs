@@ -1,5 +1,5 @@
-//! Carries the directory's feature level on: to each group that this node leads, and into its data directory, which a program of
-//! before levels then refuses (decision 54).
+//! Propagates the directory's feature level to each group that this node leads, and to its data directory, which
+//! versions without feature levels then refuse (decision 54).
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +18,7 @@ use crate::runtime::identity::Identity;
 const LOOK: Duration = Duration::from_millis(200);
 const DEADLINE: Duration = Duration::from_secs(3);
 
-/// Until all is at the node's own level, above which it cannot go, or it stops.
+/// Runs until everything is at the highest level that the node supports, or the node stops.
 pub async fn keep(groups: Groups, (mut identity, engine): (Identity, Arc<dyn Engine>), stopping: CancellationToken) {
     let work = async {
         loop {

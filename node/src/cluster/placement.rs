@@ -1,5 +1,6 @@
-//! Brings the cluster to the placement that was applied: whoever leads the directory looks how things stand, takes the one step that
-//! `model::cluster::placement` says is safe, and looks again. He remembers nothing, so another goes on wherever he dies.
+//! Reconciles the cluster with the applied placement. The directory's leader surveys the cluster, takes the one step
+//! that `model::cluster::placement` considers safe, and repeats. It keeps no state, so a new leader can take over at
+//! any point.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -24,33 +25,33 @@ use tokio_util::sync::CancellationToken;
 use crate::audit::Pipeline;
 use crate::runtime::error::ApiError;
 
-/// Between two looks while there is nothing to do.
+/// The polling interval while idle.
 const LOOK: Duration = Duration::from_millis(500);
-/// How long a node may take to say that it is there.
+/// How long a node may take to answer a probe.
 const PROBE: Duration = Duration::from_secs(1);
-/// Of a word of a group.
+/// The deadline of a call to a group.
 const DEADLINE: Duration = Duration::from_secs(3);
-/// Of a step: after it things are looked at anew, and a learner goes on catching up meanwhile.
+/// The deadline of a step. The cluster is then surveyed again, while a learner keeps catching up.
 const STEP_DEADLINE: Duration = Duration::from_secs(10);
 
-/// How the cluster stands, as this node finds it.
+/// The cluster's state as this node sees it.
 pub struct Survey {
     pub cluster: Cluster,
-    /// Nodes whose spools and copy would let them be an island.
+    /// Nodes whose spools and replicas are ready for island mode.
     pub fit_islands: BTreeSet<NodeId>,
     /// Nodes with events in their spools that the audit log lacks.
     pub spooling: BTreeSet<NodeId>,
-    /// Of each node that answers, the highest feature level that it knows, and its version.
+    /// The highest feature level and the version of each node that answers.
     pub programs: BTreeMap<NodeId, (Level, String)>,
-    /// Of each node that answers.
+    /// The report of each node that answers.
     pub reports: BTreeMap<NodeId, Report>,
     /// None under full replication.
     pub layout: Option<Arc<Layout>>,
 }
 
 impl Survey {
-    /// Asks every member, and these further nodes, who is there. Groups whose leader does not confirm within `wait` what this
-    /// node knows of them are taken for having none.
+    /// Probes every member and these further nodes. A group counts as leaderless unless its leader confirms this node's
+    /// view within `wait`.
     pub async fn of(groups: &Groups, further: &[(NodeId, String)], wait: Duration) -> Result<Self, GroupError> {
         let router = groups.router();
         let members = join_all(groups.iter().map(async |group: &Group| {
@@ -98,7 +99,7 @@ impl Survey {
         Ok(Self { cluster, fit_islands, spooling, programs, reports, layout })
     }
 
-    /// The same, with the nodes that a placement brings.
+    /// The same, including the nodes that a placement adds.
     pub async fn towards(groups: &Groups, applied: &Applied, wait: Duration) -> Result<Self, GroupError> {
         Self::of(groups, &applied.placement.members.clone().into_iter().collect::<Vec<_>>(), wait).await
     }
@@ -113,7 +114,7 @@ impl Survey {
         self.course(applied).map_or_else(|| foresee(&self.cluster, &applied.placement), Course::foresee)
     }
 
-    /// The next step. A node that holds evidence stays a member: one that is none is soon switched off.
+    /// The next step. A node with spooled events stays a member, since a removed node is soon switched off.
     pub fn next(&self, applied: &Applied) -> Next {
         if let Some(course) = self.course(applied) {
             return course.next();
@@ -138,18 +139,18 @@ pub fn report(said: &proto::peer::DescribeReply) -> Report {
     }
 }
 
-/// Takes the steps.
+/// Takes placement steps.
 pub struct Reconciler {
     pub groups: Groups,
     pub pipeline: Pipeline,
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
-    /// On whose behalf: this node.
+    /// This node.
     pub caller: Caller,
 }
 
 impl Reconciler {
-    /// Until the node stops.
+    /// Runs until the node stops.
     pub async fn keep(self, stopping: CancellationToken) {
         let work = async {
             loop {
@@ -183,7 +184,7 @@ impl Reconciler {
             }
         };
         self.record(group, &step).await?;
-        // Looking took its time: another may lead by now, towards another placement.
+        // The leader or the placement may have changed during the survey.
         directory.linearize(DEADLINE).await?;
         if !directory.leads() || open()? != Some(applied) {
             return Ok(false);
@@ -221,7 +222,7 @@ impl Reconciler {
         Ok(false)
     }
 
-    /// What is about to be done to the cluster is an event first.
+    /// Audits a step before it is taken.
     async fn record(&self, group: GroupId, step: &Step) -> Result<(), ApiError> {
         let (now, kind) = (self.clock.now(), EventKind::Administration);
         let mut header = EventHeader::new(kind, RequestId::new(now, self.entropy.sixteen()), &self.caller, now);

@@ -1,6 +1,5 @@
-//! The keys of data at the edge: taken over from this node's directory replica, unwrapped by the root key, made when
-//! one is missing, and replaced when an administrator says so, as the root key is. `reseal.rs` seals anew what stands
-//! under those that were replaced.
+//! Data encryption keys: loaded from this node's directory replica, unwrapped with the root key, created when missing,
+//! and rotated on an administrator's order, as is the root key. `reseal.rs` re-encrypts data under rotated keys.
 
 pub mod expiry;
 pub mod passwords;
@@ -36,16 +35,15 @@ use zeroize::Zeroizing;
 use crate::runtime::env::{SystemClock, SystemEntropy};
 use crate::runtime::error::ApiError;
 
-/// Between two looks at whether the keys of this month and of the next are there.
+/// The interval between checks that this month's and next month's keys exist.
 const LOOK: Duration = Duration::from_secs(60);
-/// The same, while they are not.
+/// The same while they are missing.
 const LOOK_AGAIN: Duration = Duration::from_millis(250);
-/// How long the making of a key may take in the background.
+/// The deadline for creating a key in the background.
 const DEADLINE: Duration = Duration::from_secs(5);
 /// Attempts at one key during which no other key is made.
 const ATTEMPTS: usize = 8;
 
-/// What is counted of keys.
 #[derive(Clone)]
 pub struct KeyMetrics {
     known: IntGauge,
@@ -56,7 +54,6 @@ pub struct KeyMetrics {
 }
 
 impl KeyMetrics {
-    /// Registers them.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let under_root = "Events encrypted with the root key because their month had no data key yet.";
         let resealed = Opts::new("portcullis_resealed_total", "Record bodies re-encrypted with a newer key.");
@@ -84,7 +81,7 @@ pub struct Keys(Arc<Inner>);
 
 struct Inner {
     ring: RwLock<Arc<Keyring>>,
-    /// None: what there is does not change.
+    /// None for a fixed keyring.
     directory: Option<Group>,
     clock: Arc<dyn Clock>,
     entropy: Arc<dyn Entropy>,
@@ -92,7 +89,7 @@ struct Inner {
 }
 
 impl Keys {
-    /// The root keys, to which keys of data are added from the directory.
+    /// Starts with the root keys. Data keys are added from the directory.
     pub fn new(
         root: Keyring,
         directory: Group,
@@ -103,14 +100,14 @@ impl Keys {
         Self(Arc::new(Inner { ring: RwLock::new(Arc::new(root)), directory: Some(directory), clock, entropy, metrics }))
     }
 
-    /// Keys that stay as they are, for whoever opens what was sealed with them.
+    /// A keyring that never changes, for decrypting existing data.
     pub fn fixed(ring: Keyring) -> Result<Self, prometheus::Error> {
         let (clock, entropy) = (Arc::new(SystemClock), Arc::new(SystemEntropy));
         let (ring, metrics) = (RwLock::new(Arc::new(ring)), KeyMetrics::new(&Registry::default())?);
         Ok(Self(Arc::new(Inner { ring, directory: None, clock, entropy, metrics })))
     }
 
-    /// The same with a key for records of now.
+    /// The same, with a key for current records.
     #[cfg(test)]
     pub fn for_records(root: Keyring) -> Self {
         let (id, made) = (DATA_KEY_FIRST, SystemClock.now());
@@ -124,21 +121,21 @@ impl Keys {
         self.0.ring.read().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Seals what has no month in which it expires. What the directory keeps of it has to be among
-    /// [`raft::machine::State::bodies`], and its command among those that `command/root_key.rs` of the model looks into:
-    /// else it is lost when the root key is replaced.
+    /// Encrypts data that has no expiry month. If the directory stores it, it must be among
+    /// [`raft::machine::State::bodies`], and the model's `command/root_key.rs` must inspect its command. Otherwise it
+    /// is lost when the root key is replaced.
     pub fn seal(&self, scope: Scope, plain: &[u8]) -> Result<Sealed, SealError> {
         self.ring().seal(scope, self.nonce(), plain)
     }
 
-    /// Seals a record, or what is of one, as of now.
+    /// Encrypts a record, or part of one, under the current key.
     pub fn seal_record(&self, dataset: Dataset, scope: Scope, plain: &[u8]) -> Result<Sealed, SealError> {
         let bucket = Bucket::of_record(dataset, self.0.clock.now());
         self.seal_near(bucket, scope, plain)
     }
 
-    /// Seals the payload of an event as of now. Evidence waits for no key: where its month has none yet, since the directory could
-    /// make none for a month or the cluster is a second old, it goes under the root key.
+    /// Encrypts an event's payload. Auditing never waits for a key: if the month has none yet, because the cluster is
+    /// new or the directory was down for a month, the root key is used.
     pub fn seal_event(&self, id: [u8; 16], plain: &[u8]) -> Result<Sealed, SealError> {
         let (ring, nonce, scope) = (self.ring(), self.nonce(), Scope::Event(id));
         let mut bucket = Bucket::of_event(self.0.clock.now());
@@ -155,7 +152,7 @@ impl Keys {
         }
     }
 
-    /// Opens a body; a key that is not known yet is looked up in the directory replica first.
+    /// Decrypts a body. An unknown key is first looked up in the directory replica.
     pub fn open(&self, scope: Scope, sealed: &Sealed) -> Result<Vec<u8>, SealError> {
         match self.ring().open(scope, sealed) {
             Err(SealError::UnknownKey(id)) => {
@@ -168,8 +165,8 @@ impl Keys {
         }
     }
 
-    /// Waits until records of a dataset can be sealed: but for a cluster in its first second, or a directory that could make no key
-    /// for a month, that is at once.
+    /// Waits until a dataset has a key. That is immediate unless the cluster is new or the directory was down for a
+    /// month.
     pub async fn ready_for(&self, dataset: Dataset, within: Duration) -> Result<(), ApiError> {
         let bucket = Bucket::of_record(dataset, self.0.clock.now());
         // A lane never waits for the directory while there is any key.
@@ -179,7 +176,7 @@ impl Keys {
         self.make(bucket, None, within).await
     }
 
-    /// The ids of all keys of data that this node unwraps, in their order.
+    /// The sorted ids of the data keys that this node has unwrapped.
     pub fn unwrapped(&self) -> Result<Vec<u32>, GroupError> {
         self.take_over()?;
         Ok(self.ring().data_key_ids())
@@ -191,8 +188,7 @@ impl Keys {
         Ok(directory.read(|state| state.root_register())?.fault(&self.ring().root_marks()))
     }
 
-    /// Takes over what the directory replica has and this node does not know: keys of data, and which root key is in
-    /// force.
+    /// Loads new data keys, and the choice of root key, from the directory replica.
     fn take_over(&self) -> Result<(), GroupError> {
         let Some(directory) = &self.0.directory else { return Ok(()) };
         let (stored, retired, register) =
@@ -216,7 +212,7 @@ impl Keys {
         Ok(())
     }
 
-    /// Makes a key for a bucket that is sealed under this one so far, unless somebody did already; it is known here then.
+    /// Creates a bucket's key in place of `replaces`, unless another node already has, and loads it.
     async fn make(&self, bucket: Bucket, replaces: Option<u32>, within: Duration) -> Result<(), ApiError> {
         if self.ring().newest(bucket) != replaces {
             return Ok(());
@@ -234,7 +230,7 @@ impl Keys {
             if attempts >= ATTEMPTS || (tried.is_some() && left().is_zero()) {
                 break;
             }
-            // By what is stored: a key that does not open here has an id all the same.
+            // Use the stored keys: one that cannot be unwrapped here still takes an id.
             let (stored, retired) = directory.read(|state| Ok((state.data_keys()?, state.retired_keys()?)))?;
             let last = stored.last().map(|key| key.id).max(retired.last().map(|key| key.id));
             let id = last.map_or(DATA_KEY_FIRST, |last| last.saturating_add(1));
@@ -250,15 +246,15 @@ impl Keys {
             let wrapped = wrapped.map_err(|error| ApiError::Internal(error.to_string()))?;
             let command = Command::MakeKey(MakeKey { id, bucket, replaces, wrapped });
             directory.propose(&of_the_cluster(command), left()).await?;
-            // Made by whom it may: here it is known once this replica has applied it.
+            // Whichever node created it, it is known here once this replica has applied it.
             directory.linearize(left()).await?;
         }
         let reason = format!("no key could be made for {bucket}");
         Err(GroupError::Unavailable { group: directory.id(), reason }.into())
     }
 
-    /// Replaces the keys of a set, or of all, that anything is sealed under from now on or can be sealed anew from: all of a dataset,
-    /// and of the audit log those of this month and later ones. A leaf commits to its ciphertext, so an event stays under its key.
+    /// Rotates the keys of one set, or of all: every key of a dataset, and the audit keys of this and later months. An
+    /// event keeps its key, because its leaf commits to the ciphertext.
     pub async fn rotate(&self, set: Option<KeySet>, within: Duration) -> Result<Vec<u32>, ApiError> {
         let until = Instant::now() + within;
         self.take_over()?;
@@ -282,8 +278,8 @@ impl Keys {
         Ok(made)
     }
 
-    /// Puts a newer root key in force, which this node and all members must have: all is sealed under it from then
-    /// on, and what stands under an earlier one is sealed anew in the background.
+    /// Activates a newer root key, which this node and all members must have. Data under earlier ones is re-encrypted
+    /// in the background.
     pub async fn replace_root(&self, by: u32, members: BTreeSet<NodeId>, within: Duration) -> Result<(), ApiError> {
         let Some(directory) = &self.0.directory else { return Ok(()) };
         let until = Instant::now() + within;
@@ -302,7 +298,8 @@ impl Keys {
         Ok(())
     }
 
-    /// What must be there at any time: the buckets of this month and of the next, so that for a month nobody misses the directory.
+    /// The buckets that must always have a key: this month's and next month's, to outlast a month without the
+    /// directory.
     fn ahead(&self) -> Vec<Bucket> {
         let now = self.0.clock.now();
         let of_records = Dataset::in_use().map(|dataset| Bucket::of_record(dataset, now));
@@ -322,7 +319,7 @@ impl Keys {
         Ok(())
     }
 
-    /// Takes keys over as they are made, and sees to it that there always are some, until the node stops.
+    /// Loads new keys and creates missing ones, until the node stops.
     pub async fn keep(self, stopping: CancellationToken) {
         let Some(directory) = &self.0.directory else { return };
         let mut progress = directory.machine().progress();

@@ -1,5 +1,5 @@
-//! Passwords and one-time codes at the edge: hashed slowly, on few threads, and opened nowhere else. A hash takes tens of
-//! milliseconds of a processor by intent, so how many run is bounded, who waits is counted, and beyond a bound is refused (T12).
+//! Hashes passwords on a few threads, and is the only place that decrypts log-on factors. A hash deliberately takes
+//! tens of milliseconds of CPU, so both concurrency and the queue are bounded.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,17 +22,17 @@ use crate::runtime::error::{ApiError, BUSY};
 
 /// Passwords that wait to be hashed.
 pub const WAITING_MAX: i64 = 256;
-/// Memory, passes and lanes of a hash: the least that OWASP names for argon2id.
+/// Memory, passes and lanes: OWASP's minimum for argon2id.
 const MEMORY_KIB: u32 = 19 * 1_024;
 const PASSES: u32 = 2;
 const LANES: u32 = 1;
 const SALT_BYTES: usize = 16;
 
-/// What is hashed where there is no password, so that this takes as long: of no password that anybody knows.
+/// A dummy hash of an unknown password, checked when an account has none so that the timing is the same.
 const NOBODYS: &str =
     "$argon2id$v=19$m=19456,t=2,p=1$bm9ib2R5cyBwYXNzd29yZA$aW4gdHJ1dGggaXQgaXMgdGhlIGhhc2ggb2Ygbm9vbmU";
 
-/// The places where passwords are hashed; clones share them.
+/// The permits for hashing. Clones share them.
 #[derive(Clone)]
 pub struct Hashing {
     places: Arc<Semaphore>,
@@ -40,7 +40,7 @@ pub struct Hashing {
 }
 
 impl Hashing {
-    /// So many at a time.
+    /// Allows `places` concurrent hashes.
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
         let waiting = IntGauge::new("portcullis_passwords_waiting", "Passwords waiting to be hashed.")?;
         registry.register(Box::new(waiting.clone()))?;
@@ -61,7 +61,7 @@ impl Hashing {
         let place = tokio::time::timeout(within, self.places.clone().acquire_owned()).await;
         let place = place.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })?;
         drop(waits);
-        // The place goes with the work: whoever asked may be gone, and the thread still hashes.
+        // The permit moves with the work, because hashing continues even if the caller is gone.
         let hashed = move || {
             let _place = place;
             hash()
@@ -78,7 +78,7 @@ impl Drop for Waits<'_> {
     }
 }
 
-/// Hashes, compares, seals and opens what people prove themselves by.
+/// Hashes, verifies, encrypts and decrypts log-on factors.
 #[derive(Clone)]
 pub struct Passwords {
     keys: Keys,
@@ -86,19 +86,18 @@ pub struct Passwords {
     hashing: Hashing,
 }
 
-/// Factors as they are set, sealed, with the digest of the hash by which a repeated request is known.
+/// New encrypted factors, with the digest of the hash that identifies a repeated request.
 pub struct NewPassword {
     pub sealed: Sealed,
     pub hash: String,
 }
 
 impl Passwords {
-    /// Works with these keys.
     pub fn new(keys: Keys, work: Work, hashing: Hashing) -> Self {
         Self { keys, work, hashing }
     }
 
-    /// Whether this is the password of these factors. Without any it is not, and that takes as long.
+    /// Verifies a password. Without factors it returns false, and takes equally long.
     pub async fn is_right(
         &self,
         user: &UserId,
@@ -117,7 +116,7 @@ impl Passwords {
         self.hashing.run(self.work, within, move || Argon2::default().verify_password(&peppered, &*hash).is_ok()).await
     }
 
-    /// The secret of the codes of these factors.
+    /// The one-time code secret of these factors.
     pub fn codes(&self, user: &UserId, factors: &Factors) -> Result<CodeSecret, ApiError> {
         let plain = self.keys.open(Scope::Codes(object(user)), &factors.codes).map_err(broken)?;
         codec::decode(&plain).map_err(|error| ApiError::Internal(error.to_string()))
@@ -140,7 +139,7 @@ impl Passwords {
         Ok(NewPassword { sealed: self.seal(Scope::Password(object(user)), hash.as_bytes())?, hash })
     }
 
-    /// A new secret of codes, the same at each attempt of its request, with its sealed form.
+    /// A new one-time code secret and its encrypted form. It is the same at each attempt of a request.
     pub fn new_codes(&self, user: &UserId, request: RequestId) -> Result<(CodeSecret, Sealed), ApiError> {
         let drawn = self.keys.ring().drawn("codes", user, request);
         let mut key = [0; SECRET_BYTES];
@@ -205,7 +204,7 @@ mod tests {
         assert!(!right(&own, &user, "teal umbrella quarrel").await.expect("opens"));
         let other = UserId::new("other").expect("code");
         assert!(right(&own, &other, "teal umbrella quarrels").await.is_err(), "sealed for its user");
-        // A stolen hash is nothing without the key: the same words under another one are not its password.
+        // A stolen hash is useless without the key: the same password fails under another key.
         let sealed = passwords(4).seal(Scope::Password(object(&user)), hash.as_bytes()).expect("seals");
         let stolen = Factors { password: sealed, ..set.clone() };
         let tried = passwords(4).is_right(&user, &typed("teal umbrella quarrels"), Some(&stolen), LONG).await;
@@ -214,13 +213,13 @@ mod tests {
         assert_eq!(own.new_codes(&user, RequestId([1; 16])).expect("draws").0.code(7), code);
     }
 
-    /// T12: which names are taken is not told by the time that a refusal takes.
+    /// The timing of a refusal must not reveal which user names exist.
     #[tokio::test]
     async fn t12_who_has_no_password_is_refused_by_a_hash_of_the_same_cost() {
         let (own, user) = (passwords(3), UserId::new("officer").expect("code"));
         let (set, hash) = factors(&own, &user, 1).await;
         assert!(argon2::PasswordHash::new(NOBODYS).is_ok(), "it is looked at, and not refused unread");
-        // Algorithm, version and cost, and as many bytes of salt and hash: what the work is made of.
+        // What determines the work: algorithm, version, cost, and the lengths of salt and hash.
         let cost = |hash: &str| {
             let parts: Vec<String> = hash.split('$').map(str::to_string).collect();
             (parts[..4].to_vec(), parts[4..].iter().map(String::len).collect::<Vec<_>>())

@@ -1,6 +1,5 @@
-//! Rotation in the background: whoever leads a group seals its bodies anew that stand under keys that were replaced,
-//! a page at a time. It begins again wherever it was cut off: what is done is passed over. The directory hears when
-//! nothing of a group stands under an earlier root key any more.
+//! Background re-encryption: each group's leader re-encrypts the bodies under rotated keys, a page at a time. After an
+//! interruption it skips what is done. It tells the directory once a group has nothing under an earlier root key.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -24,33 +23,33 @@ use zeroize::Zeroizing;
 
 use super::{DEADLINE, Keys, LOOK};
 
-/// Rows that are looked at at a time.
+/// Rows scanned at a time.
 const PAGE: usize = 256;
-/// Between two pages: whoever serves comes first.
+/// The pause between pages, which leaves time for requests.
 const PAUSE: Duration = Duration::from_millis(5);
 const _: () = assert!(LOOK.as_millis() as u64 >= DEADLINE_MAX_MS, "no call outlasts the pause between two passes");
-/// After this time it is looked again: a node that was long cut off from the directory sealed under what it knew.
+/// Scan again after this long: a node that was cut off from the directory may have used an old key.
 const LOOK_AFTER: Duration = Duration::from_secs(60 * 60);
-/// Between a pass that found something, or failed, and the next.
+/// The pause after a pass that found something or failed.
 const AGAIN: Duration = Duration::from_secs(5);
 
 /// Keys, and when nothing was found under them.
 type Found = Option<(BTreeSet<u32>, Instant)>;
 
 impl Keys {
-    /// Seals a group's bodies anew until the node stops.
+    /// Re-encrypts a group's bodies until the node stops.
     pub async fn keep_resealed(self, group: Group, stopping: CancellationToken) {
         let label = group.id().to_string();
         let pending = self.0.metrics.pending.with_label_values(&[&label]);
-        // Under which keys nothing stands any more, in this node's time as leader, and since when; and under which nothing was found
-        // once, and when.
+        // The keys confirmed unused during this leadership, and those found unused by one pass so far, each with the
+        // time.
         let (mut done, mut once) = (Found::default(), Found::default());
         let Some(directory) = &self.0.directory else { return };
         let mut keys = directory.machine().progress();
         let mut moves = group.machine().moves();
         loop {
             let powers = keys.borrow_and_update().powers;
-            // A slot that has come may have brought what stands under a replaced key.
+            // A slot that moved here may have brought bodies under a rotated key.
             if std::mem::replace(&mut moves, group.machine().moves()) != moves {
                 (done, once) = Default::default();
             }
@@ -64,7 +63,7 @@ impl Keys {
                 (done, once) = Default::default();
                 pending.set(0);
             } else if replaced.is_empty() || done.as_ref().is_some_and(is_done) {
-                // What does not open stands under an earlier root key for ever.
+                // A body that cannot be decrypted stays under an earlier root key forever.
                 pending.set(register.awaits(group.id()).into());
             } else {
                 pending.set(1);
@@ -73,8 +72,7 @@ impl Keys {
                     pass = self.pass(directory, &group, (&register, &replaced)) => pass,
                 };
                 match pass {
-                    // A call that sealed under an old key before it knew the new one lasts no longer than the pause between
-                    // two passes that find nothing.
+                    // A call that encrypted under an old key cannot outlast the pause between two empty passes.
                     Ok(0)
                         if once.as_ref().is_some_and(|(keys, at)| replaced.is_subset(keys) && at.elapsed() >= LOOK) =>
                     {
@@ -98,7 +96,7 @@ impl Keys {
         }
     }
 
-    /// The keys under which nothing of a group is to stand any more, and the register of root keys that says so.
+    /// The root key register, and the keys that the group must stop using.
     fn replaced(&self, directory: &Group, group: GroupId) -> Result<(RootRegister, BTreeSet<u32>), GroupError> {
         self.take_over()?;
         let register = directory.read(|state| state.root_register())?;
@@ -107,21 +105,21 @@ impl Keys {
             replaced.extend(register.earlier());
         }
         if group.is_records() && !replaced.is_empty() {
-            // What was sealed before there were keys of data moves on, too.
+            // Also re-encrypt data from before data keys existed.
             replaced.extend(ROOT_KEY_FIRST..DATA_KEY_FIRST);
         }
         Ok((register, replaced))
     }
 
-    /// Looks at every body of a group once; how many were sealed anew. Where none stood under a root key that was
-    /// replaced, the directory is told: nothing comes under one any more.
+    /// Scans a group once, and returns how many bodies were re-encrypted. If none was under a replaced root key, it
+    /// tells the directory, since no new ones can appear.
     async fn pass(
         &self,
         directory: &Group,
         group: &Group,
         (register, replaced): (&RootRegister, &BTreeSet<u32>),
     ) -> Result<usize, GroupError> {
-        // A replica that leads may have to apply yet what others committed.
+        // A new leader may not have applied all committed entries yet.
         group.linearize(DEADLINE).await?;
         let (mut from, mut found, mut under_root) = (Vec::new(), 0, 0);
         while let (rows, Some(next)) = group.read(|state| state.bodies(&from, PAGE))? {

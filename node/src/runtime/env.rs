@@ -1,5 +1,6 @@
-//! Everything outside a node, handed in: network, clock, randomness, storage, tables, and where slow work runs. Production's own is
-//! [`Env::production`]; the simulation hands in another. Nothing else in the node reads a clock or draws randomness.
+//! A node's injected environment: network, clock, randomness, storage, tables and the executor for slow work.
+//! Production uses [`Env::production`]; the simulation supplies its own. Nothing else in the node reads a clock or
+//! draws randomness.
 
 use std::any::Any;
 #[cfg(feature = "rocksdb")]
@@ -20,7 +21,7 @@ use crate::runtime::vault::Vault;
 pub use access::Library;
 pub use proto::transport::{BoxFuture, Certificate, Listener, Network, Remote, Stream, Tcp};
 
-/// What a node stands on.
+/// A node's external dependencies.
 #[derive(Clone)]
 pub struct Env {
     pub network: Arc<dyn Network>,
@@ -29,45 +30,44 @@ pub struct Env {
     pub clock: Arc<dyn Clock>,
     pub entropy: Arc<dyn Entropy>,
     pub storage: Arc<dyn Engine>,
-    /// The two devices of its spools, each a log of its own; none: the node is never an island.
+    /// The two spool devices, each a separate log. If empty, the node is never an island.
     pub spools: Vec<Arc<dyn Engine>>,
-    /// Where it keeps backups; None: it keeps none.
+    /// The backup store. None disables backups.
     pub vault: Option<Arc<dyn Vault>>,
-    /// None: its machine never runs short.
+    /// None disables resource monitoring.
     pub gauges: Option<Arc<dyn Gauges>>,
-    /// What has happened to it, as whoever hears its log has kept it.
+    /// Operational events collected from the node's log.
     pub journal: Journal,
-    /// What names are matched by; the same on every node.
+    /// The name-matching tables, identical on every node.
     pub tables: Arc<Tables>,
     /// The access policies that were read so far.
     pub policies: Arc<Library>,
-    /// Where search indexes lie.
+    /// Where search indexes are stored.
     pub indexes: Indexes,
     /// Where slow work runs.
     pub work: Work,
-    /// Who is told how far answers are: nobody, but in the simulation.
+    /// An observer of each answer's audit steps, used only in the simulation.
     pub steps: Steps,
 }
 
-/// What tells a node how much it has left. Calls may block.
+/// Reports a node's resource usage. Calls may block.
 pub trait Gauges: Send + Sync + 'static {
-    /// Of disk, memory and descriptors.
+    /// Disk, memory and file descriptor usage.
     fn room(&self) -> Room;
-    /// If it has a certificate: when that ends, and why peers refuse it, if they do.
+    /// The certificate's expiry, if there is one, and why peers reject it, if they do.
     fn certificate(&self) -> Option<(UnixMillis, Option<String>)> {
         None
     }
 }
 
-/// Where search indexes lie.
+/// Where search indexes are stored.
 #[derive(Debug, Clone)]
 pub enum Indexes {
     Directory(PathBuf),
     Memory,
 }
 
-/// Where work that takes long runs: threads beside the runtime; or in place, so that a simulation replays, with so much time
-/// between the work and its use.
+/// Where slow work runs: on blocking threads, or inline with a simulated delay so that a simulation is reproducible.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Work {
     Threads,
@@ -126,12 +126,12 @@ impl Entropy for SystemEntropy {
     }
 }
 
-/// Of each spool: it is written once and read once.
+/// Memory for each spool, which is written once and read once.
 #[cfg(feature = "rocksdb")]
 const SPOOL_MEMORY_MIB: u32 = 16;
 
 impl Env {
-    /// The machine that the process runs on, with its data below a directory, over this network.
+    /// The real machine, with data in a directory and the given network.
     #[cfg(feature = "rocksdb")]
     pub fn production(
         (data_dir, spool_dirs): (&Path, &[PathBuf]),

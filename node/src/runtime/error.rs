@@ -1,4 +1,4 @@
-//! What the API says when it does not answer: a stable code, the field at fault, and whether a write may have taken place.
+//! API errors: a stable code, the field at fault, and whether a write may have taken place.
 
 use std::time::Duration;
 
@@ -15,10 +15,10 @@ use raft::error::GroupError;
 use tonic::metadata::MetadataValue;
 use tonic::{Code, Status};
 
-/// When to come again to a queue that is full.
+/// The retry delay for a full queue.
 pub const BUSY: Duration = Duration::from_millis(200);
 
-/// Characters of what the audit keeps of a record that was not available.
+/// The fixed length of the audited reason why a record was unavailable.
 const MISSED_CHARS: usize = 64;
 
 /// A refusal or failure of a request.
@@ -28,7 +28,7 @@ pub enum ApiError {
     Invalid(#[from] Invalid),
     #[error("{}", .0.text)]
     Refused(#[from] Refusal),
-    /// The certificate names somebody else than the request.
+    /// The certificate and the request name different users.
     #[error("the certificate does not belong to {claimed}: use your own user name or that user's certificate")]
     OtherIdentity { claimed: String },
     /// The certificate names no user and no system.
@@ -46,33 +46,33 @@ pub enum ApiError {
     NotAPerson,
     #[error("authentication is disabled on this node (--plain-text)")]
     NoGate,
-    /// No session, or one that is over, was begun on another certificate, or is somebody else's.
+    /// The session is missing, expired, bound to another certificate, or another user's.
     #[error("log on first: the session is missing or has expired (`portcullis login`, or POST /v1/sessions/log-on)")]
     NoSession,
-    /// Locked by its user, who is to show his factor again.
+    /// The user locked the session and must re-authenticate.
     #[error("the session is locked: unlock it with the credentials you logged on (`portcullis session unlock`)")]
     SessionLocked,
-    /// What gives powers asks for a factor that was shown within five minutes.
+    /// A privileged call needs authentication within the last five minutes.
     #[error("re-authenticate to allow privileged commands for 5 minutes (`portcullis session unlock`)")]
     StepUpNeeded,
-    /// Who gives rights signs for it, with a key that no node has (T16).
+    /// A grant of privileges must be signed with a key that no node holds.
     #[error("{}", .0.text())]
     NotSigned(SignatureFault),
-    /// A terminal's certificate says where somebody is, and not who.
+    /// A terminal's certificate proves the station, not the user.
     #[error("a terminal certificate also requires a password and one-time code (`portcullis login --password`)")]
     FactorsNeeded,
     #[error("this terminal is at {station}: set `port` in the context to that station")]
     OtherTerminal { station: String },
-    /// A rule of access refuses (SECURITY.md 1.1); all that do, the first of them for the caller.
+    /// Access is denied. `codes` lists every rule that refuses; the caller sees the first.
     #[error("{} {}: {}", .denial.rule(), .denial.code(), .denial.text())]
     Denied { denial: Denial, codes: Vec<Denial> },
-    /// He was shown as many distinct records as he may be, or his agency was and he more than his part (T02).
+    /// The caller's daily record quota is spent, or the agency's is and the caller has used more than their share.
     #[error("{} daily record quota is reached; retry after {}", whose(*by_agency), until.rfc3339_seconds())]
     BudgetSpent { by_agency: bool, until: UnixMillis },
-    /// Missing, hidden and purged read the same (SECURITY.md 1.5).
+    /// Missing, hidden and purged records are indistinguishable to the caller.
     #[error("no record available")]
     NoRecord,
-    /// There is one that the caller may not see: the sealed part of the event alone says so.
+    /// The record exists but is hidden. Only the event's encrypted payload says so.
     #[error("no record available")]
     Hidden(Denial),
     #[error("{0}")]
@@ -81,12 +81,12 @@ pub enum ApiError {
     Audit(#[from] AuditError),
     #[error("the request exceeded its deadline")]
     Deadline,
-    /// For the audit alone: nobody is there to be told.
+    /// The caller has disconnected, so only the audit log sees this.
     #[error("the caller disconnected before the response was sent")]
     Gone,
     #[error("the node is overloaded: retry after {} ms", again.as_millis())]
     Overloaded { again: Duration },
-    /// Somebody asks more than he may; another node would say the same.
+    /// The caller exceeded a rate limit. Trying another node will not help.
     #[error("slow down: {text}; retry after {} ms", again.as_millis())]
     SlowDown { text: String, again: Duration },
     #[error("internal error: {0}")]
@@ -98,7 +98,7 @@ fn whose(by_agency: bool) -> &'static str {
 }
 
 impl ApiError {
-    /// A rule of access refuses.
+    /// A denial by one rule.
     pub fn denied(denial: Denial) -> Self {
         Self::Denied { denial, codes: vec![denial] }
     }
@@ -141,8 +141,8 @@ impl ApiError {
         }
     }
 
-    /// What the audit keeps of it in words, sealed. Why there was no record for the caller is written at one length:
-    /// how long a payload is, whoever has the log sees.
+    /// The text for the event's encrypted payload. The reason for an unavailable record has a fixed length, because any
+    /// reader of the log sees payload sizes.
     pub fn audit_text(&self) -> String {
         let missed = |text: String| format!("{text:<MISSED_CHARS$}");
         match self {
@@ -184,7 +184,7 @@ impl ApiError {
         )
     }
 
-    /// When to come again, where nothing is wrong but that there is too much to do.
+    /// The retry delay, if the only problem is load.
     pub fn again(&self) -> Option<Duration> {
         match self {
             Self::Group(GroupError::Busy { .. }) | Self::Audit(AuditError::Full) => Some(BUSY),
@@ -288,7 +288,7 @@ impl From<ApiError> for Status {
     }
 }
 
-/// Why an event did not become durable; its answer stays here.
+/// Why an event did not become durable. Its answer is withheld.
 #[derive(Debug, Clone, thiserror::Error)]
 pub enum AuditError {
     #[error("the audit queue is full; retry later")]

@@ -1,12 +1,12 @@
-//! What calls leave in a queue to be written down behind their answers is taken in batches.
+//! Batches the background writes that calls leave in a queue.
 
 use std::time::Duration;
 
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
 
-/// The next that comes, with whatever joins it within `linger`, `most` in all. Once the node has served its last call nothing is
-/// waited for, and None says that nothing is left.
+/// The next item and those that follow within `linger`, up to `most`. After the node has served its last call it no
+/// longer waits, and returns None once the queue is empty.
 pub async fn gather<T>(
     queue: &mut mpsc::Receiver<T>,
     linger: Duration,

@@ -1,4 +1,4 @@
-//! What the operating system says of the room that this process has.
+//! This process's resource usage, as the operating system reports it.
 
 use std::fs;
 use std::num::NonZeroU64;
@@ -31,7 +31,7 @@ fn storage_share_mib(bytes: u64) -> u32 {
     ((bytes / STORAGE_SHARE) >> 20).clamp(MEMORY_DEFAULT_MIB.into(), STORAGE_MAX_MIB) as u32
 }
 
-/// Those of this machine, for a node with its data in a directory.
+/// This machine's gauges, for a node with the given data directory.
 pub struct SystemGauges {
     pub data_dir: PathBuf,
     pub secured: Option<Arc<Secured>>,
@@ -54,7 +54,7 @@ fn disk(path: &Path) -> Option<Use> {
     Some(Use { used: bytes(device.f_blocks.saturating_sub(device.f_bavail)), limit: bytes(device.f_blocks) })
 }
 
-/// What the system cannot take back, against the least that the machine and the process's control groups have.
+/// Unreclaimable memory, against the lowest limit of the machine and the process's control groups.
 fn memory() -> Option<Use> {
     let kibibytes = |file: &str, name: &str| {
         let text = fs::read_to_string(file).ok()?;
@@ -75,7 +75,7 @@ fn descriptors() -> Option<Use> {
     let limit = getrlimit(Resource::Nofile).current?;
     let used = match fs::read_dir("/proc/self/fd") {
         Ok(open) => open.count() as u64,
-        // It takes one to count them.
+        // Counting descriptors needs a free one.
         Err(error) => (Errno::from_io_error(&error) == Some(Errno::MFILE)).then_some(limit)?,
     };
     Some(Use { used, limit })

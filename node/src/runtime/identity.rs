@@ -1,21 +1,20 @@
-//! Who a data directory belongs to: checked at every start, so that a node never runs on another's data.
+//! The owner of a data directory. It is checked at every start, so that a node never runs on another's data.
 
 use model::base::ids::{ClusterId, Epoch, GroupId, NodeId, Token};
 use model::cluster::level::Level;
 use raft::storage::{Engine, REMEDY_DAMAGED, StorageError};
 use serde::{Deserialize, Serialize};
 
-/// The file's name.
 pub const FILE: &str = "NODE.json";
 
-/// What a node knows of itself.
+/// A node's stored identity.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Identity {
-    /// The feature level of what the directory holds.
+    /// The feature level of the stored data.
     pub format: Level,
     pub cluster: ClusterId,
-    /// Of a cluster that was restored; a program of before epochs refuses the directory for it.
+    /// Set in a restored cluster. Versions without epochs then refuse the directory.
     #[serde(default, skip_serializing_if = "Epoch::is_founded")]
     pub epoch: Epoch,
     pub node: NodeId,
@@ -48,7 +47,7 @@ impl Identity {
     pub fn read(engine: &dyn Engine, node: NodeId) -> Result<Option<Self>, IdentityError> {
         let place = engine.place();
         let Some(bytes) = engine.read_file(FILE)? else {
-            // Taken for new, it would vote with the promises of whoever wrote those logs.
+            // If it started as new, it would vote with the Raft state of whichever node wrote those logs.
             return if engine.has_data()? { Err(IdentityError::Lost { place }) } else { Ok(None) };
         };
         let identity: Self = serde_json::from_slice(&bytes)
@@ -63,7 +62,7 @@ impl Identity {
         Ok(Some(identity))
     }
 
-    /// Reads the identity of a directory, whosever it is.
+    /// Reads a directory's identity without checking its owner.
     #[cfg(feature = "rocksdb")]
     pub fn of_directory(directory: &std::path::Path) -> Result<Self, IdentityError> {
         let place = directory.display().to_string();
@@ -80,7 +79,7 @@ impl Identity {
         Err(IdentityError::OtherCluster { place: engine.place(), found: self.cluster, expected })
     }
 
-    /// Checks that the key is the one that the data was sealed with.
+    /// Checks that the data was encrypted with this key.
     pub fn expect_key(&self, engine: &dyn Engine, key: Token) -> Result<(), IdentityError> {
         if self.key_check == key { Ok(()) } else { Err(IdentityError::OtherKey { place: engine.place() }) }
     }

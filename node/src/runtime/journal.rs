@@ -1,5 +1,5 @@
-//! What has happened to the cluster, for `portcullis events`: those lines of the node's log that have a field `event`, and its errors as
-//! alarms. It is a help for operators and no evidence: it is short, and ends with the process.
+//! Recent operational events for `portcullis events`: log lines with an `event` field, and errors as alarms. It is not
+//! evidence: it is bounded, and kept only in memory.
 
 use std::collections::VecDeque;
 use std::fmt::{Debug, Write};
@@ -14,24 +14,24 @@ use tracing_subscriber::layer::Context;
 
 /// Events that are kept.
 const EVENTS_MAX: usize = 1_000;
-/// Characters of one.
+/// Maximum characters per event.
 const TEXT_CHARS_MAX: usize = 400;
-/// An alarm that comes again so soon after its last time is counted, so that one fault does not push out how it came about.
+/// An alarm that repeats within this time is only counted, so that it does not push out the events that led to it.
 const AGAIN_MS: u64 = 60_000;
 const ALARM: &str = "alarm";
 
-/// The events of a node, each with when it came last; clones share them.
+/// A node's events, each with its last occurrence. Clones share them.
 #[derive(Clone, Default)]
 pub struct Journal(Arc<Mutex<VecDeque<(NodeEvent, UnixMillis)>>>);
 
 impl Journal {
-    /// Those from a time on.
+    /// The events from a time on.
     pub fn since(&self, time: UnixMillis) -> Vec<NodeEvent> {
         let events = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         events.iter().filter(|(_, last)| *last >= time).map(|(event, _)| event.clone()).collect()
     }
 
-    /// What fills it from the lines that are logged.
+    /// The tracing layer that fills the journal.
     pub fn listener<S: Subscriber>(&self, clock: Arc<dyn Clock>) -> impl Layer<S> + use<S> {
         Listener { journal: self.clone(), clock }
     }

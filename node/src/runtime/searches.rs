@@ -1,5 +1,5 @@
-//! How many questions search at a time. Searching takes a processor; more at once than there are would only make each of
-//! them, and the heartbeats beside them, slower. Who waits is counted, and beyond a bound refused at once.
+//! Limits concurrent searches. They are CPU-bound, so more than one per CPU would only slow them and the heartbeats.
+//! The queue is bounded; beyond it, searches are refused at once.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -12,22 +12,22 @@ use tokio::time::timeout;
 
 use crate::runtime::error::{ApiError, BUSY};
 
-/// Searches that wait for a place.
+/// Maximum searches waiting for a permit.
 pub const WAITING_MAX: i64 = 2_048;
 
-/// The places of a node; clones share them.
+/// A node's search permits. Clones share them.
 #[derive(Clone)]
 pub struct Searches {
     places: Arc<Semaphore>,
-    /// Held by the one search of low priority that may queue for a place.
+    /// Held by the one low-priority search that may queue for a permit.
     turnstile: Arc<Mutex<()>>,
-    /// Long searches get at most half of the places, because a lane cannot overtake one that runs.
+    /// Long searches get at most half of the permits, because a lane cannot overtake one that runs.
     long: Arc<Semaphore>,
     waiting: IntGauge,
 }
 
 impl Searches {
-    /// Places for so many searches at a time.
+    /// Allows `places` concurrent searches.
     pub fn new(places: usize, registry: &Registry) -> Result<Self, prometheus::Error> {
         let waiting = IntGauge::new("portcullis_searches_waiting", "Group searches waiting for a CPU.")?;
         registry.register(Box::new(waiting.clone()))?;
@@ -35,13 +35,13 @@ impl Searches {
         Ok(Self { places, turnstile: Arc::default(), long, waiting })
     }
 
-    /// A permit for a long search, to take before its place.
+    /// The extra permit that a long search takes before its search permit.
     pub(crate) async fn enter_long(&self, within: Duration) -> Result<OwnedSemaphorePermit, ApiError> {
         let permit = timeout(within, self.long.clone().acquire_owned()).await;
         permit.ok().and_then(Result::ok).ok_or(ApiError::Overloaded { again: BUSY })
     }
 
-    /// A place at low priority, held until it is dropped.
+    /// A low-priority permit, held until it is dropped.
     pub async fn enter(&self, within: Duration) -> Result<OwnedSemaphorePermit, ApiError> {
         self.enter_as(Priority::Subject, within).await
     }
@@ -52,7 +52,7 @@ impl Searches {
             return Err(ApiError::Overloaded { again: BUSY });
         }
         self.waiting.inc();
-        // Counted down however the wait ends, also when whoever asked goes away.
+        // Decremented however the wait ends, including cancellation.
         let _waits = Waits(&self.waiting);
         let place = async {
             let _turn = match priority {

@@ -1,12 +1,12 @@
-//! The steps of an answer on its way through the audit that nobody sees from outside the process. Whoever tests that a crash at any of
-//! them leaves no answer without its event (T08) is told of each; in production nobody is.
+//! Hooks at an answer's internal audit steps, for testing that a crash at any of them leaves no answer without its
+//! event. Production installs none.
 
 use std::sync::Arc;
 
-/// A step that an answer has come to.
+/// A step that an answer has reached.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub enum Step {
-    /// Its event is sealed and in no queue.
+    /// Its event is encrypted but not queued.
     Drafted,
     /// Its event waits for the next entry of the log.
     Queued,
@@ -14,12 +14,12 @@ pub enum Step {
     Released,
 }
 
-/// Who is told.
+/// An optional observer of steps.
 #[derive(Clone, Default)]
 pub struct Steps(Option<Arc<dyn Fn(Step) + Send + Sync>>);
 
 impl Steps {
-    /// Tells somebody, who may end the process there and then.
+    /// Installs an observer, which may end the process at any step.
     pub fn told(to: impl Fn(Step) + Send + Sync + 'static) -> Self {
         Self(Some(Arc::new(to)))
     }

@@ -7,10 +7,10 @@ use model::base::ids::{AgencyId, GroupId, NodeId, PortId, Purpose, UserId};
 use model::cluster::placement::Site;
 use model::command::envelope::Caller;
 
-/// The port of a node that stands at none.
+/// The port code of a node that is not at a port.
 pub(crate) const NO_PORT: &str = "none";
 
-/// Where a node with these labels stands.
+/// The site of a node with these labels.
 pub(crate) fn site(region: &str, zone: &str, port: &str) -> Site {
     Site { region: region.to_string(), zone: zone.to_string(), port: (port != NO_PORT).then(|| port.to_string()) }
 }
@@ -41,7 +41,7 @@ pub fn groups_of(records_groups: u16) -> Vec<GroupId> {
     std::iter::once(GroupId::Directory).chain(records).chain([GroupId::Audit(0)]).collect()
 }
 
-/// On whose behalf a node records what it does by itself.
+/// The caller in the events that a node records for itself.
 pub(crate) fn of_the_node(node: NodeId, port: &str) -> Result<Caller, Invalid> {
     Ok(Caller {
         user: UserId::new("cluster")?,

@@ -1,5 +1,6 @@
-//! Sends the spans of some calls to a collector of OpenTelemetry: where a call's time went, between admission, gate, groups, search and audit.
-//! Spans alone are sent and no lines of the log, so a trace has names of calls and groups, request ids, error codes and times (T27).
+//! Sends the spans of sampled calls to an OpenTelemetry collector, showing the time spent in admission, authorisation,
+//! groups, search and audit. No log lines are sent, so a trace holds only call and group names, request ids, error
+//! codes and times.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
@@ -18,19 +19,19 @@ use tracing_subscriber::registry::LookupSpan;
 
 /// The span that a trace begins with.
 const CALL: &str = "call";
-/// The golden ratio of 2^64: its multiples spread evenly, so calls that take turns are all traced alike.
+/// 2^64 divided by the golden ratio. Its multiples spread evenly, so alternating calls are sampled equally.
 const STRIDE: u64 = 0x9e37_79b9_7f4a_7c15;
-/// For the last spans, when the node stops.
+/// How long to wait for the last spans at shutdown.
 const LAST_WAIT: Duration = Duration::from_secs(2);
 
-/// The way to a collector. At most 2,048 spans wait for it; others are dropped, and no call waits.
+/// The exporter. At most 2,048 spans are queued; others are dropped, so no call waits.
 pub struct Traces {
     provider: SdkTracerProvider,
     share: f64,
 }
 
 impl Traces {
-    /// Of a share of a node's calls, by OTLP over gRPC. It must be called within a runtime, which outlives it.
+    /// Traces a share of a node's calls, by OTLP over gRPC. Call it within a runtime that outlives the result.
     pub fn to(collector: &str, share: f64, node: u64) -> Result<Self, ExporterBuildError> {
         let exporter = SpanExporter::builder().with_tonic().with_endpoint(collector).build()?;
         let resource = Resource::builder().with_service_name("portcullis-node").with_attributes([
@@ -42,8 +43,8 @@ impl Traces {
         Ok(Self { provider, share })
     }
 
-    /// What hears the spans. Calls are chosen here and not by OpenTelemetry's sampler, which is asked only after a span was made for it: so it
-    /// never hears of the others.
+    /// The tracing layer. Calls are sampled here, because OpenTelemetry's sampler runs only after a span has been
+    /// built.
     pub fn listener<S: Subscriber + for<'a> LookupSpan<'a>>(traces: Option<&Self>) -> impl Layer<S> + use<S> {
         let level = if traces.is_some() { LevelFilter::DEBUG } else { LevelFilter::OFF };
         let is_ours =

@@ -1,4 +1,4 @@
-//! Watches what the node's machine has left and how its disk and clock go, and has the node make way while something is wrong (decision 58).
+//! Monitors a node's resources, disk and clock, and transfers its leadership while it is degraded (decision 58).
 
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -15,19 +15,19 @@ use tokio_util::sync::CancellationToken;
 
 use crate::runtime::env::{Gauges, Work};
 
-/// Between two looks.
+/// The interval between checks.
 const LOOK: Duration = Duration::from_secs(1);
 
-/// After a hand-over that failed: each holds up the writes of its group.
+/// The pause after a failed leadership transfer, since each attempt blocks its group's writes.
 const AGAIN: Duration = Duration::from_secs(30);
 
-/// What the node knows of its machine; clones share it.
+/// A node's health. Clones share state.
 #[derive(Clone)]
 pub struct Vitals(Arc<Inner>);
 
 struct Inner {
     room: Mutex<Room>,
-    /// Connections since the descriptors were counted: a flood of them is faster than the looks.
+    /// Connections accepted since descriptors were last counted, because a flood outpaces the checks.
     accepted: AtomicU64,
     used: IntGaugeVec,
     limit: IntGaugeVec,
@@ -38,7 +38,6 @@ struct Inner {
 }
 
 impl Vitals {
-    /// Registers its metrics.
     pub fn new(registry: &Registry) -> Result<Self, prometheus::Error> {
         let gauge = |name: &str, help: &str, label: &str| IntGaugeVec::new(Opts::new(name, help), &[label]);
         let expiry = "Expiry time of this node's certificate; 0 without one.";
@@ -81,7 +80,7 @@ impl Vitals {
         self.takes_one_of(1)
     }
 
-    /// The same of one that needs no certificate: such ones leave half for the others.
+    /// The same for unauthenticated connections, which must leave half for the others.
     pub fn takes_open_connection(&self) -> bool {
         self.takes_one_of(2)
     }
@@ -97,7 +96,7 @@ impl Vitals {
         !is_short
     }
 
-    /// Reads the gauges until the node stops. By itself, since a device that hangs may hold it up.
+    /// Reads the gauges until the node stops. It is a separate task, because a hung device can block it.
     pub async fn keep_reading(self, (gauges, work): (Arc<dyn Gauges>, Work), stopping: CancellationToken) {
         let read = async {
             loop {
@@ -121,7 +120,7 @@ impl Vitals {
         stopping.run_until_cancelled(read).await;
     }
 
-    /// Examines the node until it stops; `reserve` is the bytes of its disk that are to stay free.
+    /// Checks the node's health until it stops. `reserve` is the minimum free disk space, in bytes.
     pub async fn keep(self, groups: Groups, reserve: u64, stopping: CancellationToken) {
         let (router, mut examination, mut before) = (groups.router(), Examination::new(reserve), Ailments::default());
         let examine = async {

@@ -1,5 +1,5 @@
-//! What runs beside each replica of an audit group. One that was added is looked after by its own leader: whoever leads the directory
-//! may stand in another region, and be no member of it yet.
+//! The tasks beside each audit replica. An added audit group is set up by its own leader, because the directory's
+//! leader may be in another region and not yet a member.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -25,25 +25,25 @@ use crate::runtime::env::Network;
 use crate::runtime::error::ApiError;
 use crate::runtime::node_error::NodeError;
 
-/// Between two looks while there is nothing to do.
+/// The polling interval while idle.
 const LOOK: Duration = Duration::from_millis(500);
-/// Between two steps.
+/// The pause between steps.
 const PAUSE: Duration = Duration::from_millis(100);
 const DEADLINE: Duration = Duration::from_secs(3);
 
-/// What the tasks of an audit group are made of.
+/// What an audit group's tasks need.
 #[derive(Clone)]
 pub struct LogKeeper {
     pub groups: Groups,
     pub ring: Keyring,
     pub witnesses: (Witnesses, Arc<dyn Network>),
     pub metrics: PublishMetrics,
-    /// What the first event of a log is made with, and on whose behalf.
+    /// What is needed to write a log's first event.
     pub events: (Pipeline, Arc<dyn Entropy>, Caller),
 }
 
 impl LogKeeper {
-    /// Has a group's log published until the node stops.
+    /// Publishes a group's log until the node stops.
     pub(super) fn start(
         &self,
         group: &Group,
@@ -71,7 +71,7 @@ impl LogKeeper {
         }
     }
 
-    /// Gives the group one thing that it lacks; whether it lacked any.
+    /// Takes one setup step. Returns whether one was needed.
     async fn step(&self, group: &Group) -> Result<bool, ApiError> {
         if !group.leads() {
             return Ok(false);
@@ -91,7 +91,7 @@ impl LogKeeper {
         Ok(true)
     }
 
-    /// Nothing is signed of an empty log, so nobody could verify it, or show that its witnesses know it.
+    /// Writes the first event. An empty log is never signed, so it could be neither verified nor witnessed.
     async fn begin(&self, group: &Group) -> Result<(), ApiError> {
         let ((pipeline, entropy, caller), now) = (&self.events, self.groups.router().clock().now());
         let mut header =

@@ -1,6 +1,6 @@
-//! Scale-out (decision 56): every node starts its replica of a group that is added (`replicas.rs`); whoever leads the directory makes that
-//! group fit for slots (`prepare.rs`) and carries them over (`mover.rs`, `parts.rs`). An audit group that is added is made fit by its own
-//! leader (`logs.rs`, decision 64).
+//! Scale-out (decision 56). Every node starts its replica of an added group (`replicas.rs`). The directory's leader
+//! prepares the group (`prepare.rs`) and moves slots to it (`mover.rs`, `parts.rs`). An added audit group is prepared
+//! by its own leader (`logs.rs`, decision 64).
 
 mod logs;
 mod mover;

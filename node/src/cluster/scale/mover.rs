@@ -1,5 +1,5 @@
-//! Carries slots from group to group: whoever leads the directory looks where they are, does what `model::cluster::scale::tasks` says is most
-//! urgent, and looks again. It needs no replica of either side.
+//! Moves slots between groups. The directory's leader finds where they are, runs the most urgent task from
+//! `model::cluster::scale::tasks`, and repeats. It needs no replica of either group.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -30,21 +30,22 @@ use super::{Replicas, split};
 use crate::runtime::env::Work;
 use crate::runtime::error::ApiError;
 
-/// Between two looks while there is nothing to do.
+/// The polling interval while idle.
 const LOOK: Duration = Duration::from_millis(250);
-/// Of a step.
+/// The deadline of a step.
 pub(super) const DEADLINE: Duration = Duration::from_secs(3);
-/// A group that says nothing for so long is silent: what is frozen for it takes writes again.
+/// A group that does not answer for this long is unreachable, and slots frozen for it accept writes again.
 const WORD: Duration = Duration::from_secs(2);
-/// What was handed over is kept for so long after its adoption: a replica of the taker that lacks it then is too old to answer anyway.
+/// The source keeps moved rows this long after adoption. A destination replica that lacks them by then is too stale to
+/// answer anyway.
 const KEPT: Duration = Duration::from_secs(6);
-/// Rows are purged so many times as fast as they are copied.
+/// How many times faster rows are purged than copied.
 const PURGE_FACTOR: u32 = 2;
-/// From so many rows on the taker's index is waited for before slots are frozen, and so long at most.
+/// From this many rows on, slots are not frozen until the destination's index catches up or a time limit passes.
 const UNINDEXED_MAX: usize = 256;
 const INDEX_WAIT_MAX: Duration = Duration::from_secs(5);
 const INDEX_LOOK: Duration = Duration::from_millis(20);
-/// Rows a second of what is left over without an order.
+/// Rows per second for cleanup when there is no order.
 const RATE_WITHOUT_ORDER: u32 = 2_000;
 /// A split has little to copy, so it compares more rows at a time.
 const SPLIT_TOGETHER_ROWS: usize = 4 * TOGETHER_ROWS;
@@ -52,17 +53,17 @@ const SPLIT_TOGETHER_ROWS: usize = 4 * TOGETHER_ROWS;
 /// Slots, each with its move.
 type Moves = Vec<(SlotId, MoveId)>;
 
-/// Takes the steps.
+/// Runs slot moves.
 pub struct Mover {
     groups: Groups,
     replicas: Replicas,
     work: Work,
-    /// Since when this node has seen that the ownership after one has begun.
+    /// When this node first saw each slot adopted from a given ownership.
     adopted: BTreeMap<(SlotId, u64), Instant>,
     distances: BTreeMap<GroupId, Distance>,
 }
 
-/// What a task is done with.
+/// The context of a task.
 struct Scene<'a> {
     directory: &'a Group,
     order: Option<&'a Order>,
@@ -74,18 +75,18 @@ struct Scene<'a> {
 }
 
 impl Scene<'_> {
-    /// Of entries to a group, at so many times the rate.
+    /// The pace of entries to a group, at `factor` times the rate.
     fn pace(&self, group: &Group, factor: u32) -> Pace {
         let rate = self.order.map_or(RATE_WITHOUT_ORDER, |order| order.rate);
         Pace::of(rate.saturating_mul(factor), self.distances.get(&group.id()))
     }
 
-    /// Whether this node still leads, towards the same.
+    /// Whether this node still leads and the order is unchanged.
     fn stands(&self) -> Result<bool, GroupError> {
         Ok(self.directory.leads() && self.directory.read(|state| state.scale())?.open() == self.order)
     }
 
-    /// Waits so long; false as soon as the scene has changed.
+    /// Sleeps. Returns false as soon as the leader or the order changes.
     async fn rest(&self, pause: Duration) -> Result<bool, GroupError> {
         let end = Instant::now() + pause;
         while self.stands()? {
@@ -99,12 +100,11 @@ impl Scene<'_> {
 }
 
 impl Mover {
-    /// Of a node.
     pub fn new(groups: Groups, replicas: Replicas, work: Work) -> Self {
         Self { groups, replicas, work, adopted: BTreeMap::new(), distances: BTreeMap::new() }
     }
 
-    /// Until the node stops.
+    /// Runs until the node stops.
     pub async fn keep(mut self, stopping: CancellationToken) {
         let work = async {
             loop {
@@ -174,7 +174,7 @@ impl Mover {
         if let Some(order) = answering {
             return split::make_ready(&groups, &self.replicas, &order).await;
         }
-        // One that never had a slot has none to tell of.
+        // A group that never had a slot has none to report.
         let all_have_told = awaited.is_empty() && silent.iter().all(|group| routing.share(*group).is_none());
         let is_quiet = all_have_told && holdings.restless().is_empty();
         let has_come =
@@ -206,7 +206,7 @@ impl Mover {
                 }
             }
             Task::Seal => match self.seal(scene, &moves).await {
-                // Tried again it might be refused for ever, and writes wait.
+                // A retry might be refused forever while writes wait.
                 Err(ApiError::Refused(refusal)) => {
                     tracing::warn!(reason = refusal.text, "a copy was not sealed; it is begun again");
                     take(from, each(&moves, Step::CallOff)).await?;
@@ -249,8 +249,8 @@ impl Mover {
         Ok(true)
     }
 
-    /// Makes the taker's rows those of the owner, and gives their digests. What is frozen is not throttled; of the rest None says that the
-    /// scene has changed.
+    /// Copies the source's rows to the destination and returns their digests. Frozen slots are not throttled; for
+    /// others, None means that the leader or the order changed.
     async fn copy(
         &self,
         scene: &Scene<'_>,
@@ -260,7 +260,7 @@ impl Mover {
         let pace = scene.pace(scene.to, 1);
         let (mut pass, mut copied) = (Pass::over(slots_of(moves)), 0);
         if !frozen {
-            // Makes the group the taker of every slot, including those without a difference.
+            // Makes the group the destination of every slot, including those without a difference.
             take(scene.to, each(moves, |id| Step::Stage((id, Part::default())))).await?;
         }
         while let (Some(owner), Some(taker)) = (pass.query(), pass.query()) {
@@ -288,7 +288,8 @@ impl Mover {
         Ok(Some(pass.digests))
     }
 
-    /// What is adopted before it is indexed is opened and scored by every question. This node's index stands for all.
+    /// Every query decrypts and scores rows that are adopted before they are indexed. This node's index stands in for
+    /// all.
     async fn let_the_index_catch_up(&self, taker: &Group) -> Result<(), ApiError> {
         let (copied, replica, begun) =
             (taker.linearize(DEADLINE).await?, self.replicas.get(taker.id())?, Instant::now());
@@ -304,7 +305,7 @@ impl Mover {
         take(scene.to, moves.iter().filter_map(seal).collect()).await
     }
 
-    /// The owner's rows are read once more: were they changed though they are frozen, the move is called off.
+    /// Reads the source's rows again, and aborts the move if they changed while frozen.
     async fn hand_over(&self, scene: &Scene<'_>, moves: Moves) -> Result<(), ApiError> {
         let mut pass = Pass::over(slots_of(&moves));
         while let Some(query) = pass.query() {
@@ -322,7 +323,7 @@ impl Mover {
         take(scene.from, moves.into_iter().zip(own).map(step).collect()).await
     }
 
-    /// Reads beside the threads that carry Raft and the lanes.
+    /// Reads off the threads that serve Raft and the lanes.
     async fn ask<Q: Query>(&self, group: &Group, query: Q) -> Result<Q::Output, ApiError> {
         if group.is_mirror() {
             return Ok(group.query(&query).await?);

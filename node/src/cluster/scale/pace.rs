@@ -1,27 +1,27 @@
-//! How fast a move goes: in parts so small that no answer waits long behind one, and slower when the cluster is slow to take them
-//! (decision 65).
+//! Paces a move: parts are small enough not to delay answers, and come more slowly when the cluster is busy (decision
+//! 65).
 
 use std::collections::VecDeque;
 use std::time::Duration;
 
 use super::parts::PART_ROWS;
 
-/// A part is what the rate allows in such a fraction of a second, but no smaller than is worth an entry.
+/// A part is this fraction of a second's rows, but never too small to be worth an entry.
 const PARTS_A_SECOND: u32 = 128;
 const PART_ROWS_MIN: usize = 16;
-/// After a part the move rests so many times as long as the cluster was busy with it, so it has an eighth of the time at most.
+/// The pause after a part, as a multiple of the time that it took. A move thus uses at most an eighth of the time.
 const REST_FACTOR: u32 = 7;
 /// A part that waited for an election says nothing of the load.
 const REST_MAX: Duration = Duration::from_secs(1);
-/// Round trips that are remembered: enough that one of them met no queue, and so few that a leader who has gone far away is noticed.
+/// Round trips to remember: enough that one met no queue, and few enough to notice a new, distant leader.
 const ROUND_TRIPS: usize = 16;
 
-/// How far a group's quorum is: the shortest of the last round trips, which is the base delay of RFC 6817.
+/// The latency to a group's quorum: the shortest recent round trip, like the base delay of RFC 6817.
 #[derive(Debug, Default)]
 pub struct Distance(VecDeque<Duration>);
 
 impl Distance {
-    /// Takes note of a round trip to the quorum that carried nothing.
+    /// Records an empty round trip to the quorum.
     pub fn note(&mut self, round_trip: Duration) {
         self.0.push_front(round_trip);
         self.0.truncate(ROUND_TRIPS);
@@ -32,17 +32,17 @@ impl Distance {
     }
 }
 
-/// Of the entries to one group.
+/// The pace of entries to one group.
 #[derive(Debug, Clone, Copy)]
 pub struct Pace {
-    /// Rows a second at most.
+    /// Maximum rows per second.
     rate: u32,
-    /// What an entry spends on the wires, where it is in nobody's way.
+    /// An entry's network time, which loads nothing.
     travel: Duration,
 }
 
 impl Pace {
-    /// Of a rate, which is one at least; a group whose distance is not known counts as near.
+    /// The rate is at least one. A group of unknown latency counts as near.
     pub fn of(rate: u32, distance: Option<&Distance>) -> Self {
         Self { rate: rate.max(1), travel: distance.map(Distance::least).unwrap_or_default() }
     }
@@ -52,7 +52,7 @@ impl Pace {
         ((self.rate / PARTS_A_SECOND) as usize).clamp(PART_ROWS_MIN, PART_ROWS)
     }
 
-    /// After so many rows, which took so long from being read to being applied.
+    /// The pause after `rows` rows that took `took` from read to apply.
     pub fn pause(self, rows: usize, took: Duration) -> Duration {
         let busy = if rows == 0 { Duration::ZERO } else { took.saturating_sub(self.travel) };
         busy.saturating_mul(REST_FACTOR).min(REST_MAX).max(Duration::from_secs(rows as u64) / self.rate)

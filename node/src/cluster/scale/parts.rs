@@ -14,7 +14,7 @@ use raft::storage::Result;
 
 use crate::runtime::queries::queries;
 
-/// Rows of one entry of a log at most: each replica indexes them in one go.
+/// Maximum rows per log entry, since each replica indexes them in one step.
 pub const PART_ROWS: usize = 256;
 /// Their bytes, unless one alone has more.
 const PART_BYTES: usize = 192 * 1024;
@@ -22,7 +22,7 @@ const _: () =
     assert!(IMAGE_BYTES_MAX < COMMAND_BYTES_MAX && PART_BYTES * 4 < COMMAND_BYTES_MAX, "a part fits a command");
 /// A page of digests ends once it covers this many rows or bytes.
 const DIGESTED: (usize, usize) = (2_048, 8 << 20);
-/// Slots move together until they have so many rows: writes to all of them wait while these are compared for the last time.
+/// Slots move together up to this many rows. Writes to all of them wait during the final comparison.
 pub const TOGETHER_ROWS: usize = 2_048;
 pub const TOGETHER_SLOTS: usize = 64;
 
@@ -94,7 +94,7 @@ pub struct Pass {
     slots: SlotSet,
     after: Option<Place>,
     is_over: bool,
-    /// By slot, of the owner's rows so far.
+    /// The digest of the source's rows so far, by slot.
     pub digests: BTreeMap<SlotId, Hash>,
 }
 
@@ -125,7 +125,7 @@ impl Pass {
     }
 }
 
-/// The steps that give a taker these rows of the owner.
+/// The steps that stage these source rows in the destination.
 pub fn staging(moves: &[(SlotId, MoveId)], rows: impl Iterator<Item = (Place, Option<Row>)>) -> Steps {
     let mut parts = BTreeMap::<SlotId, Part>::new();
     for ((slot, key), row) in rows {

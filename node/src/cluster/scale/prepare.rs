@@ -1,5 +1,5 @@
-//! A group that was added is made like the others before it is given a slot: their feature level, all members (under
-//! partial replication, enough voters), and of records the first slot map.
+//! Prepares an added group before it gets slots: the feature level, all members (under partial replication, enough
+//! voters) and, for a records group, the first slot map.
 
 use std::time::Duration;
 
@@ -46,7 +46,7 @@ fn lack(directory: &Group, group: &Group) -> Result<Option<Lack>, GroupError> {
     Ok(command.map(Box::new).map(Lack::Command).or_else(|| missing.or_else(gone).map(Lack::Member)))
 }
 
-/// Why a group is given no slot now, as far as this node knows.
+/// Why a group cannot take slots yet, as far as this node knows.
 pub fn hindrance(groups: &Groups, group: GroupId) -> Result<Option<&'static str>, GroupError> {
     let Some(group) = groups.get(group).ok().filter(|group| group.status().leader.is_some()) else {
         return Ok(Some("it has no leader"));
@@ -58,7 +58,7 @@ pub fn hindrance(groups: &Groups, group: GroupId) -> Result<Option<&'static str>
     }))
 }
 
-/// Gives a group one thing that it lacks, if it does.
+/// Takes one preparation step, if any is needed.
 pub async fn prepare(directory: &Group, group: &Group) -> Result<(), GroupError> {
     match lack(directory, group)? {
         Some(Lack::Command(command)) => group.propose(&of_the_cluster(*command), DEADLINE).await.map(drop),
@@ -67,7 +67,7 @@ pub async fn prepare(directory: &Group, group: &Group) -> Result<(), GroupError>
     }
 }
 
-/// A placement takes its steps in an order of its own. But whoever takes them may be the very learner that the group lacks.
+/// A placement orders its own steps, unless the node that runs it is the learner that the group lacks.
 fn is_left_to_placement(directory: &Group, step: &Step) -> Result<bool, GroupError> {
     let open = directory.read(|state| state.placement())?.filter(|applied| !applied.reached);
     Ok(open.is_some_and(|open| !matches!(step, Step::AddLearner(node, _) if open.placement.members.contains_key(node))))

@@ -38,7 +38,7 @@ pub(crate) struct Remains {
 
 queries! {
     heavy RemovalRemains {} -> Remains = |state, _| remains(state);
-    /// Whether an island's answer waits to be judged.
+    /// Whether an island's answer still awaits rescreening.
     light RemovalUnjudged {} -> bool = |state, _| Ok(!state.unjudged(1)?.is_empty());
     /// How many entries of a group's ledger were taken over.
     light RemovalCarried { from: GroupId } -> u64 = |state, _| Ok(CARRIED.get(state.0, from)?.unwrap_or(0));
@@ -111,7 +111,7 @@ pub async fn remove_group(
     propose(directory, Command::RemoveGroup(RemoveGroup { group: id, follows, tallies })).await
 }
 
-/// An island's answers are judged against the lookout changes that each group has logged.
+/// An island's answers are rescreened against the lookout changes that each group has logged.
 async fn refuse_islands(groups: &Groups, id: GroupId) -> Result<(), ApiError> {
     let members = Vec::from_iter(groups.members()?);
     let survey = Survey::of(groups, &members, DEADLINE).await?;

@@ -1,4 +1,4 @@
-//! What runs beside each replica of a records or audit group, from the start of the node or from when the group is added.
+//! Starts the tasks beside each records or audit replica, at node startup or when the group is added.
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock};
@@ -22,7 +22,7 @@ use crate::runtime::node_error::NodeError;
 use crate::screening::index_metrics::SearchMetrics;
 use crate::screening::replica::Replica;
 
-/// Between two attempts to start a replica; and each founder of a group leaves so long to the one before him.
+/// The pause between attempts to start a replica, and the stagger between a group's founders.
 const PAUSE: Duration = Duration::from_millis(300);
 /// Log entries by which an import may run ahead of an index, and the longest that one of its chunks waits.
 const IMPORT_LEAD: u64 = 16;
@@ -33,7 +33,6 @@ const IMPORT_WAIT_MAX: Duration = Duration::from_secs(2);
 pub struct Replicas(Arc<RwLock<BTreeMap<GroupId, Replica>>>);
 
 impl Replicas {
-    /// Of a group.
     pub fn get(&self, group: GroupId) -> Result<Replica, GroupError> {
         self.0
             .read()
@@ -48,13 +47,12 @@ impl Replicas {
         join_all(self.all().iter().map(|replica| replica.catch_up(IMPORT_LEAD, IMPORT_WAIT_MAX))).await;
     }
 
-    /// Of all groups.
     pub fn all(&self) -> Vec<Replica> {
         self.0.read().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
     }
 }
 
-/// Starts them.
+/// Starts the replicas' tasks.
 pub struct Starter {
     pub groups: Groups,
     pub replicas: Replicas,
@@ -64,7 +62,7 @@ pub struct Starter {
     pub tables: Arc<Tables>,
     pub vocabularies: Vocabularies,
     pub metrics: SearchMetrics,
-    /// Where indexes work, and how long they wait for company.
+    /// Where indexing runs, and its batching delay.
     pub indexing: (Work, Duration),
     pub logs: LogKeeper,
     /// The groups that were started, each with its tasks and what stops them.
@@ -74,7 +72,7 @@ pub struct Starter {
 }
 
 impl Starter {
-    /// Starts what runs beside a replica, unless it runs.
+    /// Starts a replica's tasks, unless they are running.
     pub fn start(&mut self, group: &Group) -> Result<(), NodeError> {
         let (tasks, stopping) = (TaskTracker::new(), self.stopping.child_token());
         match group.id() {
@@ -89,7 +87,7 @@ impl Starter {
         Ok(())
     }
 
-    /// Opens a group's index, and has it fed, its bodies sealed anew and its deadlines watched.
+    /// Opens a group's index, and starts indexing, re-encryption and deadline checks.
     fn start_records(&self, group: &Group, tasks: &TaskTracker, stopping: &CancellationToken) -> Result<(), NodeError> {
         let Self { groups, replicas, records, sweeper, indexes, tables, metrics, indexing, .. } = self;
         let place = match indexes {
@@ -153,7 +151,7 @@ impl Starter {
         let unread = |error: GroupError| NodeError::Failed { group: directory.id(), reason: error.to_string() };
         for (id, founders) in directory.read(|state| state.added()).map_err(unread)? {
             if self.groups.get(id).is_err() {
-                // The next start finds the group by this state, also where the directory has no quorum then.
+                // Flush, so that the next start finds the group even without a directory quorum.
                 directory.machine().flush().await?;
                 tracing::info!(event = "move", group = %id, "a group was added");
             }

@@ -1,5 +1,5 @@
-//! The subject query (F24): one question of lookouts, subject records, travel documents, crossings and primary queries.
-//! Each kind has its own way to candidates, and one score judges them all.
+//! The subject query (F24): one query over lookouts, subject records, travel documents, crossings and primary queries.
+//! Each kind finds candidates in its own way, and all are scored alike.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -36,9 +36,9 @@ use crate::services::{Api, Call, TICK, tick_after};
 pub(super) const FIND: Call =
     Call { name: "subject_query", kind: EventKind::SubjectQuery, need: Need::Function(Function::SubjectQuery) };
 
-/// Clues of a question that a record must have, where the question has so many.
+/// Blocking keys that a record must share with the query, if the query has that many.
 const CLUES_SHARED: usize = 2;
-/// Hidden records that are scored for the audit: more would show in the time of the answer (T03).
+/// Hidden records that are scored for the audit log. More would show in the response time.
 const HIDDEN_SCORED_MAX: usize = 64;
 /// Candidates that are read at a time.
 const CHUNK: usize = 256;
@@ -77,7 +77,7 @@ impl Api {
         let rules = Rules { list_size: None, ..self.rules(admitted.caller.purpose.clone())? };
         let question = asks.question(admitted.at, &rules, &admitted.cut, &self.0.tables);
         let (asked, begun) = (Arc::new(vec![question.telling_denied()]), Instant::now());
-        // Whichever kinds are asked for: it says as well whether a replica is too old to answer.
+        // Run this whichever kinds are requested, because it also detects a stale replica.
         let Answered { mut hits, shortened, partial, denied, .. } = self.ask(admitted, &asked, freshness).await?;
         let unchecked_input =
             asks.presented.checklist.unchecked().map(|it| format!("{}: {}", it.field, it.reason)).collect();
@@ -103,7 +103,7 @@ impl Api {
             Ok(findings)
         };
         let findings = self.aside(admitted, others).await?;
-        // Its event tells how long it took, and part of that was for what is hidden (T03).
+        // Round the duration up, because the event records it and part of it was spent on hidden records.
         tokio::time::sleep_until(tick_after(begun, Instant::now(), TICK)).await;
         self.release_page((FIND, admitted), findings, page).await
     }
@@ -163,7 +163,7 @@ impl Api {
         Ok(())
     }
 
-    /// The records that have a number of a question, or enough of its clues.
+    /// The records that have one of a query's numbers, or enough of its blocking keys.
     async fn candidates(
         &self,
         admitted: &Admitted,
@@ -183,7 +183,7 @@ impl Api {
         Ok(all)
     }
 
-    /// Crossings and primary queries, for who may read their history.
+    /// Crossings and primary queries, for callers who may read their history.
     async fn find_passages(
         &self,
         admitted: &Admitted,

@@ -1,5 +1,5 @@
-//! Reverse screening: a lookout is held against those who stood at a lane before it was there, as the lane would have.
-//! Whoever writes one is told by notices, behind the answer to his write; the call shows who they were.
+//! Reverse screening: matches a lookout, as a lane would, against travellers who passed before it existed. Its writer
+//! gets notices in the background, and the call lists the travellers.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -41,9 +41,9 @@ pub(super) const LOOK_BACK: Call =
 const REGISTRATIONS: &str = "its registrations and tags: no crossing or query is found by them";
 const MORE_ENCOUNTERS: &str = "further encounters, for which no notice was sent";
 const DAY_MS: u64 = 24 * 60 * 60 * 1_000;
-/// Wait after a write: for company, and for the events of lanes that were answered while it was on its way.
+/// The delay after a write, for batching and for the events of lane queries that were answered meanwhile.
 const LINGER: Duration = Duration::from_millis(500);
-/// Of catching up, and of each look.
+/// The deadline for catching up, and for each look-back.
 const DEADLINE: Duration = Duration::from_secs(10);
 /// Look-backs that share a permit and a thread at most, and the time after which they let other inquiries in.
 const TURN_MAX: usize = 128;
@@ -60,14 +60,14 @@ struct Missed {
     is_shortened: bool,
 }
 
-/// The lookouts that are still to look back.
+/// The queue of pending look-backs.
 pub struct LooksBack {
     queue: mpsc::Sender<Written>,
     waiting: IntGauge,
 }
 
 impl LooksBack {
-    /// A queue, and its end for [`Api::keep_looking_back`].
+    /// Pass the returned receiver to [`Api::keep_looking_back`].
     pub fn new(waiting: IntGauge) -> (Self, mpsc::Receiver<Written>) {
         let (queue, written) = mpsc::channel(NOTICES_QUEUE_MAX);
         (Self { queue, waiting }, written)
@@ -110,8 +110,8 @@ impl Api {
         self.release_page((LOOK_BACK, admitted), findings, page).await
     }
 
-    /// The encounters of a period that a lookout would have hit and did not, each by its crossing where there is
-    /// one; and whether there were more than were looked at.
+    /// The encounters in a period that a lookout would have hit but did not, each with its crossing if any, and whether
+    /// the list was truncated.
     async fn missed(
         &self,
         reader: &Admitted,
@@ -129,7 +129,7 @@ impl Api {
         let (rules, tables) = (self.rules(Purpose::new(PRIMARY)?)?, &*self.0.tables);
         let prepared = PreparedRecord::new(&lookout, tables);
         let alike = |who: &Query| {
-            // As at the lane, the vehicle is a question of its own.
+            // As at the lane, the vehicle is a separate query.
             let asked = [Query { plate: None, ..who.clone() }, Query { plate: who.plate.clone(), ..Query::default() }];
             let answers = asked.into_iter().filter_map(|asked| {
                 let question =
@@ -149,7 +149,7 @@ impl Api {
         Ok((rows.filter(|(encounter, _)| known.insert(*encounter)).collect(), is_cut))
     }
 
-    /// Has a lookout that was just written look back. What finds no place is counted as a lost notice.
+    /// Queues a look-back for a lookout that was just written. A full queue counts as a lost notice.
     pub(in crate::services) fn look_back_later(&self, admitted: &Admitted, outcome: &Outcome) {
         if let Outcome::Changed(changed) = outcome
             && changed.change.is_some()
@@ -161,7 +161,7 @@ impl Api {
         }
     }
 
-    /// Looks back for what is written, in batches, until the node stops.
+    /// Runs queued look-backs in batches, until the node stops.
     pub async fn keep_looking_back(self, mut written: mpsc::Receiver<Written>) {
         let work = async {
             let mut batch = Vec::new();
@@ -250,7 +250,8 @@ impl Api {
             Some(Met { dataset: DATASET, id, version, at, port, kind: NoticeKind::MetBefore, question: *question })
         });
         let mut met: Vec<Met> = met.collect();
-        // When and where somebody crossed is charged, accounted for and audited as if he had asked, before he is told.
+        // Before the writer is notified, the crossings are charged, accounted for and audited as if the writer had
+        // queried them.
         reader.request = self.0.gate.request_id();
         if is_shortened && self.routing()?.holder(id.slot())?.read(|state| state.level())? >= Level::CALIBRATION {
             let (at, port, kind) = (writer.at, writer.caller.port.clone(), NoticeKind::LookBackIncomplete);

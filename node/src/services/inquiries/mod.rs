@@ -1,5 +1,5 @@
-//! Questions at the desk that reach across kinds of records: the subject query (`find.rs`) and reverse screening
-//! (`look_back.rs`). Both give rows in the order of evidence, which are paged and released here.
+//! Searches across kinds of records: the subject query (`find.rs`) and reverse screening (`look_back.rs`). Both return
+//! rows ranked by evidence, which are paged and released here.
 
 mod cases;
 mod find;
@@ -30,7 +30,7 @@ use crate::runtime::error::{ApiError, BUSY};
 pub use look_back::LooksBack;
 
 model::coded! {
-    /// What a row is of.
+    /// The kind of record in a row.
     pub enum Kind {
         1 "lookout" => Lookout,
         2 "subject" => Subject,
@@ -49,7 +49,7 @@ model::coded! {
     }
 }
 
-/// Inquiries that read and score at a time, on places that are not the lanes'. Who waits holds a place of admission.
+/// Concurrent inquiries, on permits separate from the lanes'. A waiting one keeps its admission permit.
 pub const INQUIRIES_MAX: usize = 2;
 const OLDER_PASSAGES: &str = "older crossings and queries: there are many; `crossing list` and `query list` show all";
 const NEWEST_QUERIES: &str = "the newest queries of an audit group that does not answer";
@@ -63,7 +63,7 @@ fn lacks_crossing_key(whom: &Lookout) -> bool {
     !has_full_date && whom.documents.is_empty() && whom.plates.is_empty()
 }
 
-/// How like a question somebody is.
+/// How closely a person matches a query.
 struct Alike {
     name: String,
     score: Score,
@@ -71,7 +71,7 @@ struct Alike {
 }
 
 impl Alike {
-    /// None below the question's threshold.
+    /// None below the query's threshold.
     fn of((query, prepared): (&Query, &PreparedQuery), whom: &Lookout, tables: &Tables) -> Option<Self> {
         let held = PreparedRecord::new(whom, tables);
         let Scored { score, mut evidence, name, .. } = score(query, prepared, whom, &held, tables);
@@ -89,12 +89,12 @@ struct Row {
     id: RecordId,
     version: u64,
     alike: Alike,
-    /// When and where somebody stood at a lane.
+    /// When and where the traveller was at a lane.
     stood: Option<(UnixMillis, PortId)>,
 }
 
 impl Row {
-    /// Of a passage, by the one among its travellers who is most alike.
+    /// The row of a passage, scored by its best-matching traveller.
     fn of_passage(passage: &Passage, alike: impl Fn(&Query) -> Option<Alike>) -> Option<Self> {
         let alike = passage.who.iter().filter_map(alike).max_by_key(|alike| alike.score)?;
         let kind = if passage.crossing.is_some() { Kind::Crossing } else { Kind::Query };
@@ -102,7 +102,7 @@ impl Row {
         Some(Self { kind, id, version, alike, stood: Some((passage.at, passage.port.clone())) })
     }
 
-    /// Its place in the order of all, the highest first: by score, then records by kind, then the newest passages.
+    /// The sort key, highest first: by score, then records by kind, then the newest passages.
     fn place(&self) -> Vec<u8> {
         let at = self.stood.as_ref().map_or(u64::MAX - u64::from(self.kind.number()), |(at, _)| at.0);
         [&self.alike.score.parts().to_be_bytes()[..], &at.to_be_bytes(), &self.id.0].concat()
@@ -118,7 +118,7 @@ impl Row {
     }
 }
 
-/// Bytes of a row's place.
+/// Bytes of a row's sort key.
 const PLACE_BYTES: usize = 4 + 8 + 16;
 
 /// All that an inquiry found.
@@ -154,7 +154,7 @@ impl Findings {
     }
 }
 
-/// Which of the rows are asked for.
+/// The requested page of rows.
 struct Page {
     size: usize,
     after: Option<Vec<u8>>,
@@ -169,13 +169,13 @@ impl Api {
         Ok(Page { size: page_size(size)?, after })
     }
 
-    /// Waits until this node has all records and events that were acknowledged before, but for those of logs that are behind.
+    /// Waits until this node has all acknowledged records and events, except those of lagging logs.
     async fn catch_up(&self, admitted: &Admitted) -> Result<Logs, ApiError> {
         self.current(admitted).await?;
         self.current_logs(admitted).await
     }
 
-    /// Reads and scores beside the threads that carry Raft and the lanes.
+    /// Reads and scores off the threads that serve Raft and the lanes.
     async fn aside<T: Send + 'static, F: Future<Output = Result<T, ApiError>> + Send + 'static>(
         &self,
         admitted: &Admitted,

@@ -30,13 +30,13 @@ use crate::runtime::error::ApiError;
 use crate::services::Api;
 use crate::services::reach::is_up;
 
-/// Between two passes over the backlog.
+/// The pause between passes over the backlog.
 const PAUSE: Duration = Duration::from_millis(500);
 /// After a batch that waits for a group, so that a long backlog does not occupy a core.
 const STALLED_PAUSE: Duration = Duration::from_millis(10);
 /// Decisions that are delivered at a time.
 const BATCH: usize = 32;
-/// Of a call to a group.
+/// The deadline of a call to a group.
 const DEADLINE: Duration = Duration::from_secs(3);
 
 /// The crossings that a decision refers to secondary inspection.

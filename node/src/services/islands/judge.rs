@@ -1,5 +1,6 @@
-//! Whoever leads the audit group holds each answer of an island against what its copy had missed (decision 15). Owners are told
-//! before the answer counts as judged, and are told once however often: so it may die anywhere, and another goes on.
+//! Rescreens island answers: the audit group's leader checks each against the changes that the island's replica had
+//! missed (decision 15). Owners are notified, idempotently, before an answer is marked as done, so a new leader can
+//! take over at any point.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,27 +40,27 @@ use crate::services::input::Asks;
 use crate::services::logs::Order;
 use crate::services::screening::results;
 
-/// Between two looks for answers.
+/// The polling interval for new answers.
 const LOOK: Duration = Duration::from_millis(500);
-/// Answers that are judged together; after a failure one.
+/// Answers rescreened together. After a failure, one at a time.
 const TOGETHER: usize = 64;
-/// Of a call to a group.
+/// The deadline of a call to a group.
 const DEADLINE: Duration = Duration::from_secs(3);
-/// Of the search for one batch in one group.
+/// The time limit for searching one group for one batch.
 const SEARCH_MAX: Duration = Duration::from_secs(30);
-/// The code of a late hit's event whose officer lost some of his access since the island's copy.
+/// The code of a late hit's event if the officer has lost access since the island's replica was current.
 pub(super) const REVOKED: &str = "revoked";
 
-/// An answer that is being judged.
+/// An answer that is being rescreened.
 struct Case {
     index: u64,
     header: EventHeader,
     payload: EventPayload,
     /// Whether it lacked a group.
     partial: bool,
-    /// Where its questions stand among those of the batch; None: they are not asked again.
+    /// The range of its queries in the batch. None if they are not run again.
     questions: Option<std::ops::Range<usize>>,
-    /// By lookout, the question that would have met it, and its newest version that would have.
+    /// By lookout: the query that would have matched it, and the newest matching version.
     late: BTreeMap<RecordId, Missed>,
 }
 
@@ -81,7 +82,7 @@ fn listed(late: &BTreeMap<RecordId, Missed>) -> (Vec<&Missed>, Option<Vec<u16>>)
 }
 
 impl Case {
-    /// How much of a group its copy had; None: it was answered without that group. Of one that had no slot yet it had nothing.
+    /// The replica's applied index in a group: zero if the group had no slot yet, None if the answer lacked the group.
     fn copied(&self, group: GroupId) -> Option<u64> {
         let position = self.payload.as_of.iter().find(|position| position.group == group.to_string());
         position.map(|position| position.applied).or((!self.partial).then_some(0))
@@ -95,7 +96,7 @@ impl Case {
 }
 
 impl Api {
-    /// Judges, while this node leads an audit group, until it stops. `node` is on whose behalf.
+    /// Rescreens answers while this node leads an audit group, until it stops. `node` is the caller in its events.
     pub async fn keep_judging(self, node: Caller) {
         let work = async {
             let mut together = TOGETHER;
@@ -119,7 +120,7 @@ impl Api {
         self.0.stopping.run_until_cancelled(work).await;
     }
 
-    /// Judges the oldest answers, and says how many.
+    /// Rescreens the oldest answers, and returns how many.
     async fn judge_some(&self, audit: &Group, node: &Caller, most: usize) -> Result<usize, ApiError> {
         let indexes = audit.read(|state| UNJUDGED.scan(state.0).rows(most, |index, it| (index, it.episode > 0)))?;
         if indexes.is_empty() {
@@ -174,7 +175,8 @@ impl Api {
         Ok((leaf.header, payload.unwrap_or_default()))
     }
 
-    /// The questions of an answer, by the matching policies of then, as every lane is answered and with room for all hits.
+    /// Rebuilds an answer's queries with the match policies of that time, the visibility of any lane, and no limit on
+    /// hits.
     fn asked_again(&self, given: &Given<'_>) -> Result<Option<Vec<Question>>, ApiError> {
         let Given { header, payload } = given;
         let at = UnixMillis(header.at_ms);
@@ -190,7 +192,8 @@ impl Api {
         Ok(asked.map(|asked| asked.into_iter().map(question).collect()))
     }
 
-    /// Finds the late hits in one group: among what it has now, and what it changed, wherever that has moved since.
+    /// Finds the late hits in one group, among its current records and those that it changed, wherever they have moved
+    /// since.
     async fn judge_in(
         &self,
         (routing, share): (&Arc<Routing>, &Share),
@@ -218,7 +221,7 @@ impl Api {
         Ok(())
     }
 
-    /// Of what an answer's questions meet in a group, what it lacked, each with its question.
+    /// The matches in a group that an answer lacked, each with its query.
     fn missed_in(
         &self,
         (routing, group): (&Routing, GroupId),
@@ -231,7 +234,7 @@ impl Api {
             let (mut shown, mut lifted) = (BTreeSet::new(), BTreeSet::new());
             for Lasted { hit, until, .. } in met {
                 for result in case.payload.results.iter().filter(|result| result.id == hit.id.0) {
-                    // He passed by an override that was ended since, which makes no new version.
+                    // The traveller passed on an override that has since ended, which creates no new version.
                     if result.overridden && hit.overridden.is_none() && until.is_none() {
                         lifted.insert((hit.id, hit.version));
                     } else if self.say_the_same(hit.id, [result.version, hit.version])? {
@@ -240,7 +243,7 @@ impl Api {
                 }
             }
             let in_force = |Lasted { hit, from, until }: &Lasted| {
-                // Of a group that the answer lacked everything is news, and a slot that has moved may have been in it.
+                // Everything is new in a group that the answer lacked, and a moved slot may have been in that group.
                 let is_news = copied.is_none() || (case.partial && routing.has_moved(hit.id.slot()));
                 let from = match is_news || lifted.contains(&(hit.id, hit.version)) {
                     true => judged_at,
@@ -263,14 +266,14 @@ impl Api {
         Ok(late)
     }
 
-    /// Whether two versions of a lookout say the same: one that was approved since is no news to who was shown it.
+    /// Whether two versions of a lookout have the same content. A later approval alone is not a late hit.
     fn say_the_same(&self, id: RecordId, versions: [u64; 2]) -> Result<bool, ApiError> {
         let read = |version| self.0.store.watched(id, Some(version));
         let (one, other) = (read(versions[0])?, read(versions[1])?);
         Ok(one.zip(other).is_some_and(|(one, other)| one.header.content == other.header.content))
     }
 
-    /// Whether whoever created a lookout that came up at a lane wishes to hear of it, unless he asked himself.
+    /// Whether a matched lookout's creator asked for notices and did not make the query.
     fn is_wished(&self, result: &ResultRef, asker: &str) -> Result<bool, ApiError> {
         let id = RecordId(result.id);
         let record = self.0.store.watched(id, Some(result.version))?;
@@ -278,7 +281,7 @@ impl Api {
         Ok(self.0.records.open(&record)?.wishes().hold_of(true))
     }
 
-    /// Tells the owners of late hits; also those of what was shown, whom the island could not tell.
+    /// Notifies the owners of late hits, and of the hits that were shown, which the island could not do.
     async fn tell_owners(&self, cases: &[Case]) -> Result<(), ApiError> {
         let (routing, mut notices) = (self.routing()?, BTreeMap::<GroupId, Vec<Met>>::new());
         for case in cases {
@@ -311,7 +314,7 @@ impl Api {
         Ok(epoch.is_some_and(|epoch| !holds_against(epoch, floor)))
     }
 
-    /// What is recorded of an answer once all groups were asked.
+    /// The result to record for an answer once all groups are searched.
     async fn judged(&self, node: &Caller, case: &Case) -> Result<Judged, ApiError> {
         let Case { index, header, payload, partial, questions, late } = case;
         let revoked = self.lost_access_since(header, payload.epoch)?;
@@ -333,7 +336,7 @@ impl Api {
             let draft = event.insert(self.0.pipeline.draft(own, &payload)?);
             draft.tokens.push(self.late_at(&at_port.port));
         }
-        // Of a group that it lacked, nobody knows which lookouts came and went since.
+        // For a group that it lacked, the lookouts that came and went since are unknown.
         let unjudgeable = questions.is_none() || *partial;
         Ok(Judged { index: *index, late_hits, revoked, unjudgeable, event })
     }

@@ -1,4 +1,4 @@
-//! A port's supervisor reads whom his island let pass: of each lookout as much as the lane would have been shown.
+//! Shows a port's supervisor the hits that its island missed, with as much of each lookout as the lane would have seen.
 
 use futures_util::future::try_join_all;
 use model::access::function::Function;
@@ -35,7 +35,7 @@ impl Api {
         Ok(Some([own, self.event_at(log, answer).await?]))
     }
 
-    /// What the late hits of a port are found by.
+    /// The token that lists a port's late hits.
     pub(super) fn late_at(&self, port: &PortId) -> Token {
         self.0.records.keys().ring().position(format!("late hits of {port}").as_bytes())
     }
@@ -101,7 +101,7 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(LATE_HITS.kind), payload)).await
     }
 
-    /// Whom each question of an answer was about, by name or plate. Numbers of documents are for the lane alone (R19).
+    /// The name or plate in each query of an answer. Document numbers are only for the lane (R19).
     fn whom(&self, given: &Given<'_>) -> Vec<String> {
         if given.header.kind() == Some(EventKind::Inspect) {
             let asked = self.asked_at_the_lane(given).into_iter().flatten();

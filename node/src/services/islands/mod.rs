@@ -1,5 +1,5 @@
-//! Islands, as supervisors and operators look after them: who may be one, drills, and what came of them. `judge.rs` holds their
-//! answers against what they had missed, `late_hits.rs` tells the port.
+//! Island management for supervisors and operators: authorisations, drills and their results. `judge.rs` rescreens
+//! island answers, and `late_hits.rs` reports the misses to the port.
 
 mod delivery;
 mod judge;
@@ -171,7 +171,7 @@ impl Api {
         self.newest_drill(admitted).await.map(|drill| Released::without_record_data(drill_message(drill)))
     }
 
-    /// A drill is to cost nobody his primary queries, and those outside it nothing at all.
+    /// Refuses a drill that would stop any primary queries, or affect nodes outside it.
     async fn refuse_harmful_drill(
         &self,
         admitted: &Admitted,

@@ -34,7 +34,7 @@ const EVENT_BYTES_MAX: usize = COMMAND_BYTES_MAX / 2;
 pub(in crate::services) struct Pending {
     pub header: EventHeader,
     pub decided: Stamp,
-    /// Of the officer's access, as the island knew it.
+    /// The epoch of the officer's access, as the island knew it.
     pub epoch: Option<u64>,
     pub decision: AnnexedDecision,
 }

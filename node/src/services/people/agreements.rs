@@ -1,4 +1,4 @@
-//! Agreements with agencies: draft, advance, read, list. Seen by the agency that they are with, and by the operator.
+//! Agreements with agencies: draft, advance, read, list. Visible to the agency concerned and to the operator.
 
 use model::access::people::Agreement;
 use model::audit::event::ResultRef;

@@ -1,4 +1,4 @@
-//! Budgets of distinct records (T02): read, and put as a whole.
+//! Reads and replaces the daily record quotas.
 
 use model::access::budget::Budgets;
 use model::base::error::Invalid;

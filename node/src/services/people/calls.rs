@@ -1,4 +1,4 @@
-//! The calls about people and powers: name, kind of event, and the function that each asks for. One table.
+//! The table of calls about people and privileges: name, event kind and required function.
 
 use model::access::function::Function;
 use model::audit::event::EventKind;
@@ -68,7 +68,7 @@ calls! {
     DISCLOSURE_SCOPE = "disclosure_scope", DisclosureScope, DisclosureApprove;
 }
 
-/// The function that a call asks for.
+/// The function that a call requires.
 pub(super) fn function(call: Call) -> Option<Function> {
     match call.need {
         Need::Function(function) => Some(function),
@@ -76,7 +76,7 @@ pub(super) fn function(call: Call) -> Option<Function> {
     }
 }
 
-/// The call that a change of an account is. One that names no change is refused whatever it is counted as.
+/// The call for an account change. A request without a change is refused, whichever call it maps to.
 pub(super) fn of_change(request: &message::ChangeUserRequest) -> Call {
     match &request.change {
         Some(Change::Approve(_)) => USER_APPROVE,
@@ -99,7 +99,7 @@ pub(super) fn of_change(request: &message::ChangeUserRequest) -> Call {
     }
 }
 
-/// The call that a step of an agreement is; an unknown step is refused whatever it is counted as.
+/// The call for an agreement step. An unknown step is refused, whichever call it maps to.
 pub(super) fn of_agreement_step(step: &str) -> Call {
     match proto::convert::people::agreement_step(step).map(|step| step.function()) {
         Ok(Function::AgreementReview) => AGREEMENT_REVIEW,
@@ -107,7 +107,7 @@ pub(super) fn of_agreement_step(step: &str) -> Call {
     }
 }
 
-/// The call that a step of a memorandum is.
+/// The call for a memorandum step.
 pub(super) fn of_memorandum_step(step: &str) -> Call {
     use model::command::people::memorandum::MemorandumStep;
     match proto::convert::people::memorandum_step(step) {
@@ -122,7 +122,7 @@ mod tests {
     use model::command::people::agreement::AgreementStep;
     use proto::convert::people::change_from;
 
-    /// Asked for at the gate and in the log alike.
+    /// Authorisation and the state machine must require the same function.
     #[test]
     fn a_change_asks_for_the_function_that_the_rules_ask_for() {
         let assignment =

@@ -1,5 +1,5 @@
-//! Disclosures beside those by answers: entered by hand, and by cases (R28); and for whom the accounting is kept. The ledger itself is read in
-//! `ledger.rs`.
+//! Disclosures other than answers: those entered by hand and those made under cases (R28), and whose records are
+//! accounted for. `ledger.rs` reads the accounting.
 
 use access::{Act, Object};
 use model::access::admit::Hidden;
@@ -51,7 +51,7 @@ impl Api {
         Ok(self.0.pipeline.draft(header, &payload)?)
     }
 
-    /// A record as an entry of the accounting has it.
+    /// A record as it appears in an accounting entry.
     fn as_disclosed(&self, record: &StoredRecord) -> Result<DisclosedRecord, ApiError> {
         Ok(DisclosedRecord::new(&record.header, &self.0.records.whom(record)?))
     }
@@ -71,7 +71,7 @@ impl Api {
             .ok_or(ApiError::NoRecord)?;
         let record = admitted.cut.admit(Hidden::new(record)).map_err(ApiError::Hidden)?;
         disclosure.records.push(self.as_disclosed(record.get())?);
-        // Of what was said, so that a retry is the same whatever the record and the clock say by now.
+        // Digest only the request, so that a retry matches even if the record or the clock has changed.
         let said = message::RecordDisclosureRequest { request_id: String::new(), ..request };
         let content = self.0.records.keys().ring().content(&said.encode_to_vec());
         // It has happened, so it is accounted for even without authority. The event and the answer say so.
@@ -135,7 +135,7 @@ impl Api {
             given_by: admitted.caller.user.to_string(),
             purpose: text.intended_use.clone(),
             nature: nature(None).to_string(),
-            // Without one it opens nothing, and that is for the log to say.
+            // An undecided case discloses nothing; the state machine refuses it.
             basis: match &case.decided {
                 Some(CaseDecision { basis: Some(basis), .. }) => basis.clone(),
                 _ => Basis { condition: 0, reference: String::new() },
@@ -151,7 +151,7 @@ impl Api {
             Outcome::Refused(refusal) => return Err(refusal.into()),
             other => return Err(ApiError::Internal(format!("a disclosure was answered with {}", other.name()))),
         };
-        // An attempt of the same request may have been there first, with another version.
+        // An earlier attempt of this request may have committed with another version.
         let (case, _) = self.case(admitted, id).await?;
         let used = case.used.as_ref().map(|used| used.record_version);
         let record = if used == Some(record_version) { record } else { self.of_version(admitted, &case, used).await? };
@@ -160,7 +160,7 @@ impl Api {
         Ok(Released::disclosed(&changed, body))
     }
 
-    /// The record of a case, the newest version or one, if the caller may pass it on (R27).
+    /// A case's record, in the newest or a given version, if the caller may pass it on (R27).
     async fn of_version(
         &self,
         admitted: &Admitted,
@@ -179,7 +179,7 @@ impl Api {
         }
     }
 
-    /// A case, with what is written in it.
+    /// A case and its decrypted content.
     async fn case(&self, admitted: &Admitted, id: RecordId) -> Result<(DisclosureCase, CaseText), ApiError> {
         let case = self.directory(admitted, |state| state.disclosure_case(id)).await?.ok_or(ApiError::NoRecord)?;
         let text = self.open_case(&case)?;

@@ -1,5 +1,6 @@
-//! Reading the accounting of disclosures: entries by record, agency, component and time, page by page, oldest first. Whoever reads sees entries of
-//! records that he may see, and of an agency other than the operator's own ones; the rest is left out, and nothing tells of it.
+//! Reads the accounting of disclosures by record, agency, component and time, in pages, oldest first. A reader gets
+//! only entries of records that they may see and, outside the operator, only those of their own agency. Others are
+//! omitted without a trace.
 
 use std::ops::Range;
 
@@ -27,16 +28,16 @@ use crate::services::audit_cut::Sights;
 use crate::services::logs::{Logs, Met, Order};
 use crate::services::{Api, page_size};
 
-/// Leaves that one call looks at; where they do not fill its page, the next call goes on.
+/// Leaves scanned per call. If they do not fill the page, the next call continues.
 const LOOKED_AT_MAX: usize = 5_000;
-/// Leaves of one event that are looked at: more attempts than any answer waits for.
+/// Leaves examined per event: more than the attempts that any answer waits for.
 const ATTEMPTS_MAX: usize = 64;
 /// How long before an entry its other attempts are looked for.
 const ATTEMPTS_MS: u64 = 31 * 24 * 60 * 60 * 1_000;
 /// Leaves whose attempts are looked up in one round.
 const BATCH: usize = 32;
 
-/// Which entries are asked for.
+/// The filter for entries.
 struct Wanted {
     way: Way,
     record: Option<RecordId>,
@@ -47,7 +48,7 @@ struct Wanted {
     for_subject: bool,
 }
 
-/// An event of the log that discloses.
+/// An audit event with a disclosure.
 struct Found {
     met: Met,
     recorded: UnixMillis,
@@ -62,7 +63,7 @@ impl Wanted {
         let agency = given(&request.agency).map(|agency| Way::to_agency(&agency));
         let component = given(&request.component).map(|component| AgencyId::new(&component)).transpose();
         let component = component.map_err(|error| Invalid::new("component", error.reason))?;
-        // The way that leads to the fewest first.
+        // Use the most selective index first.
         let of_component = component.as_ref().map(|component| Way::Component(component.to_string()));
         let way = record.map(Way::Record).or(agency.clone()).or(of_component).unwrap_or(Way::All);
         Ok(Self {
@@ -115,7 +116,7 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, event, payload)).await
     }
 
-    /// The next events that disclose what is asked for, and where the list goes on in each log; nowhere after the last.
+    /// The next matching disclosure events, and the position to continue from in each log, if any remain.
     async fn disclosures(
         &self,
         logs: &Logs,
@@ -161,7 +162,7 @@ impl Api {
         FoundBy::Token(self.0.records.keys().ring().disclosed(way))
     }
 
-    /// The disclosure of a leaf, if it is of the time that is asked for, and the one of its event that counts, in whichever logs that stands.
+    /// A leaf's disclosure, if it is in the requested period and is the copy of its event that counts across all logs.
     async fn disclosure(
         &self,
         (logs, around): (&Logs, &[Range<u64>]),
@@ -185,7 +186,7 @@ impl Api {
     }
 }
 
-/// Whether somebody reads about the records of a component: the operator answers for all, any other for its own.
+/// Whether a reader may see entries about a component's records: the operator sees all, others only their own.
 fn sees(reader: &Reader, record: &DisclosedRecord) -> bool {
     AgencyId::new(&record.component).is_ok_and(|component| reader.viewer().sees_own_of(&component))
 }
@@ -195,7 +196,7 @@ fn open(Met { group, index, stored, .. }: &Met) -> Result<Leaf, ApiError> {
 }
 
 impl Found {
-    /// An entry as it is answered; None where the person concerned may not be told of it.
+    /// An entry for the response. None if it must be withheld from the person concerned.
     fn entry(&self, record: &DisclosedRecord, for_subject: bool) -> Option<message::DisclosureEntry> {
         let entry = match for_subject {
             true => entry_to(&told(&self.disclosure, record)?, record),

@@ -1,6 +1,6 @@
-//! People and powers: accounts, agencies, roles, agreements, memoranda, access policies, budgets. All of it stands in the directory;
-//! who may change what is decided when a change is applied (`crates/model/src/command/people/`). Here are the reads: who reads must
-//! be in standing and hold the function of his call, and sees what `crates/model/src/access/people/sight.rs` lets him.
+//! People and privileges: accounts, agencies, roles, agreements, memoranda, access policies and quotas, all stored in
+//! the directory. Changes are authorised when they are applied (`crates/model/src/command/people/`). A reader must be
+//! eligible and hold the call's function, and sees what `crates/model/src/access/people/sight.rs` allows.
 
 mod agreements;
 mod budgets;
@@ -34,7 +34,7 @@ use crate::audit::{Answer, Released, Unreleased};
 use crate::gate::Admitted;
 use crate::runtime::error::ApiError;
 
-/// Who reads, as the directory knows him.
+/// The caller of a read, as the directory knows them.
 struct Reader {
     principal: Principal,
     agency: Agency,
@@ -46,7 +46,7 @@ impl Reader {
     }
 }
 
-/// An answered object.
+/// The audit reference to a returned object.
 pub(super) fn result_of(id: RecordId, version: u64) -> ResultRef {
     ResultRef { id: id.0, version, score: 0, overridden: false, minimal: false }
 }
@@ -60,7 +60,7 @@ fn seen(version: u64) -> Result<u64, ApiError> {
 }
 
 impl Api {
-    /// Proposes a change of what the directory holds, by a decision on how it stands now.
+    /// Proposes a directory change, with a fresh access decision.
     pub(super) async fn change_powers(
         &self,
         call: Call,
@@ -73,7 +73,7 @@ impl Api {
         self.change_by(admitted, id, command(event), Vec::new()).await
     }
 
-    /// The same, of a command with its event.
+    /// The same for a command that already has its event.
     async fn change_by(
         &self,
         admitted: &Admitted,
@@ -96,8 +96,8 @@ impl Api {
         Ok(directory.read(read)?)
     }
 
-    /// Who reads. The gate has let him in for this function; a node without one asks the same of his account here, since what is
-    /// read of people is cut by who reads it.
+    /// The caller as a reader. With authentication disabled the account is checked here instead, because what is
+    /// returned depends on the reader.
     async fn reader(&self, call: Call, admitted: &Admitted) -> Result<Reader, ApiError> {
         let caller = &admitted.caller;
         if let Some(on) = &admitted.authorised {
@@ -130,9 +130,8 @@ impl Api {
         self.release(admitted, Unreleased::new(body, None, admitted.event(call.kind), payload)).await
     }
 
-    /// The next rows of a list that a reader sees, and the key after which it goes on. Rows that he does not see are passed
-    /// over until there are some that he sees, or the list or the request's time ends: neither the length of a page nor where
-    /// the next begins tells of them.
+    /// The next rows that a reader may see, and the key to continue after. Hidden rows are skipped until visible ones
+    /// are found, or the list or the deadline ends, so that neither page length nor token reveals them.
     fn seen_rows<T, K>(
         &self,
         admitted: &Admitted,
@@ -158,7 +157,7 @@ impl Api {
     }
 }
 
-/// Where a list goes on, as its page before said.
+/// Parses a page token.
 fn page_after<K>(token: &str, new: fn(&str) -> Result<K, Invalid>) -> Result<Option<K>, ApiError> {
     let bad = |_| Invalid::new("page_token", "is not a token from this list".into());
     Ok(if token.is_empty() { None } else { Some(new(token).map_err(bad)?) })

@@ -1,5 +1,5 @@
-//! Access policies: read, propose, approve. A text is checked here, by the program that would decide by it: that it parses,
-//! goes with the schema and decides the corpus. The log looks at none of that.
+//! Access policies: read, propose, approve. The node that would enforce a text checks that it parses, fits the schema
+//! and decides the corpus correctly. The state machine checks none of that.
 
 use access::{BundleError, Library};
 use model::access::policy_bundle::PolicyBundle;
@@ -25,7 +25,7 @@ fn unfit(error: BundleError) -> ApiError {
     Invalid::new("text", error.to_string()).into()
 }
 
-/// Those that hold as long as nobody has put any, shown as version 0, which no draft has.
+/// The built-in policies, used until others are set. They show as version 0, which no draft has.
 fn built_in(library: &Library) -> Result<message::AccessPolicyBundle, BundleError> {
     let draft = library.built_in()?.draft(1)?;
     Ok(message::AccessPolicyBundle {
@@ -40,7 +40,7 @@ fn built_in(library: &Library) -> Result<message::AccessPolicyBundle, BundleErro
 }
 
 impl Api {
-    /// Runs what parses policies beside the threads that carry Raft.
+    /// Runs policy parsing off the threads that serve Raft.
     async fn judge<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, ApiError> {
         let done = self.0.work.run(work).await;
         done.ok_or_else(|| ApiError::Internal("looking at access policies panicked".into()))
@@ -85,7 +85,7 @@ impl Api {
             return Err(Invalid::new("text", reason).into());
         }
         model::base::printable::check_reviewable("text", &text)?;
-        // Looking at a text takes time: only for who may propose one.
+        // Checking a text is expensive, so authorise the caller first.
         self.reader(calls::ACCESS_POLICIES_PROPOSE, admitted).await?;
         let (version, library) = (expected_version.saturating_add(1), self.0.policies.clone());
         let draft = self.judge(move || library.load(&text)?.draft(version)).await?.map_err(unfit)?;
@@ -106,16 +106,16 @@ impl Api {
             self.directory(admitted, |state| Ok((state.proposed_bundle()?, state.policy_bundle_of(version)?))).await?;
         let text_sha256 = text_digest(&text_sha256);
         let is = |sha256: [u8; 32]| sha256 == text_sha256;
-        // Of a retry the proposal is gone, and what became of it is there.
+        // On a retry the proposal is gone, and its result is in force.
         let put = put.filter(|bundle| is(bundle.text_sha256()));
         let proposed = proposed.filter(|one| one.draft.version == version && is(one.draft.text_sha256()));
         let digest = match (&put, &proposed) {
             (Some(bundle), _) => bundle.draft().digest(),
             (None, Some(proposed)) => proposed.draft.digest(),
-            // None has this digest: the log says what is wrong, and tells the audit.
+            // No proposal has this digest. The state machine refuses and audits it.
             (None, None) => [0; 32],
         };
-        // This program must be able to decide by them. Who proposed them is refused in the log.
+        // This version must be able to enforce them. The state machine refuses approval by their author.
         let author = |by: &model::base::ids::UserId| *by != admitted.caller.user;
         if let Some(proposed) = proposed.filter(|one| put.is_none() && author(&one.proposed.by)) {
             let bundle: PolicyBundle = proposed.draft.approved(proposed.proposed.by, admitted.caller.user.clone());

@@ -1,5 +1,5 @@
-//! Agencies and roles: put, read, list. Whoever may read at all sees every one of them: they name no holder of an account but
-//! the national control officers.
+//! Agencies and roles: put, read, list. Every reader sees all of them, since they name no users except the national
+//! control officers.
 
 use model::access::people::{Agency, Party, Role};
 use model::audit::event::ResultRef;

@@ -77,7 +77,7 @@ impl Api {
         .await
     }
 
-    /// The number of social security of an account's holder, for who sees the account; for anybody else there is none.
+    /// An account holder's Social Security number, only for a caller who may see the account.
     async fn social_security(&self, admitted: &Admitted, user: &UserId) -> Result<Option<Ssn>, ApiError> {
         let reader = self.reader(calls::USER_PERSONAL, admitted).await?;
         let found = self.directory(admitted, |state| state.profile(user)).await?;
@@ -130,7 +130,7 @@ impl Api {
             shows,
         )?;
         let brief = |profile: &Profile| {
-            // What a control officer may assign is long, and in the account itself.
+            // A control officer's assignable functions are long, so only the full account shows them.
             let (assign, proposed_assign) = (Vec::new(), Vec::new());
             message::UserRecord { assign, proposed_assign, ..user_to(profile, None, &[]) }
         };

@@ -141,7 +141,7 @@ fn main() -> ExitCode {
         return ExitCode::from(2);
     }
     if let Err(error) = keep_memory_in_memory(arguments.lock_memory) {
-        tracing::error!(error, "the node does not start");
+        tracing::error!(error, "the node failed to start");
         return ExitCode::FAILURE;
     }
     let roots = runtime.block_on(root_key::read(&arguments.key_file, arguments.key_service.as_deref()));
@@ -152,7 +152,7 @@ fn main() -> ExitCode {
     let config = match config {
         Ok(config) => config,
         Err(error) => {
-            tracing::error!(error, "the configuration is refused");
+            tracing::error!(error, "invalid configuration");
             return ExitCode::from(2);
         }
     };

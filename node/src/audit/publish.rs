@@ -140,7 +140,7 @@ enum Unpublished {
     #[error("this replica's log differs from the majority's")]
     Alone,
     #[error(
-        "witness {witness} has seen {seen} leaves and the log has {size}: it was turned back, by a backup or a lost disk"
+        "witness {witness} has seen {seen} leaves and the log has {size}: it was rolled back by a restore or a lost disk"
     )]
     TurnedBack { witness: String, seen: u64, size: u64 },
     #[error("witness {witness} rejected the consistency proof: {reason}")]

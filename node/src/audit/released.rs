@@ -12,7 +12,7 @@ use crate::runtime::error::ApiError;
 
 /// An answer whose event is durable, or that holds no record data at all.
 ///
-/// Whoever has one may hand it on:
+/// It can be passed on:
 ///
 /// ```
 /// use portcullis_node::audit::Released;
@@ -21,26 +21,26 @@ use crate::runtime::error::ApiError;
 /// }
 /// ```
 ///
-/// Nobody else makes one:
+/// Other code cannot construct one:
 ///
 /// ```compile_fail,E0423
 /// let answer = portcullis_node::audit::Released(proto::v1::LookoutRecord::default());
 /// ```
 ///
-/// nor says of what holds record data that it holds none:
+/// nor claim that record data is none:
 ///
 /// ```compile_fail,E0277
 /// let answer = portcullis_node::audit::Released::without_record_data(proto::v1::LookoutRecord::default());
 /// ```
 ///
-/// nor adds to the kinds that hold none:
+/// nor add to the types without record data:
 ///
 /// ```compile_fail,E0603
 /// impl portcullis_node::audit::NoRecordData for proto::v1::LookoutRecord {}
 /// impl portcullis_node::audit::released::NoRecordDataHere for proto::v1::LookoutRecord {}
 /// ```
 ///
-/// nor gets at an answer that still waits for its event:
+/// nor read an answer that still waits for its event:
 ///
 /// ```compile_fail,E0616
 /// fn leak(answer: portcullis_node::audit::Unreleased<proto::v1::LookoutRecord>) -> proto::v1::LookoutRecord {

@@ -32,7 +32,7 @@ impl Started {
     pub async fn keep(self, stopping: CancellationToken) {
         let recorded = async {
             while let Err(error) = self.record().await {
-                tracing::debug!(%error, "the start of this node is to be recorded again");
+                tracing::debug!(%error, "retrying the audit event for this node's start");
                 tokio::time::sleep(PAUSE).await;
             }
         };

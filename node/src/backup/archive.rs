@@ -1,16 +1,16 @@
-//! How backups lie in a vault:
+//! The layout of a backup store:
 //!
 //! ```text
 //! OWNER                             which node writes here; no part of any backup
-//! objects/<sha256>                  a mebibyte of a state's file; those that are the same in two backups are there once
+//! objects/<sha256>                  a mebibyte of a state's file; stored once if backups share it
 //! ledger/                           the retention ledger (`ledger.rs`)
 //! backup-00000001/00000000.manifest JSON and a signature (a C2SP note): the states, and the entries up to one moment
 //! backup-00000001/00000001.manifest the entries since, with the digest of the manifest before; and so on
 //! backup-00000001/<sha256>          entries
 //! ```
 //!
-//! An object is the number of a root key in four bytes, a nonce in twelve, and AES-256-GCM under that key; its name is its digest. A manifest
-//! is written after all that it names, so what a crash leaves is no part of any backup.
+//! An object is a root key id (4 bytes), a nonce (12 bytes) and AES-256-GCM ciphertext under that key. It is named by
+//! its digest. A manifest is written after everything that it names, so a crash never leaves a partial backup.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

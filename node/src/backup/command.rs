@@ -339,7 +339,7 @@ fn gather(archives: &[Archive], ignore_after: Option<UnixMillis>) -> Result<Vec<
                 }
                 fault => fault,
             };
-            fault.iter().for_each(|fault| say(format!("warning: {fault}; it is not used, nor what follows it")));
+            fault.iter().for_each(|fault| say(format!("warning: {fault}; ignoring it and everything after it")));
             all.extend(found);
         }
     }

@@ -379,7 +379,7 @@ impl Keeper {
             states.insert(replica.group(), writer.state(replica).await?);
         }
         let after = states.iter().map(|(group, state)| (*group, state.at)).collect();
-        let changed = || refused("a group was added, moved or sent a snapshot meanwhile; it is tried again");
+        let changed = || refused("a group was added, moved or sent a snapshot meanwhile; retrying");
         let mut manifest = self.logs(&writer, &after).await?.ok_or_else(changed)?;
         manifest.groups.iter_mut().for_each(|(group, part)| part.state = states.remove(group));
         let open = Open { last: self.seal(&writer, 0, manifest).await?, name: writer.name, begun, manifests: 1 };
@@ -407,7 +407,7 @@ impl Keeper {
             ..EventHeader::new(EventKind::Administration, id, caller, id.time())
         };
         if let Err(error) = pipeline.record(header, &payload).await {
-            tracing::warn!(%error, backup = open.name, "the audit log was not told of a backup");
+            tracing::warn!(%error, backup = open.name, "cannot write the audit event for a backup");
         }
     }
 }

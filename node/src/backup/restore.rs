@@ -218,7 +218,7 @@ fn refuse_lost_keys(restoring: &Restoring, sources: &BTreeMap<GroupId, Source>) 
             if bodies.iter().any(|body| body.sealed.key >= DATA_KEY_FIRST && !known.contains(&body.sealed.key)) {
                 let until = directory.complete_until.0;
                 return Err(refused(format!(
-                    "{group} has records under a key that the directory of {until} lacks: name a later backup, or turn them back to then"
+                    "{group} has records under a key that the directory of {until} lacks: use a later backup, or roll the records back to that time"
                 )));
             }
         }

@@ -25,7 +25,7 @@ pub async fn keep(groups: Groups, (mut identity, engine): (Identity, Arc<dyn Eng
             match once(&groups, &mut identity, &*engine).await {
                 Ok(lowest) if lowest >= groups.router().level() => return,
                 Ok(_) => {}
-                Err(error) => tracing::debug!(%error, "the feature level is not carried on yet"),
+                Err(error) => tracing::debug!(%error, "propagating the feature level will be retried"),
             }
             tokio::time::sleep(LOOK).await;
         }

@@ -52,7 +52,7 @@ impl SecondLooks {
                 visible,
                 policies,
                 errors,
-                "labels and access policies differ about a record; labels decide"
+                "labels and access policies disagree on a record; using the labels"
             );
         }
     }

@@ -340,7 +340,7 @@ impl Keys {
                 }
                 Err(error) => {
                     if again == LOOK {
-                        tracing::error!(%error, "there are no keys for this month and the next");
+                        tracing::error!(%error, "cannot create the data encryption keys for this month and the next");
                     }
                     let next = (again * 2).min(LOOK);
                     std::mem::replace(&mut again, next)

@@ -109,7 +109,7 @@ impl Passwords {
             None => NOBODYS.to_string(),
             Some(factors) => {
                 let hash = self.keys.open(Scope::Password(object(user)), &factors.password).map_err(broken)?;
-                String::from_utf8(hash).map_err(|_| ApiError::Internal("the hash of a password is no text".into()))?
+                String::from_utf8(hash).map_err(|_| ApiError::Internal("a password hash is not valid text".into()))?
             }
         };
         let peppered = self.keys.ring().pepper(password);

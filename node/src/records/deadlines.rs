@@ -45,7 +45,7 @@ impl Sweeper {
                 swept = self.sweep(&groups, &group) => swept,
             };
             if let Err(error) = swept {
-                tracing::debug!(group = %group.id(), %error, "deadlines take effect later");
+                tracing::debug!(group = %group.id(), %error, "applying lookout deadlines will be retried");
             }
         }
     }

@@ -133,7 +133,7 @@ async fn told(groups: &Groups, group: GroupId, met: Vec<Met>) -> bool {
         };
         match proposed {
             Ok(_) => return true,
-            Err(error) => tracing::debug!(%error, "notices are told again"),
+            Err(error) => tracing::debug!(%error, "retrying a batch of notices"),
         }
     }
     false

@@ -122,7 +122,7 @@ pub struct SystemEntropy;
 impl Entropy for SystemEntropy {
     #[allow(clippy::expect_used, reason = "a node without randomness must not run: it would repeat nonces")]
     fn fill(&self, bytes: &mut [u8]) {
-        getrandom::fill(bytes).expect("the operating system gives randomness");
+        getrandom::fill(bytes).expect("the operating system provides randomness");
     }
 }
 

@@ -75,7 +75,7 @@ async fn join(config: &Config, env: &Env, metrics: &Metrics, address: &str) -> R
     let reply = loop {
         match router.describe(address, JOIN_DEADLINE).await {
             Err(status) if status.code() == tonic::Code::Unavailable && tokio::time::Instant::now() < end => {
-                tracing::info!(address, reason = status.message(), "the member is asked again");
+                tracing::info!(address, reason = status.message(), "retrying the request to the member");
                 tokio::time::sleep(JOIN_PAUSE).await;
             }
             reply => break reply.map_err(|status| failed(status.message().into()))?,

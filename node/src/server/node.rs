@@ -432,7 +432,7 @@ impl Node {
         self.stopping.cancel();
         self.tasks.close();
         if tokio::time::timeout(DRAIN, self.tasks.wait()).await.is_err() {
-            tracing::warn!("calls under way did not end in time and are cut off");
+            tracing::warn!("aborting calls that did not finish in time");
         }
         self.served.cancel();
         self.keepers.close();

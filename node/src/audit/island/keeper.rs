@@ -38,7 +38,7 @@ impl Island {
         let mut header = EventHeader::new(kind, RequestId::new(clock.now(), entropy.sixteen()), caller, clock.now());
         header.code = code.map(str::to_string);
         let draft = pipeline.draft(header, &EventPayload::default());
-        draft.inspect_err(|error| tracing::error!(%error, %kind, "an event of the island is lost")).ok()
+        draft.inspect_err(|error| tracing::error!(%error, %kind, "cannot record an island event")).ok()
     }
 
     /// Spools events, preceded by an "opened" event if these are the first. An election during which nothing was
@@ -92,7 +92,7 @@ impl Island {
                     Ok(true) => self.show(),
                     Ok(false) => self.0.spooled.notified().await,
                     Err(error) => {
-                        tracing::debug!(%error, "the spools are not handed over yet");
+                        tracing::debug!(%error, "uploading spooled events will be retried");
                         sleep(LOOK).await;
                     }
                 }
@@ -112,11 +112,11 @@ impl Island {
         let handed = match groups.get(FIRST)?.propose(&envelope, DEADLINE).await? {
             Outcome::HandedOver(handed) => handed,
             Outcome::Refused(refusal) => return Err(refusal.into()),
-            other => return Err(ApiError::Internal(format!("a hand-over was answered with {}", other.name()))),
+            other => return Err(ApiError::Internal(format!("a spool upload was answered with {}", other.name()))),
         };
         if handed.incidents > 0 {
             metrics.incidents.inc_by(handed.incidents);
-            tracing::error!(upto = last.sequence, "what the spools held has a gap or a fork: events may be lost");
+            tracing::error!(upto = last.sequence, "the uploaded spools have a gap or a fork: events may be lost");
         }
         self.0.spools.forget(last).await;
         Ok(true)

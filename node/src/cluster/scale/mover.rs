@@ -108,7 +108,7 @@ impl Mover {
     pub async fn keep(mut self, stopping: CancellationToken) {
         let work = async {
             loop {
-                let stepped = self.step().await.inspect_err(|error| tracing::warn!(%error, "a step of a move failed"));
+                let stepped = self.step().await.inspect_err(|error| tracing::warn!(%error, "a slot move step failed"));
                 if !stepped.unwrap_or(false) {
                     tokio::time::sleep(LOOK).await;
                 }
@@ -208,7 +208,7 @@ impl Mover {
             Task::Seal => match self.seal(scene, &moves).await {
                 // A retry might be refused forever while writes wait.
                 Err(ApiError::Refused(refusal)) => {
-                    tracing::warn!(reason = refusal.text, "a copy was not sealed; it is begun again");
+                    tracing::warn!(reason = refusal.text, "a slot copy was not sealed; restarting it");
                     take(from, each(&moves, Step::CallOff)).await?;
                 }
                 sealed => sealed?,
@@ -316,7 +316,7 @@ impl Mover {
         let step = |((slot, id), own): ((SlotId, MoveId), Hash)| match scene.holdings.of(id.to, slot).role {
             Role::Taker { sealed: Some(sealed), .. } if sealed == own => (slot, Step::HandOver((id, own, sealed))),
             _ => {
-                tracing::error!(slot = slot.0, ?id, "what was copied is not what the owner has; it is begun again");
+                tracing::error!(slot = slot.0, ?id, "a slot copy differs from its source; restarting it");
                 (slot, Step::CallOff(id))
             }
         };

@@ -117,13 +117,13 @@ async fn refuse_islands(groups: &Groups, id: GroupId) -> Result<(), ApiError> {
     let survey = Survey::of(groups, &members, DEADLINE).await?;
     for (node, _) in members {
         if !survey.cluster.is_alive(node) || survey.spooling.contains(&node) {
-            return refuse(id, &format!("node {node} is unreachable or has offline answers to hand over"));
+            return refuse(id, &format!("node {node} is unreachable or has offline answers to upload"));
         }
     }
     let audit = groups.get(FIRST)?;
     audit.linearize(DEADLINE).await?;
     if audit.query(&RemovalUnjudged {}).await? {
-        return refuse(id, "offline answers are still being judged; try again");
+        return refuse(id, "offline answers are still being rescreened; try again");
     }
     Ok(())
 }

@@ -43,7 +43,7 @@ pub(super) fn denied(
             {
                 Some(Ok(of_level_4)) => found.extend(of_level_4),
                 None | Some(Err(IndexError::GivenUp)) => {}
-                Some(Err(error)) => tracing::error!(%error, "the index of level 4 could not be asked for the audit"),
+                Some(Err(error)) => tracing::error!(%error, "cannot search the level 4 index for the audit log"),
             }
             for candidate in source.candidates(judging.search, found)? {
                 if !best.may_take(candidate) || !waits() {

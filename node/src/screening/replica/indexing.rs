@@ -88,7 +88,7 @@ impl Replica {
                     self.0.linger
                 }
                 Err(error) => {
-                    tracing::error!(group = %self.0.group.id(), %error, "indexing failed; it is tried again");
+                    tracing::error!(group = %self.0.group.id(), %error, "indexing failed; retrying");
                     RETRY_PAUSE
                 }
             };

@@ -201,7 +201,7 @@ impl Api {
                     other => other.map(drop),
                 };
                 if let Err(error) = told {
-                    tracing::info!(code = error.code(), "a new lookout could not look back");
+                    tracing::info!(code = error.code(), "the look-back for a new lookout failed");
                     self.0.notices.lose();
                 }
                 self.0.looks_back.waiting.dec();

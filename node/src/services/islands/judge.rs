@@ -107,7 +107,7 @@ impl Api {
                         Ok(0) => {}
                         Ok(_) => (together, is_idle) = ((together * 2).min(TOGETHER), false),
                         Err(error) => {
-                            tracing::warn!(code = error.code(), %error, "answers of an island are not judged yet");
+                            tracing::warn!(code = error.code(), %error, "rescreening offline answers will be retried");
                             together = 1;
                         }
                     }

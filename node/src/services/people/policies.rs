@@ -43,7 +43,7 @@ impl Api {
     /// Runs policy parsing off the threads that serve Raft.
     async fn judge<T: Send + 'static>(&self, work: impl FnOnce() -> T + Send + 'static) -> Result<T, ApiError> {
         let done = self.0.work.run(work).await;
-        done.ok_or_else(|| ApiError::Internal("looking at access policies panicked".into()))
+        done.ok_or_else(|| ApiError::Internal("checking access policies panicked".into()))
     }
 
     async fn get_access_policies(

@@ -30,7 +30,8 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 /// The variable and value for how long the allocator keeps freed pages. It is read before `main`.
 const PURGE_DELAY: (&str, &str) = ("MIMALLOC_PURGE_DELAY", "10");
 
-/// How many nodes share this machine. It is a variable because a playground also starts releases that would refuse a new flag.
+/// How many nodes share this machine. It is a variable because a playground also starts releases that would refuse a
+/// new flag.
 const NODES_ON_MACHINE: &str = "PORTCULLIS_NODES_ON_MACHINE";
 
 /// The interval between checks of certificates and revocation lists.

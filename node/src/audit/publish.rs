@@ -328,8 +328,8 @@ impl Publisher {
         Ok(Stand { published, shards, shard })
     }
 
-    /// Compares the roots that the replicas have at a size. Returns the one that a majority and this replica have, and the entry that says
-    /// so, without a note.
+    /// Compares the roots that the replicas have at a size. Returns the one that a majority and this replica have, and
+    /// the entry that says so, without a note.
     async fn compare(&self, size: u64) -> Result<(Hash, Publish), Unpublished> {
         let (roots, voters) = self.group.roots(size).await?;
         let own = self.group.read(|state| state.root_at(size))?;

@@ -50,7 +50,8 @@ use crate::runtime::error::ApiError;
 #[derive(Debug)]
 pub struct Released<T>(T);
 
-/// An answer that still waits for its event. `body` has no positions: the digest covers what is the same on every replica.
+/// An answer that still waits for its event. `body` has no positions: the digest covers what is the same on every
+/// replica.
 pub struct Unreleased<T> {
     pub(super) body: T,
     pub(super) as_of: Option<v1::AsOf>,

@@ -51,8 +51,8 @@ pub enum WitnessError {
 }
 
 impl WitnessError {
-    /// Whether the witness has seen another log: the proof does not hold (422), or it has cosigned this very size with another root
-    /// (409 that names no size).
+    /// Whether the witness has seen another log: the proof does not hold (422), or it has cosigned this very size with
+    /// another root (409 that names no size).
     pub fn disowns(&self) -> bool {
         matches!(self, Self::Refused { status: 409 | 422, .. })
     }

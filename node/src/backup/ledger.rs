@@ -1,5 +1,5 @@
-//! The retention ledger beside the backups: `ledger/GROUP.N` holds a group's entries up to number N. It is never pruned,
-//! and a restore replays all of it, however old the backup.
+//! The retention ledger beside the backups: `ledger/GROUP.N` holds a group's entries up to number N. It is never
+//! pruned, and a restore replays all of it, however old the backup.
 
 use std::collections::BTreeMap;
 

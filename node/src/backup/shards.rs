@@ -62,7 +62,8 @@ impl Placed {
     }
 }
 
-/// The last entry of each group in the backups of the nodes that hold the remote groups. A silent node vouches for nothing.
+/// The last entry of each group in the backups of the nodes that hold the remote groups. A silent node vouches for
+/// nothing.
 pub(super) async fn backed_up_elsewhere(groups: &Groups) -> Result<BTreeMap<GroupId, u64>> {
     let (remote, mut ends) = (Placed::of(groups)?.remote, BTreeMap::new());
     let mut holders = BTreeMap::from_iter(remote.iter().flat_map(|group| group.status().addresses));
@@ -82,8 +83,8 @@ pub(super) async fn backed_up_elsewhere(groups: &Groups) -> Result<BTreeMap<Grou
     Ok(ends)
 }
 
-/// Copies the ledgers of the remote groups, so that every node's `ledger/` is that of the whole cluster. A group that is
-/// down is copied when it is back.
+/// Copies the ledgers of the remote groups, so that every node's `ledger/` is that of the whole cluster. A group that
+/// is down is copied when it is back.
 pub(super) async fn copy_ledgers(groups: &Groups, archive: Archive, work: Work) -> Result<()> {
     let (mut remote, cluster) = (Placed::of(groups)?.remote, groups.router().cluster());
     remote.retain(|group| group.is_mirror() && is_in_reach(group));

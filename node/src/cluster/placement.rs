@@ -201,7 +201,8 @@ impl Reconciler {
         Ok(true)
     }
 
-    /// A port that was out of reach during a rebalance is still a learner of the directory. It leaves once it has a mirror.
+    /// A port that was out of reach during a rebalance is still a learner of the directory. It leaves once it has a
+    /// mirror.
     async fn release_port(&self, directory: &Group) -> Result<bool, ApiError> {
         let (router, id) = (self.groups.router(), directory.id());
         let Some(layout) = self.groups.layout()? else { return Ok(false) };

@@ -47,8 +47,8 @@ pub enum Proof {
     Terminal { certificate: Option<[u8; 32]>, station: PortId },
     /// A system, by the name in its certificate (R29) or by the digest of an API key.
     System { name: String, key: Option<Hash> },
-    /// A user of a portal, whom only a session identifies. The digest is of the portal's name, so that its instances and
-    /// renewed certificates share sessions.
+    /// A user of a portal, whom only a session identifies. The digest is of the portal's name, so that its instances
+    /// and renewed certificates share sessions.
     Portal { certificate: Option<Hash> },
 }
 

@@ -419,7 +419,8 @@ impl Admitted {
         }
     }
 
-    /// Whether a terminal or portal made the connection. The user that a request names is then unproven without a session.
+    /// Whether a terminal or portal made the connection. The user that a request names is then unproven without a
+    /// session.
     pub fn at_terminal(&self) -> bool {
         matches!(self.proof, Proof::Terminal { .. } | Proof::Portal { .. })
     }

@@ -1,4 +1,5 @@
-//! Concurrency permits: runs the rules of [`Line`] on the runtime's clock, and returns each permit however its request ends.
+//! Concurrency permits: runs the rules of [`Line`] on the runtime's clock, and returns each permit however its request
+//! ends.
 
 use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;

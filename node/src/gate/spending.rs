@@ -40,8 +40,8 @@ use crate::runtime::error::{ApiError, BUSY};
 
 /// The batching delay when no answer is waiting.
 const LINGER: Duration = Duration::from_millis(100);
-/// The wait while a holder's unreported records are at most one part in [`TRIFLE_SHARE`] of the quota. Each entry rewrites
-/// whole counters on every node.
+/// The wait while a holder's unreported records are at most one part in [`TRIFLE_SHARE`] of the quota. Each entry
+/// rewrites whole counters on every node.
 const TRIFLE_LINGER: Duration = Duration::from_millis(500);
 const TRIFLE_SHARE: u32 = 4 * SHOWN_AHEAD_SHARE;
 const DEADLINE: Duration = Duration::from_secs(5);

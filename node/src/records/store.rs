@@ -1,5 +1,5 @@
-//! The interface through which services read records. It is asynchronous and takes only data, so that the records can be
-//! on another node. It applies no access rule: callers pass what it returns through their visibility filter.
+//! The interface through which services read records. It is asynchronous and takes only data, so that the records can
+//! be on another node. It applies no access rule: callers pass what it returns through their visibility filter.
 
 use std::ops::Range;
 use std::time::Duration;

@@ -1,4 +1,5 @@
-//! The reads of a [`Survey`]. Each asks a group about many records at once, and fails if a group that it needs is missing.
+//! The reads of a [`Survey`]. Each asks a group about many records at once, and fails if a group that it needs is
+//! missing.
 
 use std::collections::{BTreeMap, BTreeSet};
 

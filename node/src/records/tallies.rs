@@ -1,4 +1,5 @@
-//! Gives tally tokens to the crossings that an earlier release stored. Each group's leader checks each of its slots once.
+//! Gives tally tokens to the crossings that an earlier release stored. Each group's leader checks each of its slots
+//! once.
 
 use std::time::Duration;
 

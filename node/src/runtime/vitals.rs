@@ -75,7 +75,8 @@ impl Vitals {
         self.0.certificate_fault.lock().unwrap_or_else(PoisonError::into_inner).clone()
     }
 
-    /// Whether a new connection may stay. The last descriptors are kept for the stores: one that cannot open a file stops the node.
+    /// Whether a new connection may stay. The last descriptors are kept for the stores: one that cannot open a file
+    /// stops the node.
     pub fn takes_connection(&self) -> bool {
         self.takes_one_of(1)
     }

@@ -118,7 +118,8 @@ impl Question {
         self.alternatives.names.len()
     }
 
-    /// A reading of this query, then the same with each other date and nationality, and without a date that is doubtful.
+    /// A reading of this query, then the same with each other date and nationality, and without a date that is
+    /// doubtful.
     pub(crate) fn variants(&self, query: &Query) -> impl Iterator<Item = Query> {
         let Alternatives { birth_dates: dates, nationalities: countries, .. } = &self.alternatives;
         let dated = dates.iter().map(|date| Query { birth_date: Some(*date), ..query.clone() });

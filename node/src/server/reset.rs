@@ -1,5 +1,5 @@
-//! The node's part in `portcullis cluster readmit`: once it is in no group, it moves damaged data aside and starts empty.
-//! Spools are in other directories and stay as they are.
+//! The node's part in `portcullis cluster readmit`: once it is in no group, it moves damaged data aside and starts
+//! empty. Spools are in other directories and stay as they are.
 
 use std::collections::BTreeSet;
 use std::convert::Infallible;
@@ -28,7 +28,8 @@ use crate::services::metrics::Metrics;
 const PEERS_FILE: &str = "PEERS";
 const PEERS_LOOK: Duration = Duration::from_secs(1);
 const ASK_DEADLINE: Duration = Duration::from_secs(5);
-/// How the names of what is moved aside begin. The log goes first and the states last: in between, the node cannot start.
+/// How the names of what is moved aside begin. The log goes first and the states last: in between, the node cannot
+/// start.
 const MOVED: [&str; 7] = ["raft-log", "mirror-", "mirrors", "snapshot-", "scrubbed-", "indexes", "groups"];
 
 /// Before the start: resets a damaged or emptied data directory, if a member confirms that this node is in no group.

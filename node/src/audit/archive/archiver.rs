@@ -1,4 +1,5 @@
-//! Moves closed years of the logs that this node leads to the archive. The cursor is in the log, so any leader can continue.
+//! Moves closed years of the logs that this node leads to the archive. The cursor is in the log, so any leader can
+//! continue.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -53,7 +53,8 @@ impl RetentionWorker {
         Ok(())
     }
 
-    /// Re-encrypts a group's ciphertexts under these keys, and returns the keys that had any. It fails if a slot leaves.
+    /// Re-encrypts a group's ciphertexts under these keys, and returns the keys that had any. It fails if a slot
+    /// leaves.
     async fn rescue(&self, share: &Share, keys: &[RetiredKey]) -> Result<BTreeSet<u32>> {
         let (mut next, mut used) = (Some(Vec::new()), BTreeSet::new());
         while let Some(from) = next {

@@ -1,4 +1,5 @@
-//! Carries out retention orders on the directory's leader. Every step can be repeated, so a new leader just starts over.
+//! Carries out retention orders on the directory's leader. Every step can be repeated, so a new leader just starts
+//! over.
 
 pub(crate) mod destroy;
 pub(crate) mod manifests;

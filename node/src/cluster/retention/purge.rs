@@ -1,5 +1,5 @@
-//! A purge: one pass for records that are due, a second for their attachments and links, then accounts and the certificate.
-//! Crossings that stay are moved to the key that expires with them.
+//! A purge: one pass for records that are due, a second for their attachments and links, then accounts and the
+//! certificate. Crossings that stay are moved to the key that expires with them.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -109,7 +109,8 @@ impl Starter {
         Ok(())
     }
 
-    /// Starts the groups that the directory adds and deletes those that it removes, until the node stops. Must run inside `Seeded::scope`.
+    /// Starts the groups that the directory adds and deletes those that it removes, until the node stops. Must run
+    /// inside `Seeded::scope`.
     pub async fn keep(mut self, directory: Group) {
         let (mut progress, stopping) = (directory.machine().progress(), self.stopping.clone());
         let work = async {

@@ -26,7 +26,8 @@ pub trait Vault: Send + Sync + 'static {
     fn place(&self) -> String;
 }
 
-/// Opens a folder or `s3://BUCKET/PREFIX`. Only the configuration is checked: a place that is down fails when it is used.
+/// Opens a folder or `s3://BUCKET/PREFIX`. Only the configuration is checked: a place that is down fails when it is
+/// used.
 #[cfg(feature = "rocksdb")]
 pub fn open(place: &str) -> io::Result<Arc<dyn Vault>> {
     open_path(Path::new(place))

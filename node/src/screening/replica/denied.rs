@@ -20,7 +20,8 @@ use crate::screening::question::Question;
 /// The longest that this delays an answer. Records not scored by then are not audited.
 pub(super) const SEARCH_MAX: Duration = Duration::from_millis(50);
 
-/// The records that would be hits if the caller saw them: the best, and perhaps others. `views` is by source, or empty; `leads` is by search.
+/// The records that would be hits if the caller saw them: the best, and perhaps others. `views` is by source, or empty;
+/// `leads` is by search.
 pub(super) fn denied(
     question: &Question,
     (sources, views): (&[Source<'_>], &[Views]),

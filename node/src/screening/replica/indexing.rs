@@ -37,7 +37,8 @@ const REBUILD_PAGE: usize = 500;
 const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 impl Replica {
-    /// Waits until the index lacks at most `slack` of the entries applied so far, as long as the indexer makes progress.
+    /// Waits until the index lacks at most `slack` of the entries applied so far, as long as the indexer makes
+    /// progress.
     pub async fn catch_up(&self, slack: u64, within: Duration) {
         let goal = self.0.group.machine().progress().borrow().applied.saturating_sub(slack);
         let (mut stepped, until) = (self.0.stepped.subscribe(), Instant::now() + within);

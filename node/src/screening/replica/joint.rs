@@ -86,7 +86,8 @@ impl Pass<'_> {
         }
     }
 
-    /// The records that changed since a group's view. None if the state does not continue the view, or they are too many.
+    /// The records that changed since a group's view. None if the state does not continue the view, or they are too
+    /// many.
     fn queued(&self, group: usize, state: State<'_>, applied: u64) -> storage::Result<Option<Vec<RecordId>>> {
         let (Some(views), (replica, share)) = (self.views.get(group), &self.groups[group]) else {
             return Ok(Some(Vec::new()));
@@ -121,7 +122,8 @@ impl Pass<'_> {
         }
         let Some((first, ..)) = ready.first() else { return Ok(found) };
         let is_indexed = !views.is_empty();
-        // A record from an earlier release has no tokens for the further readings of its numbers. Only the index knows them.
+        // A record from an earlier release has no tokens for the further readings of its numbers. Only the index knows
+        // them.
         let hints = Vec::from_iter(ready.iter().filter(|_| !is_indexed).map(|(replica, ..)| replica.0.index.views()));
         let sources = ready.iter().map(|(replica, state, queued)| Source {
             judge: &replica.0.judge,

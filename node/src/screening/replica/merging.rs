@@ -1,4 +1,5 @@
-//! Merges a replica's index segments, and rewrites them after a purge, in a task of its own. Neither queries nor the indexer wait for it.
+//! Merges a replica's index segments, and rewrites them after a purge, in a task of its own. Neither queries nor the
+//! indexer wait for it.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;

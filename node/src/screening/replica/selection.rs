@@ -1,5 +1,5 @@
-//! Selects the matches of one query across groups, best first. A lead is scored from memory only if its bound can change the answer,
-//! and read from storage only if its score can. The stored record always decides.
+//! Selects the matches of one query across groups, best first. A lead is scored from memory only if its bound can
+//! change the answer, and read from storage only if its score can. The stored record always decides.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
@@ -85,7 +85,8 @@ impl<'a> Selection<'a> {
         Ok(())
     }
 
-    /// Follows the leads of each search. Call it after [`Self::add_stored`], since the lead of a queued record is stale.
+    /// Follows the leads of each search. Call it after [`Self::add_stored`], since the lead of a queued record is
+    /// stale.
     pub fn add_leads(&mut self, leads: &mut [Leads<'_>]) -> Result<(), Failure> {
         if leads.len() > 1 {
             leads.iter_mut().for_each(|leads| leads.shown.sort_by_key(|lead| (lead.group, lead.id)));
@@ -178,7 +179,8 @@ impl<'a> Selection<'a> {
         }
     }
 
-    /// Every match that [`model::screening::primary::shorten_both`] may need, which can be more than the limit, with its explanation.
+    /// Every match that [`model::screening::primary::shorten_both`] may need, which can be more than the limit, with
+    /// its explanation.
     pub fn finish(mut self) -> Result<(Vec<Hit>, Effort), ApiError> {
         let (question, mut hits) = (self.question, std::mem::take(&mut self.hits));
         narrow(&mut hits, question.limit);

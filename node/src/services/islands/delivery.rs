@@ -119,8 +119,8 @@ impl Api {
         Ok(is_half && self.0.groups.layout()?.is_some() && self.routing()?.shares().any(|it| !is_up(it.group())))
     }
 
-    /// Creates a decision's records. Returns an event as well if its request id belongs to another decision, and None if
-    /// there is nothing to do until a group returns.
+    /// Creates a decision's records. Returns an event as well if its request id belongs to another decision, and None
+    /// if there is nothing to do until a group returns.
     async fn create_decided(
         &self,
         log: &Group,
@@ -156,8 +156,8 @@ impl Api {
         }
     }
 
-    /// Enters the final decisions that were recorded before this referral. Both deliveries write before they read, so at
-    /// least one sees the other.
+    /// Enters the final decisions that were recorded before this referral. Both deliveries write before they read, so
+    /// at least one sees the other.
     async fn conclude_overtaken(&self, node: &Caller, pending: &Pending) -> Result<(), ApiError> {
         let referred = referrals(&pending.decision);
         let Some(encounter) = referred.first().map(|it| it.encounter) else { return Ok(()) };

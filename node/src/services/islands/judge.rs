@@ -72,7 +72,8 @@ struct Missed {
     priority: Priority,
 }
 
-/// The late hits that an event lists, most severe first and at most [`HITS_MAX`] per query; and the queries that had more.
+/// The late hits that an event lists, most severe first and at most [`HITS_MAX`] per query; and the queries that had
+/// more.
 fn listed(late: &BTreeMap<RecordId, Missed>) -> (Vec<&Missed>, Option<Vec<u16>>) {
     let (mut listed, mut counts) = (late.values().collect::<Vec<_>>(), BTreeMap::<u16, usize>::new());
     listed.sort_by_key(|missed| missed.priority);

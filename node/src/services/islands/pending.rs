@@ -152,8 +152,8 @@ impl Api {
         }))
     }
 
-    /// The newest pending decisions in this node's spools and in the audit logs, and whether some may be missing. One may
-    /// be found twice.
+    /// The newest pending decisions in this node's spools and in the audit logs, and whether some may be missing. One
+    /// may be found twice.
     pub(in crate::services) async fn pending_decisions(
         &self,
         (admitted, reach): (&Admitted, &Reach),

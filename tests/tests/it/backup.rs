@@ -407,7 +407,7 @@ fn a_node_that_joins_waits_for_a_member_that_is_starting() {
     playground.kill(1);
     let new = Restore { playground: &playground, name: "new", from: "", addresses: Vec::new() };
     let (node, http) = new.node(4, &local(), &["--join", &playground.node(1).grpc]);
-    wait_for("it finds nobody there", SOON, || node.said().contains("asked again").then_some(()));
+    wait_for("it finds nobody there", SOON, || node.said().contains("retrying the request").then_some(()));
     playground.restart(1);
     wait_for("it has joined", SOON, || (get(&http, "/livez").0 == 200).then_some(()));
 }

@@ -20,7 +20,7 @@ use crate::Client;
 use crate::endpoints::Kind;
 use crate::error::{BUSY, ClientError, DEADLINE, Failure, SLOW_DOWN};
 use crate::round::Round;
-use crate::session::{SESSION_NEEDED, STEP_UP_NEEDED};
+use crate::session::{RENEWALS_MAX, SESSION_NEEDED, STEP_UP_NEEDED};
 
 /// Bytes of an answer that are taken: a node's messages are bounded, and a margin covers their frame.
 pub(crate) const ANSWER_BYTES_MAX: usize = MESSAGE_BYTES_MAX + 64 * 1024;
@@ -350,7 +350,8 @@ impl Client {
             }
             let again = again(told_to_wait);
             // What an earlier attempt may have done stays so, whatever comes of the session.
-            if failure.error.code == SESSION_NEEDED && plan.session && !renewed.contains(&at) {
+            let may_renew = plan.session && renewed.iter().filter(|endpoint| **endpoint == at).count() < RENEWALS_MAX;
+            if failure.error.code == SESSION_NEEDED && may_renew {
                 renewed.push(at);
                 endpoints.worked(at);
                 if island.is_some() {

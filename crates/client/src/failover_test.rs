@@ -314,6 +314,18 @@ async fn a_call_that_begins_a_session_first_takes_no_longer_than_its_deadline() 
 }
 
 #[tokio::test(start_paused = true)]
+async fn a_new_session_that_a_port_loses_is_begun_again_a_few_times() {
+    let lost = Fail(with_code(Status::unauthenticated("log on first"), "session-needed"));
+    for (losses, is_answered) in [(2, true), (crate::session::RENEWALS_MAX + 1, false)] {
+        // The first log-on, then a refused query and a log-on for each loss.
+        let script = std::iter::repeat_n([lost.clone(), Work], losses).flatten();
+        let fake = Fake::new([&Vec::from_iter([Work].into_iter().chain(script))[..]]);
+        let answer = client_that(&fake, LONG, Some("banner")).screen(v1::ScreenRequest::default()).await;
+        assert_eq!(answer.is_ok(), is_answered, "{answer:?}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn nodes_that_were_silent_are_tried_last_but_still_tried() {
     let away = Fail(with_code(Status::unavailable("no leader"), "unavailable"));
     let fake = Fake::new([&[Hang, Work][..], &[Hang], &[away.clone(), Work, away.clone()], &[Work, away]]);

@@ -26,6 +26,8 @@ use crate::{Client, ClientError, ErrorKind};
 pub(crate) const STEP_UP_NEEDED: &str = "step-up-needed";
 /// The code by which a node asks for a session.
 pub(crate) const SESSION_NEEDED: &str = "session-needed";
+/// Log-ons for one call at one node. A port loses a new session each time that its link drops or returns.
+pub(crate) const RENEWALS_MAX: usize = 4;
 /// Between two looks at a lock that another process holds.
 const LOCK_LOOK: Duration = Duration::from_millis(20);
 

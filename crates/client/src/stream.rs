@@ -8,7 +8,7 @@ use tokio::time::Instant;
 use crate::call::Backoff;
 use crate::error::Failure;
 use crate::round::Round;
-use crate::session::SESSION_NEEDED;
+use crate::session::{RENEWALS_MAX, SESSION_NEEDED};
 use crate::{Client, ClientError};
 
 impl Client {
@@ -22,7 +22,7 @@ impl Client {
         let mut backoff = Backoff::new(self.shared.config.backoff);
         let mut at = endpoints.current();
         let mut round = Round::default();
-        let mut renewed = false;
+        let mut renewals = 0;
         self.signed_on(until).await?;
         loop {
             let session = self.shared.keeper.current();
@@ -35,8 +35,8 @@ impl Client {
                 Err(failure) => failure,
             };
             self.note_silence(at, &failure, begun);
-            if failure.error.code == SESSION_NEEDED && !renewed {
-                renewed = true;
+            if failure.error.code == SESSION_NEEDED && renewals < RENEWALS_MAX {
+                renewals += 1;
                 self.renew(session, failure.error, until).await?;
                 continue;
             }

@@ -97,6 +97,7 @@ pub struct Column {
 }
 
 /// A crew or passenger list.
+#[doc(hidden)]
 pub struct ManifestList {
     /// Each a `ManifestTraveller` of the API.
     pub travellers: Vec<Value>,

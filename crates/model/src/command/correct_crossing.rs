@@ -19,6 +19,7 @@ use crate::records::record::{Draft, RecordKind, RecordState, StoredRecord};
 use crate::storage::view::{Effects, Read, View};
 
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct CorrectCrossing {
     pub crossing: Draft,
     pub expected_version: u64,

@@ -29,6 +29,7 @@ const EDITORS_MAX: usize = 64;
 
 /// Applies the additions of an edit, and stores the whole edit for approval.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct ProposeEdit {
     pub id: RecordId,
     /// The version that the node compared the edit with.
@@ -46,6 +47,7 @@ pub struct ProposeEdit {
 
 /// Ends a pending edit.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[doc(hidden)]
 pub struct DecideEdit {
     pub id: RecordId,
     /// The version that the caller reviewed.
@@ -58,6 +60,7 @@ pub struct DecideEdit {
 
 crate::coded! {
     /// How a pending edit ends.
+    #[doc(hidden)]
     pub enum EditDecision {
         1 "approve" => Approve,
         2 "reject" => Reject,

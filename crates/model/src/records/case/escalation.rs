@@ -11,6 +11,7 @@ use crate::records::record::Stamp;
 crate::numbered! {
     /// A hit of an inspection: a lookout, or a partner hit by its number, counted from 1.
     #[derive(Debug, Clone, Copy, PartialEq, Eq)]
+    #[doc(hidden)]
     pub enum HitId {
         1 => Lookout(RecordId),
         2 => Partner(u32),

@@ -3,14 +3,20 @@
 use std::path::PathBuf;
 
 use clap::{Parser, Subcommand};
+use cli_base::output::Form;
 
-use crate::commands::{
-    audit, backup, batch, cluster, completion, crossing, disclosure, document, explain, factors, find, founding,
-    generate, image, import, island, lane, link, lookout, matcher, notice, overrides, people, pki, placement,
-    playground, primary, query, replay, root_key, screen, sign_on, signing_key, slots, subject, table, upgrade, watch,
-    witness,
+use crate::commands::accounts::{self, api_key, factors, sign_on, signing_key};
+use crate::commands::audit::{self, disclosure, witness};
+use crate::commands::cases;
+use crate::commands::cluster::{self, backup, founding, island, pki, placement, root_key, slots, upgrade, watch};
+use crate::commands::partners::{gateway, interface, partner};
+use crate::commands::records::{
+    crossing, document, handover, image, import, link, lookout, notice, report, retention, source, subject, table,
 };
-use crate::output::Form;
+use crate::commands::screening::{
+    batch, explain, find, lane, manifest, matcher, overrides, primary, query, screen, subscription, vet,
+};
+use crate::commands::tools::{completion, generate, playground, portal, replay};
 
 const ABOUT: &str = "Screen travellers, documents, vehicles, vessels and aircraft against watchlists.";
 
@@ -37,8 +43,8 @@ static VERSION: std::sync::LazyLock<String> = std::sync::LazyLock::new(|| {
     name = "portcullis",
     version = VERSION.as_str(),
     about = ABOUT,
-    after_help = format!("{EXAMPLES}\n\n{}", crate::error::EXIT_CODES),
-    after_long_help = format!("{EXAMPLES}\n\n{}\n\n{}", crate::context::CONTEXT_HELP, crate::error::EXIT_CODES),
+    after_help = format!("{EXAMPLES}\n\n{}", cli_base::error::EXIT_CODES),
+    after_long_help = format!("{EXAMPLES}\n\n{}\n\n{}", crate::context::CONTEXT_HELP, cli_base::error::EXIT_CODES),
     arg_required_else_help = true
 )]
 pub struct Cli {
@@ -63,12 +69,12 @@ pub enum Command {
     /// Import a watchlist, creating, updating and removing lookouts to match it.
     Import(import::Args),
     /// List, refresh and limit sources; approve and undo their imports.
-    Source(crate::commands::source::Args),
+    Source(source::Args),
     /// Manage retention terms, legal holds, purges and expired keys.
     #[command(subcommand)]
-    Retention(crate::commands::retention::Command),
+    Retention(retention::Command),
     /// Screen a file of travellers against lists, without a cluster.
-    Vet(Box<crate::commands::vet::Args>),
+    Vet(Box<vet::Args>),
     /// Screen a traveller, document, vehicle, vessel or aircraft against lookouts.
     Screen(screen::Args),
     /// Run a primary inspection and record its outcome.
@@ -76,17 +82,17 @@ pub enum Command {
     Primary(primary::Command),
     /// Query partner systems such as NCIC, and have their hits confirmed.
     #[command(subcommand)]
-    Partner(crate::commands::partner::Command),
+    Partner(partner::Command),
     /// Run an interactive inspection lane in this terminal.
     Lane(lane::Args),
     #[command(flatten)]
-    Case(crate::commands::cases::Command),
+    Case(cases::Command),
     /// Search lookouts, subject records, documents, crossings, cases and queries.
     #[command(alias = "search")]
     Find(Box<find::Args>),
     /// Check, submit and review passenger manifests.
     #[command(subcommand)]
-    Manifest(Box<crate::commands::manifest::Command>),
+    Manifest(Box<manifest::Command>),
     /// List border crossings, or load them from another system.
     #[command(subcommand)]
     Crossing(crossing::Command),
@@ -94,9 +100,9 @@ pub enum Command {
     #[command(subcommand)]
     Query(query::Command),
     /// Show or save a management report by port and period.
-    Report(crate::commands::report::Args),
+    Report(report::Args),
     /// Save all records of a dataset for the agency that owns them.
-    Handover(crate::commands::handover::Args),
+    Handover(handover::Args),
     /// Explain why a lookout does or does not match a query.
     #[command(after_help = explain::HELP)]
     Explain(explain::Args),
@@ -110,7 +116,7 @@ pub enum Command {
     Notice(notice::Command),
     /// Keep screening a file of travellers, and read its new hits.
     #[command(subcommand)]
-    Subscription(crate::commands::subscription::Command),
+    Subscription(subscription::Command),
     /// Record a false match so that a lookout does not stop the traveller again.
     #[command(subcommand)]
     Override(overrides::Command),
@@ -125,37 +131,37 @@ pub enum Command {
     Link(link::Command),
     /// Manage user accounts.
     #[command(subcommand)]
-    User(Box<people::user::Command>),
+    User(Box<accounts::user::Command>),
     /// Manage agencies.
     #[command(subcommand)]
-    Agency(people::agency::Command),
+    Agency(accounts::agency::Command),
     /// Manage roles and the functions they grant.
     #[command(subcommand)]
-    Role(people::role::Command),
+    Role(accounts::role::Command),
     /// Draft, review, approve and end agreements with agencies.
     #[command(subcommand)]
-    Agreement(Box<people::agreement::Command>),
+    Agreement(Box<accounts::agreement::Command>),
     /// Manage memoranda that share an agency's records with others.
     #[command(subcommand)]
-    Memorandum(Box<people::memorandum::Command>),
+    Memorandum(Box<accounts::memorandum::Command>),
     /// Read, check, propose and approve access policies.
     #[command(subcommand)]
-    Policy(people::policy::Command),
+    Policy(accounts::policy::Command),
     /// Manage controls, positions, courses, agency kinds and authorisations.
     #[command(subcommand)]
-    Register(Box<people::register::Command>),
+    Register(Box<accounts::register::Command>),
     /// Read and add to personnel files: need to know, position, tests and datasets.
     #[command(subcommand)]
-    Personnel(Box<people::personnel::Command>),
+    Personnel(Box<accounts::personnel::Command>),
     /// Take courses and tests, and read the notices to users.
     #[command(subcommand)]
-    Training(people::training::Command),
+    Training(accounts::training::Command),
     /// Certify an account for another year; short for `user certify`.
-    Certify(people::user_change::OfUser),
+    Certify(accounts::user_change::OfUser),
     /// Suspend an account immediately; short for `user suspend`.
-    Suspend(people::user_change::Suspend),
+    Suspend(accounts::user_change::Suspend),
     /// Grant a role or a function to an account; short for `user grant`.
-    Grant(people::user_change::Grant),
+    Grant(accounts::user_change::Grant),
     /// Read, verify and export the audit log.
     #[command(subcommand)]
     Audit(audit::Command),
@@ -234,15 +240,15 @@ pub enum Command {
     /// Print a shell completion script.
     Completion(completion::Args),
     /// Serve the web portal and the yente-compatible API.
-    Portal(Box<crate::commands::portal::Args>),
+    Portal(Box<portal::Args>),
     /// Run partner interfaces over HTTPS, drop folders and AMQP.
-    Gateway(Box<crate::commands::gateway::Args>),
+    Gateway(Box<gateway::Args>),
     /// Issue, list and revoke the API keys of partner systems.
     #[command(subcommand)]
-    ApiKey(crate::commands::api_key::Command),
+    ApiKey(api_key::Command),
     /// Declare and watch partner interfaces, and resolve their dead letters.
     #[command(subcommand)]
-    Interface(crate::commands::interface::Command),
+    Interface(interface::Command),
 }
 
 #[cfg(test)]

@@ -5,18 +5,18 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use channel::{Files, Secured, Settings};
+use cli_base::error::CliError;
+use cli_base::output::note;
+use cli_base::system::{SystemClock, SystemEntropy};
 use client::{Client, Config, Network, SessionFile, Tcp};
 use model::access::function::Function;
 use model::base::ids::ClusterId;
 use model::crypto::certificate::CertificateName;
 use serde::{Deserialize, Serialize};
+use verify::receipts::ReceiptFile;
 
-use crate::audit::receipts::Keeper;
-use crate::error::CliError;
 use crate::identity::{Identity, another, chosen};
-use crate::output::note;
 use crate::signing_key;
-use crate::system::{SystemClock, SystemEntropy};
 
 /// The file's form, as `--help` shows it.
 pub const CONTEXT_HELP: &str = r#"Context file (JSON; --context FILE or PORTCULLIS_CONTEXT; `portcullis playground` writes one):
@@ -86,7 +86,7 @@ pub struct PlaygroundContext {
 impl Context {
     /// Reads a context file; what it does not know is refused by name.
     pub fn read(path: &Path) -> Result<Self, CliError> {
-        let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
+        let text = cli_base::files::read_text(path).map_err(|error| CliError::path(path, error))?;
         let mut context =
             Self::parse(&text).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())))?;
         if let Some(dir) = path.parent() {
@@ -112,7 +112,7 @@ impl Context {
 
     /// The file's text.
     pub fn to_text(&self) -> Result<String, CliError> {
-        crate::output::json(self).map(|text| text + "\n")
+        cli_base::output::json(self).map(|text| text + "\n")
     }
 
     /// The same context as one of its identities.
@@ -145,7 +145,7 @@ impl Context {
         let entropy = SystemEntropy::open().map_err(|error| CliError::io("randomness", error))?;
         let clock = Arc::new(SystemClock);
         let secured = tls.as_ref().map(TlsContext::secured).transpose()?;
-        let receipts = Arc::new(Keeper::beside(path, secured.as_ref().and_then(cluster_of)));
+        let receipts = Arc::new(ReceiptFile::beside(path, secured.as_ref().and_then(cluster_of)));
         let network: Arc<dyn Network> = match secured {
             None => Arc::new(Tcp),
             Some(secured) => Arc::new(secured),
@@ -175,7 +175,7 @@ pub struct Globals {
     pub context: Option<PathBuf>,
     /// The identity of the context that acts, where one was named.
     pub identity: Option<String>,
-    pub output: crate::output::Output,
+    pub output: cli_base::output::Output,
 }
 
 impl Globals {
@@ -269,7 +269,7 @@ mod tests {
         {
             let context = Context::parse(&FULL.replace(from, to)).expect("parses");
             let error = context.client(Path::new("c")).map(|_| ()).expect_err(to);
-            assert_eq!(error.exit(), crate::error::Exit::Usage, "{to}");
+            assert_eq!(error.exit(), cli_base::error::Exit::Usage, "{to}");
         }
     }
 }

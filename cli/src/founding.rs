@@ -1,10 +1,10 @@
 //! The file that a founding ceremony is held with: the agency that runs the system, its roles, its first accounts.
 
+use cli_base::error::CliError;
 use client::v1;
 use model::access::function::Function;
 use serde::{Deserialize, Serialize};
 
-use crate::error::CliError;
 use crate::signing_key::public;
 
 /// The form of the file.
@@ -128,7 +128,7 @@ impl Founding {
 
     /// Reads the file.
     pub fn read(path: &std::path::Path) -> Result<Self, CliError> {
-        let text = crate::files::read_text(path).map_err(|error| CliError::path(path, error))?;
+        let text = cli_base::files::read_text(path).map_err(|error| CliError::path(path, error))?;
         serde_json::from_str(&text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))
     }
 }

@@ -2,8 +2,8 @@
 
 use std::process::ExitCode;
 
-use portcullis_cli::error::{CliError, Exit};
-use portcullis_cli::output::{Form, note};
+use cli_base::error::{CliError, Exit};
+use cli_base::output::{Form, note};
 use portcullis_cli::playground::suspension;
 use portcullis_cli::{command_line, commands};
 

@@ -2,12 +2,11 @@
 
 use std::sync::LazyLock;
 
+use cli_base::error::CliError;
 use client::v1;
 use prost::Message;
 use prost_reflect::{DescriptorError, DescriptorPool, DynamicMessage, MessageDescriptor, SerializeOptions};
 use serde_json::Value;
-
-use crate::error::CliError;
 
 static POOL: LazyLock<Result<DescriptorPool, DescriptorError>> =
     LazyLock::new(|| DescriptorPool::decode(v1::DESCRIPTORS));

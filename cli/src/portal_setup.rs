@@ -6,15 +6,15 @@ use std::time::Duration;
 
 use channel::oidc::Providers;
 use channel::{Files, Secured};
+use cli_base::error::CliError;
+use cli_base::system::{SystemClock, SystemEntropy};
 use client::{Client, Config, Tcp};
 use model::base::ids::from_hex;
 use model::crypto::certificate::{Bearer, CertificateName};
-use portal::{Sample, Settings, StartError};
+use portal::{Sample, Settings};
 use zeroize::Zeroizing;
 
-use crate::error::CliError;
 use crate::portal_files::CliFiles;
-use crate::system::{SystemClock, SystemEntropy};
 
 pub const IDLE_LOCK_SECONDS: u64 = 600;
 const RELOAD_EVERY: Duration = Duration::from_secs(60);
@@ -89,7 +89,7 @@ fn secured(files: Files) -> Result<Secured, CliError> {
 }
 
 fn read(path: &Path) -> Result<String, CliError> {
-    crate::files::read_text(path).map_err(|error| CliError::path(path, error))
+    cli_base::files::read_text(path).map_err(|error| CliError::path(path, error))
 }
 
 fn cookie_key(path: &Path) -> Result<[u8; 32], CliError> {
@@ -97,13 +97,4 @@ fn cookie_key(path: &Path) -> Result<[u8; 32], CliError> {
     key.ok_or_else(|| {
         CliError::Usage(format!("{}: expected 64 hexadecimal digits, as from `openssl rand -hex 32`", path.display()))
     })
-}
-
-impl From<StartError> for CliError {
-    fn from(error: StartError) -> Self {
-        match error {
-            StartError::Url => Self::flag("--public-url", error),
-            _ => Self::Failed(error.to_string()),
-        }
-    }
 }

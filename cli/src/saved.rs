@@ -5,15 +5,15 @@ use std::collections::BTreeMap;
 use std::io::ErrorKind;
 use std::path::{Path, PathBuf};
 
+use cli_base::error::CliError;
+use cli_base::files::replace_secret;
 use model::base::ids::to_hex;
 use model::identity::ssn;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::commands::find::Args;
-use crate::commands::screen;
-use crate::error::CliError;
-use crate::files::replace_secret;
+use crate::commands::screening::find::Args;
+use crate::commands::screening::screen;
 
 /// Questions of one user.
 const SAVED_MAX: usize = 200;
@@ -106,7 +106,7 @@ impl Saved {
 
     /// All of them by their names.
     pub fn all(&self) -> Result<BTreeMap<String, Question>, CliError> {
-        match crate::files::read_up_to(&self.0, crate::files::LEDGER_BYTES_MAX) {
+        match cli_base::files::read_up_to(&self.0, cli_base::files::LEDGER_BYTES_MAX) {
             Ok(text) => serde_json::from_slice(&text)
                 .map_err(|error| CliError::Usage(format!("{}: {error}; fix or delete it", self.0.display()))),
             Err(error) if error.kind() == ErrorKind::NotFound => Ok(BTreeMap::new()),
@@ -129,14 +129,14 @@ impl Saved {
                 format!("the limit of {SAVED_MAX} saved queries is reached: remove one with `find --forget`"),
             ));
         }
-        replace_secret(&self.0, crate::output::json(&all)?.as_bytes())
+        replace_secret(&self.0, cli_base::output::json(&all)?.as_bytes())
     }
 
     /// Keeps one no longer.
     pub fn forget(&self, name: &str) -> Result<(), CliError> {
         let mut all = self.all()?;
         all.remove(name).ok_or_else(|| unknown("--forget", name))?;
-        replace_secret(&self.0, crate::output::json(&all)?.as_bytes())
+        replace_secret(&self.0, cli_base::output::json(&all)?.as_bytes())
     }
 }
 

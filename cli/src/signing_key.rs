@@ -2,6 +2,8 @@
 
 use std::path::Path;
 
+use cli_base::error::CliError;
+use cli_base::files::write_secret;
 use model::access::people::signing::key_name;
 use model::audit::note::{SignatureKind, SignerKey, VerifierKey};
 use model::base::ids::UserId;
@@ -9,12 +11,9 @@ use model::base::time::Entropy;
 use model::crypto::certificate::CertificateName;
 use zeroize::Zeroizing;
 
-use crate::error::CliError;
-use crate::files::write_secret;
-
 /// The key of a file.
 pub fn read(path: &Path) -> Result<SignerKey, CliError> {
-    let text = crate::files::read_text(path).map(Zeroizing::new).map_err(|error| CliError::path(path, error))?;
+    let text = cli_base::files::read_text(path).map(Zeroizing::new).map_err(|error| CliError::path(path, error))?;
     SignerKey::parse(text.trim()).map_err(|error| CliError::Failed(format!("{}: {error}", path.display())))
 }
 
@@ -48,7 +47,7 @@ pub fn public(flag: &str, user: &str, text: &str) -> Result<[u8; 32], CliError> 
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::system::SystemEntropy;
+    use cli_base::system::SystemEntropy;
     use model::base::ids::ClusterId;
 
     #[test]

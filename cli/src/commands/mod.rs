@@ -1,166 +1,95 @@
-//! One file per command: its flags, what it does, what it prints.
+//! The commands, by subject. Each file holds the flags of one command, what it does and what it prints.
 
-pub mod api_key;
+pub mod accounts;
 pub mod audit;
-pub mod audit_activity;
-pub mod audit_checkpoint;
-pub mod audit_evidence;
-pub mod audit_export;
-pub mod audit_findings;
-pub mod audit_prove;
-pub mod audit_receipts;
-pub mod audit_replicas;
-pub mod audit_search;
-pub mod audit_shown;
-pub mod audit_tail;
-pub mod audit_verify;
-pub mod backup;
-pub mod batch;
 pub mod cases;
 pub mod cluster;
-pub mod completion;
-pub mod crossing;
-pub mod crossing_correct;
-pub mod disclosure;
-pub mod document;
-pub mod explain;
-pub mod factors;
-pub mod find;
-pub mod founding;
-pub mod gateway;
-pub mod generate;
-pub mod handover;
-pub mod identifying;
-pub mod image;
-pub mod import;
-pub mod interface;
-pub mod island;
-pub mod lane;
-pub mod link;
-pub mod load;
-pub mod lookout;
-pub mod lookout_change;
-pub mod lookout_edits;
-pub mod lookout_fields;
-pub mod lookout_life;
-pub mod lookout_read;
-pub mod lookout_review;
-pub mod manifest;
-pub mod matcher;
-pub mod notice;
-pub mod notice_forward;
-pub mod overrides;
-pub mod partner;
-mod partner_answers;
-pub mod people;
-pub mod pki;
-pub mod placement;
-pub mod playground;
-pub mod portal;
-pub mod primary;
-pub mod query;
-pub mod question;
-pub mod rebalance;
-pub mod replay;
-pub mod report;
-pub mod retention;
-pub mod root_key;
-pub mod screen;
-pub mod sign_on;
-pub mod signing_key;
-pub mod slots;
-pub mod source;
-pub mod subject;
-pub mod subject_change;
-pub mod subject_fields;
-pub mod subject_notes;
-pub mod subject_read;
-pub mod subscription;
-pub mod table;
-pub mod table_file;
-pub mod upgrade;
-pub mod vet;
-pub mod watch;
-pub mod witness;
-pub mod zone;
+pub mod partners;
+mod paths;
+pub mod records;
+pub mod screening;
+pub mod tools;
+
+pub use paths::*;
+
+use cli_base::error::CliError;
+use cli_base::output::Output;
 
 use crate::args::{Cli, Command};
 use crate::context::Globals;
-use crate::error::CliError;
-use crate::output::Output;
 
 /// Runs a command to its end.
 pub async fn run(cli: Cli) -> Result<(), CliError> {
     let globals = Globals { context: cli.context, identity: cli.identity, output: Output::new(cli.output) };
     match cli.command {
-        Command::Playground(args) => playground::run(&globals, args).await,
-        Command::Gateway(args) => gateway::run(&globals, *args).await,
-        Command::Portal(args) => portal::run(&globals, *args).await,
-        Command::ApiKey(command) => api_key::run(&globals, command).await,
-        Command::Interface(command) => interface::run(&globals, command).await,
-        Command::Import(args) => import::run(&globals, args).await,
-        Command::Source(args) => source::run(&globals, args).await,
-        Command::Retention(command) => retention::run(&globals, command).await,
-        Command::Vet(args) => vet::run(&globals, *args).await,
-        Command::Screen(args) => screen::run(&globals, args).await,
-        Command::Primary(command) => primary::run(&globals, command).await,
-        Command::Partner(command) => partner::run(&globals, command).await,
-        Command::Manifest(command) => manifest::run(&globals, *command).await,
-        Command::Lane(args) => lane::run(&globals, args).await,
+        Command::Playground(args) => tools::playground::run(&globals, args).await,
+        Command::Gateway(args) => partners::gateway::run(&globals, *args).await,
+        Command::Portal(args) => tools::portal::run(&globals, *args).await,
+        Command::ApiKey(command) => accounts::api_key::run(&globals, command).await,
+        Command::Interface(command) => partners::interface::run(&globals, command).await,
+        Command::Import(args) => records::import::run(&globals, args).await,
+        Command::Source(args) => records::source::run(&globals, args).await,
+        Command::Retention(command) => records::retention::run(&globals, command).await,
+        Command::Vet(args) => screening::vet::run(&globals, *args).await,
+        Command::Screen(args) => screening::screen::run(&globals, args).await,
+        Command::Primary(command) => screening::primary::run(&globals, command).await,
+        Command::Partner(command) => partners::partner::run(&globals, command).await,
+        Command::Manifest(command) => screening::manifest::run(&globals, *command).await,
+        Command::Lane(args) => screening::lane::run(&globals, args).await,
         Command::Case(command) => cases::run(&globals, command).await,
-        Command::Find(args) => find::run(&globals, *args).await,
-        Command::Crossing(command) => crossing::run(&globals, command).await,
-        Command::Query(command) => query::run(&globals, command).await,
-        Command::Report(args) => report::run(&globals, args).await,
-        Command::Handover(args) => handover::run(&globals, args).await,
-        Command::Explain(args) => explain::run(&globals, args).await,
-        Command::Batch(args) => batch::run(&globals, args).await,
-        Command::Lookout(command) => lookout::run(&globals, command).await,
-        Command::Subscription(command) => subscription::run(&globals, command).await,
-        Command::Notice(command) => notice::run(&globals, command).await,
-        Command::Override(command) => overrides::run(&globals, command).await,
-        Command::Subject(command) => subject::run(&globals, command).await,
-        Command::Image(command) => image::run(&globals, command).await,
-        Command::Link(command) => link::run(&globals, command).await,
-        Command::User(command) => people::user::run(&globals, *command).await,
-        Command::Agency(command) => people::agency::run(&globals, command).await,
-        Command::Role(command) => people::role::run(&globals, command).await,
-        Command::Agreement(command) => people::agreement::run(&globals, *command).await,
-        Command::Memorandum(command) => people::memorandum::run(&globals, *command).await,
-        Command::Policy(command) => people::policy::run(&globals, command).await,
-        Command::Register(command) => people::register::run(&globals, *command).await,
-        Command::Personnel(command) => people::personnel::run(&globals, *command).await,
-        Command::Training(command) => people::training::run(&globals, command).await,
-        Command::Certify(args) => people::user_change::certify(&globals, args).await,
-        Command::Suspend(args) => people::user_change::suspend(&globals, args).await,
-        Command::Grant(args) => people::user_change::grant(&globals, args).await,
+        Command::Find(args) => screening::find::run(&globals, *args).await,
+        Command::Crossing(command) => records::crossing::run(&globals, command).await,
+        Command::Query(command) => screening::query::run(&globals, command).await,
+        Command::Report(args) => records::report::run(&globals, args).await,
+        Command::Handover(args) => records::handover::run(&globals, args).await,
+        Command::Explain(args) => screening::explain::run(&globals, args).await,
+        Command::Batch(args) => screening::batch::run(&globals, args).await,
+        Command::Lookout(command) => records::lookout::run(&globals, command).await,
+        Command::Subscription(command) => screening::subscription::run(&globals, command).await,
+        Command::Notice(command) => records::notice::run(&globals, command).await,
+        Command::Override(command) => screening::overrides::run(&globals, command).await,
+        Command::Subject(command) => records::subject::run(&globals, command).await,
+        Command::Image(command) => records::image::run(&globals, command).await,
+        Command::Link(command) => records::link::run(&globals, command).await,
+        Command::User(command) => accounts::user::run(&globals, *command).await,
+        Command::Agency(command) => accounts::agency::run(&globals, command).await,
+        Command::Role(command) => accounts::role::run(&globals, command).await,
+        Command::Agreement(command) => accounts::agreement::run(&globals, *command).await,
+        Command::Memorandum(command) => accounts::memorandum::run(&globals, *command).await,
+        Command::Policy(command) => accounts::policy::run(&globals, command).await,
+        Command::Register(command) => accounts::register::run(&globals, *command).await,
+        Command::Personnel(command) => accounts::personnel::run(&globals, *command).await,
+        Command::Training(command) => accounts::training::run(&globals, command).await,
+        Command::Certify(args) => accounts::user_change::certify(&globals, args).await,
+        Command::Suspend(args) => accounts::user_change::suspend(&globals, args).await,
+        Command::Grant(args) => accounts::user_change::grant(&globals, args).await,
         Command::Audit(command) => audit::run(&globals, command).await,
-        Command::Disclosure(command) => disclosure::run(&globals, *command).await,
-        Command::Document(command) => document::run(&globals, command).await,
+        Command::Disclosure(command) => audit::disclosure::run(&globals, *command).await,
+        Command::Document(command) => records::document::run(&globals, command).await,
         Command::Cluster(command) => cluster::run(&globals, command).await,
-        Command::Top(args) => watch::top(&globals, args).await,
-        Command::Doctor(args) => watch::doctor(&globals, args).await,
-        Command::Events(args) => watch::events(&globals, args).await,
-        Command::Backup(command) => backup::run(&globals, command).await,
-        Command::Slots(command) => slots::run(&globals, command).await,
-        Command::Upgrade(command) => upgrade::run(&globals, command).await,
-        Command::Placement(command) => placement::run(&globals, command).await,
-        Command::Island(command) => island::run(&globals, command).await,
-        Command::Drill(command) => island::drill(&globals, command).await,
-        Command::Matcher(command) => matcher::run(&globals, command).await,
-        Command::Table(command) => table::run(&globals, command).await,
-        Command::Generate(command) => generate::run(&globals, command).await,
-        Command::Replay(args) => replay::run(&globals, args).await,
-        Command::Witness(args) => witness::run(&globals, args).await,
-        Command::Pki(command) => pki::run(&globals, command),
-        Command::Founding(command) => founding::run(&globals, command).await,
-        Command::SigningKey(args) => signing_key::run(&globals, args).await,
-        Command::RootKey(command) => root_key::run(&globals, command).await,
-        Command::Login(args) => sign_on::login(&globals, args).await,
-        Command::Password(args) => factors::password(&globals, args).await,
-        Command::Logout(args) => sign_on::logout(&globals, args).await,
-        Command::Whoami => sign_on::whoami(&globals).await,
-        Command::Session(command) => sign_on::session(&globals, command).await,
-        Command::Completion(args) => completion::run(&globals, args),
+        Command::Top(args) => cluster::watch::top(&globals, args).await,
+        Command::Doctor(args) => cluster::watch::doctor(&globals, args).await,
+        Command::Events(args) => cluster::watch::events(&globals, args).await,
+        Command::Backup(command) => cluster::backup::run(&globals, command).await,
+        Command::Slots(command) => cluster::slots::run(&globals, command).await,
+        Command::Upgrade(command) => cluster::upgrade::run(&globals, command).await,
+        Command::Placement(command) => cluster::placement::run(&globals, command).await,
+        Command::Island(command) => cluster::island::run(&globals, command).await,
+        Command::Drill(command) => cluster::island::drill(&globals, command).await,
+        Command::Matcher(command) => screening::matcher::run(&globals, command).await,
+        Command::Table(command) => records::table::run(&globals, command).await,
+        Command::Generate(command) => tools::generate::run(&globals, command).await,
+        Command::Replay(args) => tools::replay::run(&globals, args).await,
+        Command::Witness(args) => audit::witness::run(&globals, args).await,
+        Command::Pki(command) => cluster::pki::run(&globals, command),
+        Command::Founding(command) => cluster::founding::run(&globals, command).await,
+        Command::SigningKey(args) => accounts::signing_key::run(&globals, args).await,
+        Command::RootKey(command) => cluster::root_key::run(&globals, command).await,
+        Command::Login(args) => accounts::sign_on::login(&globals, args).await,
+        Command::Password(args) => accounts::factors::password(&globals, args).await,
+        Command::Logout(args) => accounts::sign_on::logout(&globals, args).await,
+        Command::Whoami => accounts::sign_on::whoami(&globals).await,
+        Command::Session(command) => accounts::sign_on::session(&globals, command).await,
+        Command::Completion(args) => tools::completion::run(&globals, args),
     }
 }

@@ -2,13 +2,12 @@
 
 use std::path::Path;
 
+use cli_base::error::CliError;
+use cli_base::files::write_atomically;
 use model::base::ids::ClusterId;
 use model::base::time::UnixMillis;
 use model::crypto::certificate::CertificateName;
 use serde::{Deserialize, Serialize};
-
-use crate::error::CliError;
-use crate::files::write_atomically;
 
 const FORMAT: u32 = 1;
 
@@ -45,7 +44,7 @@ impl Ledger {
 
     /// Reads a ledger.
     pub fn read(path: &Path) -> Result<Self, CliError> {
-        let text = crate::files::read_ledger(path).map_err(|error| CliError::path(path, error))?;
+        let text = cli_base::files::read_ledger(path).map_err(|error| CliError::path(path, error))?;
         let bad = |reason: String| CliError::Failed(format!("{}: {reason}", path.display()));
         let ledger: Self = serde_json::from_str(&text).map_err(|error| bad(error.to_string()))?;
         if ledger.format != FORMAT {
@@ -56,7 +55,7 @@ impl Ledger {
 
     /// Writes it down.
     pub fn write(&self, path: &Path) -> Result<(), CliError> {
-        write_atomically(path, (crate::output::json(self)? + "\n").as_bytes())
+        write_atomically(path, (cli_base::output::json(self)? + "\n").as_bytes())
     }
 
     /// What is good under a name at a time.

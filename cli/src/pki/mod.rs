@@ -21,9 +21,8 @@ use rcgen::{
     Issuer, KeyIdMethod, KeyPair, KeyUsagePurpose, RevokedCertParams, SanType, SerialNumber,
 };
 use time::OffsetDateTime;
-
-use crate::error::CliError;
-use crate::files::{write_atomically, write_secret};
+use cli_base::error::CliError;
+use cli_base::files::{write_atomically, write_secret};
 
 pub use ledger::{Issued, Ledger};
 
@@ -97,7 +96,7 @@ impl Authority {
     pub fn open(dir: &Path) -> Result<Self, CliError> {
         let read = |name: &str| {
             let path = dir.join(name);
-            crate::files::read_text(&path).map_err(|error| CliError::path(&path, error))
+            cli_base::files::read_text(&path).map_err(|error| CliError::path(&path, error))
         };
         let ledger = Ledger::read(&dir.join("issued.json"))?;
         let bad = |name: &str, error: rcgen::Error| CliError::Failed(format!("{}: {error}", dir.join(name).display()));
@@ -273,7 +272,7 @@ fn common_name(bearer: &Bearer) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::system::{SystemClock, SystemEntropy};
+    use cli_base::system::{SystemClock, SystemEntropy};
     use model::base::ids::{NodeId, UserId};
     use model::base::time::Clock;
 

@@ -2,6 +2,7 @@
 
 use std::path::Path;
 
+use cli_base::error::CliError;
 use serde::{Deserialize, Serialize};
 use tokio::io::{AsyncBufReadExt, AsyncReadExt, AsyncWriteExt, BufReader};
 use tokio::net::{UnixListener, UnixStream};
@@ -9,7 +10,6 @@ use tokio::sync::{mpsc, oneshot};
 
 use super::layout::Site;
 use super::ready::ReadyNode;
-use crate::error::CliError;
 
 /// Bytes of one line.
 const LINE_BYTES_MAX: u64 = 64 * 1024;
@@ -90,7 +90,7 @@ async fn converse(stream: UnixStream, requests: mpsc::Sender<Asked>) -> std::io:
 pub async fn ask(path: &Path, request: &Request) -> Result<Reply, CliError> {
     let failed = |error| CliError::io(format!("playground at {}", path.display()), error);
     let mut stream = UnixStream::connect(path).await.map_err(failed)?;
-    let text = crate::output::json(request)? + "\n";
+    let text = cli_base::output::json(request)? + "\n";
     stream.write_all(text.as_bytes()).await.map_err(failed)?;
     let mut line = String::new();
     BufReader::new(stream).take(LINE_BYTES_MAX).read_line(&mut line).await.map_err(failed)?;

@@ -3,6 +3,9 @@
 use std::net::Ipv4Addr;
 use std::path::PathBuf;
 
+use cli_base::error::CliError;
+use cli_base::files::write_atomically;
+use cli_base::system::SystemEntropy;
 use client::{ErrorKind, v1};
 use gateway::{Gateway, Settings};
 use model::base::ids::ClusterId;
@@ -10,10 +13,7 @@ use serde::Serialize;
 
 use super::layout::Dir;
 use super::partner::{Partner, client};
-use crate::commands::gateway as command;
-use crate::error::CliError;
-use crate::files::write_atomically;
-use crate::system::SystemEntropy;
+use crate::commands::partners::gateway as command;
 
 /// Short, because the playground does not release its leases when it stops.
 const LEASE_SECONDS: u32 = 8;
@@ -70,7 +70,7 @@ impl Interfaces {
             match partner.api_key(dir, &settings.secrets.join(format!("{name}.key")), cluster, entropy).await {
                 Ok(_) => declare(dir, &partner, data_type, format).await?,
                 // Its agreement may have been ended on purpose.
-                Err(error) => crate::output::note(format!("the interface {name} has no API key: {error}")),
+                Err(error) => cli_base::output::note(format!("the interface {name} has no API key: {error}")),
             }
         }
         for (name, content) in SAMPLES {

@@ -5,6 +5,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use channel::root_key;
+use cli_base::error::CliError;
+use cli_base::files::{write_atomically, write_secret};
 use model::access::people::signing::key_name;
 use model::access::session::banner_digest;
 use model::audit::checkpoint::origin;
@@ -19,10 +21,8 @@ use zeroize::Zeroizing;
 
 use super::people::{AGENCY, PEOPLE, Person, STATION, everyone};
 use super::ports;
-use crate::commands::founding::make_secret;
+use crate::commands::cluster::founding::make_secret;
 use crate::context::{Context, PlaygroundContext, TlsContext};
-use crate::error::CliError;
-use crate::files::{write_atomically, write_secret};
 use crate::identity::Identity;
 use crate::pki::{Authority, Order, Pair};
 use crate::signing_key;
@@ -214,7 +214,7 @@ impl Layout {
 
     /// Writes it down.
     pub fn save(&self, dir: &Dir) -> Result<(), CliError> {
-        write_atomically(&dir.layout(), (crate::output::json(self)? + "\n").as_bytes())
+        write_atomically(&dir.layout(), (cli_base::output::json(self)? + "\n").as_bytes())
     }
 
     /// The authority of this cluster, made where there is none yet, with certificates for whoever has no good one, and signing keys.
@@ -350,7 +350,7 @@ pub(super) fn local(port: u16) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::system::SystemEntropy;
+    use cli_base::system::SystemEntropy;
     use model::base::time::Clock;
 
     #[test]
@@ -364,7 +364,7 @@ mod tests {
         assert_eq!(layout.initial_members().split(',').count(), 3);
         layout.add(4, Site::default(), &entropy).expect("adds");
         assert_eq!((layout.initial().count(), layout.nodes.len()), (3, 4));
-        let now = crate::system::SystemClock.now();
+        let now = cli_base::system::SystemClock.now();
         let authority = layout.authority(&dir, now, &entropy).expect("makes");
         layout.write_contexts(&dir, &authority, Path::new("s")).expect("writes");
         let context = Context::read(&dir.context()).expect("reads");

@@ -8,11 +8,13 @@ use std::path::{Path, PathBuf};
 use std::process::{ExitStatus, Stdio};
 use std::time::{Duration, Instant};
 
+use cli_base::error::CliError;
 use tokio::process::{Child, Command};
 use tokio::sync::{mpsc, oneshot};
 
 use super::layout::{Dir, Layout, NodeLayout};
-use crate::error::CliError;
+
+pub use cli_base::system::node_program as program;
 
 /// A node that was asked to end and has not by then is killed.
 const STOP_MAX: Duration = Duration::from_secs(15);
@@ -35,21 +37,6 @@ pub struct Exited {
     pub id: u64,
     pub generation: u64,
     pub how: String,
-}
-
-/// The node's program: `PORTCULLIS_NODE`, or beside this one.
-pub fn program() -> Result<PathBuf, CliError> {
-    let path = match std::env::var_os("PORTCULLIS_NODE") {
-        Some(path) => PathBuf::from(path),
-        None => {
-            let own = std::env::current_exe().map_err(|error| CliError::io("own program", error))?;
-            own.with_file_name("portcullis-node")
-        }
-    };
-    if path.is_file() {
-        return Ok(path);
-    }
-    Err(CliError::Failed(format!("{} is missing; build it, or name it by PORTCULLIS_NODE", path.display())))
 }
 
 /// The node's command line.

@@ -2,6 +2,9 @@
 
 use std::path::Path;
 
+use cli_base::error::CliError;
+use cli_base::files::{read_text, replace_secret};
+use cli_base::system::{SystemClock, SystemEntropy};
 use client::{Client, ErrorKind, v1};
 use model::access::api_key::{digest_of, generate};
 use model::base::ids::{AgencyId, ClusterId, UserId, to_hex};
@@ -9,11 +12,8 @@ use model::base::time::Clock;
 use model::crypto::certificate::{Bearer, CertificateName};
 
 use super::layout::Dir;
-use crate::commands::api_key::all_keys;
+use crate::commands::accounts::api_key::all_keys;
 use crate::context::Context;
-use crate::error::CliError;
-use crate::files::{read_text, replace_secret};
-use crate::system::{SystemClock, SystemEntropy};
 
 /// A sample agency with one system.
 pub struct Partner {

@@ -1,12 +1,12 @@
 //! The people of a playground: an agency with everybody whom its commands take, founded when the cluster first serves.
 
+use cli_base::error::CliError;
 use model::access::function::Function;
 use model::base::ids::{ClusterId, UserId};
 use model::base::time::UnixMillis;
 use model::cluster::level::Level;
 use model::crypto::certificate::CertificateName;
 
-use crate::error::CliError;
 use crate::founding::{Agency, Founder, Founding, Role};
 
 pub const AGENCY: &str = "CBP";

@@ -57,7 +57,7 @@ pub fn choose_except(count: usize, reserved: &dyn Fn(u16) -> bool, entropy: &dyn
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::system::SystemEntropy;
+    use cli_base::system::SystemEntropy;
 
     #[test]
     fn a_range_includes_both_ends_and_a_bad_one_names_its_variable() {

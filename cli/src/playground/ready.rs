@@ -2,12 +2,12 @@
 
 use std::path::{Path, PathBuf};
 
+use cli_base::error::CliError;
+use cli_base::files::write_atomically;
 use serde::Serialize;
 
 use super::layout::NodeLayout;
 use super::web::Web;
-use crate::error::CliError;
-use crate::files::write_atomically;
 
 /// What the ready file holds.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -36,7 +36,7 @@ impl ReadyNode {
 impl Ready {
     /// Writes the file, whole or not at all.
     pub fn write(&self, path: &Path) -> Result<(), CliError> {
-        write_atomically(path, (crate::output::json(self)? + "\n").as_bytes())
+        write_atomically(path, (cli_base::output::json(self)? + "\n").as_bytes())
     }
 
     /// What to type next.
@@ -68,7 +68,7 @@ pub(super) struct WithWeb<'a> {
 
 impl WithWeb<'_> {
     pub fn write(&self, path: &Path) -> Result<(), CliError> {
-        write_atomically(path, (crate::output::json(self)? + "\n").as_bytes())
+        write_atomically(path, (cli_base::output::json(self)? + "\n").as_bytes())
     }
 
     pub fn to_text(&self) -> String {
@@ -91,7 +91,7 @@ mod tests {
         };
         let ready = Ready { context: "/c".into(), nodes: vec![ReadyNode::new(&node, Some(7))] };
         assert_eq!(
-            crate::output::json(&ready).expect("encodes"),
+            cli_base::output::json(&ready).expect("encodes"),
             r#"{"context":"/c","nodes":[{"id":1,"pid":7,"grpc":"127.0.0.1:1","http":"127.0.0.1:2"}]}"#
         );
         assert!(ready.to_text().contains("API (gRPC, REST) 127.0.0.1:1  metrics 127.0.0.1:2"));

@@ -1,12 +1,12 @@
 //! Spreads the groups of a new playground over its nodes.
 
+use cli_base::error::CliError;
 use client::v1;
 use model::access::function::Function;
 use model::cluster::level::Level;
 
 use super::layout::Dir;
 use crate::context::Context;
-use crate::error::CliError;
 use crate::identity::chosen;
 
 /// Starts the rebalance unless it has begun. True once it is done, or if the nodes are too old for it.

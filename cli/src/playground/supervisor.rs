@@ -5,6 +5,9 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use cli_base::error::CliError;
+use cli_base::output::{Output, note};
+use cli_base::system::{SystemClock, SystemEntropy};
 use client::ErrorKind;
 use futures_util::future::OptionFuture;
 use model::base::error::RefusalCode;
@@ -22,10 +25,7 @@ use super::probe::is_ready;
 use super::ready::{Ready, ReadyNode, WithWeb};
 use super::web::Web;
 use crate::context::Context;
-use crate::error::CliError;
-use crate::output::{Output, note};
 use crate::signing_key;
-use crate::system::{SystemClock, SystemEntropy};
 use crate::witness::{Witness, serve};
 
 /// How often a starting cluster is asked whether it serves.

@@ -1,7 +1,7 @@
 //! What a playground does with requests about nodes that die, and when it cannot say what it did.
 
 use super::*;
-use crate::output::Form;
+use cli_base::output::Form;
 
 type Requests = mpsc::UnboundedReceiver<Waiting>;
 

@@ -4,12 +4,12 @@
 
 use std::path::Path;
 
+use cli_base::error::CliError;
 use model::access::denial::Denial;
 use model::access::people::scores::{LONG_SCORE, SHORT_SCORE, SHORT_WINDOW_MS};
 use model::base::error::RefusalCode;
 
 use crate::context::Context;
-use crate::error::CliError;
 
 const RECOVERY: &str = "\
 To reinstate a playground user (here, officer), run both:

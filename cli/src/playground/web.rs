@@ -2,6 +2,10 @@
 
 use std::path::PathBuf;
 
+use cli_base::error::CliError;
+use cli_base::files::{read_text, replace_secret, write_atomically};
+use cli_base::output::note;
+use cli_base::system::{SystemClock, SystemEntropy};
 use client::{Config, Network, Tcp};
 use model::base::ids::{UserId, to_hex};
 use model::base::time::{Clock, Entropy};
@@ -13,13 +17,9 @@ use super::interfaces::Interfaces;
 use super::layout::{CERTIFICATE_DAYS, Dir, Layout, local};
 use super::people::{AGENCY, STATION, everyone};
 use super::{partner, ports};
-use crate::error::CliError;
-use crate::files::{read_text, replace_secret, write_atomically};
-use crate::output::note;
 use crate::pki::{Authority, Order, Pair};
 use crate::portal_setup::{SampleSetup, Setup};
 use crate::signing_key;
-use crate::system::{SystemClock, SystemEntropy};
 
 /// The flags of `playground` that concern its portal and gateway.
 #[derive(Debug, Default, clap::Args)]

@@ -3,12 +3,10 @@
 use std::fmt::Display;
 use std::str::FromStr;
 
+use lists::TableOptions;
+use portal::file_errors::{refusal, unusable};
 use portal::files::{COLUMNS_MAX, Column, Description, FileError, IGNORE, Layout};
 use table::{ColumnReport, Error, Field, Input, Kind, Options, Purpose, Schema, Table};
-
-use super::unusable;
-use super::wording::refusal;
-use crate::import::TableOptions;
 
 const SAMPLES: usize = 3;
 const SAMPLE_ROWS: usize = 50;

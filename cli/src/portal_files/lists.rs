@@ -6,18 +6,18 @@ use std::sync::mpsc::{Sender, channel};
 use std::time::Instant;
 
 use clap::ValueEnum;
+use cli_base::error::CliError;
 use client::Client;
+use lists::{Format, ReadOptions, detect, open_documents_with, open_with, schemas};
 use model::records::source::ImportChange;
+use portal::file_errors::{internal, refusal, unusable, without_flags};
 use portal::files::{FileError, ImportMode, Imported, List, ListDescription};
 use table::Input;
 use tempfile::TempDir;
 
-use super::wording::{refusal, without_flags};
-use super::{columns, internal, memory, unusable};
-use crate::commands::import::observer::{COMPARE, Meter, Observer, WARNING};
-use crate::commands::import::{Checks, Guards, Job, Manner, Report};
-use crate::error::CliError;
-use crate::import::{Format, ReadOptions, detect, open_documents_with, open_with, schemas};
+use super::{columns, memory};
+use crate::commands::records::import::observer::{COMPARE, Meter, Observer, WARNING};
+use crate::commands::records::import::{Checks, Guards, Job, Manner, Report};
 
 /// Entries, aliases, addresses and comments.
 const OFAC_FILES: usize = 4;

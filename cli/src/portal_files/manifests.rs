@@ -1,10 +1,10 @@
 //! Reads an uploaded crew or passenger list as `manifest submit` does.
 
+use portal::file_errors::{refusal, unusable, without_flags};
 use portal::files::{FileError, Layout, ManifestList};
 
-use super::wording::{refusal, without_flags};
-use super::{columns, memory, unusable};
-use crate::commands::manifest::list::{self, ListError};
+use super::{columns, memory};
+use crate::commands::screening::manifest::list::{self, ListError};
 
 pub fn read(file: &[u8], layout: &Layout) -> Result<ManifestList, FileError> {
     memory::redirect_temporary_files()?;

@@ -5,11 +5,10 @@ use std::io::Write;
 use std::os::unix::fs::PermissionsExt;
 use std::path::Path;
 
+use portal::file_errors::{internal, unusable};
 use portal::files::{FileError, List};
 use table::Input;
 use tempfile::TempDir;
-
-use super::{internal, unusable};
 
 const SHARED_MEMORY: &str = "/dev/shm";
 const NAME_BYTES_MAX: usize = 255;
@@ -19,7 +18,7 @@ const LIST_BYTES_MAX: u64 = 256 << 20;
 
 pub fn redirect_temporary_files() -> Result<(), FileError> {
     table::limits::lower_workbook_bytes_max(UNPACKED_BYTES_MAX);
-    crate::import::lower_temporary_bytes_max(LIST_BYTES_MAX);
+    lists::lower_temporary_bytes_max(LIST_BYTES_MAX);
     match tempfile::env::override_temp_dir(Path::new(SHARED_MEMORY)) {
         Err(other) if other != Path::new(SHARED_MEMORY) => Err(internal("temporary files cannot be kept in memory")),
         _ => Ok(()),

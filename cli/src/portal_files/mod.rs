@@ -5,7 +5,6 @@ mod lists;
 mod manifests;
 mod memory;
 mod travellers;
-mod wording;
 
 use client::Client;
 use futures_util::future::BoxFuture;
@@ -14,8 +13,6 @@ use portal::files::{
     Screened, Traveller, Travellers,
 };
 use table::OutputFormat;
-
-use crate::error::CliError;
 
 /// The readers of `portcullis batch` and `portcullis import`. Using them moves the process's temporary files to memory.
 pub struct CliFiles;
@@ -60,22 +57,4 @@ impl Files for CliFiles {
     ) -> Result<Imported, FileError> {
         lists::import(client, list, mode, progress)
     }
-}
-
-impl From<CliError> for FileError {
-    fn from(error: CliError) -> Self {
-        match error {
-            CliError::Client(error) => Self::Api(error),
-            CliError::Usage(_) | CliError::Failed(_) | CliError::Import(_) => unusable(error),
-            other => internal(other),
-        }
-    }
-}
-
-fn unusable(reason: impl ToString) -> FileError {
-    FileError::Unusable(wording::without_flags(&reason.to_string()))
-}
-
-fn internal(reason: impl ToString) -> FileError {
-    FileError::Internal(reason.to_string())
 }

@@ -2,21 +2,20 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use batch::outcome::{Outcome, RowResult};
+use batch::query::QueryOptions;
+use batch::report::Sheet;
+use batch::screening::{self, Screened};
+use batch::travellers::{HITS_DEFAULT, SCHEMA, Traveller, Travellers};
 use client::{Client, v1};
+use portal::file_errors::{internal, refusal, unusable, without_flags};
 use portal::files::{self, COLUMNS_MAX, Description, FileError, Layout, ROWS_MAX, ReportRow};
 use prost::Message;
 use table::{Input, OutputFormat};
 
 use super::columns::{self, shortened};
-use super::wording::{refusal, without_flags};
-use super::{internal, unusable};
-use crate::batch::report::Sheet;
-use crate::batch::screening::{self, Screened};
-use crate::batch::travellers::{HITS_DEFAULT, SCHEMA, Traveller, Travellers};
-use crate::batch::verdict::Verdict;
-use crate::commands::question::Manner;
 
-const MANNER: Manner = Manner { linearizable: false, limit: HITS_DEFAULT, threshold: None };
+const MANNER: QueryOptions = QueryOptions { linearizable: false, limit: HITS_DEFAULT, threshold: None };
 /// Of all cells and queries. A small workbook can unpack to much more.
 const TEXT_BYTES_MAX: usize = 16 << 20;
 const TOO_LARGE: &str = "split the file, or use `portcullis batch`";
@@ -74,13 +73,18 @@ fn judge(Screened { traveller, mut line, receipts }: Screened) -> Result<files::
     line.hits.iter_mut().chain(&mut line.possible).flat_map(|hit| &mut hit.explanation).for_each(|it| it.words.clear());
     let mut answer = serde_json::to_value(&line).map_err(internal)?;
     answer["receipts"] = receipts.into();
-    let verdict = Verdict::parse(&answer.to_string())?;
+    let verdict = RowResult::parse(&answer.to_string())?;
     Ok(files::Screened {
         number: traveller.number,
         file_row: traveller.file_row,
         name: traveller.queries.into_iter().next().map(|query| query.name).unwrap_or_default(),
         cells: traveller.cells,
-        outcome: verdict.outcome(),
+        outcome: match verdict.outcome() {
+            Outcome::Hit => files::Outcome::Hit,
+            Outcome::Possible => files::Outcome::Possible,
+            Outcome::Clear => files::Outcome::Clear,
+            Outcome::NotChecked => files::Outcome::NotChecked,
+        },
         gaps: verdict.gaps().as_deref().map(without_flags),
         notes: verdict.notes(),
         matches: verdict.matches().map(|it| (it.id.clone(), it.name.clone())).collect(),
@@ -108,9 +112,9 @@ pub fn report(
         let (verdict, extra) = match &result {
             ReportRow::Answered { file_row, .. } if *file_row != row.number => return Err(differs()),
             ReportRow::Answered { answer, decision, notes, .. } => {
-                (Verdict::parse(answer)?, [*decision, notes.as_str()])
+                (RowResult::parse(answer)?, [*decision, notes.as_str()])
             }
-            ReportRow::Missing(reason) => (Verdict::unanswered(reason), ["", ""]),
+            ReportRow::Missing(reason) => (RowResult::unanswered(reason), ["", ""]),
         };
         sheet.push(&row.cells, &verdict, false, &extra).map_err(refusal)?;
     }

@@ -5,11 +5,10 @@ use std::io::BufReader;
 use std::iter;
 use std::path::Path;
 
+use cli_base::error::CliError;
 use client::v1;
 use generator::border::{CROSSINGS, Crossing, MANIFEST, Manifest, TRUTH, Traveller, Truth};
 use serde::de::DeserializeOwned;
-
-use crate::error::CliError;
 
 /// A call of a lane, and the truth about those of whom there is something to say.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -47,7 +46,7 @@ fn values<T: DeserializeOwned>(path: &Path) -> Result<impl Iterator<Item = Resul
     let file = File::open(path).map_err(|error| CliError::path(path, error))?;
     let path = path.to_path_buf();
     let mut input = BufReader::new(file);
-    let lines = iter::from_fn(move || crate::files::read_line(&mut input).transpose());
+    let lines = iter::from_fn(move || cli_base::files::read_line(&mut input).transpose());
     Ok((1..).zip(lines).map(move |(row, line): (u64, _)| {
         let line = line.map_err(|error| CliError::path(&path, error))?;
         serde_json::from_str(&line).map_err(|error| CliError::Failed(format!("{}:{row}: {error}", path.display())))
@@ -91,7 +90,7 @@ mod tests {
     use generator::border::{BorderConfig, LOOKOUTS, write_border};
 
     use super::*;
-    use crate::import::{Format, Item, open};
+    use lists::{Format, Item, open};
 
     #[test]
     fn a_generated_border_is_read_whole_and_its_list_has_no_bad_row() {

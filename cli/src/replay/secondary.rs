@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use cli_base::system::SystemClock;
 use client::v1::case_details::Of;
 use client::v1::case_step::Step;
 use client::{Client, ClientError, ErrorKind, v1};
@@ -12,7 +13,6 @@ use model::records::record::RecordKind;
 use serde::Serialize;
 
 use super::scenes::Scene;
-use crate::system::SystemClock;
 
 /// An open inspection, and what its officer will find.
 #[derive(Debug, Clone)]

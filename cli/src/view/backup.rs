@@ -3,12 +3,11 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use cli_base::text::optional;
 use client::{ClientError, v1};
 use model::base::time::UnixMillis;
 use model::cluster::backup::Plan;
 use serde::Serialize;
-
-use super::optional;
 
 /// Those of all nodes that were asked.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

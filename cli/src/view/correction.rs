@@ -2,11 +2,13 @@
 
 use std::fmt::Write;
 
+use batch::answer::AuditRef;
+use cli_base::text::{optional, wrapped};
 use client::v1;
 use serde::Serialize;
 
 use super::crossing::Crossing;
-use super::{AuditRef, optional, page_text, wrapped};
+use super::page_text;
 
 #[derive(Debug, Serialize)]
 struct Version {

@@ -2,12 +2,14 @@
 
 use std::fmt::Write;
 
+use batch::answer::AuditRef;
+use cli_base::text::{optional, wrapped};
 use client::v1;
 use serde::Serialize;
 
 use super::image::Image;
 use super::manifest::{CarrierData, entry};
-use super::{AuditRef, optional, page_text, wrapped};
+use super::page_text;
 
 /// A crossing.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

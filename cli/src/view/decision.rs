@@ -2,12 +2,14 @@
 
 use std::fmt::Write;
 
+use batch::answer::{AuditRef, Warning};
+use cli_base::text::{optional, wrapped};
 use client::v1;
 use serde::Serialize;
 
 use super::crossing::Crossing;
+use super::page_text;
 use super::primary::Disposed;
-use super::{AuditRef, Warning, optional, page_text, wrapped};
 
 /// The crossings of a decision, with the cases that it opened.
 #[derive(Debug, Serialize)]

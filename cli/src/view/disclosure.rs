@@ -3,13 +3,14 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use batch::answer::AuditRef;
+use cli_base::error::CliError;
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
 use super::people::Stamp;
 use super::record::Record;
-use super::{AuditRef, optional};
-use crate::error::CliError;
 
 /// Who was told.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize)]

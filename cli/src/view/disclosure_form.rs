@@ -1,9 +1,9 @@
 //! An entry of the accounting as DHS Form 191.
 
+use batch::answer::AuditRef;
 use client::v1;
 use serde::Serialize;
 
-use super::AuditRef;
 use super::disclosure::Entry;
 
 #[derive(Serialize)]

@@ -2,12 +2,12 @@
 
 use std::fmt::Write;
 
+use batch::answer::{AuditRef, DocumentCheck, Warning};
+use cli_base::text::optional;
 use client::v1;
 use serde::{Deserialize, Serialize};
 
-use super::answer::DocumentCheck;
 use super::lookout::part;
-use super::{AuditRef, Warning, optional};
 
 part!(
     /// A travel document. What its issuer did not state is empty.
@@ -219,7 +219,7 @@ mod tests {
         let unknown = Checked::from(message("unknown", "", false));
         assert!(unknown.to_text().starts_with("UNKNOWN: no issuer"));
         let json = r#"{"state":"unknown","id":null,"kind":null,"expires":null,"holder_differs":false,"audit":null}"#;
-        assert_eq!(crate::output::json(&unknown).expect("encodes"), json);
+        assert_eq!(cli_base::output::json(&unknown).expect("encodes"), json);
     }
 
     #[test]

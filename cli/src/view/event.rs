@@ -2,10 +2,11 @@
 
 use std::fmt::Write;
 
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
-use super::{optional, place_of};
+use super::place_of;
 
 /// An event of the audit log.
 #[derive(Debug, Clone, PartialEq, Serialize)]

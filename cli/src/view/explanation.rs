@@ -2,12 +2,10 @@
 
 use std::fmt::Write;
 
+use batch::answer::{AsOf, AuditRef, Evidence, Overridden, WordMet, write_reasons};
+use cli_base::text::{optional, percent};
 use client::v1;
 use serde::Serialize;
-
-use super::answer::{AsOf, Evidence, WordMet, write_reasons};
-use super::overrides::Overridden;
-use super::{AuditRef, optional, percent};
 
 /// An explanation.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -244,10 +242,10 @@ mod tests {
     #[test]
     fn json_is_the_contract() {
         let message = v1::ExplainResponse { explanation: Vec::new(), ..response() };
-        let json = crate::output::json(&Explanation::from(message)).expect("encodes");
+        let json = cli_base::output::json(&Explanation::from(message)).expect("encodes");
         let expected = r#"{"record":"0a","version":2,"name":"Ivan PETROV","outcome":"below-threshold","reason":"it scores 0.58, 0.12 below the threshold 0.70","threshold":0.7,"bound":0.8,"score":0.58,"rank":null,"explanation":[],"sentence":"Name sounding alike (Petrow~Petrov).","words":[{"asked":"Petrow","found":"Petrov","bits":412}],"supposed":[{"fields":[{"field":"birth_date","value":"1970"}],"score":0.96,"found":true}],"indexed":true,"as_of":{"token":"t","time":"2026-01-02T03:04:05Z","mode":"connected"},"audit":{"receipt":"r","released_by":"quorum"},"policy_version":0}"#;
         assert_eq!(json, expected);
-        let json = crate::output::json(&Explanation::from(response())).expect("encodes");
+        let json = cli_base::output::json(&Explanation::from(response())).expect("encodes");
         let word = r#"{"asked":null,"found":"Sergeevich","how":"extra","edits":0,"bits":-180,"swapped":false}"#;
         assert!(json.contains(word), "{json}");
     }

@@ -2,10 +2,12 @@
 
 use std::fmt::Write;
 
+use batch::answer::AuditRef;
+use cli_base::text::{optional, wrapped};
 use client::v1;
 use serde::Serialize;
 
-use super::{AuditRef, optional, page_text, wrapped};
+use super::page_text;
 
 /// A record, or a primary query.
 #[derive(Debug, Clone, PartialEq, Serialize)]

@@ -1,9 +1,8 @@
 //! What is said of an image.
 
+use batch::answer::AuditRef;
 use client::v1;
 use serde::Serialize;
-
-use super::AuditRef;
 
 /// An image of a record, without its bytes.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

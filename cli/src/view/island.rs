@@ -2,11 +2,15 @@
 
 use std::fmt::Write;
 
+use batch::answer::AuditRef;
+use cli_base::text::{optional, percent};
 use client::v1;
 use model::base::time::UnixMillis;
 use serde::Serialize;
 
-use super::{AuditRef, optional, page_text, percent};
+use super::page_text;
+
+pub use cli_base::text::span;
 
 /// A node as an island, and what it knows of all.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]
@@ -197,15 +201,6 @@ impl Status {
             );
         }
         text
-    }
-}
-
-/// Seconds as a person says them.
-pub fn span(seconds: u64) -> String {
-    match seconds {
-        ..120 => format!("{seconds} s"),
-        120..7_200 => format!("{} min", seconds / 60),
-        _ => format!("{} h {} min", seconds / 3_600, seconds % 3_600 / 60),
     }
 }
 

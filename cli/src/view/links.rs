@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
-
-use super::{AuditRef, optional};
 
 /// What a walk along links met.
 #[derive(Debug, Clone, PartialEq, Serialize)]

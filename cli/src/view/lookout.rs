@@ -207,7 +207,7 @@ mod tests {
         assert_eq!(lookout.display_name(), "A B");
         let message = v1::Lookout::from(lookout.clone());
         assert_eq!(Lookout::from(message), lookout);
-        let again: Lookout = serde_json::from_str(&crate::output::json(&lookout).expect("encodes")).expect("parses");
+        let again: Lookout = serde_json::from_str(&cli_base::output::json(&lookout).expect("encodes")).expect("parses");
         assert_eq!(again, lookout);
         let error = serde_json::from_str::<Lookout>(r#"{"colour":"red"}"#).expect_err("unknown").to_string();
         assert!(error.contains("unknown field `colour`"), "{error}");

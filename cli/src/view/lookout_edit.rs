@@ -1,12 +1,13 @@
 //! The pending edit of a lookout, with each changed field before and after.
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::lookout::{Lookout, line};
 use super::record::Record;
-use super::{AuditRef, optional};
 
 /// All unapproved edits of one lookout.
 #[derive(Debug, Serialize)]

@@ -1,11 +1,12 @@
 //! Manifests, boarding results and the quarantine as text.
 
+use batch::answer::Hit;
+use cli_base::text::{optional, wrapped};
 use client::v1;
 use serde::Serialize;
 
-use super::answer::Hit;
 use super::cases::{joined, labelled, page, when};
-use super::{columns, optional, wrapped};
+use super::columns;
 
 /// The headings of [`identity`].
 pub const IDENTITY: [&str; 4] = ["name", "born", "nationality", "documents"];

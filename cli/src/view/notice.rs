@@ -1,12 +1,12 @@
 //! Notices of lookouts.
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use model::base::limits::LOOK_BACK_NOTICES_MAX;
 use model::records::life::NoticeKind;
 use model::screening::subscription::NOTICE_KIND;
 use serde::Serialize;
-
-use super::{AuditRef, optional};
 
 /// One notice.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -2,27 +2,12 @@
 
 use std::fmt::Write;
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
-use super::{AuditRef, optional};
-
-/// The mark of an overridden hit.
-#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
-pub struct Overridden {
-    pub id: String,
-    pub reason: String,
-    pub recorded_by: String,
-    pub agency: String,
-    pub expires: String,
-}
-
-impl From<v1::Overridden> for Overridden {
-    fn from(message: v1::Overridden) -> Self {
-        let v1::Overridden { id, reason, recorded_by, expires, agency } = message;
-        Self { id, reason, recorded_by, agency, expires }
-    }
-}
+pub use batch::answer::Overridden;
 
 /// An override as it was recorded, and how it stands.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -1,11 +1,11 @@
 //! Partners' answers to a federated query.
 
+use batch::answer::AuditRef;
+use cli_base::output::Colour;
+use cli_base::text::{optional, wrapped};
 use client::federation::status;
 use client::v1;
 use serde::Serialize;
-
-use super::{AuditRef, optional, wrapped};
-use crate::output::Colour;
 
 /// What has arrived for a query.
 #[derive(Debug, Clone, Default, Serialize)]

@@ -3,11 +3,10 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
+use cli_base::error::CliError;
 use model::base::time::UnixMillis;
 use serde::Serialize;
 use serde_json::Value;
-
-use crate::error::CliError;
 
 /// Fields that say which version it is, and not what it says.
 const OF_THE_VERSION: [&str; 4] = ["version", "updated_at", "updated_by", "audit"];

@@ -2,11 +2,11 @@
 
 use std::fmt::Write;
 
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
 use super::cluster::list;
-use super::optional;
 
 /// A cluster on its way to a placement.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

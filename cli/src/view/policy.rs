@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use batch::answer::Hit;
 use client::v1;
 use serde::{Deserialize, Serialize};
-
-use super::answer::Hit;
 
 /// Policies, as they are printed and as a file holds them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

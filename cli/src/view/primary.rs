@@ -2,15 +2,15 @@
 
 use std::fmt::Write;
 
+use batch::answer::verdict::{Verdict, headline, safety_line};
+use batch::answer::{AsOf, AuditRef, DocumentCheck, Hit, WITHHELD, Warning};
+use cli_base::output::Colour;
+use cli_base::text::{optional, percent, wrapped};
 use client::v1;
 use serde::Serialize;
 
-use super::answer::{AsOf, DocumentCheck, Hit, WITHHELD};
 use super::crossing::Crossing;
 use super::document::Standing;
-use super::verdict::{Verdict, headline, safety_line};
-use super::{AuditRef, Warning, optional, percent, wrapped};
-use crate::output::Colour;
 
 /// The answer about all who stand at a lane.
 #[derive(Debug, Clone, PartialEq, Serialize)]
@@ -307,7 +307,7 @@ Encounter 0e
 
     #[test]
     fn json_is_the_contract() {
-        let json = crate::output::json(&Inspection::new(answer("go"), &asked())).expect("encodes");
+        let json = cli_base::output::json(&Inspection::new(answer("go"), &asked())).expect("encodes");
         let expected = concat!(
             r#"{"encounter":"0e","advice":"go","refer":false,"reason":"Armed and dangerous: keep your distance","#,
             r#""referral":null,"safety":[],"travellers":[{"who":"Iwan Petrow","refer":false,"#,

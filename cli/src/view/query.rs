@@ -2,10 +2,12 @@
 
 use std::fmt::{self, Write};
 
+use batch::answer::AuditRef;
+use cli_base::text::{optional, wrapped};
 use client::v1;
 use serde::Serialize;
 
-use super::{AuditRef, optional, page_text, wrapped};
+use super::page_text;
 
 /// Somebody as he was typed and read.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

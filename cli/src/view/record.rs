@@ -2,12 +2,13 @@
 
 use std::fmt::Write;
 
+use batch::answer::{AuditRef, Warning};
+use cli_base::text::optional;
 use client::v1;
 use model::audit::event::ChangeKind;
 use serde::Serialize;
 
 use super::lookout::Lookout;
-use super::{AuditRef, Warning, optional};
 
 /// What a record of any kind says of itself.
 #[derive(Debug, Clone, PartialEq, Serialize)]

@@ -2,10 +2,10 @@
 
 use std::fmt::Write;
 
+use cli_base::text::percent;
 use generator::border::{Why, port_of};
 use serde::Serialize;
 
-use super::percent;
 use crate::replay::day::{Day, Share, Told};
 
 /// The figures.
@@ -149,7 +149,7 @@ mod tests {
     fn the_figures_are_the_contract() {
         let mut day =
             Day { people: 3, queries: 2, true_hits: 1, missed: 1, micros: vec![2_500, 1_500], ..Day::default() };
-        let json = crate::output::json(&Summary::new(&mut day, 1.5)).expect("encodes");
+        let json = cli_base::output::json(&Summary::new(&mut day, 1.5)).expect("encodes");
         assert_eq!(
             json,
             r#"{"people":3,"vehicles":0,"queries":2,"referred":0,"true_hits":1,"missed":1,"false_hits":0,"found_share":0.5,"errors":0,"seconds":1.5,"p50_ms":1.5,"p99_ms":2.5}"#

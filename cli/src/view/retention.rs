@@ -1,9 +1,10 @@
 //! Schedules, holds, previews, certificates and keys, as tables and as JSON.
 
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
-use super::{columns, optional};
+use super::columns;
 
 /// Declares a row with the fields of a message, and its table.
 macro_rules! row {

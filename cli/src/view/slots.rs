@@ -2,11 +2,10 @@
 
 use std::fmt::Write;
 
+use cli_base::text::optional;
 use client::v1;
 use model::cluster::slots::SlotSet;
 use serde::Serialize;
-
-use super::optional;
 
 /// The records groups of a cluster, as one node has them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

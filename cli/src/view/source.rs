@@ -1,10 +1,11 @@
 //! Sources, as a table and as JSON.
 
+use cli_base::text::optional;
 use client::v1;
 use model::records::source::ImportChange;
 use serde::Serialize;
 
-use super::{columns, optional};
+use super::columns;
 
 #[derive(Debug, Serialize)]
 pub struct Sources {

@@ -1,6 +1,8 @@
 //! Subject records: their content as JSON, both printed and read (`subject create --from FILE`), and as text; and the
 //! notes on them.
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use model::records::subject::codes::{COLOURS, Codes, EYES, HAIR, RACES, SKIN, meaning};
 use serde::{Deserialize, Serialize};
@@ -10,7 +12,6 @@ use super::lookout::{
     part,
 };
 use super::record::{Head, headed};
-use super::{AuditRef, optional};
 
 part!(
     /// What a person looks like, by the codes of NCIC.
@@ -332,7 +333,7 @@ mod tests {
     fn content_comes_back_from_json_and_message_and_unknown_fields_are_named() {
         let subject: Subject = serde_json::from_str(JSON).expect("parses");
         assert_eq!(Subject::from(v1::Subject::from(subject.clone())), subject);
-        let json = crate::output::json(&subject).expect("encodes");
+        let json = cli_base::output::json(&subject).expect("encodes");
         assert!(!json.contains("vessel"), "{json}");
         assert_eq!(serde_json::from_str::<Subject>(&json).expect("parses"), subject);
         let error = serde_json::from_str::<Subject>(r#"{"person":{"shoes":"9"}}"#).expect_err("unknown").to_string();

@@ -1,9 +1,8 @@
 //! Subscriptions and their hits as text.
 
+use batch::answer::Hit;
+use batch::answer::verdict::Verdict;
 use client::v1;
-
-use super::answer::Hit;
-use super::verdict::Verdict;
 
 /// Why the absence of new hits does not clear all rows.
 pub fn warning(it: &v1::Subscription) -> Option<String> {

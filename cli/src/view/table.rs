@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
+use cli_base::text::optional;
 use client::v1;
 use serde::{Deserialize, Serialize};
-
-use super::optional;
 
 /// All tables.
 #[derive(Debug, Clone, PartialEq, Serialize)]

@@ -1,9 +1,8 @@
 //! The cluster's feature level, and the programs of its nodes.
 
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
-
-use super::optional;
 
 /// All of them.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -11,10 +11,9 @@ use std::time::Duration;
 use client::{Client, ClientError, v1};
 use futures_util::future::join_all;
 use model::base::time::Clock;
+use cli_base::system::SystemClock;
 
 pub use samples::Samples;
-
-use crate::system::SystemClock;
 
 /// A node that says nothing within this time is not there.
 pub const REACH_MAX: Duration = Duration::from_secs(4);

@@ -17,9 +17,9 @@ use model::audit::witness::{AddCheckpoint, Refused};
 use model::base::ids::to_hex;
 use model::base::time::Entropy;
 use sha2::{Digest, Sha256};
+use cli_base::error::CliError;
+use cli_base::files::write_atomically;
 
-use crate::error::CliError;
-use crate::files::write_atomically;
 use crate::signing_key;
 
 /// A witness with its directory.
@@ -110,7 +110,7 @@ fn read_latest(dir: &Path, key: &VerifierKey) -> Result<BTreeMap<String, Checkpo
         let damaged = |reason: String| {
             CliError::Failed(format!("{}: {reason}; a witness cannot run without its last checkpoint", path.display()))
         };
-        let bytes = crate::files::read_up_to(&path, crate::files::LEDGER_BYTES_MAX)
+        let bytes = cli_base::files::read_up_to(&path, cli_base::files::LEDGER_BYTES_MAX)
             .map_err(|error| CliError::path(&path, error))?;
         let note = Note::parse(&bytes).map_err(|error| damaged(error.to_string()))?;
         key.verify(&note).map_err(|error| damaged(error.to_string()))?;
@@ -126,7 +126,7 @@ fn read_latest(dir: &Path, key: &VerifierKey) -> Result<BTreeMap<String, Checkpo
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::system::SystemEntropy;
+    use cli_base::system::SystemEntropy;
     use model::audit::merkle::{Frontier, consistency_proof, leaf_hash};
     use model::audit::shard::named;
 

@@ -8,6 +8,9 @@ use axum::extract::{DefaultBodyLimit, State};
 use axum::http::{StatusCode, header};
 use axum::response::{IntoResponse, Response};
 use axum::routing::{get, post};
+use cli_base::error::CliError;
+use cli_base::output::note;
+use cli_base::system::SystemClock;
 use model::audit::note::NOTE_BYTES_MAX;
 use model::audit::witness::Refused;
 use model::base::time::Clock;
@@ -15,9 +18,6 @@ use tokio::net::TcpListener;
 use tokio::sync::Semaphore;
 
 use super::{NotCosigned, Witness};
-use crate::error::CliError;
-use crate::output::note;
-use crate::system::SystemClock;
 
 /// Bytes of a request at most: a note, and a proof of 63 lines.
 const BODY_BYTES_MAX: usize = NOTE_BYTES_MAX + 4096;

@@ -1,6 +1,8 @@
 //! The web portal and the yente-compatible API. It stores nothing: sessions are in encrypted cookies and jobs in the
 //! cluster. It calls the public API as the signed-in user, so nodes decide and audit everything.
 
+#[doc(hidden)]
+pub mod file_errors;
 pub mod files;
 mod gateway;
 pub mod report_file;

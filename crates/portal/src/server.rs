@@ -7,6 +7,7 @@ use std::time::Duration;
 use axum::body::Body;
 use axum::http::{HeaderValue, Request, Uri, header};
 use axum::response::Response;
+use cli_base::error::CliError;
 use futures_util::TryFutureExt;
 use hyper_util::rt::{TokioIo, TokioTimer};
 use proto::transport::Listener;
@@ -51,6 +52,15 @@ pub enum StartError {
     Samples,
     #[error("the API description is invalid: {0}")]
     Api(#[from] prost_reflect::DescriptorError),
+}
+
+impl From<StartError> for CliError {
+    fn from(error: StartError) -> Self {
+        match error {
+            StartError::Url => Self::flag("--public-url", error),
+            _ => Self::Failed(error.to_string()),
+        }
+    }
 }
 
 /// The client's address, as an extension of each request.

@@ -8,7 +8,7 @@ use portcullis_tests::{binary, workspace_root};
 use serde_json::Value;
 
 /// Crates that each of our crates may depend on; no others. Dev-dependencies count.
-const MAY_DEPEND_ON: [(&str, &[&str]); 18] = [
+const MAY_DEPEND_ON: [(&str, &[&str]); 22] = [
     ("model", &[]),
     ("table", &[]),
     ("edifact", &[]),
@@ -22,8 +22,12 @@ const MAY_DEPEND_ON: [(&str, &[&str]); 18] = [
     ("raft", &["model", "proto"]),
     ("client", &["model", "proto"]),
     ("node", &["access", "channel", "edifact", "model", "proto", "raft", "rest", "search"]),
-    ("portal", &["channel", "client", "model", "proto", "rest", "table"]),
-    ("cli", &["access", "channel", "client", "edifact", "gateway", "generator", "model", "portal", "table"]),
+    ("portal", &["channel", "cli-base", "client", "model", "proto", "rest", "table"]),
+    ("cli", &["access", "batch", "channel", "cli-base", "client", "edifact", "gateway", "generator", "lists", "model", "portal", "table", "verify"]),
+    ("cli-base", &["client", "model"]),
+    ("lists", &["cli-base", "client", "generator", "model", "table"]),
+    ("batch", &["cli-base", "client", "lists", "model", "table"]),
+    ("verify", &["cli-base", "client", "model"]),
     ("tests", &["channel", "client", "generator", "model", "proto", "table"]),
     ("bench", &["channel", "client", "generator", "model", "proto", "search"]),
     ("chaos", &["client", "generator", "model", "node", "raft", "search"]),
@@ -36,12 +40,12 @@ const ONLY_IN: [(&str, &[&str]); 17] = [
     ("rocksdb", &["raft"]),
     ("tantivy", &["search"]),
     ("bincode", &["model"]),
-    ("getrandom", &["node", "cli", "bench"]),
+    ("getrandom", &["node", "cli", "cli-base", "bench"]),
     ("argon2", &["node"]),
     ("rpassword", &["cli"]),
     ("axum", &["node", "cli", "portal", "gateway"]),
-    ("clap", &["node", "cli", "bench", "chaos"]),
-    ("indicatif", &["cli"]),
+    ("clap", &["node", "cli", "cli-base", "lists", "bench", "chaos"]),
+    ("indicatif", &["cli-base"]),
     ("turmoil", &["chaos"]),
     ("stateright", &["chaos"]),
     ("fuser", &["tests"]),

@@ -1,6 +1,8 @@
 //! `redress correct`: changes a record through its own service, then logs the change in the case.
 
 use clap::{FromArgMatches, Subcommand};
+use cli_base::error::CliError;
+use cli_base::output::note;
 use client::{ClientError, ErrorKind, v1};
 use model::access::function::Function;
 use model::base::error::{Invalid, RefusalCode};
@@ -8,10 +10,8 @@ use model::records::case::StepKind;
 
 use super::read::case_of;
 use super::verb::Typed;
-use crate::commands::{lookout_change, subject_change};
+use crate::commands::records::{lookout, subject};
 use crate::context::Globals;
-use crate::error::CliError;
-use crate::output::note;
 use crate::view::cases::Changed;
 use crate::view::record::Change;
 
@@ -22,10 +22,10 @@ const HELP: &str = "A flag that is given replaces all values of its field; the o
 enum Record {
     /// Correct a lookout; takes the flags of `lookout update`.
     #[command(after_help = HELP)]
-    Lookout(Box<lookout_change::Update>),
+    Lookout(Box<lookout::change::Update>),
     /// Correct a subject record; takes the flags of `subject update`.
     #[command(after_help = HELP)]
-    Subject(Box<subject_change::Update>),
+    Subject(Box<subject::change::Update>),
 }
 
 /// Adds `lookout` and `subject`.
@@ -50,8 +50,8 @@ pub async fn run(globals: &Globals, typed: &Typed) -> Result<(), CliError> {
         return Err(CliError::flag("CASE", format!("you cannot add a correction to this {} case", case.state)));
     }
     let record = match record {
-        Record::Lookout(args) => lookout_change::updated(globals, *args).await?,
-        Record::Subject(args) => subject_change::updated(globals, *args).await?,
+        Record::Lookout(args) => lookout::change::updated(globals, *args).await?,
+        Record::Subject(args) => subject::change::updated(globals, *args).await?,
     };
     if record.change == "unchanged" {
         return Err(CliError::Usage("nothing to correct: give a flag that changes the record".into()));

@@ -1,10 +1,9 @@
 //! A flag that fills one field of an API request.
 
 use clap::{Arg, ArgAction, ArgMatches};
+use cli_base::error::CliError;
 use model::records::case::Day;
 use serde_json::{Value, json};
-
-use crate::error::CliError;
 
 /// How a flag's value is read.
 #[derive(Debug, Clone, Copy)]

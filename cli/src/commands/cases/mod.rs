@@ -14,13 +14,13 @@ mod write;
 
 use clap::ArgMatches;
 use model::records::record::RecordKind;
+use cli_base::error::CliError;
 
 use self::enforcement::{CMIR, MOIR, SEIZURE, WARNING};
 use self::secondary::SECONDARY;
 use self::traveller::{CHECK, I94, REDRESS, TIMELINE, TIMELINE_HELP};
 use self::verb::{Action, Kind, Typed};
 use crate::context::Globals;
-use crate::error::CliError;
 
 const KINDS: &[Kind] = &[SECONDARY, MOIR, CMIR, SEIZURE, WARNING, I94, CHECK, REDRESS];
 

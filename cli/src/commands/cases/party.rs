@@ -1,5 +1,7 @@
 //! A step for a whole party in secondary, and the escalation and decision of hits.
 
+use cli_base::error::CliError;
+use cli_base::output::{Form, note};
 use client::{Client, v1};
 use model::access::function::Function;
 use model::records::case::StepKind;
@@ -8,11 +10,9 @@ use serde_json::{Value, json};
 use super::read::{case_of, describe, print};
 use super::verb::{Action, Typed};
 use super::write::client_of;
-use crate::commands::crossing::PAGE_SHOWN;
+use crate::commands::records::crossing::PAGE_SHOWN;
 use crate::context::Globals;
-use crate::error::CliError;
 use crate::messages::from_json;
-use crate::output::{Form, note};
 use crate::view::cases::{self as view, Changed};
 use crate::view::record::Change;
 

@@ -1,5 +1,6 @@
 //! Finds a case by number or id, and prints cases and lists.
 
+use cli_base::error::CliError;
 use client::{Client, ClientError, ErrorKind, v1};
 use model::access::function::Function;
 use model::base::ids::RecordId;
@@ -9,9 +10,8 @@ use serde_json::json;
 
 use super::KINDS;
 use super::verb::{Action, Typed, renamed};
-use crate::commands::crossing::PAGE_SHOWN;
+use crate::commands::records::crossing::PAGE_SHOWN;
 use crate::context::Globals;
-use crate::error::CliError;
 use crate::messages::{from_json, to_json};
 use crate::view::cases as view;
 

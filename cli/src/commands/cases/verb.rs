@@ -8,11 +8,11 @@ use model::base::time::Clock;
 use model::records::case::{Day, StepKind};
 use model::records::record::RecordKind;
 use serde_json::Value;
+use cli_base::error::CliError;
+use cli_base::system::SystemClock;
 
 use super::correct;
 use super::flag::{Flag, Shape, may, must, place, switch};
-use crate::error::CliError;
-use crate::system::SystemClock;
 
 /// The commands for one kind of case.
 #[derive(Debug)]

@@ -1,5 +1,7 @@
 //! Creates a case, or applies one step to it.
 
+use cli_base::error::CliError;
+use cli_base::output::{Form, note};
 use client::{Client, v1};
 use model::access::function::Function;
 use model::base::ids::RequestId;
@@ -12,9 +14,7 @@ use super::party;
 use super::read::{case_of, describe, resolve_parent};
 use super::verb::{Action, Typed, renamed};
 use crate::context::Globals;
-use crate::error::CliError;
 use crate::messages::{from_json, to_json};
-use crate::output::{Form, note};
 use crate::view::cases::Changed;
 use crate::view::record::Change;
 

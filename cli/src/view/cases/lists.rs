@@ -1,11 +1,12 @@
 //! Lists of cases and crossings, one line each.
 
+use cli_base::text::wrapped;
 use client::v1;
 use client::v1::case_details::Of;
 
 use super::{appraisal, details, joined, labelled, waited, when};
 use crate::view::crossing::Crossing;
-use crate::view::{columns, manifest, wrapped};
+use crate::view::{columns, manifest};
 
 pub fn page(header: &[&str], rows: Vec<Vec<String>>, next_page_token: &str, none: &str) -> String {
     let more = labelled("More: --page-token", next_page_token);

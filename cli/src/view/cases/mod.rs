@@ -6,13 +6,13 @@ mod sheet;
 
 use client::v1;
 use serde::Serialize;
+use cli_base::text::wrapped;
 
 pub(super) use self::lists::page;
 pub use self::lists::{list, queue, stops, timeline};
 pub use self::party::{also_changed, parties};
 pub use self::sheet::case;
 use super::record::Change;
-use super::wrapped;
 
 /// What a write did to a case.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

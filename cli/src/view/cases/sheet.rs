@@ -2,11 +2,12 @@
 
 use std::fmt::Write;
 
+use cli_base::text::{percent, wrapped};
 use client::v1;
 use client::v1::case_details::Of;
 
 use super::{appraisal, details, joined, labelled, party, waited, when};
-use crate::view::{continued, percent, wrapped};
+use crate::view::continued;
 
 struct Sheet(String);
 

@@ -1,11 +1,12 @@
 //! Agreements and memoranda.
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use client::v1::memorandum_terms::Subject;
 use serde::Serialize;
 
 use super::{Stamp, line, yes};
-use crate::view::{AuditRef, optional};
 
 /// An agreement with an agency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

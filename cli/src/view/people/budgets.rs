@@ -1,11 +1,11 @@
 //! Budgets of distinct records.
 
+use batch::answer::AuditRef;
 use client::v1;
 use serde::Serialize;
 use serde_json::Value;
 
 use super::{Stamp, line};
-use crate::view::AuditRef;
 
 /// The budgets in force.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

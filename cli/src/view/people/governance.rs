@@ -1,12 +1,13 @@
 //! The register, personnel files and training as they are printed.
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use client::v1::personnel_fact::Fact;
 use client::v1::register_item::Item;
 use serde_json::{Value, json};
 
 use super::{Stamp, line};
-use crate::view::{AuditRef, optional};
 
 fn stamp(message: &Option<v1::StampRecord>) -> Option<Stamp> {
     message.clone().map(Stamp::from)

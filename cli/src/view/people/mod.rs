@@ -9,8 +9,8 @@ pub mod user;
 
 use client::v1;
 use serde::Serialize;
-
-use super::{AuditRef, optional};
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 
 /// One page of a list.
 #[derive(Debug, Clone, PartialEq, Serialize)]

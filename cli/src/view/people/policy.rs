@@ -1,10 +1,11 @@
 //! Access policies.
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
 use super::line;
-use crate::view::{AuditRef, optional};
 
 /// Access policies of a version.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

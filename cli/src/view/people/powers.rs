@@ -1,10 +1,10 @@
 //! Agencies and roles.
 
+use batch::answer::AuditRef;
 use client::v1;
 use serde::Serialize;
 
 use super::{Stamp, line, yes};
-use crate::view::AuditRef;
 
 /// An agency.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize)]

@@ -1,10 +1,11 @@
 //! An account.
 
+use batch::answer::AuditRef;
+use cli_base::text::optional;
 use client::v1;
 use serde::Serialize;
 
 use super::{Stamp, line, yes};
-use crate::view::{AuditRef, optional};
 
 /// An account as it is printed.
 #[derive(Debug, Clone, PartialEq, Serialize)]

@@ -1,0 +1,174 @@
+//! `audit verify --receipts`: whether each answer that somebody holds the receipt of has its event in the audit log.
+
+use std::path::Path;
+
+use cli_base::error::CliError;
+use cli_base::progress::Progress;
+use client::{Client, v1};
+use model::access::function::Function;
+use model::audit::groups::FIRST;
+use model::audit::leaf::receipt_of;
+use model::audit::merkle::{Hash, check_inclusion, leaf_hash};
+use model::audit::trust::Trust;
+use model::base::ids::GroupId;
+use model::base::limits::RECEIPTS_MAX;
+use serde::Serialize;
+use verify::receipts::{ReceiptCheck, StoredReceipt, beside};
+use verify::remembered::{Checkpoint, SavedCheckpoints};
+use verify::{evidence, hex};
+
+use super::YearLog;
+use super::evidence::VerifiedLog;
+use super::export::signed;
+use super::replicas::{checkpoint, size_now};
+use super::verify::{Args, Signed, not_verified, offline, published, stopped_node};
+use crate::context::Globals;
+
+#[derive(Serialize)]
+struct Checked {
+    ok: bool,
+    receipts: u64,
+    standing: u64,
+    too_new: u64,
+    elsewhere: u64,
+    unreadable: u64,
+    missing: Vec<StoredReceipt>,
+    logs: Vec<VerifiedLog>,
+}
+
+/// Looks for the receipts of a file, or of the context, and says which have no event.
+pub(super) async fn run(
+    globals: &Globals,
+    args: &Args,
+    file: Option<&Path>,
+    (state, trust): (Option<&Path>, Option<&Trust>),
+) -> Result<(), CliError> {
+    let mut sought = match file {
+        Some(file) => ReceiptCheck::read(file)?,
+        None => ReceiptCheck::read(&beside(globals.context_path()?))?,
+    };
+    let group = args.group.unwrap_or(FIRST).to_string();
+    let looked = match (&args.dir, &args.node_dir) {
+        (Some(dir), _) if evidence::is_one(dir) => {
+            let text = format!("{} holds a search export, not a full year of events", dir.display());
+            return Err(CliError::flag("--dir", text));
+        }
+        (Some(dir), _) => offline(dir, state, trust, Some(&mut sought)).map(|read| vec![read.log()]),
+        (None, Some(dir)) => {
+            let read = stopped_node(dir, (&group, args.year), state, trust, Some(&mut sought));
+            read.map(|read| vec![read.log()])
+        }
+        (None, None) if args.year.is_some() => {
+            return Err(CliError::flag("--year", "receipts are looked for in all years"));
+        }
+        (None, None) => online(globals, args.group, (state, trust), &mut sought).await,
+    };
+    let logs = match looked {
+        Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
+        looked => looked?,
+    };
+    let missing = sought.missing();
+    let ReceiptCheck { receipts, standing, too_new, elsewhere, unreadable, .. } = sought;
+    let ok = missing.is_empty();
+    let checked = Checked { ok, receipts, standing, too_new, elsewhere, unreadable, missing, logs };
+    globals.output.show(&checked, Checked::to_text)?;
+    match checked.missing.len() {
+        0 => Ok(()),
+        missing => Err(CliError::Failed(format!("{missing} of {receipts} answers have no event in the audit log"))),
+    }
+}
+
+/// Has a cluster prove them, each in the log that it names, year by year, the newest first.
+async fn online(
+    globals: &Globals,
+    group: Option<GroupId>,
+    (state, trust): (Option<&Path>, Option<&Trust>),
+    sought: &mut ReceiptCheck,
+) -> Result<Vec<VerifiedLog>, CliError> {
+    let remembered = state.map(SavedCheckpoints::read).transpose()?;
+    let client = globals.client_for(Function::AuditRead)?;
+    let cluster = client.status().await?.cluster_id;
+    match group {
+        Some(group) => sought.of_log(&cluster, &group.to_string()),
+        None => sought.of_cluster(&cluster),
+    }
+    let (total, mut logs) = (sought.left().count() as u64, Vec::new());
+    let mut progress = Progress::new("receipts", total);
+    for (group, mut wanted) in sought.by_group() {
+        for log in YearLog::all(&client, &group.to_string()).await?.into_iter().rev() {
+            let seen = remembered.as_ref().and_then(|remembered| remembered.get(&cluster, &log.name()));
+            let (now, signed) = tree(&client, &log, seen, trust).await?;
+            let covered = signed.as_ref().map_or(now.size, |signed| signed.size);
+            for page in wanted.chunks(RECEIPTS_MAX) {
+                prove(&client, &log, now, page, |leaf, place| sought.meet(leaf, place, covered)).await?;
+                let found = total - sought.left().count() as u64;
+                progress.set(found, || format!("{found} of {total} found"));
+            }
+            logs.push(VerifiedLog { log: log.name(), size: now.size, signed });
+            wanted.retain(|receipt| sought.seeks(receipt));
+            if wanted.is_empty() {
+                break;
+            }
+        }
+    }
+    Ok(logs)
+}
+
+/// The tree of a year as it is now, grown out of what was seen of it before, and the checkpoint on it that the policy believes.
+async fn tree(
+    client: &Client,
+    log: &YearLog,
+    seen: Option<Checkpoint>,
+    trust: Option<&Trust>,
+) -> Result<(Checkpoint, Option<Signed>), CliError> {
+    let size = size_now(client, log, seen.map_or(0, |seen| seen.size)).await?;
+    let now = checkpoint(client, log, size, seen).await?;
+    let Some(trust) = trust else { return Ok((now, None)) };
+    let mut believed = published(client, log, trust, now).await?;
+    if believed.size < size {
+        // What was answered a moment ago is covered as soon as witnesses have cosigned it.
+        signed(client, log, size).await?;
+        believed = published(client, log, trust, now).await?;
+    }
+    Ok((now, Some(believed)))
+}
+
+/// Asks for the leaves of receipts, and hands on each that is proven to stand in a tree, with its place there.
+async fn prove(
+    client: &Client,
+    log: &YearLog,
+    Checkpoint { size, root }: Checkpoint,
+    receipts: &[Hash],
+    mut stands: impl FnMut(&Hash, u64),
+) -> Result<(), CliError> {
+    let (group, year, receipts) = (log.group.clone(), log.year.into(), receipts.iter().map(hex).collect());
+    let message = v1::ProveAllRequest { group, year, size, indexes: Vec::new(), receipts };
+    for v1::ProvenLeaf { index, place, leaf, path, .. } in client.prove_events(message).await?.leaves {
+        let wrong = |reason: String| CliError::Verification(format!("event {index} of {}: {reason}", log.name()));
+        let path = path.into_iter().map(Hash::try_from).collect::<Result<Vec<_>, _>>();
+        let path = path.map_err(|_| wrong("its proof is invalid".into()))?;
+        check_inclusion(leaf_hash(&leaf), place, size, &path, root).map_err(|error| wrong(error.to_string()))?;
+        stands(&receipt_of(&leaf), place);
+    }
+    Ok(())
+}
+
+impl Checked {
+    fn to_text(&self) -> String {
+        let mut text = format!("{} of {} answers have their event in the audit log.\n", self.standing, self.receipts);
+        for (count, what) in [
+            (self.too_new, "newer than its newest checkpoint: look for them later"),
+            (self.elsewhere, "from other logs or years, not checked"),
+            (self.unreadable, "incomplete lines, ignored"),
+        ] {
+            if count > 0 {
+                text.push_str(&format!("{count} more: {what}.\n"));
+            }
+        }
+        for StoredReceipt { time, call, receipt, .. } in &self.missing {
+            text.push_str(&format!("MISSING  {time}  {call}  receipt {receipt}\n"));
+        }
+        self.logs.iter().for_each(|log| text.push_str(&log.to_text()));
+        text
+    }
+}

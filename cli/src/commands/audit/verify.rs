@@ -1,0 +1,693 @@
+//! `audit verify`: a year of the log; online each replica against the others and the checkpoint remembered, offline against an export's
+//! manifest.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use cli_base::error::CliError;
+use cli_base::output::note;
+use client::{Client, v1};
+use model::access::function::Function;
+use model::audit::groups::FIRST;
+use model::audit::leaf::{Leaf, receipt_of};
+use model::audit::note::Note;
+use model::audit::proof::Proof;
+use model::audit::shard::{YearEnd, named};
+use model::audit::trust::{Believed, Trust};
+use model::base::ids::GroupId;
+use model::base::limits::AUDIT_GROUPS_MAX;
+use model::base::time::UnixMillis;
+use serde::Serialize;
+use verify::chain::{Chain, Summary};
+use verify::receipts::ReceiptCheck;
+use verify::remembered::{Checkpoint, SavedCheckpoints, Seen, beside, compare};
+use verify::{directory, evidence, hex, policy, stopped};
+
+use super::replicas::{Replica, Replicas, checkpoint};
+use super::trust::chosen_policy;
+use super::{YearLog, groups, only};
+use crate::context::Globals;
+
+/// Flags of `audit verify`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = HELP)]
+pub struct Args {
+    /// Verify only this audit group [default: all].
+    #[arg(long, conflicts_with = "dir")]
+    pub group: Option<GroupId>,
+    /// Year to verify; each year is a separate log [default: newest].
+    #[arg(long, conflicts_with_all = ["dir", "proof"])]
+    pub year: Option<u16>,
+    /// Verify this export, or these events of `audit search --out`, offline, without a cluster.
+    #[arg(long, value_name = "DIR")]
+    pub dir: Option<PathBuf>,
+    /// Verify the log in a stopped node's directory, or in a copy of it.
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "proof"])]
+    pub node_dir: Option<PathBuf>,
+    /// Check the proof of one event, without cluster or export.
+    #[arg(long, value_name = "FILE", requires = "event", conflicts_with_all = ["dir", "group"])]
+    pub proof: Option<PathBuf>,
+    /// The event that the proof covers.
+    #[arg(long, value_name = "FILE", requires = "proof")]
+    pub event: Option<PathBuf>,
+    /// Verify response receipts instead: those in FILE, or by default those stored beside the context file.
+    #[arg(long, value_name = "FILE", conflicts_with = "proof")]
+    pub receipts: Option<Option<PathBuf>>,
+    /// Trust policy: the log's key and the required witnesses (C2SP tlog-policy) [default: from the context].
+    #[arg(long, value_name = "FILE")]
+    pub policy: Option<PathBuf>,
+    /// File of saved checkpoints [default: FILE.checkpoints beside the context file].
+    #[arg(long, value_name = "FILE")]
+    pub state: Option<PathBuf>,
+    /// A signed checkpoint that the log must extend. A shorter log fails verification.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["state", "proof", "receipts"])]
+    pub since_checkpoint: Option<PathBuf>,
+}
+
+/// A first checkpoint that is signed and cosigned is waited for as long.
+const SIGNED_MAX: Duration = Duration::from_secs(20);
+const ASK_AGAIN: Duration = Duration::from_millis(200);
+
+const HELP: &str = "\
+Reads every stored leaf from every endpoint of the context, recomputes its hash, its payload's digest and the tree, and
+compares the roots of the replicas. An endpoint that does not answer is reported, but is not a failure if another verifies.
+The checkpoint is saved, and the next run proves that the log extends it, so was neither altered nor truncated
+in between. Keep the file of checkpoints where the cluster's operators cannot write.
+
+Each audit group has its own log and is reported separately (one line each in JSON). Each year is also a separate log,
+whose first event records how the previous year ended. The previous year's saved checkpoint is proven against that end,
+so verification continues across years; --year rereads another year.
+
+With a policy, the newest checkpoint must be signed by the log, cosigned by the required witnesses and consistent with
+the log that was read, which proves that nobody was shown a different log. Without one, signatures are not checked, and
+the output says so.
+
+A response whose append was retried appears twice and is counted (\"repeated\"); two different responses to one request
+are a failure. So is a missing payload, unless its 25-year retention has ended; those are counted (\"payloads_destroyed\").
+
+--receipts checks only that each response has its event: online with proofs under each year's newest checkpoint, with
+--dir or --node-dir among that year's leaves. Receipts of all identities are stored in FILE.receipts beside the context
+file; give it to a user who may read the log. If an event is missing, the exit code is 1.
+
+JSON: {\"ok\",\"group\",\"size\",\"root\",\"follows\":{\"year\",\"size\",\"root\"}|null,\"signed\":{\"size\",\"witnesses\"}|null,
+\"consistent_with\":{\"size\",\"root\"}|null,\"older_than_remembered\",\"payloads_destroyed\",\"repeated\",\"replicas\":[{\"endpoint\",\"ok\",\"error\"}]}; exit
+code 6 when it does not verify. With --receipts: {\"ok\",\"receipts\",\"standing\",\"too_new\",\"elsewhere\",\"unreadable\",\"missing\":[{\"time\",\"call\",
+\"receipt\",\"origin\"}],\"logs\":[{\"log\",\"size\",\"signed\"}]}.
+
+Examples:
+  portcullis audit verify
+  portcullis audit export --out log && portcullis audit verify --dir log --policy audit.policy
+  portcullis audit verify --node-dir /copies/node-2 --policy audit.policy
+  portcullis audit verify --node-dir /copies/node-2 --since-checkpoint last-visit/checkpoint
+  portcullis audit verify --receipts
+  portcullis audit verify --receipts officer.receipts --dir log --policy audit.policy
+  portcullis audit verify --proof event.tlog-proof --event event.cbor --policy audit.policy";
+
+#[derive(Debug, Serialize)]
+pub(super) struct Verified {
+    ok: bool,
+    /// With the year as the log's origin has it.
+    group: String,
+    size: u64,
+    root: String,
+    /// How the year before ended.
+    follows: Option<Ended>,
+    /// The checkpoint that the policy believes, if there is a policy.
+    signed: Option<Signed>,
+    consistent_with: Option<Earlier>,
+    /// Of an export: a checkpoint with more leaves was seen, which it cannot be compared with.
+    older_than_remembered: bool,
+    /// At the end of their term.
+    payloads_destroyed: u64,
+    /// Answers that stand in the log twice, since their append was repeated.
+    repeated: u64,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    replicas: Vec<Replica>,
+    #[serde(skip)]
+    memory: Memory,
+}
+
+/// Where the log is read from.
+enum Source<'a> {
+    Export(&'a Path),
+    StoppedNode(&'a Path),
+    Cluster(Box<Client>),
+}
+
+/// What is remembered of the log.
+#[derive(Debug)]
+enum Memory {
+    /// This checkpoint, from now on.
+    FromNowOn,
+    /// A later one, of so many leaves.
+    Later(u64),
+    None,
+}
+
+/// A checkpoint on the log that was read.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+pub(super) struct Signed {
+    pub size: u64,
+    /// Of the policy, those that cosigned.
+    witnesses: Vec<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize)]
+struct Ended {
+    year: u16,
+    size: u64,
+    root: String,
+}
+
+#[derive(Debug, Serialize)]
+struct Earlier {
+    size: u64,
+    root: String,
+}
+
+#[derive(Serialize)]
+struct Broken<'a> {
+    ok: bool,
+    error: &'a str,
+    #[serde(skip_serializing_if = "<[Replica]>::is_empty")]
+    replicas: &'a [Replica],
+}
+
+/// Verifies and says so, or says what is wrong.
+pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    let trust = chosen_policy(globals, args.policy.as_deref())?;
+    if let (Some(proof), Some(event)) = (&args.proof, &args.event) {
+        return one_event(globals, proof, event, trust.as_ref());
+    }
+    if let Some(kept) = &args.since_checkpoint {
+        std::fs::metadata(kept).map_err(|error| CliError::path(kept, error))?;
+        if args.dir.as_deref().is_some_and(evidence::is_one) {
+            return Err(CliError::flag(
+                "--since-checkpoint",
+                "needs a whole log, but the directory holds single events",
+            ));
+        }
+    }
+    let state = args.since_checkpoint.clone().or(args.state.clone()).or_else(|| globals.context.as_deref().map(beside));
+    if let Some(file) = &args.receipts {
+        return super::receipts::run(globals, &args, file.as_deref(), (state.as_deref(), trust.as_ref())).await;
+    }
+    if let Some(dir) = args.dir.as_deref().filter(|dir| evidence::is_one(dir)) {
+        return super::evidence::verify(globals, dir, trust.as_ref());
+    }
+    let (state, trust) = (state.as_deref(), trust.as_ref());
+    let source = match (args.dir.as_deref(), args.node_dir.as_deref()) {
+        (Some(dir), _) => Source::Export(dir),
+        (None, Some(dir)) => Source::StoppedNode(dir),
+        (None, None) => Source::Cluster(Box::new(globals.client_for(Function::AuditRead)?)),
+    };
+    let all = match chosen(&source, &args, state).await {
+        Err(CliError::Verification(error)) => return not_verified(globals, error, &[]),
+        all => all?,
+    };
+    if args.since_checkpoint.is_some() {
+        only(&all)?;
+    }
+    let mut failed = Vec::new();
+    for group in all.iter().map(GroupId::to_string) {
+        let mut replicas = Vec::new();
+        let verified = match &source {
+            Source::Export(dir) => offline(dir, state, trust, None),
+            Source::StoppedNode(dir) => stopped_node(dir, (&group, args.year), state, trust, None),
+            Source::Cluster(client) => online(client, (&group, args.year), state, trust, &mut replicas).await,
+        };
+        let told = match verified.and_then(|read| if args.since_checkpoint.is_some() { read.grown() } else { Ok(read) })
+        {
+            Ok(verified) => globals.output.show(&Verified { replicas, ..verified }, Verified::to_text),
+            Err(CliError::Verification(error)) if all.len() > 1 => {
+                not_verified(globals, format!("{group}: {error}"), &replicas)
+            }
+            Err(CliError::Verification(error)) => not_verified(globals, error, &replicas),
+            Err(other) => Err(other),
+        };
+        failed.extend(told.err());
+    }
+    // One log that does not answer hides nothing about another, and the exit code is that of the worst.
+    failed.sort_by_key(|error| matches!(error, CliError::Verification(_)));
+    let worst = failed.pop();
+    failed.iter().for_each(|error| note(error.line()));
+    worst.map_or(Ok(()), Err)
+}
+
+/// The audit groups that are verified; an export is of one, whichever that is.
+async fn chosen(source: &Source<'_>, args: &Args, state: Option<&Path>) -> Result<Vec<GroupId>, CliError> {
+    if let Some(group) = args.group {
+        return Ok(vec![group]);
+    }
+    let client: &Client = match source {
+        Source::Cluster(client) => client,
+        Source::Export(_) => return Ok(vec![FIRST]),
+        Source::StoppedNode(dir) => {
+            let is_there = |group: &GroupId| *group == FIRST || dir.join("groups").join(group.to_string()).is_dir();
+            return Ok((0..AUDIT_GROUPS_MAX).map(GroupId::Audit).filter(is_there).collect());
+        }
+    };
+    let remembered = state.map(SavedCheckpoints::read).transpose()?;
+    let all = groups(client, None).await?;
+    for (cluster, group) in
+        remembered.iter().flat_map(SavedCheckpoints::groups).filter(|(_, group)| !all.contains(group))
+    {
+        if cluster == client.status().await?.cluster_id {
+            return Err(CliError::Verification(format!(
+                "{group} was seen before, and the cluster names no such log now"
+            )));
+        }
+    }
+    let mut of_the_year = Vec::new();
+    for group in all {
+        let has = async |year| {
+            Ok::<_, CliError>(YearLog::all(client, &group.to_string()).await?.iter().any(|log| log.year == year))
+        };
+        match args.year.filter(|_| group != FIRST) {
+            Some(year) if !has(year).await? => note(format!("{group} has no events of {year}")),
+            _ => of_the_year.push(group),
+        }
+    }
+    Ok(of_the_year)
+}
+
+/// Says what is wrong where programs read it, and ends so.
+pub(super) fn not_verified(globals: &Globals, error: String, replicas: &[Replica]) -> Result<(), CliError> {
+    if globals.output.form() == cli_base::output::Form::Json {
+        globals.output.line(&cli_base::output::json(&Broken { ok: false, error: &error, replicas })?)?;
+    }
+    Err(CliError::Verification(error))
+}
+
+#[derive(Serialize)]
+struct OneEvent {
+    ok: bool,
+    index: u64,
+    signed: Signed,
+    /// What the event says of itself in clear.
+    event: Event,
+}
+
+#[derive(Serialize)]
+struct Event {
+    recorded_at: String,
+    kind: String,
+    verdict: String,
+    user: String,
+    agency: String,
+    port: String,
+}
+
+/// Checks one event by its proof.
+fn one_event(globals: &Globals, proof: &Path, event: &Path, trust: Option<&Trust>) -> Result<(), CliError> {
+    let trust = trust.ok_or_else(|| {
+        CliError::flag("--policy", "is missing: a proof can only be verified against a policy of trusted signers")
+    })?;
+    let read = |path: &Path| cli_base::files::read(path).map_err(|error| CliError::path(path, error));
+    let (proof, leaf) = (read(proof)?, read(event)?);
+    let checked = Proof::parse(&proof).and_then(|proof| proof.verify(&leaf, trust));
+    let shown = checked.map_err(|error| error.to_string()).and_then(|believed| {
+        // The proof has its place in the tree of its year, the event its index in the log.
+        let Leaf { index, recorded_ms, header, .. } = Leaf::read(&leaf).map_err(|error| error.to_string())?;
+        Ok(OneEvent {
+            ok: true,
+            index,
+            signed: Signed::of(&believed),
+            event: Event {
+                recorded_at: UnixMillis(recorded_ms).rfc3339(),
+                kind: header.kind().map_or(header.kind.to_string(), |kind| kind.to_string()),
+                verdict: header.verdict().map_or(header.verdict.to_string(), |verdict| verdict.to_string()),
+                user: header.user,
+                agency: header.agency,
+                port: header.port,
+            },
+        })
+    });
+    match shown {
+        Ok(shown) => globals.output.show(&shown, |shown| {
+            let OneEvent { index, event, signed, .. } = shown;
+            format!(
+                "Event {index} is in the log, {}: recorded {}, {} {} of {} ({}) at {}.",
+                signed.to_text(),
+                event.recorded_at,
+                event.kind,
+                event.verdict,
+                event.user,
+                event.agency,
+                event.port
+            )
+        }),
+        Err(error) => not_verified(globals, error, &[]),
+    }
+}
+
+impl Signed {
+    pub fn of(believed: &Believed) -> Self {
+        let witnesses = believed.cosigned.iter().map(|(name, _)| name.clone()).collect();
+        Self { size: believed.checkpoint.size, witnesses }
+    }
+
+    pub fn to_text(&self) -> String {
+        let witnesses = match &self.witnesses[..] {
+            [] => "no witness".to_string(),
+            names => names.join(" and "),
+        };
+        format!("signed at {} leaves and cosigned by {witnesses}", self.size)
+    }
+}
+
+async fn online(
+    client: &Client,
+    (group, year): (&str, Option<u16>),
+    state: Option<&Path>,
+    trust: Option<&Trust>,
+    found: &mut Vec<Replica>,
+) -> Result<Verified, CliError> {
+    let mut remembered = state.map(SavedCheckpoints::read).transpose()?;
+    let log = YearLog::find(client, group, year).await?;
+    let name = log.name();
+    let replicas = Replicas::reach(client, log.clone()).await?;
+    let earlier = remembered.as_ref().and_then(|remembered| remembered.get(replicas.cluster(), &name));
+    let cluster = replicas.cluster().to_string();
+    let (each, now) = replicas.verify(earlier).await;
+    *found = each;
+    let (now, summary) = now?;
+    // After the leaves were read, so that what is signed lies within them or a second beyond.
+    let signed = match trust {
+        Some(trust) => Some(published(client, &log, trust, now).await?),
+        None => None,
+    };
+    let mut memory = Memory::None;
+    if let Some(remembered) = &mut remembered {
+        if let Some(end) = &summary.follows {
+            year_before(client, &cluster, &log, end, remembered).await?;
+        }
+        remembered.put(&cluster, &name, now)?;
+        memory = Memory::FromNowOn;
+    }
+    Ok(Verified { signed, ..verified(name, (now, summary), earlier, memory) })
+}
+
+/// Proves that what is remembered of the year before lies within its end, and remembers that.
+async fn year_before(
+    client: &Client,
+    cluster: &str,
+    log: &YearLog,
+    end: &YearEnd,
+    remembered: &mut SavedCheckpoints,
+) -> Result<(), CliError> {
+    let now = Checkpoint { size: end.size, root: end.root };
+    let seen = remembered.within(cluster, &log.name(), end)?;
+    if seen.is_some_and(|seen| seen != now) {
+        let before = YearLog::find(client, &log.group, Some(end.year)).await?;
+        if checkpoint(client, &before, end.size, seen).await? != now {
+            let text = format!("{} does not end as recorded in {}", before.name(), log.name());
+            return Err(CliError::Verification(text));
+        }
+    }
+    remembered.put(cluster, &named(&log.group, end.year), now)
+}
+
+/// The newest checkpoint that the policy believes, proven to be of the log that was read.
+pub(super) async fn published(
+    client: &Client,
+    log: &YearLog,
+    trust: &Trust,
+    now: Checkpoint,
+) -> Result<Signed, CliError> {
+    let started = Instant::now();
+    let believed = loop {
+        let message = v1::PublishedRequest { group: log.group.clone(), year: log.year.into() };
+        let published = client.published(message).await?;
+        let newest = [published.witnessed, published.latest].into_iter().find(|note| !note.is_empty());
+        let newest =
+            newest.ok_or_else(|| CliError::Verification(format!("{} has signed no checkpoint yet", log.name())));
+        let checked = newest.and_then(|newest| {
+            let note = Note::parse(newest.as_bytes()).map_err(|error| CliError::Verification(error.to_string()))?;
+            policy::check(trust, &note)
+        });
+        match checked {
+            Ok(believed) => break believed,
+            // A cluster that has just come back signs nothing before it has heard its witnesses.
+            Err(_) if started.elapsed() < SIGNED_MAX => tokio::time::sleep(ASK_AGAIN).await,
+            Err(error) => return Err(error),
+        }
+    };
+    let stated = Checkpoint { size: believed.checkpoint.size, root: believed.checkpoint.root };
+    let (smaller, larger) = if stated.size <= now.size { (stated, now) } else { (now, stated) };
+    let proven = checkpoint(client, log, larger.size, Some(smaller)).await?;
+    if proven.root != larger.root {
+        return Err(CliError::Verification(
+            "the signed checkpoint belongs to a different log than the one that was read".into(),
+        ));
+    }
+    Ok(Signed::of(&believed))
+}
+
+/// What was seen of a log that the one that was read has grown out of, and what is remembered of it.
+fn grown_from(chain: &Chain, seen: Option<Checkpoint>) -> Result<(Option<Checkpoint>, Memory), CliError> {
+    Ok(match compare(chain, seen)? {
+        Seen::Never => (None, Memory::None),
+        Seen::Before(seen) => (Some(seen), Memory::None),
+        Seen::Later(seen) => (None, Memory::Later(seen.size)),
+    })
+}
+
+/// An export, among whose leaves receipts may be looked for.
+pub(super) fn offline(
+    dir: &Path,
+    state: Option<&Path>,
+    trust: Option<&Trust>,
+    sought: Option<&mut ReceiptCheck>,
+) -> Result<Verified, CliError> {
+    let remembered = state.map(SavedCheckpoints::read).transpose()?;
+    let seen = |manifest: &verify::manifest::Manifest| {
+        remembered.as_ref().and_then(|remembered| remembered.get(&manifest.cluster_id, &manifest.group))
+    };
+    let directory::Verified { manifest, chain, checkpoint } =
+        directory::verify(dir, |manifest| seen(manifest).map(|seen| seen.size))?;
+    let signed = trust.map(|trust| policy::check(trust, &checkpoint)).transpose()?;
+    let signed = signed.as_ref().map(Signed::of);
+    let (earlier, memory) = grown_from(&chain, seen(&manifest))?;
+    let now = read_offline(&chain, (&manifest.cluster_id, &manifest.group), remembered.as_ref())?;
+    if let Some(sought) = sought {
+        sought.of_log(&manifest.cluster_id, &manifest.group);
+        let receipts = directory::receipts(dir, &manifest)?;
+        (0..).zip(&receipts).for_each(|(place, leaf)| sought.meet(leaf, place, chain.size()));
+        sought.settle(chain.span(), chain.first() > 0);
+    }
+    Ok(Verified { signed, ..verified(manifest.group, now, earlier, memory) })
+}
+
+/// What was read without a cluster. What is remembered of the year before must lie within the end of that.
+fn read_offline(
+    chain: &Chain,
+    (cluster, group): (&str, &str),
+    remembered: Option<&SavedCheckpoints>,
+) -> Result<(Checkpoint, Summary), CliError> {
+    let summary = chain.summary();
+    if let Some((remembered, end)) = remembered.zip(summary.follows.as_ref()) {
+        remembered.within(cluster, group, end)?;
+    }
+    Ok((Checkpoint { size: chain.size(), root: chain.root() }, summary))
+}
+
+/// The log of a node that does not run, among whose leaves receipts may be looked for.
+pub(super) fn stopped_node(
+    dir: &Path,
+    log: (&str, Option<u16>),
+    state: Option<&Path>,
+    trust: Option<&Trust>,
+    sought: Option<&mut ReceiptCheck>,
+) -> Result<Verified, CliError> {
+    let remembered = state.map(SavedCheckpoints::read).transpose()?;
+    let (mut seen, mut met) = (None, Vec::new());
+    let watch = |cluster: &str, group: &str| {
+        seen = remembered.as_ref().and_then(|remembered| remembered.get(cluster, group));
+        seen.map(|seen| seen.size)
+    };
+    let read = stopped::verify(dir, log, watch, |raw| {
+        if let Some(sought) = &sought {
+            let leaf = receipt_of(&raw.leaf);
+            met.extend(sought.seeks(&leaf).then_some((raw.index, leaf)));
+        }
+    })?;
+    let chain = read.chain;
+    let mut signed = None;
+    for note in &read.checkpoints {
+        let stated = model::audit::checkpoint::Checkpoint::parse(&note.text);
+        let stated = stated.map_err(|error| CliError::Verification(error.to_string()))?;
+        if chain.root_at(stated.size) != Some(stated.root) {
+            let text = format!("the checkpoint of {} leaves beside the log belongs to a different log", stated.size);
+            return Err(CliError::Verification(text));
+        }
+        // The cosigned one is first: a newer one may have been signed by the log alone when the node stopped.
+        if let Some(trust) = trust.filter(|_| signed.is_none()) {
+            signed = Some(Signed::of(&policy::check(trust, note)?));
+        }
+    }
+    if trust.is_some() && signed.is_none() {
+        return Err(CliError::Verification("the directory holds no signed checkpoint".into()));
+    }
+    let (earlier, memory) = grown_from(&chain, seen)?;
+    let now = read_offline(&chain, (&read.cluster, &read.group), remembered.as_ref())?;
+    if let Some(sought) = sought {
+        sought.of_log(&read.cluster, &read.group);
+        let covered = signed.as_ref().map_or(chain.size(), |signed| signed.size);
+        met.iter().for_each(|(index, leaf)| sought.meet(leaf, index - chain.first(), covered));
+        sought.settle(chain.span(), chain.first() > 0);
+    }
+    Ok(Verified { signed, ..verified(read.group, now, earlier, memory) })
+}
+
+fn verified(
+    group: String,
+    (now, summary): (Checkpoint, Summary),
+    earlier: Option<Checkpoint>,
+    memory: Memory,
+) -> Verified {
+    Verified {
+        follows: summary.follows.map(|YearEnd { year, size, root }| Ended { year, size, root: hex(&root) }),
+        ok: true,
+        group,
+        size: now.size,
+        root: hex(&now.root),
+        signed: None,
+        consistent_with: earlier.map(|Checkpoint { size, root }| Earlier { size, root: hex(&root) }),
+        older_than_remembered: matches!(memory, Memory::Later(_)),
+        payloads_destroyed: summary.destroyed,
+        repeated: summary.repeated,
+        replicas: Vec::new(),
+        memory,
+    }
+}
+
+impl Verified {
+    /// The same, if it was shown to have grown out of a checkpoint.
+    fn grown(self) -> Result<Self, CliError> {
+        let Self { group, size, .. } = &self;
+        match (&self.consistent_with, &self.memory) {
+            (Some(_), _) => Ok(self),
+            (None, Memory::Later(kept)) => Err(CliError::Verification(format!(
+                "{group} has {size} leaves, and the checkpoint {kept}: the log was truncated or is an older state"
+            ))),
+            (None, _) => {
+                Err(CliError::Verification(format!("the checkpoint belongs to another cluster or year than {group}")))
+            }
+        }
+    }
+
+    /// The log that was read.
+    pub(super) fn log(self) -> super::evidence::VerifiedLog {
+        super::evidence::VerifiedLog { log: self.group, size: self.size, signed: self.signed }
+    }
+
+    fn to_text(&self) -> String {
+        let mut text = format!("{} verifies: {} leaves, root {}\n", self.group, self.size, self.root);
+        if let Some(Ended { year, size, .. }) = &self.follows {
+            text.push_str(&format!("It follows {year}, which ended with {size} leaves.\n"));
+        }
+        text.push_str(&match (&self.consistent_with, &self.memory) {
+            (Some(earlier), _) => format!("It extends the checkpoint of {} leaves seen before, unaltered.", earlier.size),
+            (None, Memory::FromNowOn) => {
+                "No earlier checkpoint was saved; this one is saved for the next run.".to_string()
+            }
+            (None, Memory::Later(size)) => format!(
+                "It is older than the checkpoint of {size} leaves seen before and was not compared with it: consistency is not proven."
+            ),
+            (None, Memory::None) => "No earlier checkpoint is remembered to compare it with.".to_string(),
+        });
+        text.push('\n');
+        text.push_str(&match &self.signed {
+            Some(signed) => format!("It is {}, as the policy requires.", signed.to_text()),
+            None => "Signatures were not checked: no --policy was given.".to_string(),
+        });
+        if self.payloads_destroyed > 0 {
+            let count = self.payloads_destroyed;
+            text.push_str(&format!(
+                "\nPayloads destroyed after their retention period: {count}. The proofs remain valid."
+            ));
+        }
+        if self.repeated > 0 {
+            let count = self.repeated;
+            text.push_str(&format!("\nResponses logged twice after a retry: {count}."));
+        }
+        for replica in &self.replicas {
+            text.push('\n');
+            text.push_str(&replica.to_text());
+        }
+        text
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use model::audit::note::{SignatureKind, SignerKey};
+    use verify::hash;
+    use verify::testing::log;
+
+    fn note(chain: &Chain, log: &SignerKey) -> String {
+        let origin = log.verifier().name().to_string();
+        model::audit::checkpoint::Checkpoint { origin, size: chain.size(), root: chain.root() }.signed(log).to_string()
+    }
+
+    #[test]
+    fn t09_a_log_that_was_rewritten_whole_verifies_by_itself_and_not_by_a_policy() {
+        let dir = tempfile::tempdir().expect("directory");
+        let key = |seed| SignerKey::new("log.example", SignatureKind::Log, &[seed; 32]).expect("named");
+        let trust = Trust::of_log(key(1).verifier());
+        for (seed, believed) in [(1, true), (2, false)] {
+            let out = dir.path().join(format!("out-{seed}"));
+            let (mut writer, mut chain) = (directory::Writer::create(&out).expect("creates"), Chain::default());
+            for leaf in log(4 + seed) {
+                chain.push(&leaf).expect("holds");
+                writer.push(&leaf).expect("writes");
+            }
+            writer.finish(("c".into(), "audit-0".into()), &chain, &note(&chain, &key(seed as u8))).expect("finishes");
+            assert!(
+                offline(&out, None, None, None)
+                    .expect("verifies by itself")
+                    .to_text()
+                    .contains("Signatures were not checked")
+            );
+            match offline(&out, None, Some(&trust), None) {
+                Ok(verified) => assert_eq!((believed, verified.signed.map(|signed| signed.size)), (true, Some(5))),
+                Err(error) => assert!(!believed && matches!(error, CliError::Verification(_)), "{error}"),
+            }
+        }
+    }
+
+    #[test]
+    fn an_export_that_is_consistent_in_itself_and_not_with_what_was_seen_is_found() {
+        let dir = tempfile::tempdir().expect("directory");
+        let (out, state) = (dir.path().join("out"), dir.path().join("state"));
+        let key = SignerKey::new("log.example", SignatureKind::Log, &[1; 32]).expect("named");
+        let (mut writer, mut chain) = (directory::Writer::create(&out).expect("creates"), Chain::watching(Some(2)));
+        for leaf in log(4) {
+            chain.push(&leaf).expect("holds");
+            writer.push(&leaf).expect("writes");
+        }
+        writer.finish(("c".into(), "audit-0".into()), &chain, &note(&chain, &key)).expect("finishes");
+        let mut remembered = SavedCheckpoints::read(&state).expect("reads");
+        let root = chain.root_at(2).expect("reached");
+        remembered.put("c", "audit-0", Checkpoint { size: 2, root }).expect("writes");
+        let verified = offline(&out, Some(&state), None, None).expect("verifies");
+        assert_eq!((verified.size, verified.consistent_with.map(|earlier| earlier.size)), (4, Some(2)));
+        assert!(!verified.older_than_remembered);
+        remembered.put("c", "audit-0", Checkpoint { size: 2, root: [0; 32] }).expect("writes");
+        assert!(matches!(offline(&out, Some(&state), None, None), Err(CliError::Verification(_))));
+        assert_eq!(hash(&hex(&root)), Some(root));
+        // What was seen later is not in the export, so it says nothing about it.
+        remembered.put("c", "audit-0", Checkpoint { size: 9, root: [0; 32] }).expect("writes");
+        let older = offline(&out, Some(&state), None, None).expect("verifies by itself");
+        assert!(older.to_text().contains("older than the checkpoint of 9 leaves"), "{}", older.to_text());
+        let json = cli_base::output::json(&older).expect("encodes");
+        assert!(
+            json.contains(
+                r#""consistent_with":null,"older_than_remembered":true,"payloads_destroyed":0,"repeated":0}"#
+            ),
+            "{json}"
+        );
+    }
+}

@@ -1,0 +1,125 @@
+//! `backup`: how the nodes' backups stand, a new one now, and a person's signature under the plan of a restore.
+
+use std::path::{Path, PathBuf};
+use std::time::{Duration, Instant};
+
+use cli_base::error::CliError;
+use cli_base::files::write_atomically;
+use cli_base::progress::Progress;
+use client::Client;
+use futures_util::future::join_all;
+use model::access::function::Function;
+use model::audit::note::Note;
+use model::base::limits::DEADLINE_MAX_MS;
+use model::cluster::backup::Plan;
+
+use crate::context::Globals;
+use crate::signing_key;
+use crate::view::backup::{Approved, Coverage};
+
+/// Between two looks at how far it is.
+const LOOK: Duration = Duration::from_millis(300);
+/// A node that says nothing within this time is not there.
+const REACH_MAX: Duration = Duration::from_secs(5);
+
+/// The commands about backups.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = HELP)]
+pub enum Command {
+    /// Show the newest backup of each node in the context, and the time up to which each group is covered.
+    Status,
+    /// Start a backup on every node that keeps backups, and wait for completion.
+    Now {
+        /// Seconds to wait before exiting with code 1. Unfinished backups continue.
+        #[arg(long, value_name = "SECONDS", default_value_t = 86_400)]
+        wait: u64,
+    },
+    /// Review a restore plan's possible data loss and sign it with your signing key. Needs no cluster.
+    Approve {
+        /// Output of `portcullis-node restore plan`; the signature is added to this file.
+        plan: PathBuf,
+        /// Sign the plan. Without this flag it is only shown.
+        #[arg(long)]
+        accept_the_loss: bool,
+    },
+}
+
+const HELP: &str = "A node started with --backup-dir backs up automatically: all state once a day, and the logs every few seconds.
+`portcullis-node backup --help` checks backups, and `portcullis-node restore --help` restores them to a new cluster.
+
+Examples:
+  portcullis backup status
+  portcullis backup now
+  portcullis backup approve plan.txt --accept-the-loss
+JSON: {\"nodes\":[{\"endpoint\",\"node\"|null,\"keeps\",\"newest\"|null,\"begun\"|null,\"complete_until\"|null,\"oldest\"|null,\"failure\"|null}],
+       \"groups\":[{\"group\",\"nodes\",\"complete_until\"|null}],\"uncovered\"}";
+
+/// Runs one of them.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    let backups = match command {
+        Command::Status => status(&globals.client_for(Function::ClusterStatus)?).await?,
+        Command::Now { wait } => now(&globals.client_for(Function::ClusterAdministration)?, wait).await?,
+        Command::Approve { plan, accept_the_loss } => return approve(globals, &plan, accept_the_loss),
+    };
+    globals.output.show(&backups, Coverage::to_text)
+}
+
+fn endpoint(node: &Client) -> String {
+    node.config().endpoints.concat()
+}
+
+/// Fails where no node answers.
+async fn status(client: &Client) -> Result<Coverage, CliError> {
+    let nodes = client.per_endpoint(REACH_MAX);
+    let mut answers = join_all(nodes.iter().map(Client::backup_status)).await;
+    if answers.iter().all(Result::is_err) {
+        answers.pop().transpose()?;
+    }
+    Ok(Coverage::of(nodes.iter().map(endpoint).zip(answers).collect()))
+}
+
+async fn now(client: &Client, wait: u64) -> Result<Coverage, CliError> {
+    let (before, nodes) = (status(client).await?, client.per_endpoint(Duration::from_millis(DEADLINE_MAX_MS)));
+    let mut waiting = Vec::new();
+    for (node, _) in nodes.iter().zip(&before.backups.nodes).filter(|(_, kept)| kept.keeps) {
+        waiting.push((node, node.take_backup().await?.now_ms));
+    }
+    if waiting.is_empty() {
+        return Err(CliError::Failed("no reachable node keeps backups: start one with --backup-dir".to_string()));
+    }
+    let (begun, mut progress) = (Instant::now(), Progress::new("backup", waiting.len() as u64));
+    for (done, (node, asked)) in (0..).zip(waiting) {
+        loop {
+            match node.backup_status().await {
+                Ok(told) if told.begun_ms >= asked => break,
+                Ok(told) if told.failed_ms >= asked => {
+                    return Err(CliError::Failed(format!("the backup of node {} failed: {}", told.node, told.failure)));
+                }
+                _ if begun.elapsed().as_secs() >= wait => {
+                    return Err(CliError::Failed(format!("not done after {wait} s: see `portcullis backup status`")));
+                }
+                _ => progress.set(done, || endpoint(node)),
+            }
+            tokio::time::sleep(LOOK).await;
+        }
+    }
+    drop(progress);
+    status(client).await
+}
+
+fn approve(globals: &Globals, path: &Path, is_accepted: bool) -> Result<(), CliError> {
+    let text = cli_base::files::read_ledger(path).map_err(|error| CliError::path(path, error))?;
+    let mut note =
+        Note::signed_or_not(text).map_err(|error| CliError::Usage(format!("{}: {error}", path.display())))?;
+    let plan: Plan = serde_json::from_str(&note.text)
+        .map_err(|error| CliError::Usage(format!("{} is not a restore plan: {error}", path.display())))?;
+    if is_accepted {
+        let missing = || CliError::Usage("the context names no signing key (`portcullis signing-key`)".to_string());
+        let signature = signing_key::read(&globals.acting()?.signing_key.ok_or_else(missing)?)?.sign(&note.text, 0);
+        note = note.with(signature);
+        note.signatures.sort_by(|one, other| one.name.cmp(&other.name));
+        write_atomically(path, note.to_string().as_bytes())?;
+    }
+    let signed_by = note.signatures.into_iter().map(|signature| signature.name).collect();
+    globals.output.show(&Approved { plan, signed_by }, Approved::to_text)
+}

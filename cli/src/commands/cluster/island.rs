@@ -1,0 +1,158 @@
+//! `island` and `drill`: ports that go on answering while they are cut off.
+
+use cli_base::error::CliError;
+use cli_base::system::SystemClock;
+use client::v1;
+use model::access::function::Function;
+use model::base::limits::{ISLAND_HOURS_MAX, PAGE_DEFAULT, PAGE_MAX};
+use model::base::time::Clock;
+use serde::Serialize;
+
+use crate::context::Globals;
+use crate::view::island::{Backlog, Drill, LateHits, Report};
+
+/// The commands about islands.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = HELP)]
+pub enum Command {
+    /// Authorise your port to operate offline if disconnected; run by its supervisor each shift.
+    Authorise {
+        /// Validity in hours. It cannot be renewed offline, so allow more than one shift.
+        #[arg(long, default_value_t = 24, value_parser = clap::value_parser!(u64).range(1..=ISLAND_HOURS_MAX))]
+        hours: u64,
+    },
+    /// Withdraw the authorisation. Has no effect on a node that is already disconnected.
+    Withdraw,
+    /// Show the node's offline readiness, authorised ports and recent island results.
+    Status,
+    /// List hits that your port missed while offline, newest first.
+    LateHits {
+        /// Maximum number of results.
+        #[arg(long, value_name = "N", default_value_t = PAGE_DEFAULT as u32, value_parser = clap::value_parser!(u32).range(1..=PAGE_MAX as i64))]
+        limit: u32,
+        /// Token from the previous page.
+        #[arg(long, value_name = "TOKEN", default_value = "", hide_default_value = true)]
+        page_token: String,
+    },
+}
+
+const HELP: &str =
+    "An island is a port operating offline. After one second without a quorum, a node with two spools (portcullis-node
+--spool-dir) answers primary queries for authorised ports from its local replica. Responses are marked ISLAND, give
+the replica's staleness and show only each lookout's name and action. On reconnection, spooled events are uploaded
+to the audit log and checked against missed updates. Lookout owners get a notice, and the port sees the results in
+`island late-hits`. Decisions are stored at the port and delivered on reconnection; see `primary referrals`.
+
+Example:
+  portcullis island authorise --hours 24
+  portcullis drill start --port 2404 --for 10m";
+
+/// The commands about drills.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = DRILL_HELP)]
+pub enum DrillCommand {
+    /// Disconnect the nodes of a port or region, starting in two seconds.
+    #[command(group = clap::ArgGroup::new("where").required(true))]
+    Start {
+        /// The nodes that were started with this --port-code.
+        #[arg(long, value_name = "CODE", group = "where")]
+        port: Option<String>,
+        /// The nodes that were started with this --region.
+        #[arg(long, group = "where")]
+        region: Option<String>,
+        /// Duration, such as 90s, 10m or 2h; at most 4 hours.
+        #[arg(long = "for", value_name = "TIME", value_parser = seconds)]
+        seconds: u64,
+    },
+    /// End the drill early, through a node outside it. Restarting a node also ends its part.
+    Stop,
+    /// Report the latest drill's failover time, responses, late hits and spool upload; exits 1 until complete and
+    /// successful.
+    Report,
+}
+
+const DRILL_HELP: &str = "A drill really disconnects the nodes: they serve only the lanes and receive no writes. It is \
+     refused if a group would lose quorum or if a selected port or node cannot be an island.";
+
+/// Reads a time with its unit.
+fn seconds(text: &str) -> Result<u64, String> {
+    let of_unit = |(unit, seconds): (char, u64)| text.strip_suffix(unit)?.parse::<u64>().ok()?.checked_mul(seconds);
+    [('s', 1), ('m', 60), ('h', 3_600)]
+        .into_iter()
+        .find_map(of_unit)
+        .ok_or_else(|| "expected a time such as 90s, 10m or 2h".into())
+}
+
+#[derive(Serialize)]
+struct Authorised {
+    port: String,
+    /// None: withdrawn.
+    until: Option<String>,
+}
+
+/// Runs one about islands.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    let hours = match command {
+        Command::Authorise { hours } => Some(hours),
+        Command::Withdraw => None,
+        Command::Status => return globals.output.show(&status(globals).await?, Backlog::to_text),
+        Command::LateHits { limit, page_token } => {
+            let client = globals.client_for(Function::IslandAuthorise)?;
+            let page = client.late_hits(v1::LateHitsRequest { page_size: limit, page_token }).await?;
+            return globals.output.show(&LateHits::from(page), LateHits::to_text);
+        }
+    };
+    let client = globals.client_for(Function::IslandAuthorise)?;
+    let port = client.config().port.clone();
+    let until = hours.map(|hours| SystemClock.now().after(hours * 3_600_000).rfc3339_seconds());
+    let message = v1::AuthoriseIslandRequest {
+        port: port.clone(),
+        until: until.clone().unwrap_or_default(),
+        ..Default::default()
+    };
+    client.authorise_island(message).await?;
+    globals.output.show(&Authorised { port, until }, |Authorised { port, until }| match until {
+        Some(until) => format!("Port {port} may be an island until {until}."),
+        None => format!("Port {port} is no longer answered when it is cut off."),
+    })
+}
+
+async fn status(globals: &Globals) -> Result<Backlog, CliError> {
+    Ok(globals.client_for(Function::ClusterStatus)?.island_status().await?.into())
+}
+
+/// Runs one about drills.
+pub async fn drill(globals: &Globals, command: DrillCommand) -> Result<(), CliError> {
+    let drill = match command {
+        DrillCommand::Start { port, region, seconds } => {
+            let (port, region) = (port.unwrap_or_default(), region.unwrap_or_default());
+            let client = globals.client_for(Function::ClusterAdministration)?;
+            client.start_drill(v1::StartDrillRequest { port, region, seconds }).await?
+        }
+        DrillCommand::Stop => globals.client_for(Function::ClusterAdministration)?.stop_drill().await?,
+        DrillCommand::Report => {
+            let backlog = status(globals).await?;
+            let undelivered = backlog.to_line();
+            let mut report =
+                Report::of(backlog.status).ok_or_else(|| CliError::Failed("there has been no drill".into()))?;
+            report.open.extend(undelivered);
+            globals.output.show(&report, Report::to_text)?;
+            return match report.open.as_slice() {
+                [] => Ok(()),
+                open => Err(CliError::Failed(open.join("; "))),
+            };
+        }
+    };
+    globals.output.show(&Drill::from(drill), Drill::to_line)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_time_has_its_unit() {
+        assert_eq!(["90s", "10m", "2h"].map(seconds), [Ok(90), Ok(600), Ok(7_200)]);
+        assert!(["", "10", "m", "1.5h", "-1s", "1d"].into_iter().all(|text| seconds(text).is_err()));
+    }
+}

@@ -1,0 +1,203 @@
+//! `placement`: which nodes vote in which group.
+
+use std::path::Path;
+use std::time::{Duration, Instant};
+
+use cli_base::error::CliError;
+use cli_base::output::note;
+use cli_base::progress::Progress;
+use client::{Client, v1};
+use model::access::function::Function;
+
+use crate::context::{Context, Globals};
+use crate::view::placement::{AuditGroup, Placement};
+
+/// Between two looks at how far it is.
+const LOOK: Duration = Duration::from_millis(300);
+
+/// The commands about placement.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = HELP)]
+pub enum Command {
+    /// Show node locations, voters and remaining placement steps.
+    Status,
+    /// The steps that `apply` would take with the same flags; nothing changes.
+    Plan(Wish),
+    /// Apply a placement one safe step at a time and wait for completion.
+    Apply {
+        #[command(flatten)]
+        wish: Wish,
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Replace a failed node: `apply --add ADDRESS --remove NODE`.
+    Replace {
+        /// ID of the failed node.
+        node: u64,
+        /// HOST:PORT of a node that was started with --join, under a new number.
+        #[arg(long, value_name = "ADDRESS")]
+        with: String,
+        #[command(flatten)]
+        wait: Wait,
+    },
+    /// Add an audit group with voters in one region, to avoid cross-region latency there.
+    #[command(after_help = AUDIT_HELP)]
+    AddAuditGroup {
+        /// Next group name, such as audit-1; an existing group is unchanged.
+        group: String,
+        /// Region, as in the nodes' --region; groups in the same region share its nodes.
+        #[arg(long, value_name = "REGION")]
+        region: String,
+        /// Show the voters and log key without changing anything.
+        #[arg(long)]
+        dry_run: bool,
+        #[command(flatten)]
+        wait: Wait,
+    },
+}
+
+const AUDIT_HELP: &str = "\
+The region's nodes log their responses to this group, or to another while it is unavailable. Until a rebalance,
+all nodes replicate it. Account and island events stay in audit-0. Give witnesses the new log's key first: nothing is published
+until they have it. Audit groups cannot be removed, and permanent loss of the region requires a restore.
+
+JSON: {\"group\",\"region\",\"added\",\"key\",\"voters\",\"abroad\"}.
+
+Examples:
+  portcullis placement add-audit-group audit-1 --region west --dry-run
+  portcullis placement add-audit-group audit-1 --region west";
+
+const HELP: &str =
+    "Every node replicates every group until the first `cluster rebalance`; after it, only the voters do.
+Voters are chosen from reachable nodes and spread across regions and zones. Nodes
+at ports are a last resort, and current voters win ties. New voters catch up before old ones are removed. The
+placement continues even if this command or the coordinating node stops.
+
+Examples:
+  portcullis placement plan --voters 5 --add 10.2.0.1:7000 --add 10.3.0.1:7000
+  portcullis placement replace 3 --with 10.1.0.9:7000";
+
+/// What is wished.
+#[derive(Debug, Default, clap::Args)]
+pub struct Wish {
+    /// Voters per group: 1, 3, 5 or 7 [default: last applied value, initially 3].
+    #[arg(long, value_name = "N")]
+    voters: Option<u32>,
+    /// Keep audit-0's voters in this region to avoid cross-region latency there. If the region fails, every node
+    /// becomes an island unless another audit group exists. An empty name spreads the voters again.
+    #[arg(long, value_name = "REGION")]
+    audit_region: Option<String>,
+    /// HOST:PORT of a node that was started with --join (repeatable).
+    #[arg(long, value_name = "ADDRESS")]
+    add: Vec<String>,
+    /// Node to remove permanently (repeatable).
+    #[arg(long, value_name = "NODE")]
+    remove: Vec<u64>,
+}
+
+/// How long it is watched.
+#[derive(Debug, clap::Args)]
+pub struct Wait {
+    /// Time to wait before exiting with code 1; 0 does not wait. The placement continues either way.
+    #[arg(long, value_name = "SECONDS", default_value_t = 3_600)]
+    wait: u64,
+}
+
+impl From<Wish> for v1::PlacementRequest {
+    fn from(Wish { voters, audit_region, add, remove }: Wish) -> Self {
+        Self { voters: voters.unwrap_or(0), audit_region, add, remove }
+    }
+}
+
+/// Runs one of them.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    let function =
+        if matches!(command, Command::Status) { Function::ClusterStatus } else { Function::ClusterAdministration };
+    let (context, path) = (globals.acting_for(function)?, globals.context_path()?);
+    let client = context.client(path)?;
+    let placement = match command {
+        Command::Status => client.placement_status().await?.into(),
+        Command::Plan(wish) => client.plan_placement(wish.into()).await?.into(),
+        Command::Apply { wish, wait } => apply(&client, (context, path), wish, wait).await?,
+        Command::Replace { node, with, wait } => {
+            apply(&client, (context, path), Wish { add: vec![with], remove: vec![node], ..Wish::default() }, wait)
+                .await?
+        }
+        Command::AddAuditGroup { group, region, dry_run, wait } => {
+            let added =
+                add_audit_group(&client, v1::AddAuditGroupRequest { group, region, plan: dry_run }, wait).await?;
+            return globals.output.show(&added, AuditGroup::to_text);
+        }
+    };
+    globals.output.show(&placement, Placement::to_text)
+}
+
+async fn apply(client: &Client, context: (Context, &Path), wish: Wish, wait: Wait) -> Result<Placement, CliError> {
+    let added = wish.add.clone();
+    follow(client.apply_placement(wish.into()).await?.into(), context, &added, wait).await
+}
+
+/// Waits until a placement is reached. `added` holds `ADDRESS` or `ID=ADDRESS`.
+pub(super) async fn follow(
+    applied: Placement,
+    (mut context, path): (Context, &Path),
+    added: &[String],
+    Wait { wait }: Wait,
+) -> Result<Placement, CliError> {
+    // Every node is watched, the new ones too: one that is being removed hears no more of how it goes on.
+    let added = added.iter().filter_map(|named| named.rsplit('=').next());
+    let directory = applied.groups.iter().find(|it| it.group == "directory");
+    let voters = applied.nodes.iter().filter(|it| directory.is_some_and(|group| group.wanted.contains(&it.node)));
+    for address in added.chain(voters.map(|it| it.address.as_str())) {
+        context.endpoints.retain(|known| known != address);
+        context.endpoints.push(address.to_string());
+    }
+    if wait == 0 {
+        return Ok(applied);
+    }
+    applied.steps.iter().for_each(|step| note(step.to_line()));
+    let (all, begun) = (applied.steps.len() as u64, Instant::now());
+    let (mut progress, mut left) = (Progress::new("placement", all), String::new());
+    let nodes = context.client(path)?.per_endpoint(Duration::from_secs(5));
+    while begun.elapsed().as_secs() < wait {
+        let told = futures_util::future::join_all(nodes.iter().map(Client::placement_status)).await;
+        let told = told.into_iter().flatten().map(Placement::from).filter(|now| now.id == applied.id);
+        if let Some(now) = told.min_by_key(|now| (now.state != "reached", now.steps.len())) {
+            if now.state == "reached" {
+                return Ok(now);
+            }
+            left = now.waits.or_else(|| now.steps.first().map(|step| step.to_line())).unwrap_or_default();
+            progress.set(all.saturating_sub(now.steps.len() as u64), || left.clone());
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+    Err(CliError::Failed(format!(
+        "not reached after {wait} s ({left}); it continues in the background: see `portcullis placement status`"
+    )))
+}
+
+/// Adds it, and waits until it has a leader and, under full replication, every node is a member.
+async fn add_audit_group(
+    client: &Client,
+    message: v1::AddAuditGroupRequest,
+    Wait { wait }: Wait,
+) -> Result<AuditGroup, CliError> {
+    let v1::AddAuditGroupResponse { key, voters, abroad } = client.add_audit_group(message.clone()).await?;
+    let (v1::AddAuditGroupRequest { group, region, plan }, begun) = (message, Instant::now());
+    let is_partial = client.shares().await.is_ok_and(|shares| shares.partial);
+    let is_whole = |now: v1::PlacementResponse| {
+        let has_all = |it: &v1::PlacedGroup| is_partial || it.voters.len() + it.learners.len() == now.nodes.len();
+        now.groups.iter().any(|it| it.group == group && it.leader != 0 && has_all(it))
+    };
+    while !plan && wait > 0 && !client.placement_status().await.is_ok_and(is_whole) {
+        if begun.elapsed().as_secs() >= wait {
+            let text = format!(
+                "{group} does not have all members after {wait} s; it continues in the background: see \
+                     `portcullis placement status`"
+            );
+            return Err(CliError::Failed(text));
+        }
+        tokio::time::sleep(LOOK).await;
+    }
+    Ok(AuditGroup { group, region, added: !plan, key, voters, abroad })
+}

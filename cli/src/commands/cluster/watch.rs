@@ -1,0 +1,217 @@
+//! `top`, `doctor` and `events`: how the cluster does, what is wrong with it, and what has happened to it. None of them needs a quorum.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::io::IsTerminal;
+use std::path::{Path, PathBuf};
+use std::time::Duration;
+
+use cli_base::error::CliError;
+use cli_base::output::{Form, note};
+use cli_base::system::{SystemClock, node_program};
+use client::{Client, v1};
+use futures_util::future::join_all;
+use model::access::function::Function;
+use model::base::time::{Clock, UnixMillis};
+use serde::Serialize;
+
+use crate::context::Globals;
+use crate::watch::doctor::{Cluster, Diagnosis};
+use crate::watch::top::Frame;
+use crate::watch::{REACH_MAX, Seen, round};
+
+/// Between the two looks of the doctor, and two for new events: nodes count some things once a second.
+const PAUSE: Duration = Duration::from_secs(2);
+/// Moves the cursor home, and clears what follows it.
+const CLEAR: &[u8] = b"\x1b[H\x1b[J";
+const KINDS: [&str; 10] =
+    ["start", "election", "placement", "move", "island", "drill", "upgrade", "backup", "ailment", "alarm"];
+
+/// Flags of `top`.
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Rates and latencies cover the last interval on the context's nodes; latencies are histogram bucket bounds.
+Ctrl-C ends it. JSON, a line each interval: {\"time\",\"nodes\":[...],\"silent\":[...],\"groups\":[...],\"calls\":[...]}"
+)]
+pub struct Top {
+    /// Refresh interval.
+    #[arg(long, value_name = "SECONDS", default_value_t = 2, value_parser = clap::value_parser!(u64).range(1..=3_600))]
+    every: u64,
+    /// Print once and exit.
+    #[arg(long)]
+    once: bool,
+}
+
+/// Flags of `doctor`.
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Polls each node in the context twice and changes nothing. Exits 1 on a fault or an incomplete check, and 0 if there
+are only warnings.
+
+Examples:
+  portcullis doctor
+  portcullis doctor --data-dir /var/lib/portcullis --node-id 3      # why does this node not start?
+JSON: {\"findings\":[{\"severity\":\"fault\"|\"warning\",\"code\",\"node\"|null,\"what\",\"remedy\"}],\"unseen\":[...]}"
+)]
+pub struct Doctor {
+    /// Check every row in a stopped node's data directory instead; needs no context or key.
+    #[arg(long, value_name = "DIR")]
+    data_dir: Option<PathBuf>,
+    /// ID of the node expected to use the directory.
+    #[arg(long, value_name = "ID", requires = "data_dir")]
+    node_id: Option<u64>,
+    /// Days since its last import after which a list is stale.
+    #[arg(long, value_name = "DAYS", default_value_t = 30, value_parser = clap::value_parser!(u64).range(..=36_500))]
+    list_days: u64,
+}
+
+/// Flags of `events`.
+#[derive(Debug, clap::Args)]
+#[command(
+    after_help = "Each node keeps its last 1,000 events in memory; for a restarted or unreachable node, see its log. For evidence of
+user actions, use the audit log.
+JSON, a line each: {\"time\",\"node\",\"kind\",\"text\",\"times\"}"
+)]
+pub struct Events {
+    /// From this time on: YYYY-MM-DD, or RFC 3339.
+    #[arg(long, value_name = "TIME")]
+    since: Option<String>,
+    /// Of this kind (repeatable).
+    #[arg(long, value_parser = KINDS)]
+    kind: Vec<String>,
+    /// Stream new events until Ctrl-C.
+    #[arg(long, short)]
+    follow: bool,
+}
+
+fn nodes(globals: &Globals) -> Result<Vec<Client>, CliError> {
+    Ok(globals.client_for(Function::ClusterStatus)?.per_endpoint(REACH_MAX))
+}
+
+/// Runs `top`.
+pub async fn top(globals: &Globals, Top { every, once }: Top) -> Result<(), CliError> {
+    let nodes = nodes(globals)?;
+    let (mut before, mut is_first) = (round(&nodes).await, true);
+    loop {
+        tokio::time::sleep(Duration::from_secs(every)).await;
+        let now = round(&nodes).await;
+        let (seen, mut silent) = Seen::of(&before, &now);
+        if let Some((_, error)) = silent.pop_if(|_| seen.is_empty() && is_first) {
+            return Err(error.into());
+        }
+        if !once && globals.output.form() == Form::Text && std::io::stdout().is_terminal() {
+            globals.output.bytes(CLEAR)?;
+        }
+        let silent = silent.into_iter().map(|(endpoint, _)| endpoint).collect();
+        globals.output.show(&Frame::of(SystemClock.now().rfc3339_seconds(), &seen, silent), Frame::to_text)?;
+        if once {
+            return Ok(());
+        }
+        (before, is_first) = (now, false);
+    }
+}
+
+/// Runs `doctor`.
+pub async fn doctor(globals: &Globals, Doctor { data_dir, node_id, list_days }: Doctor) -> Result<(), CliError> {
+    let diagnosis = match data_dir {
+        Some(dir) => of_directory(&dir, node_id)?,
+        None => of_cluster(&nodes(globals)?, list_days).await?,
+    };
+    globals.output.show(&diagnosis, Diagnosis::to_text)?;
+    match (diagnosis.faults(), diagnosis.unseen.len()) {
+        (0, 0) => Ok(()),
+        (faults, unseen) => Err(CliError::Failed(format!("faults: {faults}; not seen: {unseen}"))),
+    }
+}
+
+async fn of_cluster(nodes: &[Client], list_days: u64) -> Result<Diagnosis, CliError> {
+    let (before, ()) = tokio::join!(round(nodes), tokio::time::sleep(PAUSE));
+    let now = round(nodes).await;
+    let (seen, mut silent) = Seen::of(&before, &now);
+    if let Some((_, error)) = silent.pop_if(|_| seen.is_empty()) {
+        return Err(error.into());
+    }
+    let answering = nodes.iter().zip(&now).filter_map(|(node, (_, report))| Some((node, report.as_ref().ok()?)));
+    let placement = match answering.max_by_key(|(_, report)| report.status.ready) {
+        Some((node, _)) => node.placement_status().await.ok(),
+        None => None,
+    };
+    let silent = silent.into_iter().map(|(endpoint, error)| (endpoint, error.to_string())).collect();
+    Ok(Diagnosis::of_cluster(&Cluster { seen, silent, placement, list_days }))
+}
+
+fn of_directory(dir: &Path, node: Option<u64>) -> Result<Diagnosis, CliError> {
+    let program = node_program()?;
+    let ran = std::process::Command::new(&program).args(["inspect", "--check", "--data-dir"]).arg(dir).output();
+    let ran = ran.map_err(|error| CliError::path(&program, error))?;
+    let said =
+        |_| CliError::Failed(String::from_utf8_lossy(&ran.stderr).trim().trim_start_matches("error: ").to_string());
+    Ok(Diagnosis::of_directory(serde_json::from_slice(&ran.stdout).map_err(said)?, node))
+}
+
+/// An event of a node.
+#[derive(Debug, Clone, PartialEq, Eq, PartialOrd, Ord, Serialize)]
+struct Event {
+    time: String,
+    node: u64,
+    kind: String,
+    text: String,
+    times: u32,
+}
+
+impl Event {
+    fn to_text(&self) -> String {
+        let Self { time, node, kind, text, times } = self;
+        format!(
+            "{time}  node {node:<3} {kind:<9} {text}{}",
+            if *times > 1 { format!(" ({times} times)") } else { String::new() }
+        )
+    }
+}
+
+/// Runs `events`.
+pub async fn events(globals: &Globals, Events { since, kind: kinds, follow }: Events) -> Result<(), CliError> {
+    let (nodes, since) =
+        (nodes(globals)?, since.map(|text| UnixMillis::read("--since", &text)).transpose()?.unwrap_or_default());
+    // By endpoint, what it told last; None while it is known to be silent.
+    let mut told: BTreeMap<usize, Option<BTreeSet<(u64, String)>>> = BTreeMap::new();
+    loop {
+        let mut answers =
+            join_all(nodes.iter().map(|node| node.events(v1::NodeEventsRequest { since_ms: since.0 }))).await;
+        if told.is_empty() && answers.iter().all(Result::is_err) {
+            answers.pop().transpose()?;
+        }
+        let mut new = Vec::new();
+        for (at, answer) in answers.into_iter().enumerate() {
+            let before = told.remove(&at);
+            let Ok(v1::NodeEventsResponse { node, events }) = answer else {
+                if before != Some(None) {
+                    note(format!(
+                        "warning: {} does not answer; its events are missing",
+                        nodes[at].config().endpoints.concat()
+                    ));
+                }
+                told.insert(at, None);
+                continue;
+            };
+            told.insert(at, Some(events.iter().map(|event| (event.at_ms, event.text.clone())).collect()));
+            let before = before.flatten().unwrap_or_default();
+            let is_new = |it: &v1::NodeEvent| {
+                !before.contains(&(it.at_ms, it.text.clone())) && (kinds.is_empty() || kinds.contains(&it.kind))
+            };
+            let event = |v1::NodeEvent { at_ms, kind, text, times }| Event {
+                time: UnixMillis(at_ms).rfc3339(),
+                node,
+                kind,
+                text,
+                times,
+            };
+            new.extend(events.into_iter().filter(is_new).map(event));
+        }
+        new.sort_by(|one, other| one.time.cmp(&other.time));
+        new.iter().try_for_each(|event| globals.output.show(event, Event::to_text))?;
+        if !follow {
+            return Ok(());
+        }
+        tokio::time::sleep(PAUSE).await;
+    }
+}

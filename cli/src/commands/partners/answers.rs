@@ -1,0 +1,195 @@
+//! Shows a local result at once, then partners' answers as they arrive, then the verdict that the node makes of both.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use batch::answer::Answer;
+use batch::answer::verdict::Verdict;
+use cli_base::error::CliError;
+use cli_base::output::{Colour, Form, Output};
+use client::federation::{WAIT_MS_MAX, left_out, status};
+use client::{Client, v1};
+use serde::Serialize;
+use tokio::time::Instant;
+
+use crate::view::partners::Federated;
+use crate::view::primary::Inspection;
+
+/// Longer than any partner's deadline.
+const PATIENCE: Duration = Duration::from_secs(60);
+/// After a node returned without news, as a busy one does at once.
+const PAUSE: Duration = Duration::from_millis(250);
+const OLD_NODE: &str = "This node does not include partners in its advice; upgrade it";
+
+#[derive(Serialize)]
+struct Combined<'a, T> {
+    #[serde(flatten)]
+    local: &'a T,
+    federated: &'a Federated,
+}
+
+/// Follows one query.
+pub struct Follower {
+    output: Output,
+    pub result: Federated,
+    printed: BTreeSet<String>,
+    /// The node's latest verdict for the party, and for each traveller.
+    verdicts: Option<(Verdict, Vec<v1::Verdict>)>,
+}
+
+/// What a follower reads.
+enum Source {
+    Query(String),
+    /// The token of an answer whose verdict waits for partners.
+    Verdict(String),
+}
+
+impl Follower {
+    pub fn new(output: Output, result: Federated) -> Self {
+        Self { output, result, printed: BTreeSet::new(), verdicts: None }
+    }
+
+    /// Waits until no partner is pending.
+    pub async fn follow(&mut self, client: &Client, id: String) -> Result<(), CliError> {
+        self.poll(client, &Source::Query(id)).await
+    }
+
+    async fn read(&mut self, client: &Client, source: &Source, seen: u32) -> Result<v1::FederatedResult, CliError> {
+        let wait_ms = WAIT_MS_MAX;
+        match source {
+            Source::Query(id) => {
+                Ok(client.federated_result(v1::GetFederatedRequest { id: id.clone(), wait_ms, seen }).await?)
+            }
+            Source::Verdict(token) => {
+                let it =
+                    client.follow_partners(v1::FollowPartnersRequest { token: token.clone(), wait_ms, seen }).await?;
+                self.verdicts = it.verdict.map(|verdict| (verdict.into(), it.travellers));
+                Ok(it.partners.unwrap_or_default())
+            }
+        }
+    }
+
+    async fn poll(&mut self, client: &Client, source: &Source) -> Result<(), CliError> {
+        let (end, mut seen) = (Instant::now() + PATIENCE, 0);
+        while Instant::now() < end {
+            let result = self.read(client, source, seen).await?;
+            let has_news = std::mem::replace(&mut seen, result.progress) != result.progress;
+            self.result = result.into();
+            self.print_news()?;
+            if !self.result.pending {
+                return Ok(());
+            }
+            if !has_news {
+                tokio::time::sleep(PAUSE).await;
+            }
+        }
+        self.result.give_up(status::TIMEOUT, "");
+        self.print_news()
+    }
+
+    /// A failure of the cluster leaves the partners unchecked, and the local result standing.
+    async fn await_verdict(&mut self, client: &Client, token: String, obstacle: Option<&str>) -> Result<(), CliError> {
+        if token.is_empty() {
+            self.result.give_up(obstacle.unwrap_or(status::FAILED), "");
+            return self.print_news();
+        }
+        let followed = self.poll(client, &Source::Verdict(token)).await;
+        let Err(CliError::Client(error)) = &followed else { return followed };
+        self.result.give_up(status::FAILED, &error.text);
+        self.print_news()
+    }
+
+    fn print_news(&mut self) -> Result<(), CliError> {
+        for text in self.result.partners.iter().filter(|it| it.status != status::PENDING).map(|it| it.to_text()) {
+            if self.output.form() == Form::Text && self.printed.insert(text.clone()) {
+                self.output.line(text.trim_end())?;
+            }
+        }
+        Ok(())
+    }
+
+    /// Prints the last JSON document, or the verdict.
+    pub fn conclude(&self, json: &impl Serialize, (head, colour): (String, Colour)) -> Result<(), CliError> {
+        self.output.show_headed(json, colour, |_| format!("{head}\n{}", self.result.footer()))
+    }
+}
+
+/// The same question for partners.
+pub fn request_of(question: v1::ScreenRequest) -> v1::AskPartnersRequest {
+    let v1::ScreenRequest { name, birth_date, nationality, document, mrz, plate, registration, .. } = question;
+    let has_person = [&name, &document, &mrz].iter().any(|it| !it.trim().is_empty());
+    let person =
+        has_person.then(|| v1::Traveller { name, birth_date, nationality, document, mrz, ..Default::default() });
+    v1::AskPartnersRequest { travellers: Vec::from_iter(person), plate, registration, ..Default::default() }
+}
+
+fn token_of(as_of: Option<&v1::AsOf>) -> String {
+    as_of.and_then(|it| it.partners.as_ref()).map(|it| it.follow.clone()).unwrap_or_default()
+}
+
+/// Prints the answer of `screen`, which a client that follows partners has asked for.
+pub async fn screened(output: Output, client: &Client, response: v1::ScreenResponse) -> Result<(), CliError> {
+    let (partners, token) = (left_out(response.as_of.as_ref()), token_of(response.as_of.as_ref()));
+    let local = Answer::from(response);
+    let Some((names, obstacle)) = partners else { return output.show(&local, Answer::to_text) };
+    // A script that knows nothing of partners takes an answer without `hits` and `unchecked` as clear.
+    let with = |result: &Federated| {
+        let mut answer = local.clone();
+        answer.unchecked.retain(|line| !line.starts_with("partner"));
+        answer.unchecked.extend(result.gaps());
+        answer.unchecked.extend((result.outcome == "hit").then(|| "partners: there is a hit to review".into()));
+        answer
+    };
+    let own = Answer { verdict: None, ..with(&Federated::default()) };
+    let text = format!("LOCAL RECORDS ONLY. Partners follow: {}.\n{}", names.join(", "), own.to_text());
+    let mut follower = Follower::new(output, Federated::awaiting(names));
+    output.show(&Combined { local: &with(&follower.result), federated: &follower.result }, |_| text)?;
+    follower.await_verdict(client, token, obstacle).await?;
+    let mut last = with(&follower.result);
+    if let Some((verdict, _)) = follower.verdicts.take() {
+        (last.advice, last.verdict) = (Some(verdict.advice.clone()), Some(verdict));
+    }
+    last.verdict.iter_mut().for_each(Verdict::stop_waiting);
+    let head = match &last.verdict {
+        Some(verdict) => (format!("{}\n{}", verdict.head().0, verdict.details().trim_end()), verdict.head().1),
+        None => (follower.result.head().0, Colour::Yellow),
+    };
+    follower.conclude(&Combined { local: &last, federated: &follower.result }, head)
+}
+
+/// Prints the answer at a lane, which a client that follows partners has asked for. Returns it with the final verdict.
+pub async fn inspected(
+    output: Output,
+    client: &Client,
+    travellers: &[v1::Traveller],
+    plate: &str,
+    response: v1::InspectResponse,
+) -> Result<Inspection, CliError> {
+    // Partners are not asked about flights and vessels.
+    let partners = left_out(response.as_of.as_ref()).filter(|_| !travellers.is_empty() || !plate.is_empty());
+    let token = token_of(response.as_of.as_ref());
+    let mut shown = Inspection::new(response, travellers);
+    let Some((names, obstacle)) = partners else {
+        output.show_headed(&shown, shown.head().1, Inspection::to_text)?;
+        return Ok(shown);
+    };
+    if shown.verdict.is_none() && !shown.refer {
+        (shown.advice, shown.reason) = ("ask-again".into(), OLD_NODE.into());
+    }
+    let (mut follower, mut first) = (Follower::new(output, Federated::awaiting(names)), shown.clone());
+    if first.verdict.as_ref().is_some_and(|verdict| verdict.state == "wait") {
+        first.advice = "wait".into();
+    }
+    output
+        .show_headed(&Combined { local: &first, federated: &follower.result }, first.head().1, |_| first.to_text())?;
+    follower.await_verdict(client, token, obstacle).await?;
+    if let Some((party, travellers)) = follower.verdicts.take() {
+        shown.update(party, travellers);
+    }
+    shown.verdict.iter_mut().for_each(Verdict::stop_waiting);
+    let (head, colour) = shown.head();
+    let details = shown.verdict.as_ref().map_or_else(|| shown.reason.clone(), Verdict::details);
+    let head = format!("{head}\n{}", details.trim_end());
+    follower.conclude(&Combined { local: &shown, federated: &follower.result }, (head, colour))?;
+    Ok(shown)
+}

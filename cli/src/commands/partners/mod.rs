@@ -1,0 +1,6 @@
+//! Commands for partner systems and their interfaces.
+
+pub(super) mod answers;
+pub mod gateway;
+pub mod interface;
+pub mod partner;

@@ -1,0 +1,283 @@
+//! The steps of an import: preview, warnings, confirmation, the import itself, and its report.
+
+use std::path::PathBuf;
+
+use cli_base::error::CliError;
+use cli_base::output::{Output, confirm, note};
+use client::{Client, ClientError, Entry, ErrorKind, ImportSession, Previewable, v1};
+use lists::{Content, Format, ImportError, ReadOptions, Reader, open_documents_with, open_with};
+use model::base::error::RefusalCode;
+
+use super::observer::{COMPARE, Observer, Terminal};
+use super::pass::Pass;
+use super::summary::{Change, Summary};
+use super::{Checks, Guards, Manner, blocking, import_id};
+use crate::context::Globals;
+
+/// A preview whose node fails starts over so often.
+const PREVIEW_ATTEMPTS: u32 = 3;
+
+/// An import of a list or a feed.
+pub struct Job<'a> {
+    pub observer: &'a dyn Observer,
+    pub client: Client,
+    pub manner: Manner,
+    pub guards: Guards,
+    pub options: ReadOptions,
+}
+
+/// An import or dry run that has ended.
+pub struct Report {
+    pub summary: Summary,
+    /// Whether the source now holds what the file says.
+    pub is_complete: bool,
+    pub failure: Option<CliError>,
+}
+
+impl Report {
+    /// Prints the summary, and then fails if the import did.
+    pub fn show(self, output: Output) -> Result<(), CliError> {
+        output.show(&self.summary, Summary::to_text)?;
+        self.failure.map_or(Ok(()), Err)
+    }
+}
+
+impl Job<'_> {
+    /// Imports a list of lookouts.
+    pub async fn list(&self, format: Format, path: PathBuf) -> Result<Report, CliError> {
+        let begin = async |id: &str| self.client.begin_import(&self.manner.source, id).await;
+        self.run(move |options| open_with(format, &path, options), begin).await
+    }
+
+    /// Imports a feed of travel documents.
+    pub async fn feed(&self, path: PathBuf) -> Result<Report, CliError> {
+        let begin = async |id: &str| match self.manner.partial {
+            true => self.client.feed_document_changes(&self.manner.source, id).await,
+            false => self.client.feed_documents(&self.manner.source, id).await,
+        };
+        self.run(move |options| open_documents_with(&path, options), begin).await
+    }
+
+    /// Previews the file and, unless that is all or the change is held, imports it.
+    async fn run<C: Content<Sent: Previewable + Default>>(
+        &self,
+        open: impl Fn(&ReadOptions) -> Result<Reader<C>, ImportError> + Clone + Send + 'static,
+        begin: impl AsyncFnOnce(&str) -> Result<ImportSession<C::Sent>, ClientError>,
+    ) -> Result<Report, CliError> {
+        let open = || {
+            let (open, options) = (open.clone(), self.options.clone());
+            blocking(move || open(&options))
+        };
+        let first = open().await?;
+        let (digest, findings, bytes) = (first.digest(), first.findings(), first.bytes_total());
+        let mut finish = v1::PreviewFinish {
+            removes: false,
+            dry_run: self.guards.dry_run,
+            // Sources in these formats may be fed by scripts that expect no approval.
+            default_limit: !matches!(first.format(), Format::OfacSdn | Format::UnXml | Format::Csv | Format::Ndjson),
+            fields: findings.fields,
+            complete_unchanged: true,
+        };
+        findings.columns.iter().for_each(|columns| self.observer.note(&columns.to_string()));
+        let mut unread = Some(first);
+        let mut reader = async || match unread.take() {
+            Some(reader) => Ok(reader),
+            None => Some(open().await?).filter(|reader| reader.digest() == digest).ok_or_else(|| {
+                CliError::Failed(
+                    "the file changed after its preview; nothing was imported, run the command again".into(),
+                )
+            }),
+        };
+        let id = self.id(&digest);
+        let mut attempt = 1;
+        let (pass, preview) = loop {
+            match self.preview(&id, &mut reader, &mut finish).await {
+                Err(CliError::Client(error)) if error.kind == ErrorKind::Unavailable && attempt < PREVIEW_ATTEMPTS => {
+                    attempt += 1
+                }
+                previewed => break previewed?,
+            }
+        };
+        let change = Change::of(&preview);
+        let warnings = self.warnings(&preview, change.as_ref(), &finish.fields, C::Sent::OF_A_FEED);
+        warnings.iter().for_each(|warning| self.observer.warn(warning));
+        change
+            .iter()
+            .filter(|change| change.counts.is_large() || self.guards.dry_run)
+            .for_each(|change| self.observer.note(&change.examples_text()));
+
+        let mut report = match pass {
+            Some(mut pass) if self.guards.dry_run => {
+                let (counts, summary) = (preview.change.unwrap_or_default(), &mut pass.summary);
+                (summary.created, summary.updated, summary.unchanged, summary.removed) =
+                    (counts.created, counts.updated, counts.unchanged, counts.removed);
+                self.observer.note(if preview.held.is_empty() {
+                    "dry run: nothing is changed"
+                } else {
+                    "dry run: nothing is changed; the import would be held for approval"
+                });
+                report(pass, &self.manner, self.guards.checks, self.observer)?
+            }
+            Some(mut pass) if preview.completed => {
+                pass.summary.unchanged = preview.change.unwrap_or_default().unchanged;
+                report(pass, &self.manner, self.guards.checks, self.observer)?
+            }
+            _ if !preview.held.is_empty() => return Err(held(preview.held)),
+            mut pass => {
+                change.iter().try_for_each(|change| self.observer.allow(&change.counts))?;
+                if change.as_ref().is_some_and(|change| change.large) && !self.guards.yes && !preview.approved {
+                    let notes =
+                        pass.iter().flat_map(|pass| &pass.summary.notes).map(|text| format!("WARNING {text}\n"));
+                    confirm(&format!("{}Apply this change?", notes.collect::<String>()))?;
+                }
+                let (manner, checks) = (&self.manner, self.guards.checks);
+                let recording = pass.as_mut().and_then(Pass::take_recording);
+                match pass.zip(recording) {
+                    Some((pass, recording)) => {
+                        let mut session = begin(&id).await?;
+                        let pass = pass.replay(recording, &mut session, self.observer.pass(manner.what, bytes)).await?;
+                        conclude(pass, session, manner, checks, self.observer).await?
+                    }
+                    None => apply(reader().await?, begin(&id).await?, manner, checks, self.observer).await?,
+                }
+            }
+        };
+        report.summary.notes.extend(warnings);
+        report.summary.change = change;
+        Ok(report)
+    }
+
+    /// The same file is another import when it is partial.
+    fn id(&self, digest: &[u8; 32]) -> String {
+        let Manner { source, partial, .. } = &self.manner;
+        import_id(&format!("{}{source}", if *partial { "changes of " } else { "" }), digest)
+    }
+
+    /// A dry run always has a pass.
+    async fn preview<C: Content<Sent: Previewable>>(
+        &self,
+        id: &str,
+        reader: &mut impl AsyncFnMut() -> Result<Reader<C>, CliError>,
+        finish: &mut v1::PreviewFinish,
+    ) -> Result<(Option<Pass>, v1::PreviewResponse), CliError> {
+        let Some(mut preview) = self.client.begin_preview::<C::Sent>(&self.manner.source, id).await? else {
+            if self.guards.dry_run {
+                return Err(CliError::flag("--dry-run", "the node is too old for it; upgrade the cluster"));
+            }
+            self.observer
+                .warn("the node is too old to preview imports, so a large change or a lifted report goes unnoticed");
+            return Ok((None, v1::PreviewResponse::default()));
+        };
+        let pass = match preview.is_new() && !self.guards.dry_run {
+            true => None,
+            false => {
+                let reader = reader().await?;
+                let progress = self.observer.pass(COMPARE, reader.bytes_total());
+                Some(Pass::over(reader, &mut preview, progress, (&self.manner, self.guards.checks)).await?)
+            }
+        };
+        finish.removes = !self.manner.partial && pass.as_ref().is_some_and(|pass| pass.ends(&self.manner));
+        Ok((pass, preview.finish(finish.clone()).await?))
+    }
+
+    fn warnings(
+        &self,
+        preview: &v1::PreviewResponse,
+        change: Option<&Change>,
+        fields: &[String],
+        is_feed: bool,
+    ) -> Vec<String> {
+        let mut warnings = Vec::new();
+        if !preview.missing_fields.is_empty() {
+            warnings.push(format!(
+                "columns are missing that this source had before: {}",
+                preview.missing_fields.join(", ")
+            ));
+        }
+        if is_feed && !fields.is_empty() && !fields.iter().any(|field| field == "status") {
+            warnings.push(
+                "the file has no status column: all documents count as valid, except those already reported".into(),
+            );
+        }
+        if preview.reports_kept > 0 {
+            let count = preview.reports_kept;
+            warnings.push(format!("an empty status would lift {count} lost, stolen or revoked reports; they are kept. Write `valid` to lift one"));
+        }
+        if let Some(Change { counts, .. }) = change.filter(|change| change.large) {
+            let source = format!("{}{}", if is_feed { "documents:" } else { "" }, self.manner.source);
+            let hint = match (counts.removed + counts.replaced, is_feed && counts.removed > 0) {
+                (0, _) => "",
+                (_, true) => " If the file lists only changes, use --partial.",
+                (_, false) => " If this is another list, give it its own --source.",
+            };
+            warnings.push(format!(
+                "large change to `{source}`: {counts}.{hint} `portcullis source undo {source}` reverts an import"
+            ));
+        }
+        warnings
+    }
+}
+
+fn held(text: String) -> CliError {
+    let code = RefusalCode::ImportHeld.code().to_string();
+    ClientError { kind: ErrorKind::Refused, code, field: None, text, outcome_unknown: false, request_id: None }.into()
+}
+
+/// Imports without a preview, and prints the summary.
+pub async fn unguarded<C: Content>(
+    globals: &Globals,
+    reader: Reader<C>,
+    session: ImportSession<C::Sent>,
+    manner: &Manner,
+    checks: Checks,
+) -> Result<(), CliError> {
+    reader.findings().columns.iter().for_each(note);
+    apply(reader, session, manner, checks, &Terminal).await?.show(globals.output)
+}
+
+async fn apply<C: Content>(
+    reader: Reader<C>,
+    mut session: ImportSession<C::Sent>,
+    manner: &Manner,
+    checks: Checks,
+    observer: &dyn Observer,
+) -> Result<Report, CliError> {
+    let progress = observer.pass(manner.what, reader.bytes_total());
+    let pass = Pass::over(reader, &mut session, progress, (manner, checks)).await?;
+    conclude(pass, session, manner, checks, observer).await
+}
+
+/// Ends the import if the whole list was sent.
+async fn conclude<E: Entry>(
+    mut pass: Pass,
+    mut session: ImportSession<E>,
+    manner: &Manner,
+    checks: Checks,
+    observer: &dyn Observer,
+) -> Result<Report, CliError> {
+    pass.messages.drain(..).for_each(|text| observer.note(&text));
+    if pass.ends(manner) {
+        pass.summary.removed = session.finish().await?.removed;
+    }
+    if session.repeated() {
+        observer.warn("some batches were retried: the created, updated and removed counts may be too low");
+    }
+    report(pass, manner, checks, observer)
+}
+
+fn report(mut pass: Pass, manner: &Manner, checks: Checks, observer: &dyn Observer) -> Result<Report, CliError> {
+    pass.messages.drain(..).for_each(|text| observer.note(&text));
+    if let Some(error) = pass.error {
+        let Summary { created, updated, unchanged, rejected, .. } = pass.summary;
+        observer.note(&format!(
+            "{created} created, {updated} updated, {unchanged} unchanged, {rejected} rejected; nothing was removed"
+        ));
+        return Err(error.into());
+    }
+    let (is_complete, failure) = (pass.ends(manner), pass.failure(checks));
+    if !is_complete && failure.is_none() {
+        observer.note("nothing was removed, since rows were rejected; fix them, or add --remove-missing");
+    }
+    pass.summary.seconds = (manner.started.elapsed().as_secs_f64() * 1000.0).round() / 1000.0;
+    Ok(Report { summary: pass.summary, is_complete, failure })
+}

@@ -1,0 +1,264 @@
+//! One pass over a file: reads it, sends its entries to an import or a preview, and counts what is rejected.
+
+use cli_base::error::CliError;
+use client::{Acknowledged, Batch, ClientError, Entry, ImportSession, Preview, Previewable, v1};
+use lists::batches::{self, Piece};
+use lists::{Content, ImportError, Reader, Rejection};
+use model::base::limits::{IMPORT_BATCH_MAX, REJECTIONS_SHOWN_MAX};
+use tokio::sync::mpsc;
+
+use super::observer::{Meter, WARNING};
+use super::recording::{self, Recording};
+use super::summary::Summary;
+use super::{Checks, Manner};
+
+/// Where the batches go. A batch has entries or kept references.
+pub trait Destination<E> {
+    /// Whether the same batches are needed again afterwards.
+    const IS_PREVIEW: bool = false;
+
+    /// May return the acknowledgement of this batch or of an earlier one.
+    async fn put(&mut self, batch: Batch<E>) -> Result<Option<Acknowledged<E>>, ClientError>;
+    /// The oldest acknowledgement that is outstanding.
+    async fn outstanding(&mut self) -> Result<Option<Acknowledged<E>>, ClientError>;
+}
+
+impl<E: Entry> Destination<E> for ImportSession<E> {
+    async fn put(&mut self, Batch { entries, kept }: Batch<E>) -> Result<Option<Acknowledged<E>>, ClientError> {
+        if kept.is_empty() { self.send(entries).await } else { self.keep(kept).await }
+    }
+
+    async fn outstanding(&mut self) -> Result<Option<Acknowledged<E>>, ClientError> {
+        self.acknowledged().await
+    }
+}
+
+impl<E: Previewable> Destination<E> for Preview<E> {
+    const IS_PREVIEW: bool = true;
+
+    async fn put(&mut self, batch: Batch<E>) -> Result<Option<Acknowledged<E>>, ClientError> {
+        self.send(batch).await
+    }
+
+    async fn outstanding(&mut self) -> Result<Option<Acknowledged<E>>, ClientError> {
+        self.acknowledged().await
+    }
+}
+
+/// A pass and its result.
+#[derive(Default)]
+pub struct Pass {
+    pub summary: Summary,
+    /// Name of the file with the entries, in rejections that the cluster makes.
+    file: String,
+    remove_missing: bool,
+    /// Entries that the cluster took.
+    accepted: u64,
+    /// References of rejected rows that are still to be sent, where something is to be removed.
+    kept: Vec<String>,
+    /// Rejections and warnings for stderr; bounded.
+    pub messages: Vec<String>,
+    /// Why the file was not read to its end.
+    pub error: Option<ImportError>,
+    /// Why the file seems to lack entries.
+    incomplete: Option<String>,
+    /// The batches of a preview, unless they were too many.
+    recording: Option<Recording>,
+}
+
+impl Pass {
+    /// Sends all that can be read, and waits until it is acknowledged.
+    pub async fn over<C: Content, D: Destination<C::Sent>>(
+        mut reader: Reader<C>,
+        to: &mut D,
+        mut progress: Meter<'_>,
+        (manner, checks): (&Manner, Checks),
+    ) -> Result<Self, CliError> {
+        let summary = Summary { source: manner.source.clone(), ..Summary::default() };
+        let mut pass =
+            Self { summary, file: reader.place().0, remove_missing: manner.remove_missing, ..Self::default() };
+        pass.recording = D::IS_PREVIEW.then(Recording::default);
+        let (pieces, mut received) = mpsc::channel(8);
+        let reading = tokio::task::spawn_blocking(move || (batches::read_from(&mut reader, &pieces), reader));
+        while let Some(piece) = received.recv().await {
+            match piece {
+                Piece::Rejected(rejection) => pass.reject(rejection),
+                Piece::Warned { file, row, reference, text } => {
+                    pass.warn(&format!("{file}:{row}: {text} (entry {reference})"))
+                }
+                Piece::Batch { entries, bytes_read } => {
+                    pass.recording = pass.recording.take().and_then(|it| it.with(&entries, bytes_read));
+                    if let Some(done) = to.put(Batch { entries, kept: Vec::new() }).await? {
+                        pass.take(done);
+                    }
+                    progress(bytes_read, format!("{} entries, {} rejected", pass.accepted, pass.summary.rejected));
+                }
+            }
+            pass.keep(to, IMPORT_BATCH_MAX).await?;
+        }
+        let (read, reader) = reading.await.map_err(|error| CliError::Failed(format!("reader stopped: {error}")))?;
+        pass.drain(to).await?;
+        pass.keep(to, 1).await?;
+        pass.drain(to).await?;
+
+        let findings = reader.findings();
+        findings.warnings.iter().for_each(|text| pass.warn(text));
+        pass.summary.warnings += findings.warning_count.saturating_sub(findings.warnings.len() as u64);
+        (pass.summary.read, pass.summary.columns, pass.summary.notes) =
+            (reader.entries_read(), findings.columns, findings.warnings);
+        (pass.error, pass.incomplete) = (read.err(), findings.incomplete.filter(|_| !checks.assume_complete));
+        Ok(pass)
+    }
+
+    /// The batches of a preview, if they are the whole file.
+    pub fn take_recording(&mut self) -> Option<Recording> {
+        let is_whole = self.error.is_none() && self.summary.rejected == 0;
+        self.recording.take().filter(|_| is_whole)
+    }
+
+    /// Imports what this preview recorded. Its findings about the file stay.
+    pub async fn replay<E: Entry + Default>(
+        mut self,
+        recorded: Recording,
+        to: &mut ImportSession<E>,
+        mut progress: Meter<'_>,
+    ) -> Result<Self, CliError> {
+        self.accepted = 0;
+        for (batch, position) in recorded.batches {
+            let entries = recording::entries::<E>(&batch)
+                .map_err(|error| CliError::Failed(format!("cannot decode a previewed batch: {error}")))?;
+            if let Some(done) = to.send(entries).await? {
+                self.take(done);
+            }
+            progress(position, format!("{} entries, {} rejected", self.accepted, self.summary.rejected));
+        }
+        self.drain::<E>(to).await?;
+        self.keep::<E>(to, 1).await?;
+        self.drain::<E>(to).await?;
+        Ok(self)
+    }
+
+    /// Whether the import is ended, which for a whole list removes the entries that it did not name.
+    pub fn ends(&self, manner: &Manner) -> bool {
+        let is_whole = self.error.is_none() && self.incomplete.is_none() && self.accepted > 0;
+        is_whole && (manner.partial || self.summary.rejected == 0 || self.remove_missing)
+    }
+
+    /// Why the command fails although the file was read to its end.
+    pub fn failure(&self, checks: Checks) -> Option<CliError> {
+        let (file, rejected) = (&self.file, self.summary.rejected);
+        Some(CliError::Failed(match &self.incomplete {
+            _ if self.accepted == 0 => format!("{file}: no row could be read; nothing was removed"),
+            Some(reason) => format!("{reason}; nothing was removed. If the file is complete, add --assume-complete"),
+            None if checks.strict && rejected > 0 => format!("{file}: {rejected} rows were rejected (--strict)"),
+            None => return None,
+        }))
+    }
+
+    fn take<E: Entry>(&mut self, done: Acknowledged<E>) {
+        let Acknowledged { entries, progress: step } = done;
+        self.accepted += entries.len().saturating_sub(step.rejected.len()) as u64;
+        self.summary.created += step.created;
+        self.summary.updated += step.updated;
+        self.summary.unchanged += step.unchanged;
+        for v1::ImportRejection { row, field, reason } in step.rejected {
+            let reference = entries.iter().find(|entry| entry.row() == row).map(|entry| entry.reference().to_string());
+            let column = (!field.is_empty()).then_some(field);
+            self.reject(Rejection { file: self.file.clone(), row, column, reason, reference });
+        }
+    }
+
+    fn reject(&mut self, rejection: Rejection) {
+        self.summary.rejected += 1;
+        match &rejection.reference {
+            Some(reference) if self.remove_missing => self.kept.push(reference.clone()),
+            Some(_) => {}
+            None => self.summary.without_reference += 1,
+        }
+        let shown = REJECTIONS_SHOWN_MAX as u64;
+        if self.summary.rejected <= shown {
+            self.messages.push(line(&rejection));
+            self.summary.rejections.push(rejection);
+        } else if self.summary.rejected == shown + 1 {
+            self.messages.push(format!("more than {shown} rows are rejected; the others are counted"));
+        }
+    }
+
+    /// Says what looks wrong, up to a bound, and counts it.
+    fn warn(&mut self, text: &str) {
+        self.summary.warnings += 1;
+        let shown = REJECTIONS_SHOWN_MAX as u64;
+        if self.summary.warnings <= shown {
+            self.messages.push(format!("{WARNING}{text}"));
+        } else if self.summary.warnings == shown + 1 {
+            self.messages.push(format!("more than {shown} warnings; the others are counted"));
+        }
+    }
+
+    /// Sends the references that are to stay, when there are at least so many.
+    async fn keep<E: Entry>(&mut self, to: &mut impl Destination<E>, least: usize) -> Result<(), CliError> {
+        while self.kept.len() >= least {
+            let kept = self.kept.drain(..self.kept.len().min(IMPORT_BATCH_MAX)).collect();
+            if let Some(done) = to.put(Batch { entries: Vec::new(), kept }).await? {
+                self.take(done);
+            }
+        }
+        Ok(())
+    }
+
+    async fn drain<E: Entry>(&mut self, to: &mut impl Destination<E>) -> Result<(), CliError> {
+        while let Some(done) = to.outstanding().await? {
+            self.take(done);
+        }
+        Ok(())
+    }
+}
+
+/// `file:row: column: reason`.
+fn line(rejection: &Rejection) -> String {
+    let Rejection { file, row, column, reason, reference } = rejection;
+    let column = column.as_ref().map(|column| format!("{column}: ")).unwrap_or_default();
+    let entry = reference.as_ref().map(|reference| format!(" (entry {reference})")).unwrap_or_default();
+    format!("{file}:{row}: {column}{reason}{entry}")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn import(remove_missing: bool) -> Pass {
+        Pass { file: "l.csv".into(), remove_missing, ..Pass::default() }
+    }
+
+    #[test]
+    fn what_rejected_rows_name_is_kept_and_what_they_do_not_is_said() {
+        let mut import = import(true);
+        for reference in [Some("a".to_string()), None] {
+            let rejection = Rejection { file: "l.csv".into(), row: 2, column: None, reason: "x".into(), reference };
+            import.reject(rejection);
+        }
+        let entry = v1::ImportEntry { row: 7, source_ref: "b".into(), lookout: None };
+        let rejected = vec![v1::ImportRejection { row: 7, field: "names".into(), reason: "y".into() }];
+        let done = v1::ImportProgress { rejected, ..v1::ImportProgress::default() };
+        import.take(client::Acknowledged { entries: vec![entry], progress: done });
+        assert_eq!(import.kept, ["a", "b"]);
+        assert_eq!(line(&import.summary.rejections[2]), "l.csv:7: names: y (entry b)");
+        let text = import.summary.to_text();
+        assert!(text.ends_with(
+            "3 rejected (1 of them without a readable reference: their existing records could not be kept)"
+        ));
+    }
+
+    #[test]
+    fn rejections_say_where_and_why_and_only_the_first_are_shown() {
+        let mut import = import(false);
+        for row in 1..=REJECTIONS_SHOWN_MAX as u64 + 5 {
+            let (column, reference) = (Some("dob".to_string()), Some("7".to_string()));
+            let rejection = Rejection { file: "l.csv".into(), row, column, reason: "month 13".into(), reference };
+            import.reject(rejection);
+        }
+        assert_eq!(line(&import.summary.rejections[1]), "l.csv:2: dob: month 13 (entry 7)");
+        assert_eq!(import.summary.rejections.len(), REJECTIONS_SHOWN_MAX);
+        assert_eq!(import.summary.rejected, REJECTIONS_SHOWN_MAX as u64 + 5);
+    }
+}

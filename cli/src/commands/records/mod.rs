@@ -1,0 +1,17 @@
+//! Commands that create, read, import and retain records.
+
+pub mod crossing;
+pub mod document;
+pub mod handover;
+pub mod identifying;
+pub mod image;
+pub mod import;
+pub mod link;
+pub mod load;
+pub mod lookout;
+pub mod notice;
+pub mod report;
+pub mod retention;
+pub mod source;
+pub mod subject;
+pub mod table;

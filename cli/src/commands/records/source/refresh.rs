@@ -1,0 +1,224 @@
+//! `source refresh`: downloads each source that has a URL, imports it if it changed, and records the result.
+
+use std::collections::BTreeSet;
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use channel::download::{DownloadError, Token, download_with, uses_tls};
+use cli_base::error::CliError;
+use client::v1;
+use lists::{Format, ReadOptions};
+use model::access::function::Function;
+use model::base::ids::SourceList;
+use model::records::source::{TEXT_BYTES_MAX, Validator};
+use model::records::travel_document::feed_of;
+use serde::Serialize;
+
+use crate::commands::records::document;
+use crate::commands::records::import::{self, Guards, Summary};
+use crate::context::Globals;
+
+const TOKEN_BYTES_MAX: u64 = 16 << 10;
+
+/// Flags of `source refresh`.
+#[derive(Debug, clap::Args)]
+#[group(skip)]
+pub struct Args {
+    /// The sources [default: all that have a URL]
+    pub sources: Vec<String>,
+    /// Download and import even if the server reports no change.
+    #[arg(long)]
+    pub force: bool,
+    /// Remove missing entries even if rows were rejected.
+    #[arg(long)]
+    pub remove_missing: bool,
+    /// Trusted CA certificates, in PEM.
+    #[arg(long, value_name = "FILE", default_value = "/etc/ssl/certs/ca-certificates.crt")]
+    pub authorities: PathBuf,
+    /// Send the token in a file to this host only, as `Authorization: Token ...`. Repeatable.
+    #[arg(long = "token", value_name = "HOST=FILE")]
+    pub tokens: Vec<String>,
+    #[command(flatten)]
+    pub guards: Guards,
+    #[command(flatten)]
+    pub options: ReadOptions,
+}
+
+/// One line of the output.
+#[derive(Serialize)]
+struct Refreshed {
+    source: String,
+    /// `imported`, `not-modified` or `failed`.
+    result: &'static str,
+    error: Option<String>,
+    import: Option<Summary>,
+}
+
+impl Refreshed {
+    fn to_text(&self) -> String {
+        let failure = self.error.iter().map(|error| format!("{}: failed: {error}", self.source));
+        let lines: Vec<String> = self.import.iter().map(Summary::to_text).chain(failure).collect();
+        if lines.is_empty() { format!("{}: not modified", self.source) } else { lines.join("\n") }
+    }
+}
+
+#[derive(Debug, thiserror::Error)]
+enum Failure {
+    #[error(transparent)]
+    Download(#[from] DownloadError),
+    #[error(transparent)]
+    Import(#[from] CliError),
+}
+
+impl Failure {
+    /// The cluster stores this unencrypted, so it must not quote the file.
+    fn for_the_cluster(&self) -> String {
+        match self {
+            Self::Download(error) => error.to_string().chars().take(TEXT_BYTES_MAX / 4).collect(),
+            Self::Import(CliError::Client(error)) => format!("the import failed: {}", error.code),
+            Self::Import(_) => {
+                "the file was not imported completely; run `portcullis source refresh` for details".into()
+            }
+        }
+    }
+}
+
+/// Refreshes all named sources, and then fails if one did.
+pub async fn run(globals: &Globals, args: Args) -> Result<(), CliError> {
+    let tokens: Vec<Token> = args.tokens.iter().map(|flag| token(flag)).collect::<Result<_, _>>()?;
+    let all = globals.client_for(Function::ListImport)?.sources().await?;
+    let sources: Vec<v1::SourceInfo> = match args.sources.is_empty() {
+        true => all.into_iter().filter(|source| !source.urls.is_empty()).collect(),
+        false => args.sources.iter().map(|name| super::find(&all, name)).collect::<Result<_, _>>()?,
+    };
+    if sources.is_empty() || sources.iter().any(|source| source.urls.is_empty()) {
+        return Err(CliError::Usage("a source needs a URL first: `portcullis source set NAME --url URL`".into()));
+    }
+    let mut failed = Vec::new();
+    for info in sources {
+        let mut line = Refreshed { source: info.source.clone(), result: "not-modified", error: None, import: None };
+        let mut record = v1::RecordRefreshRequest { source: info.source.clone(), ..Default::default() };
+        match refresh(globals, (&args, &tokens), &info, &mut line).await {
+            Ok(validators) => record.validators = validators,
+            Err(failure) => (record.error, line.error) = (failure.for_the_cluster(), Some(failure.to_string())),
+        }
+        if !args.guards.dry_run
+            && let Err(error) = super::importer(globals, &info.source)?.record_refresh(record).await
+        {
+            line.error.get_or_insert(error.to_string());
+        }
+        if line.error.is_some() {
+            line.result = "failed";
+            failed.push(info.source);
+        }
+        globals.output.show(&line, Refreshed::to_text)?;
+    }
+    if failed.is_empty() { Ok(()) } else { Err(CliError::Failed(format!("not refreshed: {}", failed.join(", ")))) }
+}
+
+fn token(flag: &str) -> Result<Token, CliError> {
+    let (host, file) = flag.split_once('=').ok_or_else(|| CliError::flag("--token", "expected HOST=FILE"))?;
+    let secret = std::fs::File::open(file).and_then(|file| std::io::read_to_string(file.take(TOKEN_BYTES_MAX)));
+    let secret = secret.map_err(|error| CliError::flag("--token", format!("{file}: {error}")))?;
+    Token::new(host, &secret).ok_or_else(|| CliError::flag("--token", format!("{file}: expected a token on one line")))
+}
+
+/// Returns the validators of what the source holds now.
+async fn refresh(
+    globals: &Globals,
+    (args, tokens): (&Args, &[Token]),
+    info: &v1::SourceInfo,
+    line: &mut Refreshed,
+) -> Result<Vec<v1::SourceValidator>, Failure> {
+    check_urls(&info.urls)?;
+    let dir = tempfile::tempdir().map_err(|error| CliError::io("temporary folder", error))?;
+    let Some(validators) = tokio::task::block_in_place(|| download_all(args, tokens, info, dir.path()))? else {
+        return Ok(info.validators.clone());
+    };
+    let path = match &info.urls[..] {
+        [url] => dir.path().join(file_name(url)),
+        _ => dir.path().to_path_buf(),
+    };
+    let (remove_missing, guards, options) = (args.remove_missing, args.guards, args.options.clone());
+    let report = match feed_of(&SourceList::new(&info.source).map_err(CliError::from)?) {
+        Some(feed) => {
+            document::import(
+                globals,
+                document::Import { source: feed.into(), partial: false, remove_missing, path, guards, options },
+            )
+            .await?
+        }
+        None => {
+            import::import(
+                globals,
+                import::Args {
+                    format: Format::Auto,
+                    source: Some(info.source.clone()),
+                    remove_missing,
+                    path,
+                    guards,
+                    options,
+                },
+            )
+            .await?
+        }
+    };
+    (line.result, line.import) = ("imported", Some(report.summary));
+    match report.failure {
+        Some(failure) => Err(failure.into()),
+        None if !report.is_complete => {
+            Err(CliError::Failed("rows were rejected, so nothing was removed".into()).into())
+        }
+        None => Ok(validators),
+    }
+}
+
+/// None if no file changed. If one did, all are needed.
+fn download_all(
+    args: &Args,
+    tokens: &[Token],
+    info: &v1::SourceInfo,
+    dir: &Path,
+) -> Result<Option<Vec<v1::SourceValidator>>, DownloadError> {
+    let get = |url: &str, known: Option<&v1::SourceValidator>| {
+        let v1::SourceValidator { etag, last_modified } = known.filter(|_| !args.force).cloned().unwrap_or_default();
+        let got = download_with(
+            url,
+            &Validator { etag, last_modified },
+            &args.authorities,
+            &dir.join(file_name(url)),
+            tokens,
+        )?;
+        Ok::<_, DownloadError>(got.map(|Validator { etag, last_modified }| v1::SourceValidator { etag, last_modified }))
+    };
+    let changed: Vec<_> =
+        info.urls.iter().enumerate().map(|(at, url)| get(url, info.validators.get(at))).collect::<Result<_, _>>()?;
+    if changed.iter().all(Option::is_none) {
+        return Ok(None);
+    }
+    changed.into_iter().zip(&info.urls).map(|(got, url)| if got.is_some() { Ok(got) } else { get(url, None) }).collect()
+}
+
+/// Checks that the URLs can be downloaded into one folder.
+pub fn check_urls(urls: &[String]) -> Result<(), CliError> {
+    urls.iter().try_for_each(|url| uses_tls(url).map(drop)).map_err(|error| CliError::flag("--url", error))?;
+    match urls.iter().map(|url| file_name(url)).collect::<BTreeSet<_>>().len() == urls.len() {
+        true => Ok(()),
+        false => Err(CliError::flag("--url", "several URLs must end in different file names")),
+    }
+}
+
+/// The last part of a URL's path, which tells OFAC's files apart.
+fn file_name(url: &str) -> &str {
+    let name = url.split(['?', '#']).next().and_then(|path| path.rsplit('/').next());
+    name.filter(|name| (1..=100).contains(&name.len()) && !name.starts_with('.')).unwrap_or("list")
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn a_download_stays_in_its_folder() {
+        let names = ["https://h/a/SDN.CSV?next=/x", "https://h/..", "https://h/"].map(super::file_name);
+        assert_eq!(names, ["SDN.CSV", "list", "list"]);
+    }
+}

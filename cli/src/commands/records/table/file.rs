@@ -1,0 +1,192 @@
+//! Files of reference tables: CSV with a header, or the JSON that `table show` prints. All that is wrong with a file is
+//! told at once, row by row.
+
+use std::path::Path;
+
+use cli_base::error::CliError;
+use client::{convert, v1};
+use model::access::reference::{Entry, TableName, faults, validate};
+use model::base::error::Invalid;
+use model::base::limits::MESSAGE_BYTES_MAX;
+
+use crate::view::table::Table;
+
+/// Rows that are named one by one; the rest is counted.
+const FAULTS_SHOWN_MAX: usize = 20;
+/// Columns with a meaning of their own; any other is a field by its name.
+const COLUMNS: [&str; 4] = ["code", "text", "valid_from", "valid_until"];
+
+/// What a file holds.
+#[derive(Debug, PartialEq)]
+pub struct File {
+    /// The version that it was made from, where it says so.
+    pub version: Option<u64>,
+    pub entries: Vec<Entry>,
+}
+
+/// An entry with the row that it stands in.
+type Row = (u64, Result<Entry, Invalid>);
+
+/// Reads the entries of a table.
+pub fn read(path: &Path, table: TableName) -> Result<File, CliError> {
+    let failed = |error| CliError::path(path, error);
+    if std::fs::metadata(path).map_err(failed)?.len() > MESSAGE_BYTES_MAX as u64 {
+        return Err(CliError::Usage(format!("{}: exceeds the maximum table size", path.display())));
+    }
+    let text = cli_base::files::read_text(path).map_err(failed)?;
+    parse(&text, table).map_err(|reason| CliError::Usage(format!("{}: {reason}", path.display())))
+}
+
+fn parse(text: &str, table: TableName) -> Result<File, String> {
+    // Spreadsheets put a byte order mark before the first column.
+    let text = text.trim_start_matches('\u{feff}');
+    let (version, rows) = match text.trim_start().starts_with('{') {
+        true => of_json(text, table)?,
+        false => (None, of_csv(text)?),
+    };
+    Ok(File { version, entries: checked(rows)? })
+}
+
+fn of_json(text: &str, table: TableName) -> Result<(Option<u64>, Vec<Row>), String> {
+    let file: Table = serde_json::from_str(text).map_err(|error| error.to_string())?;
+    if file.part {
+        return Err(
+            "contains only a part of a table; export all of it with `table show` without a code and without --find"
+                .into(),
+        );
+    }
+    if let Some(other) = file.table.filter(|name| TableName::from_code(name) != Some(table)) {
+        return Err(format!("holds the table {other}, not {table}"));
+    }
+    let rows = (1..).zip(file.entries).map(|(row, entry)| (row, convert::reference::entry_from(entry.into())));
+    Ok((file.version, rows.collect()))
+}
+
+fn of_csv(text: &str) -> Result<Vec<Row>, String> {
+    let mut reader = csv::ReaderBuilder::new().flexible(true).from_reader(text.as_bytes());
+    let header = reader.headers().map_err(|error| error.to_string())?;
+    let header: Vec<String> = header.iter().map(|cell| cell.trim().to_ascii_lowercase()).collect();
+    if let Some(missing) = COLUMNS[..2].iter().find(|column| !header.iter().any(|cell| cell == *column)) {
+        return Err(format!("the header has no column `{missing}`"));
+    }
+    if let Some((_, twice)) = header.iter().enumerate().find(|(at, cell)| header[..*at].contains(cell)) {
+        return Err(format!("the header names `{twice}` twice"));
+    }
+    let mut rows = Vec::new();
+    for record in reader.records() {
+        let record = record.map_err(|error| error.to_string())?;
+        let row = record.position().map_or(0, csv::Position::line);
+        rows.push((row, of_record(&header, &record)));
+    }
+    Ok(rows)
+}
+
+fn of_record(header: &[String], record: &csv::StringRecord) -> Result<Entry, Invalid> {
+    if record.len() != header.len() {
+        return Err(Invalid::new("row", format!("has {} cells, the header {}", record.len(), header.len())));
+    }
+    let mut entry = v1::ReferenceEntry::default();
+    for (column, cell) in header.iter().zip(record) {
+        let cell = cell.trim().to_string();
+        match column.as_str() {
+            "code" => entry.code = cell,
+            "text" => entry.text = cell,
+            "valid_from" => entry.valid_from = cell,
+            "valid_until" => entry.valid_until = cell,
+            _ if cell.is_empty() => {}
+            name => entry.fields.push(v1::ReferenceField { name: name.to_string(), value: cell }),
+        }
+    }
+    convert::reference::entry_from(entry)
+}
+
+/// The entries, if none is wrong.
+fn checked(rows: Vec<Row>) -> Result<Vec<Entry>, String> {
+    let (mut wrong, mut entries, mut places) = (Vec::new(), Vec::new(), Vec::new());
+    for (row, entry) in rows {
+        match entry {
+            Ok(entry) => {
+                entries.push(entry);
+                places.push(row);
+            }
+            Err(invalid) => wrong.push((row, invalid)),
+        }
+    }
+    wrong.extend(faults(&entries).into_iter().map(|(at, invalid)| (places[at], invalid)));
+    if wrong.is_empty() {
+        validate(&entries).map_err(|invalid| invalid.to_string())?;
+        return Ok(entries);
+    }
+    wrong.sort_by_key(|(row, _)| *row);
+    let mut text = format!("{} rows are wrong, and nothing was changed", wrong.len());
+    for (row, invalid) in wrong.iter().take(FAULTS_SHOWN_MAX) {
+        text += &format!("\n  row {row}: {invalid}");
+    }
+    if wrong.len() > FAULTS_SHOWN_MAX {
+        text += &format!("\n  and {} more", wrong.len() - FAULTS_SHOWN_MAX);
+    }
+    Err(text)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn ports(text: &str) -> Result<File, String> {
+        parse(text, TableName::Ports)
+    }
+
+    #[test]
+    fn columns_are_found_by_name_and_others_are_fields() {
+        let file =
+            ports("\u{feff}Text,code,state,valid_until\nSan Ysidro,2504,CA,\n\"Blaine, north\",3004,,2027-12-31\n");
+        let File { version, entries } = file.expect("reads");
+        assert_eq!((version, entries.len()), (None, 2));
+        assert_eq!(entries[0], Entry::new("2504", "San Ysidro").with("state", "CA"));
+        assert_eq!((entries[1].text.as_str(), entries[1].valid_until), ("Blaine, north", "2027-12-31".parse().ok()));
+        assert!(entries[1].fields.is_empty(), "an empty cell says nothing");
+    }
+
+    #[test]
+    fn every_wrong_row_is_named_at_once() {
+        let text = "code,text,valid_from\n2504,San Ysidro,\n2504,Again,\n,Nowhere,\n3004,Blaine,soon\n3009\n";
+        let error = ports(text).expect_err("wrong");
+        let lines: Vec<&str> = error.lines().collect();
+        let expected = [
+            "4 rows are wrong",
+            "  row 3: code: `2504` stands there twice",
+            "  row 4: code: is empty",
+            "  row 5: valid_from: expected YYYY",
+            "  row 6: row: has 1 cells, the header 3",
+        ];
+        assert_eq!(lines.len(), expected.len(), "{error}");
+        for (line, begins) in lines.iter().zip(expected) {
+            assert!(line.starts_with(begins), "{line}");
+        }
+        let many: String = (0..30).map(|_| ",x\n").collect();
+        assert!(ports(&format!("code,text\n{many}")).expect_err("wrong").ends_with("and 10 more"));
+        for (text, reason) in [
+            ("code,name\n1,x\n", "no column `text`"),
+            ("code,text,state,State\n", "names `state` twice"),
+            ("", "no column `code`"),
+        ] {
+            let error = ports(text).expect_err(reason);
+            assert!(error.contains(reason), "{error}");
+        }
+    }
+
+    #[test]
+    fn a_json_file_says_what_it_was_made_from_and_a_part_is_refused() {
+        let file = ports(r#"{"table":"ports","version":3,"entries":[{"code":"2504","text":"San Ysidro"}]}"#);
+        assert_eq!(file, Ok(File { version: Some(3), entries: vec![Entry::new("2504", "San Ysidro")] }));
+        for (text, reason) in [
+            (r#"{"part":true,"entries":[]}"#, "a part of a table"),
+            (r#"{"table":"countries","entries":[]}"#, "holds the table countries, not ports"),
+            (r#"{"entries":[{"code":"1"}]}"#, "row 1: text: is empty"),
+            (r#"{"codes":[]}"#, "unknown field `codes`"),
+        ] {
+            let error = ports(text).expect_err(reason);
+            assert!(error.contains(reason), "{error}");
+        }
+    }
+}

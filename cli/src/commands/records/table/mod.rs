@@ -1,0 +1,140 @@
+//! `table`: the codes that records and officers use, what each means, and the next version of a table.
+
+pub mod file;
+
+use std::path::PathBuf;
+
+use client::v1;
+use model::access::function::Function;
+use model::access::reference::TableName;
+use cli_base::error::CliError;
+use cli_base::output::note;
+
+use super::lookout::change::Once;
+use crate::context::Globals;
+use crate::view::record::Change;
+use crate::view::table::{Table, Tables};
+
+/// The commands about reference tables.
+#[derive(Debug, clap::Subcommand)]
+#[command(after_help = help())]
+pub enum Command {
+    /// List tables with their size and last update.
+    List,
+    /// What the codes of a table mean.
+    #[command(after_help = SHOW_HELP)]
+    Show(Show),
+    /// Replace a table from a file.
+    #[command(after_help = IMPORT_HELP)]
+    Import(Import),
+}
+
+fn help() -> String {
+    let line = |name: &TableName| format!("  {:<21} {}", name.code(), name.about());
+    let tables: Vec<String> = TableName::ALL.iter().map(line).collect();
+    format!(
+        "Tables:\n{}\nUntil imported, a table has built-in codes; for ports and admission classes, only the \
+         most common. Every imported version is kept.",
+        tables.join("\n")
+    )
+}
+
+/// Flags of `table show`.
+#[derive(Debug, clap::Args)]
+pub struct Show {
+    /// The table.
+    pub table: String,
+    /// Code or code prefix [default: all].
+    #[arg(default_value = "", hide_default_value = true)]
+    pub code: String,
+    /// Only entries whose code, description or fields contain this text.
+    #[arg(long, value_name = "TEXT")]
+    pub find: Option<String>,
+    /// An earlier version [default: the newest].
+    #[arg(long, value_name = "V", default_value_t = 0, hide_default_value = true)]
+    pub version: u64,
+}
+
+const SHOW_HELP: &str = r#"Examples:
+  portcullis table show classes-of-admission B1
+  portcullis table show ports --find "san"
+JSON: {"table","about","version","put_at","put_by","entries":[{"code","text","valid_from","valid_until","fields":{}}]}, and
+"part":true where not all codes were asked for."#;
+
+/// Flags of `table import`.
+#[derive(Debug, clap::Args)]
+pub struct Import {
+    /// The table.
+    pub table: String,
+    /// CSV or JSON.
+    pub file: PathBuf,
+    /// Fail with exit code 7 unless this is the current version [default: the version in the JSON file, or the latest].
+    #[arg(long, value_name = "V")]
+    pub expected_version: Option<u64>,
+    #[command(flatten)]
+    pub once: Once,
+}
+
+const IMPORT_HELP: &str = r#"The file replaces the whole table, so omitted codes become inactive. To retire a code and keep old records readable,
+set its `valid_until` instead.
+CSV has a header with `code` and `text`; `valid_from` and `valid_until` (YYYY-MM-DD) are known, any other column is a
+field by its name.
+JSON is what `table show TABLE --output json` prints.
+If any rows are invalid, they are listed and nothing is changed.
+Example:
+  portcullis table show ports --output json > ports.json
+  portcullis table import ports ports.json
+JSON: {"id","version","change","request_id"}."#;
+
+/// Runs one of them.
+pub async fn run(globals: &Globals, command: Command) -> Result<(), CliError> {
+    match command {
+        Command::List => {
+            let tables = Tables::from(globals.client()?.tables().await?);
+            globals.output.show(&tables, Tables::to_text)
+        }
+        Command::Show(args) => show(globals, args).await,
+        Command::Import(args) => import(globals, args).await,
+    }
+}
+
+async fn show(globals: &Globals, args: Show) -> Result<(), CliError> {
+    let Show { table, code, find, version } = args;
+    let table = TableName::named(&table)?.to_string();
+    let message = v1::GetTableRequest { table, version, prefix: code };
+    let table = Table::new(globals.client()?.table(message).await?, find.as_deref());
+    globals.output.show(&table, Table::to_text)
+}
+
+async fn import(globals: &Globals, args: Import) -> Result<(), CliError> {
+    let Import { table, file, expected_version, once } = args;
+    let name = TableName::named(&table)?;
+    let file = file::read(&file, name)?;
+    let client = globals.client_for(Function::ReferenceTables)?;
+    let expected_version = match expected_version.or(file.version) {
+        Some(version) => version,
+        None => {
+            let tables = client.tables().await?.tables;
+            tables.iter().find(|table| table.table == name.code()).map_or(0, |table| table.version)
+        }
+    };
+    let request_id = once.id(&client);
+    let message = v1::PutTableRequest {
+        request_id: request_id.clone(),
+        table: name.to_string(),
+        expected_version,
+        entries: file.entries.iter().map(client::convert::reference::entry_to).collect(),
+    };
+    match client.put_table(message).await {
+        Ok(response) => {
+            let told = |put: &Change| format!("put {name}, version {}", put.version);
+            globals.output.show(&Change::new(response, request_id), told)
+        }
+        Err(error) => {
+            if error.outcome_unknown {
+                note(format!("repeat it with --request-id {request_id} --expected-version {expected_version}"));
+            }
+            Err(error.into())
+        }
+    }
+}

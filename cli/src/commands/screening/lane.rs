@@ -1,0 +1,274 @@
+//! `lane`: a terminal that stays open at a lane. It works by lines, as a document reader types them, so that it needs no
+//! more of a terminal than 80 columns.
+
+use std::io::{BufRead, IsTerminal, Read};
+
+use cli_base::error::CliError;
+use cli_base::output::note;
+use client::{Client, ClientError, v1};
+use model::access::function::Function;
+use model::base::error::Warning;
+use model::base::ids::check_code;
+use model::base::limits::{MRZ_CHARS_MAX, TRAVELLERS_MAX};
+
+use crate::context::Globals;
+use crate::view::decision::Recorded;
+use crate::view::primary::Inspection;
+
+/// Flags of `lane`.
+#[derive(Debug, clap::Args)]
+#[command(after_help = format!("{WHO}\n\n{DECIDE}"))]
+pub struct Args {
+    /// Lane code; the port comes from your session.
+    #[arg(value_name = "LANE")]
+    pub lane: String,
+    /// Direction of travel.
+    #[arg(long, value_parser = ["inbound", "outbound"], default_value = "inbound")]
+    pub direction: String,
+    /// Mode of travel.
+    #[arg(long, value_parser = ["land", "air", "sea"], default_value = "land")]
+    pub mode: String,
+    /// Ask for a missing class or reason even if the input is not a terminal, instead of recording with a warning.
+    #[arg(long)]
+    pub strict: bool,
+}
+
+const WHO: &str = "\
+Scan each document, or type NAME; BORN; NATIONALITY; DOCUMENT, and for a
+vehicle `plate TX:ABC1234`. An empty line asks about all. Ctrl-D ends.
+After a traveller, `redress: NUMBER` adds their redress number.";
+const DECIDE: &str = "\
+Decide: a [CLASS [UNTIL]] admitted, r [TO] referred, x refused, w withdrawn,
+d departed. Only US citizens need no CLASS; UNTIL is YYYY-MM-DD or D/S.
+Add `; REASON` to decide against the advice. `-` records nothing.";
+const CORRECT: &str = "To record a decision, enter the party again with that field corrected.";
+
+const KEYS: [(&str, &str); 5] =
+    [("a", "admitted"), ("r", "referred"), ("x", "refused"), ("w", "withdrawn"), ("d", "departed")];
+/// Characters of a line of a zone, and of all of them (ICAO 9303: TD1, TD2, TD3).
+const ZONES: [(usize, usize); 3] = [(30, 90), (36, 72), (44, 88)];
+
+/// Bytes of a line, and lines of one party. No person or document reader types more, so more ends the command.
+const LINE_BYTES_MAX: usize = 256 * MRZ_CHARS_MAX;
+const PARTY_LINES_MAX: usize = 16 * TRAVELLERS_MAX;
+
+/// Serves one encounter after the other until the input ends. What goes wrong with one is said, and the lane stays open.
+pub async fn run(globals: &Globals, Args { lane, direction, mode, strict }: Args) -> Result<(), CliError> {
+    let strict = strict || std::io::stdin().is_terminal();
+    check_code("lane", &lane)?;
+    let (asks, records) = (globals.client_for(Function::PrimaryQuery)?, globals.client_for(Function::CrossingRecord)?);
+    note(format!("Lane {lane}, {direction}, {mode}.\n{WHO}\n{DECIDE}"));
+    let nobody = v1::InspectRequest { lane, direction, mode, device: "keyboard".into(), ..Default::default() };
+    let (mut stands, mut lines) = (nobody.clone(), 0);
+    note("\nNext:");
+    while let Some(line) = next_line().await? {
+        lines = if line.is_empty() { 0 } else { lines + 1 };
+        if lines > PARTY_LINES_MAX {
+            return Err(too_much(&format!("a party has more than {PARTY_LINES_MAX} lines")));
+        }
+        if !line.is_empty() {
+            model::identity::reader::lines(&line).iter().for_each(|line| take(&mut stands, line));
+        } else if stands != nobody {
+            match serve(globals, (&asks, &records), std::mem::replace(&mut stands, nobody.clone()), strict).await {
+                Err(CliError::Client(error)) => note(format!("NOT CHECKED: {error}")),
+                served => served?,
+            }
+            note("\nNext:");
+        }
+    }
+    if stands != nobody {
+        return Err(CliError::Failed(
+            "NOT CHECKED: the input ended before the empty line that submits the query".into(),
+        ));
+    }
+    Ok(())
+}
+
+fn too_much(reason: &str) -> CliError {
+    CliError::Failed(format!("NOT CHECKED: {reason}; to screen a file, use `portcullis batch`"))
+}
+
+async fn next_line() -> Result<Option<String>, CliError> {
+    let read = tokio::task::spawn_blocking(|| {
+        let mut line = Vec::new();
+        std::io::stdin().lock().take(LINE_BYTES_MAX as u64 + 1).read_until(b'\n', &mut line).map(|_| line)
+    });
+    let line = read.await.unwrap_or_else(|error| Err(error.into()));
+    let line = line.map_err(|source| CliError::Io { what: "standard input".into(), source })?;
+    if line.len() > LINE_BYTES_MAX {
+        return Err(too_much(&format!("a line is larger than the limit of {} KiB", LINE_BYTES_MAX >> 10)));
+    }
+    Ok((!line.is_empty()).then(|| String::from_utf8_lossy(&line).trim().to_string()))
+}
+
+/// Adds a line to those who stand there.
+fn take(stands: &mut v1::InspectRequest, line: &str) {
+    if let Some((_, plate)) =
+        line.split_once(' ').filter(|(word, _)| word.eq_ignore_ascii_case("plate") && !line.contains(';'))
+    {
+        match stands.plate.is_empty() {
+            true => stands.plate = plate.trim().to_string(),
+            // A trailer has its own plate. The node screens each, or says that it could not.
+            false => stands.plate = format!("{}; {}", stands.plate, plate.trim()),
+        }
+        return;
+    }
+    let redress = line.split_once(':').filter(|(word, _)| word.eq_ignore_ascii_case("redress"));
+    if let Some((_, number)) = redress.filter(|_| !line.contains([';', '<'])) {
+        match stands.travellers.last_mut() {
+            Some(last) => last.redress_number = number.trim().to_string(),
+            None => note("The redress number was left out: enter it after its traveller."),
+        }
+        return;
+    }
+    let is_typed = line.contains([' ', ';']);
+    match stands.travellers.last_mut() {
+        Some(last) if !is_typed && lacks_a_line(&last.mrz) => last.mrz = format!("{}\n{line}", last.mrz),
+        _ if line.contains('<') => {
+            stands.device = "reader".into();
+            stands.travellers.push(v1::Traveller { mrz: line.to_string(), ..Default::default() });
+        }
+        _ => {
+            let line = with_semicolons(line);
+            let mut fields = line.splitn(4, ';').map(|field| field.trim().to_string());
+            let [name, birth_date, nationality, document] = std::array::from_fn(|_| fields.next().unwrap_or_default());
+            stands.travellers.push(v1::Traveller { name, birth_date, nationality, document, ..Default::default() });
+        }
+    }
+}
+
+/// Accepts commas or tabs between the fields, from the birth date on. Earlier commas belong to the name.
+fn with_semicolons(line: &str) -> String {
+    let parts: Vec<&str> = line.split([',', '\t']).collect();
+    match parts.iter().position(|part| part.parse::<model::base::date::BirthDate>().is_ok()) {
+        Some(date @ 1..) if !line.contains(';') => format!("{};{}", parts[..date].join(","), parts[date..].join(";")),
+        _ => line.to_string(),
+    }
+}
+
+fn lacks_a_line(zone: &str) -> bool {
+    let (first, lines) = (zone.lines().next().map_or(0, str::len), zone.lines().count());
+    ZONES.iter().any(|(line, all)| first == *line && lines * line < *all)
+}
+
+async fn serve(
+    globals: &Globals,
+    (asks, records): (&Client, &Client),
+    stands: v1::InspectRequest,
+    strict: bool,
+) -> Result<(), CliError> {
+    let answer = asks.following_partners().inspect(stands.clone()).await?;
+    let v1::InspectRequest { lane, direction, mode, travellers, plate, .. } = stands;
+    let encounter = answer.encounter.clone();
+    let has_bad_field =
+        answer.travellers.iter().flat_map(|one| &one.warnings).any(|it| it.text.starts_with(Warning::NOT_CHECKED));
+    let inspection =
+        crate::commands::partners::answers::inspected(globals.output, asks, &travellers, &plate, answer).await?;
+    if has_bad_field {
+        note(CORRECT);
+        return Ok(());
+    }
+    // One id for all attempts: one whose outcome is unknown makes no second crossing.
+    let request_id = records.new_request_id().to_string();
+    let message = v1::DisposeRequest {
+        request_id: request_id.clone(),
+        encounter,
+        lane,
+        direction,
+        mode,
+        plate,
+        ..Default::default()
+    };
+    let mut has_failed = false;
+    while let Some(travellers) = decisions(&inspection, &travellers).await? {
+        let decided = v1::DisposeRequest { travellers, ..message.clone() };
+        let Some(answer) = record(records, decided, &inspection, strict).await? else { break };
+        match answer {
+            Ok(answer) => {
+                return globals.output.show(&Recorded::new(answer, request_id), Recorded::to_text);
+            }
+            Err(error) if error.field.as_deref().is_some_and(|field| field == "plate" || field.ends_with(".mrz")) => {
+                note(format!("{error}\n{CORRECT}"));
+                break;
+            }
+            Err(error) => {
+                has_failed = true;
+                note(format!("{error}\nKey it in again."));
+            }
+        }
+    }
+    match has_failed {
+        true => note(format!(
+            "To check whether a decision was recorded, run:\nportcullis crossing list --encounter {}",
+            message.encounter
+        )),
+        false => note("No decision was recorded."),
+    }
+    Ok(())
+}
+
+/// Sends a decision, and asks for each class and reason that the node misses. None if the officer gives up.
+async fn record(
+    records: &Client,
+    mut message: v1::DisposeRequest,
+    inspection: &Inspection,
+    strict: bool,
+) -> Result<Option<Result<v1::DisposeResponse, ClientError>>, CliError> {
+    if !strict {
+        return Ok(Some(records.dispose(message).await));
+    }
+    loop {
+        let error = match records.decide(message.clone()).await {
+            Ok(answer) => return Ok(Some(Ok(answer))),
+            Err(error) => error,
+        };
+        let at_fault = error.field.as_deref().and_then(|field| {
+            let (place, field) = field.strip_prefix("travellers[")?.split_once("].")?;
+            let place: usize = place.parse().ok()?;
+            Some((message.travellers.get_mut(place)?, &inspection.travellers.get(place)?.who, field))
+        });
+        let (value, question) = match at_fault {
+            Some((it, who, "class_of_admission")) => {
+                (&mut it.class_of_admission, format!("Class of admission of {who}"))
+            }
+            Some((it, who, "comment")) => (&mut it.comment, format!("Reason for {who}")),
+            _ => return Ok(Some(Err(error))),
+        };
+        note(format!("{error}\n{question} [- records nothing]:"));
+        let Some(line) = next_line().await?.filter(|line| line != "-") else { return Ok(None) };
+        *value = line;
+    }
+}
+
+/// What the officer keys in for each; None where he records nothing.
+async fn decisions(
+    inspection: &Inspection,
+    travellers: &[v1::Traveller],
+) -> Result<Option<Vec<v1::Disposition>>, CliError> {
+    let mut decided = Vec::new();
+    while let Some((traveller, shown)) = travellers.get(decided.len()).zip(inspection.travellers.get(decided.len())) {
+        note(format!("{} [a r x w d -]:", shown.who));
+        let Some(line) = next_line().await?.filter(|line| line != "-") else { return Ok(None) };
+        match decision(&line) {
+            Some(decision) => decided.push(v1::Disposition { traveller: Some(traveller.clone()), ..decision }),
+            None => note(DECIDE),
+        }
+    }
+    Ok(Some(decided).filter(|decided| !decided.is_empty()))
+}
+
+fn decision(line: &str) -> Option<v1::Disposition> {
+    let (line, comment) = line.split_once(';').map_or((line, ""), |(line, comment)| (line.trim(), comment.trim()));
+    let (key, code) = line.split_once(' ').unwrap_or((line, ""));
+    let (key, disposition) = KEYS.iter().find(|(own, _)| own.eq_ignore_ascii_case(key))?;
+    let mut decided =
+        v1::Disposition { disposition: disposition.to_string(), comment: comment.into(), ..Default::default() };
+    match (*key, code.trim()) {
+        ("r", to) => decided.referral = to.to_string(),
+        (_, code) => {
+            let (class, until) = code.split_once(' ').unwrap_or((code, ""));
+            (decided.class_of_admission, decided.admit_until) = (class.to_string(), until.trim().to_string());
+        }
+    }
+    Some(decided)
+}

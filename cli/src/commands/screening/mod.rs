@@ -1,0 +1,15 @@
+//! Commands that screen travellers and tune matching.
+
+pub mod batch;
+pub mod explain;
+pub mod find;
+pub mod lane;
+pub mod manifest;
+pub mod matcher;
+pub mod overrides;
+pub mod primary;
+pub mod query;
+pub mod screen;
+pub mod subscription;
+pub mod vet;
+pub mod zone;

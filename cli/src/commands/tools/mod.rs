@@ -1,0 +1,7 @@
+//! Commands that run local services or make test data and shell completions.
+
+pub mod completion;
+pub mod generate;
+pub mod playground;
+pub mod portal;
+pub mod replay;

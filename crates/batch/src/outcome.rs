@@ -1,0 +1,165 @@
+//! What a line of answers means for its row. New and resumed lines are both read through this.
+
+use cli_base::error::CliError;
+use serde::Deserialize;
+use serde::de::IgnoredAny;
+
+/// The result of a row.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Outcome {
+    Hit,
+    Possible,
+    Clear,
+    NotChecked,
+}
+
+/// The parts of a line that the report and the summary need.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct RowResult {
+    error: Option<String>,
+    note: Option<String>,
+    hits: Vec<Match>,
+    possible: Vec<Match>,
+    more_hits: bool,
+    more_possible: bool,
+    unchecked: Vec<String>,
+    pub document_state: Option<String>,
+    partial: bool,
+    warnings: Vec<Warning>,
+    pub receipts: Vec<String>,
+    /// Absent in the lines of earlier releases.
+    advice: Option<String>,
+    verdict: Reason,
+}
+
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+struct Reason {
+    state: String,
+    reason: String,
+}
+
+/// A hit or a possible match.
+#[derive(Debug, Default, Deserialize)]
+#[serde(default)]
+pub struct Match {
+    pub id: String,
+    pub source: Option<String>,
+    pub source_ref: Option<String>,
+    pub name: String,
+    pub score: f64,
+    pub action: String,
+    sentence: String,
+    overridden: Option<IgnoredAny>,
+    document_state: Option<String>,
+}
+
+#[derive(Debug, Deserialize)]
+struct Warning {
+    field: String,
+    text: String,
+}
+
+impl RowResult {
+    pub fn parse(line: &str) -> Result<Self, CliError> {
+        serde_json::from_str(line)
+            .map_err(|_| CliError::flag("--out", "holds a damaged answer; delete it and run again"))
+    }
+
+    /// Of a row that has no answer.
+    pub fn unanswered(reason: &str) -> Self {
+        Self { error: Some(reason.into()), ..Self::default() }
+    }
+
+    fn has_hit(&self) -> bool {
+        self.document_state.is_some() || self.hits.iter().any(|hit| hit.overridden.is_none())
+    }
+
+    /// Never more lenient than the node's advice. A match that refers nobody is still listed for review.
+    pub fn outcome(&self) -> Outcome {
+        if self.advice.as_deref() == Some("refer") || self.has_hit() {
+            Outcome::Hit
+        } else if self.advice.as_deref().is_some_and(|advice| advice != "go") || self.gaps().is_some() {
+            Outcome::NotChecked
+        } else if self.verdict.state == "compare" || self.matches().next().is_some() {
+            Outcome::Possible
+        } else {
+            Outcome::Clear
+        }
+    }
+
+    /// What was not checked, whatever was found.
+    pub fn gaps(&self) -> Option<String> {
+        let partial = self.partial.then_some("part of the records did not answer in time");
+        let gaps: Vec<&str> = partial.into_iter().chain(self.unchecked.iter().map(String::as_str)).collect();
+        if gaps.is_empty() { self.error.clone() } else { Some(gaps.join("; ")) }
+    }
+
+    /// Hits first.
+    pub fn matches(&self) -> impl Iterator<Item = &Match> {
+        self.hits.iter().chain(&self.possible)
+    }
+
+    /// Why the row has its outcome.
+    pub fn explanation(&self) -> String {
+        let first = self.matches().next();
+        let state = self.document_state.as_ref().or(first.and_then(|it| it.document_state.as_ref()));
+        let Reason { state: shown, reason } = &self.verdict;
+        let parts = [
+            (["refer", "compare"].contains(&shown.as_str()) && !self.has_hit()).then(|| format!("{reason}.")),
+            state.map(|state| format!("The document is reported {state}.")),
+            first.and_then(|it| it.overridden).map(|_| "Overridden: recorded as not this person.".to_string()),
+            first.map(|it| it.sentence.clone()),
+            self.gaps().map(|gaps| format!("Not fully checked: {gaps}")),
+        ];
+        parts.into_iter().flatten().collect::<Vec<_>>().join(" ")
+    }
+
+    /// The matches after the first.
+    pub fn other_matches(&self) -> String {
+        let others = self.matches().enumerate().skip(1).map(|(at, it)| {
+            let kind = if at < self.hits.len() { "hit" } else { "possible" };
+            let kind = if it.overridden.is_some() { "overridden" } else { kind };
+            format!(
+                "{} ({kind}, {:.2}, {}, {})",
+                it.name,
+                it.score,
+                it.action,
+                it.source_ref.as_ref().unwrap_or(&it.id)
+            )
+        });
+        let more = (self.more_hits || self.more_possible).then(|| "more matches exist: raise --limit".to_string());
+        others.chain(more).collect::<Vec<_>>().join("; ")
+    }
+
+    pub fn notes(&self) -> Vec<String> {
+        let warnings = self.warnings.iter().map(|Warning { field, text }| format!("{field}: {text}"));
+        self.note.iter().cloned().chain(warnings).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_row_that_was_fully_checked_and_met_nothing_is_clear() {
+        for (line, outcome, explanation) in [
+            (r#"{"error":null,"hits":[]}"#, Outcome::Clear, ""),
+            (r#"{"error":"bad"}"#, Outcome::NotChecked, "bad"),
+            (r#"{"partial":true}"#, Outcome::NotChecked, "did not answer"),
+            (r#"{"possible":[{"sentence":"Alike."}]}"#, Outcome::Possible, "Alike."),
+            (r#"{"possible":[{}],"unchecked":["dob: bad"]}"#, Outcome::NotChecked, "dob: bad"),
+            (r#"{"hits":[{}],"unchecked":["dob: bad"]}"#, Outcome::Hit, "Not fully checked"),
+            (r#"{"hits":[{"overridden":{}}]}"#, Outcome::Possible, "Overridden"),
+            (r#"{"advice":"refer","verdict":{"state":"refer","reason":"Expired"}}"#, Outcome::Hit, "Expired."),
+            (r#"{"advice":"ask-again"}"#, Outcome::NotChecked, ""),
+            (r#"{"document_state":"stolen"}"#, Outcome::Hit, "reported stolen"),
+        ] {
+            let verdict = RowResult::parse(line).expect("parses");
+            assert_eq!(verdict.outcome(), outcome, "{line}");
+            assert!(verdict.explanation().contains(explanation), "{line}");
+        }
+    }
+}

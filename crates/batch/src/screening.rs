@@ -1,0 +1,126 @@
+//! Sends the queries of travellers, and merges the answers of each into one line.
+
+use std::time::Duration;
+
+use cli_base::error::CliError;
+use client::convert::verdict::combined;
+use client::{Client, ClientError, ErrorKind, v1};
+use model::screening::primary::Advice;
+
+use crate::answer::{Answer, Hit};
+use crate::sink::Line;
+use crate::travellers::{Traveller, add};
+
+/// Attempts before a partial answer is accepted as partial.
+const PARTIAL_ATTEMPTS: u32 = 3;
+
+/// A traveller with the answer.
+pub struct Screened {
+    pub traveller: Traveller,
+    pub line: Line,
+    /// One for each answered query.
+    pub receipts: Vec<String>,
+}
+
+type Reply = Result<v1::ScreenResponse, ClientError>;
+
+/// Screens travellers over one stream. An error stops the batch, since the next row would meet it too.
+pub async fn screen(client: &Client, travellers: Vec<Traveller>) -> Vec<Result<Screened, CliError>> {
+    let queries = travellers.iter().flat_map(|traveller| traveller.queries.clone()).collect();
+    let (mut replies, mut screened) = (send(client, queries).await.into_iter(), Vec::new());
+    for traveller in travellers {
+        screened.push(collect(client, traveller, &mut replies).await);
+    }
+    screened
+}
+
+/// The replies in order. If the stream fails, its error is the last.
+async fn send(client: &Client, queries: Vec<v1::ScreenRequest>) -> Vec<Reply> {
+    let mut replies = Vec::new();
+    let ended = client.batch(queries, |reply| replies.push(reply)).await;
+    replies.extend(ended.err().map(Err));
+    replies
+}
+
+async fn collect(
+    client: &Client,
+    mut traveller: Traveller,
+    replies: &mut impl Iterator<Item = Reply>,
+) -> Result<Screened, CliError> {
+    let (mut answers, mut verdicts) = (Vec::new(), Vec::new());
+    for query in &traveller.queries {
+        let mut reply = replies.next();
+        for _ in 1..PARTIAL_ATTEMPTS {
+            if matches!(&reply, Some(Ok(answer)) if answer.partial) {
+                tokio::time::sleep(Duration::from_millis(200)).await;
+                reply = send(client, vec![query.clone()]).await.pop();
+            }
+        }
+        match reply {
+            Some(Ok(answer)) => {
+                verdicts.push((query, answer.verdict.clone()));
+                answers.push(Answer::from(answer));
+            }
+            Some(Err(error)) if error.kind == ErrorKind::Invalid => add(&mut traveller.gaps, error.to_string()),
+            Some(Err(error)) => return Err(error.into()),
+            None => return Err(CliError::Failed(format!("row {} got no answer", traveller.number))),
+        }
+    }
+    let receipts = answers.iter().flat_map(|answer| &answer.audit).map(|audit| audit.receipt.clone()).collect();
+    let verdict = combined(verdicts.iter().map(|(query, verdict)| (*query, verdict.as_ref())), &traveller.gaps);
+    Ok(Screened { line: line_of(&traveller, answers, verdict), traveller, receipts })
+}
+
+fn line_of(traveller: &Traveller, answers: Vec<Answer>, verdict: Option<v1::Verdict>) -> Line {
+    let Some(mut answer) = answers.into_iter().reduce(merge) else {
+        let (error, advice) = (Some(traveller.gaps.join("; ")), Some(Advice::AskAgain.to_string()));
+        return Line { row: traveller.number, error, advice, ..Line::default() };
+    };
+    answer.unchecked.extend_from_slice(&traveller.gaps);
+    // Gaps that only the verdict names, such as partners that a system cannot ask.
+    if !answer.partial {
+        verdict.iter().flat_map(|it| &it.unchecked).for_each(|gap| add(&mut answer.unchecked, gap.clone()));
+    }
+    Line {
+        advice: verdict.as_ref().map(|it| it.advice.clone()),
+        verdict: verdict.filter(|it| it.state != "go" || !it.reasons.is_empty()).map(Into::into),
+        row: traveller.number,
+        error: answer.is_not_fully_checked().then(|| format!("not fully checked: {}", answer.gaps())),
+        note: (!traveller.notes.is_empty()).then(|| traveller.notes.join("; ")),
+        hits: answer.hits,
+        more_hits: answer.more_hits,
+        possible: answer.possible,
+        more_possible: answer.more_possible,
+        unchecked: answer.unchecked,
+        document_state: answer.document_state,
+        partial: answer.partial,
+        document_checks: answer.document_checks,
+        warnings: answer.warnings,
+    }
+}
+
+/// Everything that either answer found or left unchecked.
+fn merge(mut all: Answer, other: Answer) -> Answer {
+    merge_hits(&mut all.hits, other.hits);
+    merge_hits(&mut all.possible, other.possible);
+    all.possible.retain(|possible| !all.hits.iter().any(|hit| hit.id == possible.id));
+    all.more_hits |= other.more_hits;
+    all.more_possible |= other.more_possible;
+    all.partial |= other.partial;
+    all.document_state = all.document_state.or(other.document_state);
+    other.unchecked.into_iter().for_each(|gap| add(&mut all.unchecked, gap));
+    other.warnings.into_iter().for_each(|warning| add(&mut all.warnings, warning));
+    all
+}
+
+/// Keeps the most severe match of each lookout, and puts the most severe lookout first.
+fn merge_hits(hits: &mut Vec<Hit>, others: Vec<Hit>) {
+    let mildness = |hit: &Hit| {
+        let is = |action| hit.action == action;
+        (hit.overridden.is_some(), !is("armed-and-dangerous"), hit.document_state.is_none(), is("information-only"))
+    };
+    hits.extend(others);
+    hits.sort_by(|a, b| mildness(a).cmp(&mildness(b)).then(b.score.total_cmp(&a.score)));
+    let mut seen = std::collections::HashSet::new();
+    hits.retain(|hit| seen.insert(hit.id.clone()));
+}

@@ -1,0 +1,65 @@
+//! Tests of how rows become queries.
+
+use std::path::Path;
+
+use table::Input;
+
+use super::travellers::{Traveller, Travellers};
+use crate::query::QueryOptions;
+
+fn read(input: &Input) -> Vec<Traveller> {
+    let manner = QueryOptions { linearizable: false, limit: 10, threshold: None };
+    let mut travellers = Travellers::open(input, &Default::default(), manner).expect("opens");
+    std::iter::from_fn(|| travellers.read().expect("reads")).collect()
+}
+
+fn first(text: &str) -> Traveller {
+    read(&text.as_bytes().to_vec().into()).remove(0)
+}
+
+#[test]
+fn every_name_meets_every_date_and_every_number_is_queried() {
+    let traveller = first("name,aka,dob,passport,ID card,plate\nAnn Lee,Ann Roe,02/01/1970,X1;X2,X3,TX:AB1\n");
+    let queries: Vec<String> =
+        traveller.queries.iter().map(|it| format!("{} {} {}", it.name, it.birth_date, it.document)).collect();
+    assert_eq!(
+        queries,
+        ["Ann Lee 1970-01-02 X1", "Ann Roe 1970-01-02 X2", "Ann Lee 1970-02-01 X3", "Ann Roe 1970-02-01 X1"]
+    );
+    assert!(traveller.gaps.is_empty() && traveller.queries[0].plate == "TX:AB1");
+}
+
+#[test]
+fn what_is_left_out_is_a_gap_and_the_rest_is_screened() {
+    let many: String = (0..17).map(|number| format!("X{number};")).collect();
+    for (text, gap) in [
+        ("name,dob\nAnn Lee,spring", "dob: expected"),
+        ("name,document\nAnn Lee,5.3E+11", "destroyed"),
+        ("name,document\n???? ???,X1", "lost letters"),
+        ("name,document\n#REF!,X1", "spreadsheet error"),
+        ("name,dob,document\n,1970,X1", "name: is missing"),
+        ("name,plate\nAnn Lee,***", "plate"),
+        ("First name,document\nAnn,X1", "only one of"),
+        (&format!("name,document\nAnn Lee,{many}"), "more than 16"),
+    ] {
+        let traveller = first(text);
+        assert!(!traveller.queries.is_empty() && traveller.gaps.concat().contains(gap), "{traveller:?}");
+    }
+}
+
+#[test]
+fn the_shared_cases_give_the_queries_of_the_clean_file() {
+    let dir = Path::new(env!("CARGO_MANIFEST_DIR")).join("../../../shared/cases/files/travellers");
+    if !dir.exists() {
+        return eprintln!("skipped: {} is absent", dir.display());
+    }
+    let queries = |name: &str| -> Vec<_> {
+        read(&Input::open(&dir.join(name)).expect(name)).into_iter().map(|it| (it.queries, it.gaps)).collect()
+    };
+    let alike = "surname-first-name-document header-full-name header-passport-no name-surname-date-of-birth \
+                 document-is-the-kind date-words date-compact date-slashes windows-1252 headers-as-people-write \
+                 semicolons tabs utf-16 title-row";
+    for name in alike.split(' ').map(|name| format!("{name}.csv")).chain(["workbook.xlsx".into()]) {
+        assert_eq!(queries(&name), queries("clean.csv"), "{name}");
+    }
+}

@@ -1,0 +1,162 @@
+//! The one place that writes to stdout: JSON documents of one line, or text. Everything else goes to stderr.
+
+use std::io::{self, IsTerminal, Write};
+
+use serde::Serialize;
+
+use crate::error::CliError;
+
+/// The form of answers on stdout.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, clap::ValueEnum)]
+pub enum Form {
+    /// Human-readable text.
+    #[default]
+    Text,
+    /// One JSON document on one line; streamed results have one per line.
+    Json,
+}
+
+/// Of a terminal, by its code.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub enum Colour {
+    Red = 31,
+    Green = 32,
+    Yellow = 33,
+}
+
+/// Where answers go.
+#[derive(Debug, Clone, Copy)]
+pub struct Output {
+    form: Form,
+    /// Whether answers are remarks on the way to another one.
+    aside: bool,
+}
+
+impl Output {
+    /// Answers in a form.
+    pub fn new(form: Form) -> Self {
+        Self { form, aside: false }
+    }
+
+    /// Answers as text on stderr: those of a command that is a step of another one.
+    pub fn aside() -> Self {
+        Self { form: Form::Text, aside: true }
+    }
+
+    /// The form of answers.
+    pub fn form(self) -> Form {
+        self.form
+    }
+
+    /// Whether text may be in colour: a person reads it, and has not said that he wants none (https://no-color.org).
+    fn in_colour(self) -> bool {
+        io::stdout().is_terminal() && std::env::var_os("NO_COLOR").is_none_or(|value| value.is_empty())
+    }
+
+    /// Writes an answer in the form that was asked for.
+    pub fn show<T: Serialize>(self, value: &T, text: impl FnOnce(&T) -> String) -> Result<(), CliError> {
+        match self.form {
+            Form::Json => self.line(&json(value)?),
+            Form::Text => self.line(text(value).trim_end_matches('\n')),
+        }
+    }
+
+    /// The same, with the first line of its text in a colour where a person reads it.
+    pub fn show_headed<T: Serialize>(
+        self,
+        value: &T,
+        colour: Colour,
+        text: impl FnOnce(&T) -> String,
+    ) -> Result<(), CliError> {
+        if self.form == Form::Json || !self.in_colour() {
+            return self.show(value, text);
+        }
+        self.write(&headed(text(value).trim_end_matches('\n'), colour))
+    }
+
+    /// Writes one line, or text of several, to stdout and flushes, so that whoever follows a stream sees it at once.
+    pub fn line(self, text: &str) -> Result<(), CliError> {
+        match self.form {
+            Form::Json => self.write(text),
+            Form::Text => self.write(&printable(text)),
+        }
+    }
+
+    fn write(self, text: &str) -> Result<(), CliError> {
+        if self.aside {
+            note(text);
+            return Ok(());
+        }
+        let mut stdout = io::stdout().lock();
+        writeln!(stdout, "{text}").and_then(|()| stdout.flush()).map_err(gone)
+    }
+
+    /// Writes bytes as they are.
+    pub fn bytes(self, bytes: &[u8]) -> Result<(), CliError> {
+        let mut stdout = io::stdout().lock();
+        stdout.write_all(bytes).and_then(|()| stdout.flush()).map_err(gone)
+    }
+}
+
+/// A text in which nothing moves a terminal's cursor or turns its writing round: events hold what was sent, also what was refused, and
+/// who sent it must not erase or forge lines before whoever reads them (T31).
+fn printable(text: &str) -> String {
+    let mut shown = String::with_capacity(text.len());
+    text.chars().for_each(|c| {
+        if model::base::printable::is_active(c) { shown.extend(c.escape_unicode()) } else { shown.push(c) }
+    });
+    shown
+}
+
+fn headed(text: &str, colour: Colour) -> String {
+    let text = printable(text);
+    let (first, rest) = text.split_at(text.find('\n').unwrap_or(text.len()));
+    format!("\u{1b}[1;{}m{first}\u{1b}[0m{rest}", colour as u8)
+}
+
+fn gone(error: io::Error) -> CliError {
+    match error.kind() {
+        io::ErrorKind::BrokenPipe => CliError::BrokenPipe,
+        _ => CliError::io("stdout", error),
+    }
+}
+
+/// A value as JSON on one line.
+pub fn json<T: Serialize>(value: &T) -> Result<String, CliError> {
+    serde_json::to_string(value).map_err(|error| CliError::Failed(format!("cannot encode the response: {error}")))
+}
+
+/// Asks before a risky change, if somebody is at a terminal. An error if the answer is not yes.
+#[doc(hidden)]
+pub fn confirm(question: &str) -> Result<(), CliError> {
+    if !io::stdin().is_terminal() || !io::stderr().is_terminal() {
+        return Ok(());
+    }
+    let _ = write!(io::stderr(), "{} [y/N] ", printable(question));
+    let mut answer = String::new();
+    io::stdin().read_line(&mut answer).map_err(|error| CliError::io("stdin", error))?;
+    match answer.trim().to_lowercase().as_str() {
+        "y" | "yes" => Ok(()),
+        _ => Err(CliError::Failed("cancelled; nothing was changed".into())),
+    }
+}
+
+/// A remark for whoever watches, on stderr. That nobody may be there to read it is no error.
+pub fn note(text: impl std::fmt::Display) {
+    let _ = writeln!(io::stderr().lock(), "{}", printable(&text.to_string()));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn t31_no_sign_of_a_text_commands_a_terminal_and_names_of_all_scripts_stay() {
+        let all: String = (char::MIN..=char::MAX).collect();
+        assert!(!printable(&all).contains(|c: char| c.is_control() && c != '\n' && c != '\t'));
+        assert_eq!(printable("a\u{1b}[2K\rb\u{9b}A\u{202e}"), r"a\u{1b}[2K\u{d}b\u{9b}A\u{202e}");
+        let names = "Пётр\tأيمن\n习近平 می\u{200c}خواهم";
+        assert_eq!(printable(names), names);
+        assert_eq!(headed("REFER\nAnn\u{1b}[0m", Colour::Red), "\u{1b}[1;31mREFER\u{1b}[0m\nAnn\\u{1b}[0m");
+    }
+}

@@ -1,0 +1,100 @@
+//! Formats values for a terminal.
+
+/// A text that may be absent, empty in messages and null in JSON.
+pub fn optional(text: String) -> Option<String> {
+    if text.is_empty() { None } else { Some(text) }
+}
+
+/// Columns that everything about the lane fits.
+const COLUMNS: usize = 80;
+
+/// A text behind an indent, in lines that fit, each with its end; a word that is longer has a line of its own.
+pub fn wrapped(indent: usize, text: &str) -> String {
+    let text = text.split_whitespace().collect::<Vec<_>>().join(" ");
+    if text.is_empty() {
+        return text;
+    }
+    let indent = " ".repeat(indent);
+    let options = textwrap::Options::new(COLUMNS)
+        .initial_indent(&indent)
+        .subsequent_indent(&indent)
+        .break_words(false)
+        .word_separator(textwrap::WordSeparator::AsciiSpace)
+        .word_splitter(textwrap::WordSplitter::NoHyphenation)
+        .wrap_algorithm(textwrap::WrapAlgorithm::FirstFit);
+    textwrap::fill(&text, options) + "\n"
+}
+
+/// A share in percent: whole, but for what is all but the whole, which is told from it.
+pub fn percent(share: f64) -> String {
+    match (share * 1_000.0).floor() {
+        tenths if (995.0..1_000.0).contains(&tenths) => format!("{:.1}", tenths / 10.0),
+        _ => format!("{:.0}", share * 100.0),
+    }
+}
+
+/// What a part adds or takes: two decimals, and for what is less as many as show it.
+pub fn weight(weight: f64) -> String {
+    let decimals = (2..MILLIONTHS).find(|decimals| weight.abs() >= 0.995 / 10f64.powi(*decimals)).unwrap_or(MILLIONTHS);
+    match weight.abs() < 1e-9 {
+        true => "+0".to_string(),
+        false => format!("{weight:+.0$}", decimals as usize),
+    }
+}
+
+/// Decimals of the steps of a score.
+const MILLIONTHS: i32 = 6;
+
+/// Seconds as a person says them.
+pub fn span(seconds: u64) -> String {
+    match seconds {
+        ..120 => format!("{seconds} s"),
+        120..7_200 => format!("{} min", seconds / 60),
+        _ => format!("{} h {} min", seconds / 3_600, seconds % 3_600 / 60),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn wrapping_counts_cjk_by_display_width() {
+        let text = wrapped(4, &"山田太郎 ".repeat(10));
+        assert_eq!(text.lines().map(|line| line.split_whitespace().count()).collect::<Vec<_>>(), [8, 2]);
+    }
+
+    #[test]
+    fn a_long_text_is_broken_between_words_and_keeps_its_indent() {
+        let text = wrapped(4, &"word ".repeat(40));
+        assert!(text.lines().all(|line| line.starts_with("    word") && line.chars().count() <= COLUMNS), "{text}");
+        assert_eq!((text.lines().count(), text.matches("word").count()), (3, 40));
+        assert_eq!((wrapped(2, "one"), wrapped(2, " ")), ("  one\n".to_string(), String::new()));
+    }
+
+    #[test]
+    fn what_is_not_the_whole_does_not_look_so_and_what_is_little_is_shown() {
+        for (share, text) in [
+            (0.934, "93"),
+            (0.9949, "99"),
+            (0.995, "99.5"),
+            (0.9985, "99.8"),
+            (0.9999, "99.9"),
+            (1.0, "100"),
+            (0.0, "0"),
+        ] {
+            assert_eq!(percent(share), text, "{share}");
+        }
+        for (part, text) in [
+            (0.98, "+0.98"),
+            (-0.12, "-0.12"),
+            (0.014, "+0.01"),
+            (0.0034, "+0.003"),
+            (-0.00021, "-0.0002"),
+            (0.000004, "+0.000004"),
+            (0.0, "+0"),
+        ] {
+            assert_eq!(weight(part), text, "{part}");
+        }
+    }
+}

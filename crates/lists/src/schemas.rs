@@ -1,0 +1,83 @@
+//! The fields of each kind of imported table: its documented columns, and those that are merged into them.
+
+use table::fields::*;
+use table::{Field, Kind};
+
+/// Lookouts and subject records.
+pub const LIST: &[Field] = &[
+    REFERENCE,
+    Field::new("type", Kind::Keyword, "subject type|entity type|record type"),
+    NAME,
+    GIVEN_NAME,
+    MIDDLE_NAME,
+    FAMILY_NAME,
+    ALIASES,
+    Field::new("weak_aliases", Kind::Alias, "weak alias|nickname|nicknames").many(),
+    Field::new("original_name", Kind::Alias, "native name|name in original script|original script"),
+    BIRTH_DATE.many(),
+    SEX,
+    NATIONALITY.many(),
+    Field::new("countries", Kind::Country, "country|residence|country of residence").many(),
+    DOCUMENT.many(),
+    DOCUMENT_KIND,
+    DOCUMENT_COUNTRY,
+    NATIONAL_ID,
+    PLATE.many(),
+    REGISTRATION,
+    Field::new("action", Kind::Keyword, "action required|required action|action to take"),
+    Field::new("reason", Kind::Line, "reason for listing|listing reason|grounds"),
+    Field::new("remarks", Kind::Text, "remark"),
+];
+
+/// Travel documents.
+pub const DOCUMENTS: &[Field] = &[
+    REFERENCE,
+    DOCUMENT_KIND.named("kind").or_else("type"),
+    DOCUMENT.named("number"),
+    DOCUMENT_COUNTRY.named("country").or_else("issuer|issued by|country code"),
+    NAME.many(),
+    GIVEN_NAME,
+    MIDDLE_NAME,
+    FAMILY_NAME,
+    NATIONALITY,
+    BIRTH_DATE,
+    SEX,
+    Field::new("issued", Kind::Date, "issue date|date of issue|date issued|issued on|valid from"),
+    Field::new(
+        "expires",
+        Kind::Date,
+        "expiry|expiry date|date of expiry|expiration|expiration date|date of expiration|expires on|valid until|valid to",
+    ),
+    Field::new("status", Kind::Keyword, "document status|passport status"),
+    Field::new("status_since", Kind::Date, "status date|date reported|reported on"),
+    Field::new("reported_by", Kind::Line, "reporting authority"),
+    Field::new("visa_class", Kind::Code, "visa type|visa category"),
+    Field::new("visa_entries", Kind::Keyword, "entries|no of entries"),
+];
+
+/// Past crossings.
+pub(super) const CROSSINGS: &[Field] = &[
+    REFERENCE,
+    Field::new("at", Kind::Moment, "timestamp|date time|date and time|crossed at|crossing date|crossing time")
+        .or_else("date|time"),
+    Field::new("port", Kind::Code, "port code|port of entry"),
+    Field::new("lane", Kind::Code, "lane no"),
+    Field::new("direction", Kind::Keyword, ""),
+    Field::new("mode", Kind::Keyword, "mode of transport|mode of travel"),
+    MRZ,
+    NAME,
+    GIVEN_NAME,
+    MIDDLE_NAME,
+    FAMILY_NAME,
+    BIRTH_DATE.named("birth_date"),
+    NATIONALITY,
+    DOCUMENT,
+    DOCUMENT_KIND,
+    DOCUMENT_COUNTRY,
+    PLATE,
+    Field::new("conveyance", Kind::Line, "flight|flight no|vessel"),
+    Field::new("disposition", Kind::Code, "decision"),
+    Field::new("class_of_admission", Kind::Code, "admission class"),
+    Field::new("referral", Kind::Code, ""),
+    Field::new("comment", Kind::Text, "comments|remarks"),
+];

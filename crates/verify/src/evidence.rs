@@ -1,0 +1,360 @@
+//! The events that a question to the audit finds, as files for whoever must be convinced of each: leaf, sealed payload and proof, under the
+//! signed checkpoint of its year. Written event by event in the order of the log, so that what broke off is gone on with; verified offline.
+//!
+//! | path | of |
+//! |---|---|
+//! | `question.json` | what was asked, of which log, up to which event |
+//! | `checkpoint/YEAR` | the signed note that the proofs of a year lead to |
+//! | `event/INDEX/` | `event.cbor`, `payload.sealed`, `event.tlog-proof`, as of `audit prove` |
+//! | `manifest.json`, `manifest.sha256` | every file with its digest; written last, so that what broke off has none |
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::path::{Path, PathBuf};
+
+use cli_base::error::CliError;
+use cli_base::system::SystemClock;
+use model::audit::checkpoint::Checkpoint;
+use model::audit::merkle::{Hash, check_inclusion, leaf_hash};
+use model::audit::note::Note;
+use model::audit::proof::Proof;
+use model::audit::shard::split;
+use model::audit::trust::{Believed, Trust};
+use model::base::time::Clock;
+use serde::{Deserialize, Serialize};
+
+use super::chain::{RawLeaf, check_leaf};
+use super::directory::{Files, read};
+use super::manifest::{ExportedFile, Listing, MANIFEST, MANIFEST_DIGEST, digest_line};
+use super::policy;
+
+/// Events of one directory at most: each is three files.
+pub const EVENTS_MAX: u64 = 50_000;
+const QUESTION: &str = "question.json";
+const MANIFEST_BYTES_MAX: u64 = 1 << 28;
+/// Files that are made durable at the same time; one after the other takes twenty times as long.
+const SYNCED_AT_ONCE: usize = 16;
+const OF_EVENT: [&str; 3] = ["payload.sealed", "event.cbor", "event.tlog-proof"];
+
+/// What was asked.
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Search {
+    pub format: u32,
+    pub cluster_id: String,
+    pub group: String,
+    /// Field by field.
+    pub question: BTreeMap<String, String>,
+    /// Events from this index of the log on.
+    pub from: u64,
+    /// Events before this one.
+    pub end: u64,
+    /// Events at most.
+    pub limit: u64,
+}
+
+impl Search {
+    /// The format of the file.
+    pub const FORMAT: u32 = 1;
+
+    fn is_again(&self, other: &Self) -> bool {
+        // The log has grown since.
+        *self == Self { end: self.end, ..other.clone() }
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(deny_unknown_fields)]
+struct Manifest {
+    format: u32,
+    events: u64,
+    /// By name.
+    files: Vec<ExportedFile>,
+}
+
+impl Listing for Manifest {
+    const FORMAT: u32 = 1;
+
+    fn format(&self) -> u32 {
+        self.format
+    }
+}
+
+/// A checkpoint that proofs lead to.
+#[derive(Debug, Clone)]
+pub struct Signed {
+    pub note: Note,
+    pub stated: Checkpoint,
+}
+
+impl Signed {
+    /// Reads the text of a note.
+    pub fn read(note: &[u8]) -> Result<Self, String> {
+        let note = Note::parse(note).map_err(|error| error.to_string())?;
+        let stated = Checkpoint::parse(&note.text).map_err(|error| error.to_string())?;
+        Ok(Self { note, stated })
+    }
+
+    /// Checks a leaf with its payload, and that it stands where a proof says.
+    fn check(&self, raw: &RawLeaf, (place, path): (u64, &[Hash])) -> Result<(), CliError> {
+        let wrong = |error: &dyn std::fmt::Display| CliError::Verification(format!("event {}: {error}", raw.index));
+        check_leaf(raw, SystemClock.now()).map_err(|error| wrong(&error))?;
+        let Checkpoint { size, root, .. } = &self.stated;
+        check_inclusion(leaf_hash(&raw.leaf), place, *size, path, *root).map_err(|error| wrong(&error))
+    }
+
+    /// Checks the files of an event, whose proof has to lead to one of these.
+    fn check_files<'a>(
+        among: impl IntoIterator<Item = &'a Self>,
+        index: u64,
+        [payload, leaf, proof]: [Vec<u8>; 3],
+    ) -> Result<(), CliError> {
+        let wrong = |error: &dyn std::fmt::Display| CliError::Verification(format!("event {index}: {error}"));
+        let Proof { index: place, path, checkpoint } = Proof::parse(&proof).map_err(|error| wrong(&error))?;
+        let leads_to = among.into_iter().find(|one| one.note == checkpoint);
+        let leads_to = leads_to.ok_or_else(|| wrong(&"its proof leads to a checkpoint that is not here"))?;
+        leads_to.check(&RawLeaf { index, leaf, payload }, (place, &path))
+    }
+}
+
+fn checkpoint_path(year: u16) -> String {
+    format!("checkpoint/{year}")
+}
+
+fn event_path(index: u64) -> String {
+    // Twelve digits, so that names are in the order of the log.
+    format!("event/{index:012}")
+}
+
+/// Writes events.
+pub struct Writer {
+    dir: PathBuf,
+    asked: Search,
+    checkpoints: BTreeMap<u16, Signed>,
+    files: BTreeMap<String, ExportedFile>,
+    events: u64,
+    next: u64,
+}
+
+impl Writer {
+    /// Begins in a directory, which is created, or goes on in one where the same question broke off.
+    pub fn open(dir: &Path, asked: Search) -> Result<Self, CliError> {
+        std::fs::create_dir_all(dir).map_err(|error| CliError::path(dir, error))?;
+        let next = asked.from;
+        let (files, checkpoints, dir) = (BTreeMap::new(), BTreeMap::new(), dir.to_path_buf());
+        let mut writer = Self { dir, asked, checkpoints, files, events: 0, next };
+        if writer.names("")?.is_empty() {
+            let question = cli_base::output::json(&writer.asked)? + "\n";
+            writer.write(QUESTION, question.as_bytes())?;
+            writer.sync([QUESTION])?;
+            return Ok(writer);
+        }
+        writer.go_on()?;
+        Ok(writer)
+    }
+
+    /// Takes over what is there.
+    fn go_on(&mut self) -> Result<(), CliError> {
+        let other = |reason: &str| CliError::flag("--out", format!("{} {reason}", self.dir.display()));
+        if self.dir.join(MANIFEST).exists() {
+            return Err(other("already holds a complete search export"));
+        }
+        let asked = std::fs::read(self.dir.join(QUESTION)).ok();
+        let asked = asked.and_then(|bytes| serde_json::from_slice::<Search>(&bytes).ok());
+        let asked = asked.filter(|asked| asked.is_again(&self.asked));
+        self.asked = asked.ok_or_else(|| other("is not empty and does not hold a partial export of this search"))?;
+        self.keep(QUESTION)?;
+        for year in self.names("checkpoint")? {
+            let year =
+                year.parse().map_err(|_| CliError::Failed(format!("checkpoint/{year} is not named after a year")))?;
+            let note = self.keep(&checkpoint_path(year))?;
+            let signed = Signed::read(&note).map_err(CliError::Verification)?;
+            self.checkpoints.insert(year, signed);
+        }
+        let events = self.names("event")?;
+        let indexes: Option<Vec<u64>> = events.iter().map(|name| name.parse().ok()).collect();
+        for index in indexes.ok_or_else(|| CliError::Failed("event/ contains a file that is not an event".into()))? {
+            // From the first that is not whole, all are written again.
+            if self.keep_event(index).is_err() {
+                break;
+            }
+            (self.events, self.next) = (self.events + 1, index + 1);
+        }
+        Ok(())
+    }
+
+    fn keep_event(&mut self, index: u64) -> Result<(), CliError> {
+        let names = OF_EVENT.map(|file| format!("{}/{file}", event_path(index)));
+        let [payload, leaf, proof] = &names;
+        let kept = [self.keep(payload)?, self.keep(leaf)?, self.keep(proof)?];
+        // A payload that was destroyed looks like a file that was never written: it is asked for again.
+        if kept[0].is_empty() {
+            return Err(CliError::Failed(format!("event {index} may be torn")));
+        }
+        Signed::check_files(self.checkpoints.values(), index, kept)
+    }
+
+    /// What a directory holds, in order.
+    fn names(&self, within: &str) -> Result<BTreeSet<String>, CliError> {
+        let path = self.dir.join(within);
+        let entries = match std::fs::read_dir(&path) {
+            Err(error) if error.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeSet::new()),
+            entries => entries.map_err(|error| CliError::path(&path, error))?,
+        };
+        let name = |entry: std::io::Result<std::fs::DirEntry>| -> Result<String, CliError> {
+            let entry = entry.map_err(|error| CliError::path(&path, error))?;
+            Ok(entry.file_name().to_string_lossy().into_owned())
+        };
+        entries.map(name).collect()
+    }
+
+    fn keep(&mut self, name: &str) -> Result<Vec<u8>, CliError> {
+        let path = self.dir.join(name);
+        let content = std::fs::read(&path).map_err(|error| CliError::path(&path, error))?;
+        self.files.insert(name.to_string(), ExportedFile::new(name, &content));
+        Ok(content)
+    }
+
+    fn write(&mut self, name: &str, content: &[u8]) -> Result<(), CliError> {
+        let path = self.dir.join(name);
+        let write = || {
+            if let Some(parent) = path.parent() {
+                std::fs::create_dir_all(parent)?;
+            }
+            std::fs::write(&path, content)
+        };
+        write().map_err(|error| CliError::path(&path, error))?;
+        self.files.insert(name.to_string(), ExportedFile::new(name, content));
+        Ok(())
+    }
+
+    /// Makes files durable.
+    fn sync<'a>(&self, names: impl IntoIterator<Item = &'a str>) -> Result<(), CliError> {
+        let paths: Vec<PathBuf> = names.into_iter().map(|name| self.dir.join(name)).collect();
+        let sync = |path: &PathBuf| {
+            File::open(path).and_then(|file| file.sync_all()).map_err(|error| CliError::path(path, error))
+        };
+        let share = paths.len().div_ceil(SYNCED_AT_ONCE).max(1);
+        std::thread::scope(|scope| {
+            let threads: Vec<_> =
+                paths.chunks(share).map(|paths| scope.spawn(move || paths.iter().try_for_each(sync))).collect();
+            let ended = |thread: std::thread::ScopedJoinHandle<'_, Result<(), CliError>>| {
+                thread.join().unwrap_or_else(|_| Err(CliError::Failed("files could not be made durable".into())))
+            };
+            threads.into_iter().try_for_each(ended)
+        })
+    }
+
+    /// The question as it was begun.
+    pub fn asked(&self) -> &Search {
+        &self.asked
+    }
+
+    /// Events so far.
+    pub fn events(&self) -> u64 {
+        self.events
+    }
+
+    /// The index of the log from which on events are looked for.
+    pub fn next(&self) -> u64 {
+        self.next
+    }
+
+    /// The checkpoint that proofs of a year lead to, once there is one.
+    pub fn checkpoint(&self, year: u16) -> Option<&Signed> {
+        self.checkpoints.get(&year)
+    }
+
+    /// Has the proofs of a year lead to a checkpoint from now on.
+    pub fn lead_to(&mut self, year: u16, signed: Signed) -> Result<(), CliError> {
+        let path = checkpoint_path(year);
+        self.write(&path, signed.note.to_string().as_bytes())?;
+        self.sync([&*path])?;
+        self.checkpoints.insert(year, signed);
+        Ok(())
+    }
+
+    /// Checks an event and writes it.
+    pub fn push(&mut self, year: u16, raw: &RawLeaf, place: u64, path: Vec<Hash>) -> Result<(), CliError> {
+        let missing = || CliError::Failed(format!("there is no checkpoint of {year}"));
+        let signed = self.checkpoints.get(&year).ok_or_else(missing)?;
+        signed.check(raw, (place, &path))?;
+        let proof = Proof { index: place, path, checkpoint: signed.note.clone() }.to_string();
+        for (file, content) in OF_EVENT.into_iter().zip([&raw.payload[..], &raw.leaf, proof.as_bytes()]) {
+            self.write(&format!("{}/{file}", event_path(raw.index)), content)?;
+        }
+        (self.events, self.next) = (self.events + 1, raw.index + 1);
+        Ok(())
+    }
+
+    /// Ends with the manifest.
+    pub fn finish(mut self) -> Result<(), CliError> {
+        self.sync(self.files.keys().map(String::as_str))?;
+        let files = std::mem::take(&mut self.files).into_values().collect();
+        let manifest = Manifest { format: Manifest::FORMAT, events: self.events, files }.to_bytes()?;
+        self.write(MANIFEST_DIGEST, digest_line(&manifest).as_bytes())?;
+        self.write(MANIFEST, &manifest)?;
+        self.sync([MANIFEST_DIGEST, MANIFEST, ""])
+    }
+}
+
+/// Whether a directory holds the answer to a question, and no export of a log.
+pub fn is_one(dir: &Path) -> bool {
+    dir.join(QUESTION).exists()
+}
+
+/// Events that verify.
+#[derive(Debug)]
+pub struct Verified {
+    pub asked: Search,
+    pub events: u64,
+    /// By year: its checkpoint, and who signed it, if there is a policy.
+    pub logs: BTreeMap<u16, (Checkpoint, Option<Believed>)>,
+}
+
+/// Verifies every byte of every file, and each event against the signed checkpoint of its year.
+pub fn verify(dir: &Path, trust: Option<&Trust>) -> Result<Verified, CliError> {
+    let wrong = |name: &str, reason: String| CliError::Verification(format!("{name}: {reason}"));
+    let (manifest, digest) = (read(dir, MANIFEST, MANIFEST_BYTES_MAX)?, read(dir, MANIFEST_DIGEST, 1 << 10)?);
+    let manifest = Manifest::check(&manifest, &digest).map_err(CliError::Verification)?;
+    let mut files = Files::of(dir, &manifest.files)?;
+    let asked: Search =
+        serde_json::from_slice(&files.take(QUESTION)?).map_err(|error| wrong(QUESTION, error.to_string()))?;
+    let named = |files: &Files<'_>, within: &str| -> BTreeSet<String> {
+        let names = files.left.keys().filter_map(|name| name.strip_prefix(within)?.split('/').next());
+        names.map(str::to_string).collect()
+    };
+    let (mut signed, mut logs) = (Vec::new(), BTreeMap::new());
+    for name in named(&files, "checkpoint/") {
+        let path = format!("checkpoint/{name}");
+        let one = Signed::read(&files.take(&path)?).map_err(|error| wrong(&path, error))?;
+        let year = split(&one.stated.origin).1;
+        if year.to_string() != name {
+            return Err(wrong(&path, format!("it is of {year}")));
+        }
+        let believed = trust.map(|trust| policy::check(trust, &one.note)).transpose()?;
+        logs.insert(year, (one.stated.clone(), believed));
+        signed.push(one);
+    }
+    let mut events = 0;
+    for name in named(&files, "event/") {
+        let path = format!("event/{name}");
+        let mut take = |file: &str| files.take(&format!("{path}/{file}"));
+        let taken = [take(OF_EVENT[0])?, take(OF_EVENT[1])?, take(OF_EVENT[2])?];
+        let index = name.parse::<u64>().ok().filter(|index| (asked.from..asked.end).contains(index));
+        let index = index.ok_or_else(|| wrong(&path, "was not asked for".into()))?;
+        Signed::check_files(&signed, index, taken)?;
+        events += 1;
+    }
+    if let Some(name) = files.left.keys().next() {
+        return Err(wrong(name, "belongs to no event".into()));
+    }
+    if events != manifest.events {
+        return Err(wrong(MANIFEST, format!("found {events} events, expected {}", manifest.events)));
+    }
+    Ok(Verified { asked, events, logs })
+}
+
+#[cfg(test)]
+#[path = "evidence_test.rs"]
+mod tests;

@@ -29,6 +29,7 @@ test("an officer searches, reads and prints the manual", async ({ page, signIn, 
   await signIn("officer");
   await page.goto("/manual");
   await check("manual-contents");
+  await expect(page.locator(".chapters h2")).toHaveText(["Start", "Use", "Integrate", "Operate", "Security", "Reference", "Internals"]);
   const { count, broken } = await crawl(page);
   expect.soft(broken).toEqual([]);
   expect(count).toBeGreaterThan(100);
@@ -46,6 +47,20 @@ test("an officer searches, reads and prints the manual", async ({ page, signIn, 
   await page.emulateMedia({ media: "print" });
   await expect(page.getByRole("article")).toBeVisible();
   await expect(page.getByRole("searchbox")).toBeHidden();
+});
+
+test("the released addresses of the manual lead to the moved pages", async ({ page, signIn }) => {
+  await signIn("officer");
+  for (const [released, current] of [
+    ["manifests.md#bus-rail-and-vessel-lists", "integrate/manifests.md#bus-rail-and-vessel-lists"],
+    ["guide/officer.md", "start/tutorials/officer.md"],
+    ["reference/audit.md", "reference/commands/audit.md"],
+  ]) {
+    await page.goto(`/manual/${released}`);
+    await expect(page).toHaveURL(new RegExp(`/manual/${current}$`));
+    await expect(page.getByRole("article")).toBeVisible();
+  }
+  expect((await page.request.get("/manual/guide/missing.md")).status()).toBe(404);
 });
 
 test("a developer reads the API documentation without signing in, and its examples run", async ({ page, check, cluster }) => {

@@ -94,7 +94,7 @@ mod tests {
 
     #[test]
     fn raw_html_and_unusable_links_become_text() {
-        let page = Page::render("guide/a.md", "<b>a</b> [b](javascript:x) [c](../../src/lib.rs) [d](../b.md#e)");
+        let page = Page::render("use/a.md", "<b>a</b> [b](javascript:x) [c](../../src/lib.rs) [d](../b.md#e)");
         assert_eq!(page.html, "<p>&lt;b&gt;a&lt;/b&gt; b c <a href=\"../b.md#e\">d</a></p>\n");
     }
 

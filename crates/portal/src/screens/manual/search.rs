@@ -10,6 +10,10 @@ use crate::web::Error;
 const QUERY_CHARS_MAX: usize = 100;
 const PAGE_SIZE: usize = 20;
 const EXCERPT_WORDS: usize = 36;
+/// Pages in these folders come last.
+const BACKGROUND_FOLDERS: [&str; 2] = ["internals/decisions/", "reference/commands/"];
+/// Pages in this folder come first among equal matches.
+const PORTAL_GUIDES: &str = "use/portal/";
 
 pub fn find(query: &str, from: usize) -> Result<Value, Error> {
     if query.chars().count() > QUERY_CHARS_MAX {
@@ -25,8 +29,8 @@ pub fn find(query: &str, from: usize) -> Result<Value, Error> {
     let mut found: Vec<_> =
         sections.filter(|(.., it)| count_in(&format!("{} {}", it.heading, it.text)) == words.len()).collect();
     found.sort_by_cached_key(|(file, title, section)| {
-        let is_background = file.starts_with("decisions/") || file.starts_with("reference/");
-        (is_background, Reverse((count_in(&section.heading), count_in(title), file.starts_with("portal/"))))
+        let is_background = BACKGROUND_FOLDERS.iter().any(|folder| file.starts_with(folder));
+        (is_background, Reverse((count_in(&section.heading), count_in(title), file.starts_with(PORTAL_GUIDES))))
     });
     let results = found.iter().skip(from).take(PAGE_SIZE).map(|(file, title, section)| {
         let marked: Vec<_> = section.text.split_whitespace().map(|word| (word, count_in(word) > 0)).collect();
@@ -39,4 +43,16 @@ pub fn find(query: &str, from: usize) -> Result<Value, Error> {
     });
     let next = from.checked_add(PAGE_SIZE).filter(|next| *next < found.len());
     Ok(json!({ "results": results.collect::<Vec<_>>(), "total": found.len(), "next": next }))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_ranked_folders_have_pages() {
+        for folder in BACKGROUND_FOLDERS.into_iter().chain([PORTAL_GUIDES]) {
+            assert!(PAGES.keys().any(|file| file.starts_with(folder)), "{folder}");
+        }
+    }
 }

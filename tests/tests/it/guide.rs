@@ -1,5 +1,4 @@
-//! What the pages of `docs/start/tutorials/` lead through: their commands as they stand there, one after the other on a new
-//! playground, with what the pages show of the answers.
+//! Runs the commands of the tutorials and the quick start on a new playground, and compares the output that they show.
 
 use std::collections::BTreeMap;
 use std::process::{Command, Stdio};
@@ -74,15 +73,24 @@ fn compared<'a>(shown: &[&'a str], said: &str, names: &Names) -> Result<Names, &
     Ok(names)
 }
 
-/// Runs a page from its first command to its last.
+fn read(page: &str) -> String {
+    std::fs::read_to_string(workspace_root().join("docs/start").join(page)).unwrap()
+}
+
+/// Runs a tutorial from its first command to its last.
 fn follow(playground: &Playground, page: &str) {
+    let commands = run(playground, page, &read(&format!("tutorials/{page}")));
+    assert!(commands >= COMMANDS_MIN, "{page} has {commands} commands");
+}
+
+/// Runs the commands in a text and compares their output. Returns how many there were.
+fn run(playground: &Playground, page: &str, text: &str) -> usize {
     let dir = playground.path("reader");
     std::fs::create_dir(&dir).unwrap();
     let programs = binary("portcullis").parent().unwrap().display().to_string();
     let path = format!("{programs}:{}", std::env::var("PATH").unwrap());
-    let text = std::fs::read_to_string(workspace_root().join("docs/start/tutorials").join(page)).unwrap();
     let (mut names, mut commands) = (Names::new(), 0);
-    for block in blocks(&text) {
+    for block in blocks(text) {
         let (patience, succeeds) = match block.info {
             "console" => (Duration::ZERO, true),
             "console fails" => (Duration::ZERO, false),
@@ -108,7 +116,14 @@ fn follow(playground: &Playground, page: &str) {
             commands += 1;
         }
     }
-    assert!(commands >= COMMANDS_MIN, "{page} has {commands} commands");
+    commands
+}
+
+#[test]
+fn the_quick_start_screens_a_traveller() {
+    let text = read("quick-start.md");
+    let section = text.split("\n## ").find(|section| section.starts_with("Screen a traveller")).unwrap();
+    assert_eq!(run(&Playground::start(), "quick-start.md", section), 4);
 }
 
 #[test]

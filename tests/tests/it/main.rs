@@ -51,6 +51,7 @@ mod links;
 mod lookout_life;
 mod lookouts;
 mod lost_data;
+mod manual;
 mod matcher;
 mod membership;
 mod metrics;
